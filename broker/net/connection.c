@@ -41,6 +41,7 @@ enum {
     PEER_UNACKNOWLEDGED_MS = 4000,       /* then the kernel gives up */
     PEER_SILENT_MS = 10000,              /* a node that is silent for so long has gone */
     STALLED_FRAME_MS = 30000,            /* no byte of a frame under way for so long */
+    QUIET_MS = 100,                      /* at a stop: no answer to end with is waited for longer */
     READS_PER_TURN = 8,                  /* then others have their turn */
     WORKS_ELSEWHERE = 32,                /* requests in a row for another shard: there it belongs */
 };
@@ -305,8 +306,41 @@ static void could_not_write(struct connection *connection, int error)
     connection_close(connection, is_told || has_gone ? NULL : strerror(error));
 }
 
+/* While it is corked, the kernel keeps the last bytes of what is written. */
+static void cork(const struct connection *connection, bool on)
+{
+    int value = on;
+    setsockopt(connection->fd, IPPROTO_TCP, TCP_CORK, &value, sizeof value);
+}
+
+/* A client's kernel may hold requests back until the one before is acknowledged (Nagle, RFC 896),
+ * which ours would do with the answer: too late when the connection ends with that. */
+static void acknowledge_now(const struct connection *connection)
+{
+    int on = 1;
+    setsockopt(connection->fd, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
+}
+
+/* If nothing else is under way, the answer that is corked and the end of the connection leave in
+ * one segment: who has read the one sees the other, and sends no request that would be lost.
+ * Returns whether it has ended. */
+static bool end_with_answer(struct connection *connection)
+{
+    assert(connection->closing_when_idle);
+    if (!is_idle(connection)) {
+        cork(connection, false);
+        return false;
+    }
+    shutdown(connection->fd, SHUT_WR); /* close alone drops the answer if a byte has just come */
+    connection_close(connection, NULL);
+    return true;
+}
+
 static void write_out(struct connection *connection)
 {
+    if (connection->closing_when_idle) {
+        cork(connection, true);
+    }
     while (evbuffer_get_length(connection->out) > 0) {
         errno = 0;
         int sent = evbuffer_write(connection->out, connection->fd);
@@ -329,8 +363,7 @@ static void write_out(struct connection *connection)
         connection_close(connection, NULL);
         return;
     }
-    if (connection->closing_when_idle && is_idle(connection)) {
-        connection_close(connection, NULL);
+    if (connection->closing_when_idle && end_with_answer(connection)) {
         return;
     }
     /* With a flush to come something was answered in this turn: that flush moves it. */
@@ -563,6 +596,9 @@ static void readable(evutil_socket_t fd, short what, void *argument)
         touch(connection);
         update_reading(connection);
     }
+    if (!connection->closed && connection->closing_when_idle) {
+        acknowledge_now(connection);
+    }
     if (!connection->closed && connection->peer != NULL) {
         liveness_heard(connection->peer, connection->active_ms);
     }
@@ -680,6 +716,7 @@ void connections_tick(struct shard *shard, uint64_t now_ms)
 bool connections_drain(struct shard *shard, bool all)
 {
     bool none_left = true;
+    uint64_t now_ms = clock_monotonic_ms();
     assert(atomic_load(&shard->broker->stopping));
     struct list_link *next;
     for (struct list_link *link = list_first(&shard->connections->all); link != NULL; link = next) {
@@ -689,7 +726,8 @@ bool connections_drain(struct shard *shard, bool all)
             continue;
         }
         connection->closing_when_idle = true;
-        if (is_idle(connection)) {
+        acknowledge_now(connection);
+        if (connection->active_ms + QUIET_MS <= now_ms && is_idle(connection)) {
             connection_close(connection, NULL);
         } else {
             none_left = false;

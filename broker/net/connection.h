@@ -51,7 +51,7 @@ struct connection {
     bool closed;
     bool reading;
     bool closing_after_answers;
-    bool closing_when_idle;      /* as soon as nothing is under way either way */
+    bool closing_when_idle;      /* with the answer behind which nothing is under way */
     bool came_late;              /* while the broker stops */
     bool counted;                /* in the process's register of connections */
     bool spliced;                /* a file range is among what is still to be written */
@@ -135,9 +135,10 @@ void connection_answered(struct connection *connection);
 /* Closes idle connections, resumes paused ones; called at each tick of the shard. */
 void connections_tick(struct shard *shard, uint64_t now_ms);
 
-/* The broker stops: clients' connections close, each when nothing is under way on it, so that no
- * request is lost; of those that came late only when `all` is set. Returns whether none is left;
- * otherwise it is to be asked again. */
+/* The broker stops: clients' connections close where no request crosses that: together with the
+ * answer behind which nothing is under way, or when they have been quiet for 100 ms; those that
+ * came late only when `all` is set. Returns whether none is left; otherwise it is to be asked
+ * again. */
 bool connections_drain(struct shard *shard, bool all);
 
 /* Closes all connections of the shard, at the end. */

@@ -47,15 +47,21 @@ enum {
     ADMITTED_PART = 16,          /* of the journal (broker/group/admission.h) */
 };
 
+/* On shard 0, or after it has ended. */
+static void close_acceptors(struct broker *broker)
+{
+    for (int i = 0; i < broker->acceptor_count; i++) {
+        acceptor_close(broker->acceptors[i]);
+    }
+    broker->acceptor_count = 0;
+}
+
 static void begin_stop(struct shard *shard)
 {
     assert(!shard->stop_begun);
     atomic_store(&shard->broker->closing, true);
     if (shard->number == 0) {
-        for (int i = 0; i < shard->broker->acceptor_count; i++) {
-            acceptor_close(shard->broker->acceptors[i]);
-        }
-        shard->broker->acceptor_count = 0;
+        close_acceptors(shard->broker);
     }
     connections_close_all(shard);
     controller_calls_end(shard);
@@ -88,10 +94,12 @@ static bool send_away(struct shard *shard, uint64_t now_ms)
     assert(shard->stop_asked && !shard->stop_begun);
     if (shard->drain_ms == 0) {
         shard->drain_ms = now_ms;
-        connections_drain(shard, false);
-        return false;
     }
-    return now_ms - shard->drain_ms >= RETURN_MS && connections_drain(shard, true);
+    bool is_last = now_ms - shard->drain_ms >= RETURN_MS;
+    if (is_last && shard->number == 0) {
+        close_acceptors(shard->broker);
+    }
+    return connections_drain(shard, is_last) && is_last;
 }
 
 /* In a cluster others lead first, so that clients find them and not a closed door. Connections are
@@ -463,9 +471,7 @@ static void close_shards(struct broker *broker)
 void broker_free(struct broker *broker)
 {
     guard_end(broker->guard);
-    for (int i = 0; i < broker->acceptor_count; i++) {
-        acceptor_close(broker->acceptors[i]);
-    }
+    close_acceptors(broker);
     if (broker->journal != NULL && journal_status(broker->journal) == STATUS_OK) {
         journal_close(broker->journal);
     } else if (broker->journal != NULL) {

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """What clients notice when a leader dies or is stopped."""
+import itertools
 import os
 import select
 import signal
@@ -10,11 +11,13 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases  # noqa: E402
-from client import NONE, batch, wait_for  # noqa: E402
+from client import FETCH, LOST, NONE, batch, fetch_body, wait_for  # noqa: E402
 from cluster import Cluster, children  # noqa: E402
 from ottla import Broker  # noqa: E402
 
 NOT_ENOUGH_REPLICAS, OUT_OF_ORDER = 19, 45
+QUIET_S, HAND_OVER_S = 0.099, 0.699  # of a stop (docs/replication.md), less its clock's last digit
+
 
 def test_who_asks_at_once_is_told_the_new_leader():
     """librdkafka asks once when a connection breaks and then not again for up to a second."""
@@ -33,34 +36,85 @@ def test_who_asks_at_once_is_told_the_new_leader():
             cluster.wait_brokers(3)
 
 
-def produce_until_closed(cluster, leader, topic):
-    """Produces to the leader, one record after the other, while it stops; how many were taken."""
-    count, stopping = 0, False
+def has_ended(client, within_s):
+    return bool(select.select([client.socket], [], [], within_s)[0])
+
+
+def produce_until_closed(cluster, leader, topic, end, pause_s):
+    """Produces to the leader, one record after the other from the offset `end` on, while it stops;
+    returns the new end. The connection has to end together with an answer, where no request can
+    cross that, unless this machine held the client or the broker up for too long."""
+    stop_at, stopped = end + 10, None
     with cluster.connect(leader) as client:
         while True:
-            if select.select([client.socket], [], [], 0.003)[0]:
-                assert stopping
-                return count  # it ends between two requests
-            error, offset = client.produce(topic, 0, batch([b"%d" % count]))
-            assert error == NONE and offset == count, (error, offset, count)
-            count += 1
-            if count == 20:
+            began = time.monotonic()
+            try:
+                answer = client.produce(topic, 0, batch([b"%d" % end]))
+            except LOST:
+                break
+            assert answer == (NONE, end), (answer, end)
+            end, heard = end + 1, began
+            if has_ended(client, 0):
+                assert stopped is not None
+                return end
+            if end == stop_at:
+                stopped = time.monotonic()
                 cluster[leader].process.send_signal(signal.SIGTERM)
-                stopping = True
+            if has_ended(client, pause_s):
+                break
+    assert stopped is not None
+    quiet_s, stop_s = time.monotonic() - heard, time.monotonic() - stopped
+    assert quiet_s >= QUIET_S or stop_s >= HAND_OVER_S, \
+        "it ended %.1f ms after a request, without an answer" % (quiet_s * 1e3)
+    return end
 
 
 def test_nothing_is_refused_by_a_leader_that_stops():
     """What still comes is passed on to the new leader; then the connection ends."""
     with Cluster(3) as cluster:
         cluster.create_topic("t", 1, 3)
-        leader = cluster.wait_leader("t")
-        count = produce_until_closed(cluster, leader, "t")
-        assert count > 20
-        cluster[leader].stop_after_signal()
-        with cluster.connect(cluster.wait_leader("t", other_than=leader)) as client:
-            assert client.list_offset("t", 0)[2] == count
-        cluster.start(leader)
-        cluster.wait_brokers(3)
+        end = 0
+        for pause_s in (0, 0.003, 0.023, 0.037):
+            leader = cluster.wait_leader("t")
+            with cluster.connect(leader) as unused:
+                end = produce_until_closed(cluster, leader, "t", end, pause_s)
+                assert unused.socket.recv(1) == b""
+            cluster[leader].stop_after_signal()
+            with cluster.connect(cluster.wait_leader("t", other_than=leader)) as client:
+                assert client.list_offset("t", 0)[2] == end
+            cluster.start(leader)
+            cluster.wait_brokers(3)
+
+
+def test_a_stop_waits_for_what_the_clients_kernel_holds_back():
+    """Without TCP_NODELAY, as librdkafka has it, a request leaves when the one before is
+    acknowledged. That must not be by the answer with which the connection ends."""
+    wait_ms = 20  # below the 40 after which Linux acknowledges by itself
+    with Cluster(3) as cluster:
+        cluster.create_on("t", [1])
+        with cluster.connect(1) as client:
+            client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 0)
+            bodies = [fetch_body([("t", 0, 0)], max_wait_ms=ms) for ms in (wait_ms, 0)]
+            for turn in itertools.count():
+                if turn == 5:
+                    stopped = time.monotonic()
+                    cluster[1].process.send_signal(signal.SIGTERM)
+                began = time.monotonic()
+                try:
+                    first, second = [client.send_body(FETCH, 5, body, False) for body in bodies]
+                    were_together = time.monotonic() - began < wait_ms / 2e3
+                    client.answer(first)
+                except LOST:
+                    break
+                try:
+                    client.answer(second)
+                except LOST:
+                    assert not were_together or time.monotonic() - stopped >= HAND_OVER_S, \
+                        "of two requests that were sent together one is not answered"
+                    break
+            assert turn >= 5
+        cluster[1].stop_after_signal()
+        cluster.start(1)
 
 
 def test_what_comes_behind_a_refused_batch_is_refused_alike():
