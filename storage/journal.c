@@ -274,8 +274,8 @@ void journal_submit(struct journal *journal, struct journal_op *op)
     pthread_mutex_lock(&journal->lock);
     assert(!journal->stopping);
     list_push_back(&journal->pending, &op->link);
-    pthread_cond_signal(&journal->wake);
     pthread_mutex_unlock(&journal->lock);
+    pthread_cond_signal(&journal->wake); /* after that, or the writer wakes to wait for the lock */
 }
 
 static void nudge(struct journal *journal)
