@@ -21,8 +21,10 @@ struct log_shard {
     struct list open_handles;  /* least recently used first */
     size_t open_count;
     struct list dirty;         /* log_content.dirty, longest waiting first */
+    struct list gathering;     /* likewise: logs without readers that wait for longer */
     struct list tails;         /* log_content.tail_use, longest silent first */
     size_t tail_bytes;
+    size_t unwritten_bytes;    /* of those, not in files yet */
     int64_t now_ms;            /* of the last tick or append */
     struct log_shard_stats stats;
 };

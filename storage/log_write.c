@@ -20,7 +20,7 @@
 #include "storage/log_direct.h"
 
 enum { TRIM_AT_ONCE = 64, JOB_BATCHES_MAX = 4096, JOB_BYTES_MAX = 8 * 1024 * 1024,
-    UNREAD_PATIENCE = 16 };
+    UNREAD_PATIENCE = 16, GATHERED_PART = 4 };
 
 struct log_write {
     struct log_job job;
@@ -337,6 +337,7 @@ static void note_written(struct partition_log *log, struct log_write *write)
     content->names_unsynced = content->names_unsynced && !write->sync_names;
     assert(content->unwritten_bytes >= write->bytes);
     content->unwritten_bytes -= write->bytes;
+    log->shard->unwritten_bytes -= write->bytes;
     content->tail.written += write->batch_count;
     assert(content->tail.written <= content->tail.count);
     content->written_offset = write->end_offset;
@@ -605,22 +606,47 @@ void log_mark_dirty(struct partition_log *log, int64_t now_ms)
 
 /* All logs of a shard ----------------------------------------------------------------------- */
 
-void partition_log_write_due(struct log_shard *shard)
-{
-    struct list_link *link;
-    while ((link = list_first(&shard->dirty)) != NULL) {
-        struct log_content *content = container_of(link, struct log_content, dirty);
-        if (content->dirty_since_ms + shard->settings.write_after_ms > shard->now_ms) {
-            return;
-        }
-        log_write_submit(content->log);
-    }
-}
-
 static bool is_far_over(const struct log_shard *shard)
 {
     size_t budget = shard->settings.tail_budget_bytes;
     return shard->tail_bytes > budget + budget / 4;
+}
+
+/* The first log of the list, if it has waited for so long. */
+static struct log_content *first_due(struct log_shard *shard, struct list *logs, int64_t wait_ms)
+{
+    struct list_link *link = list_first(logs);
+    struct log_content *content =
+        link == NULL ? NULL : container_of(link, struct log_content, dirty);
+    return content != NULL && content->dirty_since_ms + wait_ms <= shard->now_ms ? content : NULL;
+}
+
+/* A write past the page cache holds up the journal's on the same disk: those are to be few. */
+static bool may_gather(const struct partition_log *log)
+{
+    return patience(log) > 1 && log->content->directory_made && !wants_job(log->content)
+        && log->settings->flush_ms == INT64_MAX && log->settings->flush_messages == INT64_MAX;
+}
+
+void partition_log_write_due(struct log_shard *shard)
+{
+    struct log_content *content;
+    int64_t wait_ms = shard->settings.write_after_ms;
+    while ((content = first_due(shard, &shard->dirty, wait_ms)) != NULL) {
+        if (may_gather(content->log)) {
+            list_remove(&content->dirty);
+            list_push_back(&shard->gathering, &content->dirty);
+        } else {
+            log_write_submit(content->log);
+        }
+    }
+    /* What is not written cannot leave memory, most of which is for readers. */
+    bool has_room = shard->unwritten_bytes <= shard->settings.tail_budget_bytes / GATHERED_PART
+        && !is_far_over(shard);
+    wait_ms *= has_room ? UNREAD_PATIENCE : 1;
+    while ((content = first_due(shard, &shard->gathering, wait_ms)) != NULL) {
+        log_write_submit(content->log);
+    }
 }
 
 void partition_log_trim(struct log_shard *shard)

@@ -344,6 +344,7 @@ struct log_shard *log_shard_new(struct log_writer *writer,
     list_init(&shard->finished);
     list_init(&shard->open_handles);
     list_init(&shard->dirty);
+    list_init(&shard->gathering);
     list_init(&shard->tails);
     return shard;
 }
@@ -352,6 +353,7 @@ void log_shard_free(struct log_shard *shard)
 {
     assert(list_is_empty(&shard->finished) && shard->job_count == 0);
     assert(list_is_empty(&shard->dirty) && list_is_empty(&shard->tails));
+    assert(list_is_empty(&shard->gathering) && shard->unwritten_bytes == 0);
     assert(shard->open_count == 0 && shard->tail_bytes == 0);
     pthread_mutex_destroy(&shard->lock);
     free(shard);

@@ -85,7 +85,8 @@ struct log_shard_settings {
     size_t tail_budget_bytes;  /* batches kept in memory for readers, all logs of the shard
                                   together; 0 means 32 MiB */
     size_t open_file_limit;    /* cached descriptors of the shard's logs; 0 means 512 */
-    uint32_t write_after_ms;   /* a batch waits at most this long for company; 0 means 200 */
+    uint32_t write_after_ms;   /* a batch waits this long for company, in a log without readers
+                                  up to 16 times as long; 0 means 200 */
     size_t write_after_bytes;  /* or until the log has this much; 0 means 256 KiB */
     size_t sync_after_bytes;   /* a file is synced when this much of it is not; 0 means 4 MiB */
     size_t direct_from_bytes;  /* of a log without readers, a write of this much goes past the page

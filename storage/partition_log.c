@@ -198,6 +198,7 @@ void log_content_free(struct partition_log *log)
     log_write_orphan(log);
     log_end_waiters(log, STATUS_CLOSED);
     log->shard->tail_bytes -= content->tail.bytes;
+    log->shard->unwritten_bytes -= content->unwritten_bytes;
     log_tail_free(&content->tail);
     log_content_drop_segments(log, content->segment_count);
     if (list_contains(&content->dirty)) {
@@ -405,6 +406,7 @@ enum status partition_log_append(struct partition_log *log, struct slice batch, 
     segment->touched_ms = now_ms;
     content->size_bytes += batch.length;
     content->unwritten_bytes += batch.length;
+    log->shard->unwritten_bytes += batch.length;
     log->next_offset = batch_last_offset(&header) + 1;
     note_unsynced(log, &header, now_ms);
     touch_tail(log, now_ms);
