@@ -154,6 +154,7 @@ void raft_peer_lost(struct raft *raft, int32_t node, bool hold)
         if (peer->state == RAFT_PEER_REPLICATE) {
             raft_begin_probe(raft, peer, peer->match, true); /* until its next answer */
         }
+        raft_spares_end(raft);
         raft_wake(raft);
     } else if (raft->leader == node) {
         leader_lost(raft, hold);

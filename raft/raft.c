@@ -23,7 +23,7 @@ const struct raft_limits raft_limits_default = {
     .uncommitted_bytes = 64 << 20,
     .reads = 1024,
     .eager_commit = false,
-    .spares_wait = false,
+    .busy_commits = 0,
 };
 
 static void check_limits(const struct raft_limits *limits)
@@ -215,6 +215,7 @@ static void tick_leader(struct raft *raft)
     raft_transfer_tick(raft);
     check_quorum(raft);
     if (raft->role == RAFT_LEADER && ++raft->heartbeat_elapsed >= raft->limits->heartbeat_ticks) {
+        raft_spares_end(raft);
         raft_send_heartbeats(raft);
     }
 }
@@ -334,6 +335,9 @@ static enum raft_result handle(struct raft *raft, const struct raft_event *event
         return RAFT_OK;
     case RAFT_EVENT_REJOIN:
         rejoin(raft);
+        return RAFT_OK;
+    case RAFT_EVENT_LINGERED:
+        raft_spares_lingered(raft);
         return RAFT_OK;
     }
     assert(false); /* the caller made up an event */

@@ -134,6 +134,7 @@ enum raft_event_kind {
     RAFT_EVENT_PEER_BACK,      /* node: it can be reached again after PEER_LOST */
     RAFT_EVENT_WITHDRAW,       /* storage offline or damaged: resign, neither campaign nor vote */
     RAFT_EVENT_REJOIN,         /* undo WITHDRAW; what was forgotten is made up for */
+    RAFT_EVENT_LINGERED,       /* the time since LINGER is over: spares get what waits for them */
 };
 
 struct raft_event {
@@ -147,7 +148,7 @@ struct raft_event {
              * none are taken; they get consecutive indexes, see RAFT_ACTION_APPEND. */
             const struct slice *payloads;
             size_t count;
-            bool at_once; /* no peer waits (spares_wait): more copies are wanted than commit it */
+            bool at_once; /* for spares too: more copies are wanted than commit it */
         } propose;
         struct {
             /* PERSISTED: the `term` and `last` of the RAFT_ACTION_APPEND that is durable now. */
@@ -218,6 +219,7 @@ enum raft_action_kind {
     RAFT_ACTION_TRANSFER_FAILED, /* node: it did not take over in time; proposals work again */
     RAFT_ACTION_SLEEP,           /* the group needs no more ticks: see raft_needs_ticks() */
     RAFT_ACTION_WAKE,            /* the group needs ticks again */
+    RAFT_ACTION_LINGER,          /* entries wait for a spare: feed LINGERED, well within a tick */
 };
 
 struct raft_action {
@@ -290,8 +292,8 @@ struct raft_limits {
     uint32_t reads;             /* READ gives RAFT_FULL above */
     bool eager_commit;          /* tell idle peers at once what is committed, not with the next
                                  * heartbeat: one message more per commit, for the metadata log */
-    bool spares_wait;           /* a peer that others are ahead of, enough to commit without it,
-                                 * gets little things together, when the ones before are written */
+    uint8_t busy_commits;       /* from so many commits between two heartbeats on, peers that these
+                                 * do without get entries together (LINGER); 0 = never */
 };
 
 /* Sensible values for ticks of about 100 ms. */

@@ -38,33 +38,6 @@ static bool pipeline_full(const struct raft *raft, const struct raft_peer *peer)
                raft->limits->inflight_bytes;
 }
 
-/* A voter that has at least as much as the peer with this place; of two that have the same the
- * first one counts. */
-static bool is_ahead(const struct raft *raft, const struct raft_peer *other, uint64_t place)
-{
-    const struct raft_peer *peer = &raft->peers[place];
-    assert(place < raft->peer_count);
-    if (other == NULL) {
-        return true;
-    }
-    bool has_it = other->match > peer->match || (other->match == peer->match && other < peer);
-    return has_it && other->state == RAFT_PEER_REPLICATE && other->active;
-}
-
-/* Little for a peer that nobody waits for stays here while it writes what it got before: by then
- * there is more, and one message, one write and one answer do for all of it. Not where each entry
- * follows on the commit of the one before: of two peers the first one to answer is quicker. */
-static bool can_wait(const struct raft *raft, const struct raft_peer *peer, uint64_t end)
-{
-    if (!raft->limits->spares_wait || raft->at_once || peer->next - 1 == peer->match) {
-        return false;
-    }
-    bool is_all = end == raft_window_last(&raft->window) && end > raft->commit + 1;
-    uint64_t bytes = raft_window_bytes(&raft->window, peer->next - 1, end);
-    return is_all && bytes < raft->limits->message_bytes / 4 &&
-           raft_has_quorum(raft, is_ahead, (uint64_t)(peer - raft->peers));
-}
-
 static void emit_append(struct raft *raft, struct raft_peer *peer, uint64_t end)
 {
     uint64_t before = peer->next - 1;
@@ -106,7 +79,7 @@ void raft_send_append(struct raft *raft, struct raft_peer *peer, bool even_if_em
         bool is_empty = end < peer->next;
         if (is_empty ? !even_if_empty
                      : peer->state == RAFT_PEER_REPLICATE &&
-                           (pipeline_full(raft, peer) || can_wait(raft, peer, end))) {
+                           (pipeline_full(raft, peer) || raft_spare_waits(raft, peer, end))) {
             return;
         }
         emit_append(raft, peer, end);
@@ -178,6 +151,7 @@ void raft_append_own(struct raft *raft, enum raft_entry_kind kind, struct slice 
                                .payload = payload};
     raft_window_append(&raft->window, &entry);
     if (kind == RAFT_ENTRY_CONFIGURATION) {
+        raft->due = entry.index; /* it may need another majority than the latest commit */
         raft_adopt_configuration(raft, &entry);
     }
 }
@@ -214,7 +188,7 @@ enum raft_result raft_propose(struct raft *raft, const struct slice *payloads, s
     if (bytes > raft->limits->uncommitted_bytes && raft->commit < last) {
         return RAFT_FULL;
     }
-    raft->at_once = at_once;
+    raft->due = at_once ? last + count : raft->due;
     for (size_t i = 0; i < count; i++) {
         raft_append_own(raft, RAFT_ENTRY_DATA, payloads[i]);
     }
@@ -231,6 +205,8 @@ void raft_begin_leading(struct raft *raft)
     raft->heartbeat_elapsed = 0;
     raft->by_order = false;
     raft->round = 0;
+    raft->due = 0;
+    raft->commits = 0;
     assert(raft->read_count == 0 && raft->transfer_to == RAFT_NO_NODE);
     raft_free_peers(raft);
     raft_rebuild_peers(raft, raft_window_last(&raft->window) + 1);
@@ -393,6 +369,7 @@ void raft_commit_to(struct raft *raft, uint64_t index)
     action->commit.last = index;
     raft->commit = index;
     if (raft->role == RAFT_LEADER) {
+        raft_spares_count(raft);
         raft_continue_change(raft);
     }
 }

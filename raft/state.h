@@ -2,7 +2,7 @@
  *
  * One file per concept works on it: raft.c (life and dispatch), election.c, replication.c (the
  * leader's side of the log), follower.c (the other side), membership.c, transfer.c, read.c,
- * hibernation.c and snapshot.c. Each step sets `out`; what they decide goes there.
+ * spares.c, hibernation.c and snapshot.c. Each step sets `out`; what they decide goes there.
  */
 #ifndef OTTLA_RAFT_STATE_H
 #define OTTLA_RAFT_STATE_H
@@ -34,6 +34,7 @@ struct raft_peer {
     bool asleep;  /* answered the current call to rest */
     bool gone;    /* dead for a while: the group may rest without it */
     bool withdrawn; /* did not say that it may vote */
+    bool spare;   /* the latest commit did without it: see spares.c */
     uint64_t match;
     uint64_t next;        /* the first entry that was not sent */
     uint64_t probe;       /* PROBE: the index that the latest probe asks about */
@@ -70,6 +71,7 @@ struct raft {
     uint64_t acked;          /* follower: told the leader so up to here */
     uint64_t truncated_term; /* PERSISTED notices from before this term are void */
     uint64_t floor;          /* leader: its last index when it was elected, with the no-op */
+    uint64_t due;            /* leader: entries up to here wait for no spare */
 
     uint64_t random;
     uint64_t round;      /* leader: heartbeat rounds so far */
@@ -95,7 +97,8 @@ struct raft {
     bool forgot;
     bool asleep;
     bool by_order; /* candidate: told to by the leader (§3.10) */
-    bool at_once; /* leader: of the latest proposal; no peer waits */
+    uint8_t commits; /* leader: since all peers began level, up to busy_commits */
+    bool lingers; /* LINGERED is to come */
     bool vote_sent; /* candidate: own vote is durable and the requests are out */
 
     uint8_t told_role; /* the latest ROLE action */
@@ -188,6 +191,17 @@ void raft_handle_heartbeat_reply(struct raft *raft, const struct raft_message *m
 void raft_advance_commit(struct raft *raft);
 /* Raises the commit index (any role) and does what follows from it. */
 void raft_commit_to(struct raft *raft, uint64_t index);
+
+/* ---- spares.c (leader) ---- */
+
+/* Whether the entries from peer->next to `end` stay here for now; then LINGERED is asked for. */
+bool raft_spare_waits(struct raft *raft, const struct raft_peer *peer, uint64_t end);
+/* The commit index has risen: notes who had no part in that. */
+void raft_spares_count(struct raft *raft);
+/* The event LINGERED, in any role. */
+void raft_spares_lingered(struct raft *raft);
+/* Nobody is a spare any more, and what waits leaves. */
+void raft_spares_end(struct raft *raft);
 
 /* ---- follower.c ---- */
 

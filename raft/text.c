@@ -154,6 +154,9 @@ size_t raft_action_text(const struct raft_action *action, char *text, size_t siz
     case RAFT_ACTION_WAKE:
         add(&line, "wake");
         break;
+    case RAFT_ACTION_LINGER:
+        add(&line, "linger");
+        break;
     }
     return line.length;
 }
@@ -172,9 +175,10 @@ size_t raft_event_text(const struct raft_event *event, char *text, size_t size)
     static const char *const names[] = {
         "?",        "start", "tick",     "message",       "propose",  "persisted",
         "saved",    "change", "transfer", "read",         "campaign", "snapshot-done",
-        "restored", "peer-lost", "withdraw", "rejoin"};
+        "restored", "peer-lost", "peer-gone", "peer-back", "withdraw", "rejoin", "lingered"};
+    _Static_assert(sizeof names / sizeof *names == RAFT_EVENT_LINGERED + 1, "a name for each");
     struct line line = line_begin(text, size);
-    add(&line, "%s", event->kind <= RAFT_EVENT_REJOIN ? names[event->kind] : "?");
+    add(&line, "%s", event->kind <= RAFT_EVENT_LINGERED ? names[event->kind] : "?");
     switch ((enum raft_event_kind)event->kind) {
     case RAFT_EVENT_MESSAGE:
         add(&line, " ");

@@ -44,6 +44,7 @@ enum raft_result raft_transfer(struct raft *raft, int32_t node)
     raft->transfer_to = peer->id;
     raft->transfer_elapsed = 0;
     raft_wake(raft);
+    raft_spares_end(raft);
     raft_send_append(raft, peer, false);
     raft_transfer_progress(raft, peer);
     return RAFT_OK;

@@ -30,6 +30,7 @@
 #include "broker/group/group_window.h"
 #include "broker/group/in_sync.h"
 #include "broker/group/install.h"
+#include "broker/group/linger.h"
 #include "broker/group/partition.h"
 #include "broker/group/proposals.h"
 #include "broker/group/replicas.h"
@@ -176,6 +177,9 @@ static void send_out(struct group *group, struct raft_action *action)
         action->message.note = group->move;
         peers_send(group->shard, group->id, &action->message,
                    expected_place(group, &action->message));
+        break;
+    case RAFT_ACTION_LINGER:
+        linger_begin(group);
         break;
     case RAFT_ACTION_SAVE:
         group_journal_save(group, action->save.term, action->save.voted_for);
@@ -602,6 +606,7 @@ void group_close(struct group *group, bool deleted)
     }
     group->closed = true;
     elections_leave(group);
+    linger_leave(group);
     group->io_pending++; /* held: what ends with the logs must not free the group under our hands */
     install_end_pause(group);
     proposals_fail(group, STATUS_CLOSED);

@@ -87,6 +87,7 @@ struct group {
     struct list_link dirty;           /* in the shard's groups with something to checkpoint */
     struct list_link ticking;         /* in the shard's groups that need ticks */
     struct list_link election;        /* in the shard's groups whose election waits (elections.h) */
+    struct list_link lingering;       /* in the shard's groups with entries for spares (linger.h) */
     struct list_link moving;          /* in the shard's groups that move (group_move.h) */
     struct in_sync *in_sync;          /* of the replicas, while it is led here (in_sync.h) */
     int32_t move;                     /* the number of its move; 0: it stays */

@@ -26,7 +26,7 @@
 #include "io/clock.h"
 
 enum { CHECKPOINTS_PER_TICK = 64, AHEAD_AT_ONCE = 4 };
-enum { HEARTBEAT_TICKS = 2, HIBERNATE_TICKS = 40 };
+enum { HEARTBEAT_TICKS = 2, HIBERNATE_TICKS = 40, BUSY_COMMITS = 4 };
 
 /* On the writer's thread: some of the shard's jobs have ended. */
 struct drain_mail {
@@ -57,7 +57,8 @@ static struct raft_limits group_limits(const struct config *config)
     limits.heartbeat_ticks = HEARTBEAT_TICKS;
     limits.hibernate_ticks = HIBERNATE_TICKS;
     limits.uncommitted_bytes = UINT32_MAX;
-    limits.spares_wait = true;
+    limits.busy_commits =
+        config_int(config, CONFIG_OTTLA_REPLICA_LINGER_MS) > 0 ? BUSY_COMMITS : 0;
     return limits;
 }
 
@@ -66,7 +67,7 @@ static struct raft_limits metadata_limits(const struct config *config)
 {
     struct raft_limits limits = group_limits(config);
     limits.eager_commit = true;
-    limits.spares_wait = false;
+    limits.busy_commits = 0;
     limits.hibernate_ticks = 0;
     return limits;
 }
@@ -97,6 +98,7 @@ void replicas_open(struct replicas *replicas, struct shard *shard, struct log_wr
     early_init(&replicas->early);
     admission_init(replicas);
     elections_init(&replicas->elections, (int)config_long(config, CONFIG_OTTLA_ELECTIONS_MAX));
+    linger_init(&replicas->linger, (uint32_t)config_int(config, CONFIG_OTTLA_REPLICA_LINGER_MS));
     list_init(&replicas->writes);
     replicas->submit.run = group_journal_submit;
     list_init(&replicas->dirty);

@@ -17,6 +17,7 @@
 #include "broker/group/early.h"
 #include "broker/group/elections.h"
 #include "broker/group/group.h"
+#include "broker/group/linger.h"
 #include "broker/net/shard.h"
 #include "raft/raft.h"
 #include "storage/journal.h"
@@ -59,6 +60,7 @@ struct replicas {
     struct list dirty;                /* groups with something to checkpoint, oldest first */
     struct list ticking;              /* groups that need Raft's ticks */
     struct elections elections;
+    struct lingering linger;
     struct list unread;               /* groups that are to be opened again (unread.h) */
     struct list moving;               /* groups that move to other replicas (group_move.h) */
     uint64_t next_balance_ms;         /* of leaders; 0: the time has not begun */

@@ -123,6 +123,22 @@ static void check_proposal(const struct group *group, struct view payload)
                   " to a batch behind %" PRId64, group->id, offset, end);
 }
 
+/* A peer that has nothing to do gets what it lacks at once, or by a timer that runs. */
+static void check_lingering(const struct group *group)
+{
+    size_t count;
+    const struct raft_member *members = raft_members(group->raft, &count);
+    bool is_timed = list_contains(&group->lingering) && group->shard->replicas->linger.timer.set;
+    for (size_t i = 0; i < count && !is_timed; i++) {
+        struct raft_peer_info peer;
+        bool is_idle = raft_peer_info(group->raft, members[i].id, &peer) &&
+                       peer.state == RAFT_PEER_REPLICATE && peer.next_index == peer.match_index + 1;
+        world_require(!is_idle || peer.match_index == raft_last_index(group->raft),
+                      "group %" PRIu64 ": entries wait for node %d, and no timer runs", group->id,
+                      members[i].id);
+    }
+}
+
 enum raft_result __real_group_propose(struct group *group, struct slice payload,
                                       struct proposal *proposal);
 enum raft_result __wrap_group_propose(struct group *group, struct slice payload,
@@ -132,6 +148,7 @@ enum raft_result __wrap_group_propose(struct group *group, struct slice payload,
                                       struct proposal *proposal)
 {
     if (raft_role(group->raft) == RAFT_LEADER) {
+        check_lingering(group);
         check_proposal(group, slice_view(payload));
     }
     return __real_group_propose(group, payload, proposal);

@@ -152,6 +152,10 @@ static void unit(struct cluster *cluster)
         if (!runs(cluster, node)) {
             continue;
         }
+        if (node->lingers && rng_below(&cluster->rng, TICK_UNITS / 2) == 0) {
+            node->lingers = false;
+            node_event(cluster, node, (struct raft_event){.kind = RAFT_EVENT_LINGERED});
+        }
         node_disk(cluster, node);
         if (cluster->now % TICK_UNITS == i) {
             tick(cluster, node);

@@ -23,6 +23,7 @@ static void draw_limits(struct cluster *cluster)
     cluster->limits.uncommitted_bytes = 2000 + rng_below(rng, 20000);
     cluster->limits.reads = 8;
     cluster->limits.eager_commit = rng_below(rng, 2) == 0;
+    cluster->limits.busy_commits = (uint8_t)rng_below(rng, 3);
 }
 
 void plan_draw(struct cluster *cluster)

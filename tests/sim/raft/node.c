@@ -128,6 +128,9 @@ static void act(struct cluster *cluster, struct node *node, const struct raft_ac
     case RAFT_ACTION_MEMBERS:
         cluster->changes++;
         break;
+    case RAFT_ACTION_LINGER:
+        node->lingers = true;
+        break;
     case RAFT_ACTION_READ_FAILED:
     case RAFT_ACTION_TRANSFER_FAILED:
     case RAFT_ACTION_WAKE:

@@ -81,6 +81,7 @@ struct node {
     int32_t id;
     bool up;
     bool withdrawn;
+    bool lingers;       /* it is owed LINGERED */
     bool damaged;       /* lost entries it had acknowledged; forgetful until they are back */
     uint64_t rejoin_at; /* the last index of the leader it followed first; 0 = none yet */
     uint64_t strike_at; /* 0 = not to be struck; see faults.c */

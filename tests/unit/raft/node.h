@@ -72,22 +72,16 @@ static inline void node_message(struct node *node, struct raft_message message)
     node_step(node, (struct raft_event){.kind = RAFT_EVENT_MESSAGE, .message = &message});
 }
 
-/* Proposes one payload with this text; `at_once`: no peer waits for it. */
-static inline void node_propose_to(struct node *node, const char *text, bool at_once)
+/* Proposes one payload with this text. */
+static inline void node_propose(struct node *node, const char *text)
 {
     struct block *block = block_copy(view_text(text));
     struct slice payload = slice_of(block, 0, strlen(text));
     struct raft_event event = {.kind = RAFT_EVENT_PROPOSE};
     event.propose.payloads = &payload;
     event.propose.count = 1;
-    event.propose.at_once = at_once;
     node_step(node, event);
     block_unref(block);
-}
-
-static inline void node_propose(struct node *node, const char *text)
-{
-    node_propose_to(node, text, false);
 }
 
 /* The nth action of this kind of the latest step (0 = first), or null. */

@@ -71,43 +71,117 @@ static bool sends(const struct node *node, int32_t to, uint64_t first, uint64_t 
            message->index + message->entry_count == last;
 }
 
-/* A leader whose spare peers wait. */
-static void open_patient(struct node *node)
+static void commit_with(struct node *node, int32_t peer, uint64_t index)
+{
+    node_persisted(node, 1, index);
+    answer(node, peer, index);
+    ck_assert_uint_eq(raft_commit_index(node->raft), index);
+}
+
+static void propose_to_both(struct node *node, uint64_t index)
+{
+    node_propose(node, "a");
+    ck_assert(sends(node, 2, index, index) && sends(node, 3, index, index));
+}
+
+/* A busy leader that has committed two entries with node 2; the third one waits for node 3. */
+static void open_with_spare(struct node *node)
 {
     static struct raft_limits limits;
     limits = raft_limits_default;
-    limits.spares_wait = true;
+    limits.busy_commits = 2;
+    limits.message_bytes = 8 * (1 + sizeof(struct raft_entry));
     open_leader(node, &limits);
+    for (uint64_t index = 1; index <= 2; index++) {
+        propose_to_both(node, index);
+        commit_with(node, 2, index);
+        answer(node, 3, index);
+    }
+    node_propose(node, "a");
+    ck_assert(sends(node, 2, 3, 3) && node_sent(node, RAFT_APPEND, 3) == NULL);
+    ck_assert_ptr_nonnull(node_find(node, RAFT_ACTION_LINGER, 0));
 }
 
-START_TEST(who_is_not_waited_for_gets_several_at_once)
+START_TEST(a_spare_gets_what_has_lingered_together)
 {
     struct node node;
-    open_patient(&node);
+    open_with_spare(&node);
+    commit_with(&node, 2, 3);
     node_propose(&node, "a");
-    ck_assert(sends(&node, 2, 1, 1) && sends(&node, 3, 1, 1));
-    for (uint64_t i = 2; i <= 4; i++) {
-        node_propose(&node, "b");
-        ck_assert(sends(&node, 2, i, i) && node_sent(&node, RAFT_APPEND, 3) == NULL);
-    }
-    answer(&node, 3, 1); /* now it is ahead */
-    ck_assert(sends(&node, 3, 2, 4));
-    node_propose(&node, "c");
-    ck_assert(sends(&node, 3, 5, 5) && node_sent(&node, RAFT_APPEND, 2) == NULL);
-    answer(&node, 2, 4);
-    ck_assert(sends(&node, 2, 5, 5));
+    ck_assert_ptr_null(node_find(&node, RAFT_ACTION_LINGER, 0));
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_LINGERED});
+    ck_assert(sends(&node, 3, 3, 4) && node_sent(&node, RAFT_APPEND, 2) == NULL);
+    node_propose(&node, "a");
+    ck_assert_ptr_nonnull(node_find(&node, RAFT_ACTION_LINGER, 0));
     node_close(&node);
 }
 END_TEST
 
-START_TEST(nobody_waits_where_more_copies_are_wanted)
+START_TEST(half_a_message_does_not_linger)
 {
     struct node node;
-    open_patient(&node);
-    for (uint64_t i = 1; i <= 3; i++) {
-        node_propose_to(&node, "a", true);
-        ck_assert(sends(&node, 2, i, i) && sends(&node, 3, i, i));
+    open_with_spare(&node);
+    for (int i = 4; i <= 6; i++) {
+        node_propose(&node, "a");
     }
+    ck_assert(sends(&node, 3, 3, 6));
+    node_close(&node);
+}
+END_TEST
+
+START_TEST(a_spare_takes_the_place_of_a_peer_that_falls_back)
+{
+    struct node node;
+    open_with_spare(&node);
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_LINGERED});
+    commit_with(&node, 3, 3);
+    node_propose(&node, "a");
+    ck_assert(sends(&node, 3, 4, 4) && node_sent(&node, RAFT_APPEND, 2) == NULL);
+    node_close(&node);
+}
+END_TEST
+
+START_TEST(nobody_is_a_spare_while_the_leaders_disk_is_behind)
+{
+    struct node node;
+    open_with_spare(&node);
+    answer(&node, 2, 3);
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_LINGERED});
+    answer(&node, 3, 3);
+    propose_to_both(&node, 4);
+    node_close(&node);
+}
+END_TEST
+
+START_TEST(all_begin_level_with_the_heartbeat_timer)
+{
+    struct node node;
+    open_with_spare(&node);
+    for (uint32_t i = 0; i < raft_limits_default.heartbeat_ticks; i++) {
+        node_tick(&node);
+    }
+    ck_assert(sends(&node, 3, 3, 3));
+    commit_with(&node, 2, 3);
+    propose_to_both(&node, 4);
+    node_close(&node);
+}
+END_TEST
+
+static const struct raft_member without_two[] = {{1, RAFT_VOTER}, {3, RAFT_VOTER}};
+static const struct slice nothing;
+static const struct raft_event needs_three[] = {
+    {.kind = RAFT_EVENT_PEER_LOST, .node = 2},
+    {.kind = RAFT_EVENT_TRANSFER, .node = 3},
+    {.kind = RAFT_EVENT_CHANGE_MEMBERS, .change = {without_two, 2}},
+    {.kind = RAFT_EVENT_PROPOSE, .propose = {.payloads = &nothing, .count = 1, .at_once = true}},
+};
+
+START_TEST(a_spare_that_is_needed_gets_everything_at_once)
+{
+    struct node node;
+    open_with_spare(&node);
+    node_step(&node, needs_three[_i]);
+    ck_assert(sends(&node, 3, 3, raft_last_index(node.raft)));
     node_close(&node);
 }
 END_TEST
@@ -237,8 +311,13 @@ int main(void)
     Suite *suite = suite_create("replication");
     TCase *tests = tcase_create("replication");
     tcase_add_test(tests, pipeline_is_bounded_by_bytes_and_each_message_too);
-    tcase_add_test(tests, who_is_not_waited_for_gets_several_at_once);
-    tcase_add_test(tests, nobody_waits_where_more_copies_are_wanted);
+    tcase_add_test(tests, a_spare_gets_what_has_lingered_together);
+    tcase_add_test(tests, half_a_message_does_not_linger);
+    tcase_add_test(tests, a_spare_takes_the_place_of_a_peer_that_falls_back);
+    tcase_add_test(tests, nobody_is_a_spare_while_the_leaders_disk_is_behind);
+    tcase_add_test(tests, all_begin_level_with_the_heartbeat_timer);
+    tcase_add_loop_test(tests, a_spare_that_is_needed_gets_everything_at_once, 0,
+                        sizeof needs_three / sizeof *needs_three);
     tcase_add_test(tests, entries_of_all_messages_stay_valid_while_the_list_grows);
     tcase_add_test(tests, majority_without_the_leaders_own_disk_commits);
     tcase_add_test(tests, answers_that_cannot_be_are_ignored);
