@@ -69,6 +69,14 @@ void connection_register_bound(struct connection_register *reg, uint32_t limit,
     pthread_mutex_unlock(&reg->lock);
 }
 
+bool connection_register_is_empty(struct connection_register *reg)
+{
+    pthread_mutex_lock(&reg->lock);
+    bool is_empty = reg->count == 0;
+    pthread_mutex_unlock(&reg->lock);
+    return is_empty;
+}
+
 void connection_register_free(struct connection_register *reg)
 {
     struct address_count *entry;

@@ -7,6 +7,7 @@
 #define OTTLA_BROKER_NET_ACCEPTOR_H
 
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/status.h"
@@ -47,6 +48,9 @@ void connection_register_init(struct connection_register *reg, uint32_t limit,
 /* Other bounds from now on. Who is connected stays. Any thread. */
 void connection_register_bound(struct connection_register *reg, uint32_t limit,
                                uint32_t limit_per_address);
+
+/* Whether no client is connected, on any shard or on its way to one. Any thread. */
+bool connection_register_is_empty(struct connection_register *reg);
 
 /* Releases it; every connection is gone. */
 void connection_register_free(struct connection_register *reg);

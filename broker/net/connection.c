@@ -715,7 +715,6 @@ void connections_tick(struct shard *shard, uint64_t now_ms)
 
 bool connections_drain(struct shard *shard, bool all)
 {
-    bool none_left = true;
     uint64_t now_ms = clock_monotonic_ms();
     assert(atomic_load(&shard->broker->stopping));
     struct list_link *next;
@@ -729,11 +728,9 @@ bool connections_drain(struct shard *shard, bool all)
         acknowledge_now(connection);
         if (connection->active_ms + QUIET_MS <= now_ms && is_idle(connection)) {
             connection_close(connection, NULL);
-        } else {
-            none_left = false;
         }
     }
-    return none_left;
+    return connection_register_is_empty(&shard->broker->connection_register);
 }
 
 void connections_close_all(struct shard *shard)

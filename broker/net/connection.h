@@ -137,8 +137,8 @@ void connections_tick(struct shard *shard, uint64_t now_ms);
 
 /* The broker stops: clients' connections close where no request crosses that: together with the
  * answer behind which nothing is under way, or when they have been quiet for 100 ms; those that
- * came late only when `all` is set. Returns whether none is left; otherwise it is to be asked
- * again. */
+ * came late only when `all` is set. Returns whether none is left on any shard, as each may need
+ * this one for its requests; otherwise it is to be asked again. */
 bool connections_drain(struct shard *shard, bool all);
 
 /* Closes all connections of the shard, at the end. */

@@ -117,6 +117,29 @@ def test_a_stop_waits_for_what_the_clients_kernel_holds_back():
         cluster.start(1)
 
 
+def test_no_shard_stops_while_another_has_a_client():
+    """Its requests need the shards of their partitions. This client has always begun the next one,
+    so that it stays until the stop waits no longer."""
+    with Cluster(3, overrides={"ottla.shards": 2}) as cluster:
+        cluster.create_on("t", *[[1]] * 8)
+        body = fetch_body([("t", partition, 0) for partition in range(8)])
+        with cluster.connect(1) as client:
+            client.socket.sendall(b"\0")  # the first byte of a request's size
+            for turn in itertools.count():
+                if turn == 5:
+                    cluster[1].process.send_signal(signal.SIGTERM)
+                request, began = client.next_header(FETCH, 5, False) + body, time.monotonic()
+                try:
+                    client.socket.sendall(len(request).to_bytes(3, "big") + request + b"\0")
+                    client.answer(client.correlation)
+                except LOST:
+                    break
+            waited_s = time.monotonic() - began
+        cluster[1].stop_after_signal()
+        cluster.start(1)
+        assert turn >= 5 and waited_s < HAND_OVER_S / 2, "no answer for %.3f s" % waited_s
+
+
 def test_what_comes_behind_a_refused_batch_is_refused_alike():
     """With several batches under way, one may be refused while too few replicas are in sync, and
     the next one come when they are. Told of a gap, a producer begins another epoch and sends again

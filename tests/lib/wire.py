@@ -282,12 +282,15 @@ class Conn:
     def send_raw(self, data):
         self.socket.sendall(struct.pack(">i", len(data)) + data)
 
-    def send_body(self, key, version, body, flexible):
-        """A request whose body is given as bytes."""
+    def next_header(self, key, version, flexible):
         self.correlation += 1
         name = self.client_id.encode()
-        self.send_raw(struct.pack(">hhih", key, version, self.correlation, len(name)) + name +
-                      (b"\0" if flexible else b"") + body)
+        return (struct.pack(">hhih", key, version, self.correlation, len(name)) + name +
+                (b"\0" if flexible else b""))
+
+    def send_body(self, key, version, body, flexible):
+        """A request whose body is given as bytes."""
+        self.send_raw(self.next_header(key, version, flexible) + body)
         return self.correlation
 
     def send(self, name, version, **values):
