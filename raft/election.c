@@ -5,6 +5,10 @@
  * else a node that crashed could ask twice in one term with different logs. Likewise a granted
  * vote is answered when SAVED says that it is durable. A node that heard a leader lately ignores
  * requests (§4.2.3), unless the leader itself ordered the election (§3.10).
+ *
+ * When a leader is known to be lost its followers stand in the order of the members, a tick apart.
+ * The first may lack entries, as a spare often does; where it cannot win without the second, that
+ * one's turn comes when it refuses.
  */
 #include "base/planted.h"
 #include "raft/state.h"
@@ -29,6 +33,7 @@ void raft_reset_timer(struct raft *raft)
 {
     uint32_t shortest = raft->limits->election_ticks;
     raft->elapsed = 0;
+    raft->next_in_line = false;
     raft->timeout = shortest + (uint32_t)(draw(raft) % shortest);
 }
 
@@ -153,6 +158,48 @@ void raft_put_off_election(struct raft *raft)
         raft_become_follower(raft, raft->term, RAFT_NO_NODE);
     }
     raft->elapsed = raft->elapsed > raft->timeout ? raft->elapsed : raft->timeout;
+}
+
+/* How many voters come before this node in the order of the members, the lost one left out. */
+static uint32_t rank_without(const struct raft *raft, int32_t lost)
+{
+    uint32_t rank = 0;
+    for (uint32_t i = 0; i < raft->active.count && raft->active.members[i].id != raft->id; i++) {
+        const struct raft_member *member = &raft->active.members[i];
+        rank += member->id != lost && (member->flags & RAFT_VOTER) != 0 ? 1 : 0;
+    }
+    return rank;
+}
+
+/* Whether a majority takes every voter that is left when one is lost. */
+static bool needs_all_others(const struct raft *raft)
+{
+    uint32_t voters = 0;
+    for (uint32_t i = 0; i < raft->active.count; i++) {
+        voters += (raft->active.members[i].flags & RAFT_VOTER) != 0 ? 1 : 0;
+    }
+    return voters / 2 + 1 == voters - 1;
+}
+
+void raft_leader_lost(struct raft *raft, bool hold)
+{
+    int32_t lost = raft->leader;
+    if (raft->role != RAFT_FOLLOWER || lost == RAFT_NO_NODE) {
+        return; /* a leader that is told of itself */
+    }
+    raft_reason(raft, "the leader is lost");
+    raft_become_follower(raft, raft->term, RAFT_NO_NODE);
+    uint32_t rank = rank_without(raft, lost);
+    if (rank == 0 && raft_may_lead(raft) && !hold) {
+        raft_campaign(raft, true);
+    }
+    if (raft->role != RAFT_CANDIDATE) {
+        raft->timeout = 1 + rank < raft->timeout ? 1 + rank : raft->timeout;
+    }
+    if (rank == 0 && raft_may_lead(raft) && hold) {
+        raft_put_off_election(raft);
+    }
+    raft->next_in_line = rank == 1 && needs_all_others(raft);
 }
 
 /* The own vote is durable: it counts now, and the others may hear of it. */
@@ -282,6 +329,9 @@ void raft_handle_vote_request(struct raft *raft, const struct raft_message *mess
     const char *why_not = objection(raft, message);
     if (why_not != NULL) {
         refuse(raft, message, why_not);
+        if (raft->next_in_line && raft->leader == RAFT_NO_NODE && raft_may_lead(raft)) {
+            raft->elapsed = raft->timeout; /* its turn: see raft_awaits_election() */
+        }
     } else if (ask_first) {
         struct raft_message *reply =
             raft_emit_message(raft, RAFT_PRE_VOTE_REPLY, message->from);

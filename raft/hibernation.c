@@ -116,37 +116,6 @@ void raft_rest_answered(struct raft *raft, struct raft_peer *peer,
     raft->asleep = is_complete(raft); /* some may have gone since the call */
 }
 
-/* How many voters come before this node in the order of the members, the lost one left out. */
-static uint32_t rank_without(const struct raft *raft, int32_t lost)
-{
-    uint32_t rank = 0;
-    for (uint32_t i = 0; i < raft->active.count && raft->active.members[i].id != raft->id; i++) {
-        const struct raft_member *member = &raft->active.members[i];
-        rank += member->id != lost && (member->flags & RAFT_VOTER) != 0 ? 1 : 0;
-    }
-    return rank;
-}
-
-static void leader_lost(struct raft *raft, bool hold)
-{
-    int32_t lost = raft->leader;
-    if (raft->role != RAFT_FOLLOWER || lost == RAFT_NO_NODE) {
-        return; /* a leader that is told of itself */
-    }
-    raft_reason(raft, "the leader is lost");
-    raft_become_follower(raft, raft->term, RAFT_NO_NODE);
-    uint32_t rank = rank_without(raft, lost);
-    if (rank == 0 && raft_may_lead(raft) && !hold) {
-        raft_campaign(raft, true);
-    }
-    if (raft->role != RAFT_CANDIDATE) {
-        raft->timeout = 1 + rank < raft->timeout ? 1 + rank : raft->timeout;
-    }
-    if (rank == 0 && raft_may_lead(raft) && hold) {
-        raft_put_off_election(raft);
-    }
-}
-
 void raft_peer_lost(struct raft *raft, int32_t node, bool hold)
 {
     struct raft_peer *peer = raft_find_peer(raft, node);
@@ -157,7 +126,7 @@ void raft_peer_lost(struct raft *raft, int32_t node, bool hold)
         raft_spares_end(raft);
         raft_wake(raft);
     } else if (raft->leader == node) {
-        leader_lost(raft, hold);
+        raft_leader_lost(raft, hold);
     }
 }
 

@@ -97,6 +97,7 @@ struct raft {
     bool forgot;
     bool asleep;
     bool by_order; /* candidate: told to by the leader (§3.10) */
+    bool next_in_line; /* follower of a lost leader: second to stand, and the first needs it */
     uint8_t commits; /* leader: since all peers began level, up to busy_commits */
     bool lingers; /* LINGERED is to come */
     bool vote_sent; /* candidate: own vote is durable and the requests are out */
@@ -136,6 +137,8 @@ void raft_campaign_by_order(struct raft *raft);
 /* The election that is due is held back: neither leads nor asks, the timer stays where it ran
  * out. */
 void raft_put_off_election(struct raft *raft);
+/* This follower's leader is lost: it stands when its turn comes, with `hold` not before it may. */
+void raft_leader_lost(struct raft *raft, bool hold);
 void raft_reset_timer(struct raft *raft);
 void raft_handle_vote_request(struct raft *raft, const struct raft_message *message);
 void raft_handle_vote_reply(struct raft *raft, const struct raft_message *message);

@@ -309,6 +309,41 @@ START_TEST(a_learner_counts_when_it_is_promoted)
 }
 END_TEST
 
+/* Node 3 led and gave this one an entry; node 2, the first in line, asks for its vote. */
+static const struct {
+    int32_t voters[5];
+    size_t count;
+    uint64_t index;      /* node 2 has so much */
+    bool is_due;
+} successions[] = {
+    {{3, 2, 1}, 3, 0, true},
+    {{2, 1, 3, 4}, 4, 0, true},
+    {{3, 2, 1}, 3, 1, false},       /* it gets the vote */
+    {{2, 4, 3, 1}, 4, 0, false},    /* node 4 is next */
+    {{2, 1, 3, 4, 5}, 5, 0, false}, /* it may win with those of 4 and 5 */
+};
+
+START_TEST(the_next_in_line_does_not_wait_for_one_that_cannot_win)
+{
+    struct raft_member members[5];
+    struct node node;
+    for (size_t i = 0; i < successions[_i].count; i++) {
+        members[i] = (struct raft_member){successions[_i].voters[i], RAFT_VOTER};
+    }
+    open_with(&node, members, successions[_i].count);
+    struct raft_entry entry = {.index = 1, .term = 1, .kind = RAFT_ENTRY_NOOP};
+    node_message(&node, (struct raft_message){
+        .kind = RAFT_APPEND, .from = 3, .term = 1, .entries = &entry, .entry_count = 1});
+    ck_assert_uint_eq(raft_last_index(node.raft), 1);
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_PEER_LOST, .node = 3});
+    ck_assert(!raft_awaits_election(node.raft));
+    ask(&node, RAFT_PRE_VOTE, 2, 2, successions[_i].index);
+    ck_assert(node_sent(&node, RAFT_PRE_VOTE_REPLY, 2)->accepted == (successions[_i].index == 1));
+    ck_assert(raft_awaits_election(node.raft) == successions[_i].is_due);
+    node_close(&node);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("voters");
@@ -323,6 +358,8 @@ int main(void)
     tcase_add_test(tests, a_removed_leader_does_not_count_itself_and_goes);
     tcase_add_test(tests, a_removed_node_leads_until_its_removal_is_committed);
     tcase_add_test(tests, a_learner_counts_when_it_is_promoted);
+    tcase_add_loop_test(tests, the_next_in_line_does_not_wait_for_one_that_cannot_win, 0,
+                        sizeof successions / sizeof *successions);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
