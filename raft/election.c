@@ -328,10 +328,10 @@ void raft_handle_vote_request(struct raft *raft, const struct raft_message *mess
     }
     const char *why_not = objection(raft, message);
     if (why_not != NULL) {
-        refuse(raft, message, why_not);
-        if (raft->next_in_line && raft->leader == RAFT_NO_NODE && raft_may_lead(raft)) {
-            raft->elapsed = raft->timeout; /* its turn: see raft_awaits_election() */
+        if (raft->next_in_line && raft_may_lead(raft)) {
+            raft_put_off_election(raft); /* it is due now; the caller says when it may begin */
         }
+        refuse(raft, message, why_not);
     } else if (ask_first) {
         struct raft_message *reply =
             raft_emit_message(raft, RAFT_PRE_VOTE_REPLY, message->from);
