@@ -80,9 +80,11 @@ def venv():
 
 
 def prepare():
-    """Makes the virtual environment if it can be made; whoever needs it hears why not."""
+    """Fetches what the chaos tests need in namespaces that reach no registry, if it can be had;
+    whoever needs it hears why not."""
     try:
         venv()
+        linear()
     except Unavailable:
         return
 
