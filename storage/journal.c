@@ -342,5 +342,20 @@ void journal_read_stats(struct journal *journal, struct journal_stats *stats)
     pthread_mutex_lock(&journal->lock);
     *stats = journal->stats;
     pthread_mutex_unlock(&journal->lock);
-    stats->limit_bytes = journal->ring.file_limit * journal->ring.file_bytes;
+    stats->limit_bytes = journal->ring.limit_bytes;
+}
+
+/* The other half covers frame headers, votes, marks and the reserve of the last file. */
+size_t journal_max_payload_bytes(const struct journal *journal)
+{
+    uint64_t bytes = journal->ring.assured_bytes / 2;
+    return bytes < JOURNAL_PAYLOAD_MAX ? (size_t)bytes : JOURNAL_PAYLOAD_MAX;
+}
+
+/* Copies are requested when three quarters of the ring are in use, and must fit in the rest. */
+size_t journal_max_uncommitted_payload_bytes(const struct journal *journal)
+{
+    uint64_t bytes = journal->ring.limit_bytes / 8;
+    size_t max = journal_max_payload_bytes(journal);
+    return bytes < max ? (size_t)bytes : max;
 }

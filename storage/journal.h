@@ -93,9 +93,9 @@ enum journal_flush {
 
 struct journal_settings {
     const char *directory;     /* made when missing; the parent must exist */
-    uint64_t file_bytes;       /* size of one file of the ring; a multiple of 4096, at least 64 KiB;
-                                  0 means 16 MiB */
-    uint64_t size_bytes;       /* the ring grows up to this, at least three files; 0: 512 MiB */
+    uint64_t file_bytes;       /* size of a new file of the ring; 0 means 16 MiB. Rounded down to a
+                                  multiple of 4096 and to a quarter of size_bytes; min 64 KiB */
+    uint64_t size_bytes;       /* the ring grows up to this, at least four files; 0: 512 MiB */
     enum journal_flush flush;
     uint32_t flush_interval_ms; /* for JOURNAL_FLUSH_INTERVAL; 0 means 1000 */
     uint32_t seal_after_ms;    /* after this long without work one empty frame is written, which
@@ -173,6 +173,17 @@ bool journal_run_once(struct journal *journal, uint64_t now_ms);
 
 /* STATUS_OK while the journal takes writes, else the failure that stopped it. From any thread. */
 enum status journal_status(struct journal *journal);
+
+/* The largest record payload that the journal can always store once earlier records are
+ * checkpointed: 112 MiB with the default settings, at least 6 MiB with any that the broker accepts.
+ * A larger record may fill the ring by itself and block all writers. Constant while the journal is
+ * open. From any thread. */
+size_t journal_max_payload_bytes(const struct journal *journal);
+
+/* The lower limit for a partition group with other replicas: an eighth of the ring. Such a record
+ * stays uncommitted until a majority has it, so it shares the ring with the uncommitted records of
+ * other leaders and, without a majority, with its own copy. From any thread. */
+size_t journal_max_uncommitted_payload_bytes(const struct journal *journal);
 
 /* A snapshot of the counters. From any thread. */
 void journal_read_stats(struct journal *journal, struct journal_stats *stats);

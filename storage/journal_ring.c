@@ -5,6 +5,7 @@
 #include "storage/journal_ring.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +22,8 @@ enum {
     FILL_AHEAD_BYTES = 4 * 1024 * 1024,
     DEFAULT_FILE_BYTES = 16 * 1024 * 1024,
     DEFAULT_FILES = 32,
-    FILES_MIN = 3
+    FILES_MIN = 4, /* the oldest needed file, the spare one, and two for a large record */
+    FILE_BYTES_MIN = 16 * JOURNAL_PAGE
 };
 
 void journal_ring_name(uint32_t number, char name[JOURNAL_NAME_MAX])
@@ -238,15 +240,53 @@ static enum status open_files(struct journal_ring *ring)
     return status;
 }
 
+/* The configured file size in whole pages, reduced so that FILES_MIN files fit the journal. */
+static uint64_t effective_file_bytes(uint64_t configured, uint64_t size_bytes)
+{
+    uint64_t bytes = configured < size_bytes / FILES_MIN ? configured : size_bytes / FILES_MIN;
+    bytes = bytes < FILE_BYTES_MIN ? FILE_BYTES_MIN : bytes - bytes % JOURNAL_PAGE;
+    if (bytes != configured) {
+        log_info("journal", "Using journal.file.bytes=%" PRIu64 " instead of %" PRIu64 ": a file "
+            "is a multiple of %d bytes and at most 1/%d of journal.size.bytes.", bytes, configured,
+            JOURNAL_PAGE, FILES_MIN);
+    }
+    return bytes;
+}
+
+/* Sets file_limit and assured_bytes. Existing files keep the size they were created with. Smaller
+ * ones count with that size, so that the ring can still grow to `size_bytes`. */
+static void set_limits(struct journal_ring *ring, uint64_t size_bytes)
+{
+    uint64_t count = 0;
+    uint64_t counted = 0;
+    uint64_t total = 0;
+    uint64_t largest[2] = {ring->file_bytes, ring->file_bytes};
+    for (uint32_t i = 0; i < ring->file_count; i++) {
+        uint64_t bytes = ring->files[i].file == NULL ? 0 : ring->files[i].size_bytes + JOURNAL_PAGE;
+        count += bytes > 0;
+        counted += bytes < ring->file_bytes ? bytes : ring->file_bytes;
+        total += bytes;
+        if (bytes > largest[1]) {
+            largest[1] = bytes < largest[0] ? bytes : largest[0];
+            largest[0] = bytes < largest[0] ? largest[0] : bytes;
+        }
+    }
+    uint64_t limit = count + (size_bytes > counted ? (size_bytes - counted) / ring->file_bytes : 0);
+    limit = limit < FILES_MIN ? FILES_MIN : limit;
+    limit = limit > JOURNAL_RING_FILES_MAX ? JOURNAL_RING_FILES_MAX : limit;
+    ring->file_limit = (uint32_t)limit;
+    ring->limit_bytes = total + (limit - count) * ring->file_bytes;
+    uint64_t unusable = largest[0] + largest[1];
+    ring->assured_bytes = ring->limit_bytes > unusable ? ring->limit_bytes - unusable : 0;
+}
+
 enum status journal_ring_open(struct journal_ring *ring, const struct journal_settings *settings)
 {
     *ring = (struct journal_ring){.flush = settings->flush, .direct = true};
-    ring->file_bytes = settings->file_bytes == 0 ? DEFAULT_FILE_BYTES : settings->file_bytes;
-    assert(ring->file_bytes % JOURNAL_PAGE == 0 && ring->file_bytes >= 16 * JOURNAL_PAGE);
-    uint64_t files = settings->size_bytes == 0 ? DEFAULT_FILES
-                                               : settings->size_bytes / ring->file_bytes;
-    files = files < FILES_MIN ? FILES_MIN : files;
-    ring->file_limit = files > JOURNAL_RING_FILES_MAX ? JOURNAL_RING_FILES_MAX : (uint32_t)files;
+    uint64_t configured = settings->file_bytes == 0 ? DEFAULT_FILE_BYTES : settings->file_bytes;
+    uint64_t size_bytes = settings->size_bytes == 0 ? DEFAULT_FILES * configured
+                                                    : settings->size_bytes;
+    ring->file_bytes = effective_file_bytes(configured, size_bytes);
     int length = snprintf(ring->directory, sizeof ring->directory, "%s", settings->directory);
     assert(length > 0 && (size_t)length < sizeof ring->directory);
     enum status status = STATUS_OK;
@@ -261,8 +301,10 @@ enum status journal_ring_open(struct journal_ring *ring, const struct journal_se
     }
     if (status != STATUS_OK) {
         journal_ring_close(ring);
+        return status;
     }
-    return status;
+    set_limits(ring, size_bytes);
+    return STATUS_OK;
 }
 
 void journal_ring_close(struct journal_ring *ring)

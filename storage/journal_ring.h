@@ -32,6 +32,9 @@ struct journal_ring {
     char directory[4096];
     uint64_t file_bytes;
     uint32_t file_limit;
+    uint64_t limit_bytes;    /* size of the fully grown ring; constant after open */
+    uint64_t assured_bytes;  /* limit_bytes without the two largest files: a record may start at the
+                                end of one, and one is the spare; constant after open */
     enum journal_flush flush;
     bool direct;
     bool is_new;             /* the directory held no file */
