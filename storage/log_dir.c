@@ -16,6 +16,7 @@
 #include "io/random.h"
 
 enum { PROPERTIES_MAX = 1024 * 1024, TOPIC_NAME_MAX = 249, PROBE_BYTES = 4096 };
+enum { META_PROPERTIES_VERSION = 1 };
 
 #define INCOMPLETE_NAME ".incomplete"
 #define JOURNAL_NAME "journal"
@@ -161,6 +162,26 @@ static enum status make_identity(struct log_dir *dir, const struct log_dir_setti
     return status == STATUS_OK ? write_identity(dir) : status;
 }
 
+/* Whether this build reads the version of a meta.properties or partition.metadata file; logs an
+ * error if not. A file without a version has version 0, as in Kafka. */
+static bool check_version(const char *path, const char *text, int32_t max_version)
+{
+    char *value = property(text, "version");
+    int32_t version = 0;
+    for (size_t end = value == NULL ? 0 : strlen(value); end > 0 && value[end - 1] == ' '; end--) {
+        value[end - 1] = '\0';
+    }
+    bool is_number = value == NULL || parse_node_id(value, &version);
+    free(value);
+    if (!is_number) {
+        log_error("data", "The version in %s is not a number.", path);
+    } else if (version > max_version) {
+        log_error("data", "%s has version %d, which is not supported; this build reads versions up "
+            "to %d.", path, (int)version, (int)max_version);
+    }
+    return is_number && version <= max_version;
+}
+
 /* STATUS_NOT_FOUND without a word when there is none. */
 static enum status read_identity(const char *directory, struct log_dir_identity *identity)
 {
@@ -170,7 +191,9 @@ static enum status read_identity(const char *directory, struct log_dir_identity 
     enum status status = file_read_whole(path, PROPERTIES_MAX, &bytes);
     if (status == STATUS_OK) {
         char *text = view_copy_text(buffer_view(&bytes));
-        if (!parse_identity(text, identity)) {
+        if (!check_version(path, text, META_PROPERTIES_VERSION)) {
+            status = STATUS_INVALID;
+        } else if (!parse_identity(text, identity)) {
             log_error("data", "%s cannot be read: it needs cluster.id and node.id", path);
             status = STATUS_INVALID;
         }
@@ -459,13 +482,38 @@ enum status log_dir_each_partition(struct log_dir *dir,
     return file_list(dir->path, visit_partition, &visit);
 }
 
+static bool is_unique_id(const char *text, size_t length)
+{
+    struct uuid id;
+    if (length == UUID_TEXT_LENGTH) {
+        return uuid_parse((struct view){(const uint8_t *)text, length}, &id) == STATUS_OK;
+    }
+    return length == 2 * sizeof id.bytes && strspn(text, "0123456789abcdef") == length;
+}
+
+/* Whether the name is TOPIC-PARTITION.ID-delete. ID is a UUID: 32 hex digits as Kafka writes it, or
+ * in base64 as log_dir_discard_partition does. */
+static bool is_deleted_partition(const char *name)
+{
+    static const char topic_characters[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    const char *dot = strrchr(name, '.');
+    const char *suffix = strrchr(name, '-');
+    char stem[FILE_PATH_MAX];
+    char topic[TOPIC_NAME_MAX + 1];
+    int32_t partition;
+    if (dot == NULL || suffix == NULL || suffix < dot || strcmp(suffix, "-delete") != 0
+        || name[strspn(name, topic_characters)] != '\0') {
+        return false;
+    }
+    snprintf(stem, sizeof stem, "%.*s", (int)(dot - name), name);
+    return is_unique_id(dot + 1, (size_t)(suffix - dot - 1)) && split_name(stem, topic, &partition);
+}
+
 static bool visit_leftover(void *context, const char *name, bool is_directory)
 {
-    static const char ending[] = "-delete";
     struct visit *visit = context;
-    size_t length = strlen(name);
-    if (is_directory && length > sizeof ending
-        && strcmp(name + length - (sizeof ending - 1), ending) == 0) {
+    if (is_directory && is_deleted_partition(name)) {
         char path[FILE_PATH_MAX];
         inside(visit->dir->path, name, path);
         enum status status = file_remove_tree(path);

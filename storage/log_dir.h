@@ -95,8 +95,8 @@ struct uuid log_dir_topic_id(const char *directory);
 MUST_USE enum status log_dir_each_partition(struct log_dir *dir,
     void (*each)(void *context, const struct log_dir_partition *partition), void *context);
 
-/* Removes what deletions left behind (directories ending in -delete). Blocks: run it as a job of
- * the log writer some time after the start. */
+/* Removes what deletions left behind (directories TOPIC-PARTITION.ID-delete). Blocks: run it as a
+ * job of the log writer some time after the start. */
 MUST_USE enum status log_dir_remove_leftovers(struct log_dir *dir);
 
 /* Marks a partition directory that belongs to no topic any more as deleted (renames it). */

@@ -200,6 +200,52 @@ START_TEST(the_owner_is_told_without_opening)
 }
 END_TEST
 
+START_TEST(only_deleted_partitions_are_removed)
+{
+    static const struct {
+        const char *name;
+        bool is_removed;
+    } cases[] = {
+        {"a.b-c-12.0123456789abcdef0123456789abcdef-delete", true},
+        {"t-0.AQIDBAUGBwgJCgsM-_4PEA-delete", true},
+        {"backup-do-not-delete", false},
+        {"backup-2024.do-not-delete", false},
+        {"t-0.-delete", false},
+        {"t.0123456789abcdef0123456789abcdef-delete", false},
+        {"-0.0123456789abcdef0123456789abcdef-delete", false},
+        {"t-0.0123456789abcdef0123456789abcdeg-delete", false},
+        {"t-0.0123456789abcdef0123456789abcdef-delete.saved", false},
+        {"copy of t-0.0123456789abcdef0123456789abcdef-delete", false},
+    };
+    const char *directory = support_directory();
+    struct log_dir *dir;
+    struct log_dir_settings settings = {directory, 3, NULL};
+    ck_assert_int_eq(log_dir_open(&settings, &dir), STATUS_OK);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const char *path = support_path(directory, cases[i].name);
+        ck_assert_int_eq(file_make_directory(path), STATUS_OK);
+        ck_assert_int_eq(log_dir_remove_leftovers(dir), STATUS_OK);
+        ck_assert_msg(file_exists(path) != cases[i].is_removed, "%s", cases[i].name);
+    }
+    log_dir_close(dir);
+    support_clean(directory);
+}
+END_TEST
+
+START_TEST(newer_meta_properties_is_rejected_and_kept)
+{
+    const char *directory = support_directory();
+    struct log_dir *dir;
+    struct log_dir_settings settings = {directory, 1, NULL};
+    struct view newer = VIEW_LITERAL("cluster.id=c\nnode.id=1\nversion=2\n");
+    ck_assert_int_eq(file_replace(support_path(directory, "meta.properties"), newer, false),
+        STATUS_OK);
+    ck_assert_int_eq(log_dir_open(&settings, &dir), STATUS_INVALID);
+    ck_assert_uint_eq(support_size(support_path(directory, "meta.properties")), newer.length);
+    support_clean(directory);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("log_dir");
@@ -214,6 +260,8 @@ int main(void)
     tcase_add_test(tests, second_process_is_refused_until_the_first_lets_go);
     tcase_add_test(tests, partitions_are_found_and_leftovers_removed);
     tcase_add_test(tests, the_owner_is_told_without_opening);
+    tcase_add_test(tests, only_deleted_partitions_are_removed);
+    tcase_add_test(tests, newer_meta_properties_is_rejected_and_kept);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
