@@ -20,3 +20,15 @@ def add_row(layer, test, verdict, seconds, note=""):
     sys.stdout.write("%-4s %s %s (%.1f s) %s\n" % (verdict, layer, test, seconds,
                                                   note if verdict != "PASS" else ""))
     sys.stdout.flush()
+
+
+def in_ci():
+    return os.environ.get("CI", "").lower() in ("true", "1")
+
+
+def add_unavailable(layer, test, why):
+    """Reports a test whose toolchain is missing: a skip, or a failure with CI=true."""
+    if in_ci():
+        add_row(layer, test, "FAIL", 0, "missing toolchain (CI=true): %s" % why)
+    else:
+        add_row(layer, test, "SKIP", 0, why)

@@ -68,9 +68,8 @@ def cached(kind, paths):
         open(done, "w").close()
 
 
-def venv():
-    """The virtual environment's folder."""
-    wanted = os.path.join(CLIENTS, "requirements.txt")
+def venv(wanted=os.path.join(CLIENTS, "requirements.txt")):
+    """The folder of the virtual environment with these requirements."""
     with cached("venv", [wanted]) as (folder, new):
         if new:
             run([sys.executable, "-m", "venv", folder])

@@ -1,0 +1,66 @@
+"""Layer `lint`: runs the linters on every source file that exempt.txt does not list.
+
+usage: run.py BUILD_DIR [WORD..]     only the files whose path contains one of the words
+"""
+import os
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "tidy")]
+
+import exemptions
+import linters
+import toolchains
+from ottla import TOP
+from results import add_row, add_unavailable
+from tree import tracked
+
+LAYER = "lint"
+
+
+def generate_headers(build):
+    """Builds the generated headers, which is all that clang-tidy needs of a build."""
+    targets = subprocess.run(["ninja", "-C", build, "-t", "targets", "all"], check=True,
+                             stdout=subprocess.PIPE, text=True).stdout.splitlines()
+    headers = [line.partition(":")[0] for line in targets if ".h: CUSTOM_COMMAND" in line]
+    subprocess.run(["ninja", "--quiet", "-C", build, *headers], check=True)
+
+
+def lint(linter, name, build):
+    test, start = f"{linter}:{name}", time.monotonic()
+    try:
+        report = linters.check(linter, os.path.join(TOP, name), build)
+    except toolchains.Unavailable as why:
+        add_unavailable(LAYER, test, why)
+        return
+    sys.stdout.write(report)
+    if report and linter == "clang-format":
+        report = f"run clang-format-14 -i {name}"
+    add_row(LAYER, test, "FAIL" if report else "PASS", time.monotonic() - start, report)
+
+
+def main(build, words):
+    files = {name for name in tracked(TOP) if os.path.isfile(os.path.join(TOP, name))}
+    with open(os.path.join(HERE, "exempt.txt")) as file:
+        entries = exemptions.parse(file.read())
+    problems = "; ".join(exemptions.problems(entries, files))
+    add_row(LAYER, "exempt.txt", "FAIL" if problems else "PASS", 0, problems)
+    new = sorted(name for name in files - {present for _, present in entries}
+                 if not words or any(word in name for word in words))
+    generate_headers(build)
+    work = [(linter, name) for name in new for linter in linters.linters_for(name)]
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        # All mypy runs share one cache directory, so they run one at a time.
+        running = [pool.submit(lint, *item, build) for item in work if item[0] != "mypy"]
+        for item in work:
+            if item[0] == "mypy":
+                lint(*item, build)
+        for future in running:
+            future.result()
+
+
+if __name__ == "__main__":
+    main(os.path.abspath(sys.argv[1]), sys.argv[2:])

@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+"""Each linter accepts a correct file and reports a faulty one; the exemption list cannot grow."""
+import os
+import sys
+import tempfile
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import exemptions
+import linters
+from ottla import TOP
+
+BUILD = os.path.abspath(os.environ.get("OTTLA_BUILD") or os.path.join(TOP, "build"))
+FUNCTION = "int f(const int *p)\n{{\n    {}\n}}\n"
+
+
+def report(linter, name, text):
+    with tempfile.TemporaryDirectory() as folder:
+        with open(os.path.join(folder, name), "w") as file:
+            file.write(text)
+        return linters.check(linter, file.name, BUILD)
+
+
+def expect(linter, name, correct, faulty):
+    """faulty: {word in the report: text of the file}"""
+    found = report(linter, name, correct)
+    assert not found, found
+    for word, text in faulty.items():
+        found = report(linter, name, text)
+        assert word in found, f"no {word} in: {found}"
+
+
+def test_clang_format():
+    expect("clang-format", "a.c", FUNCTION.format("return *p;"),
+           {"clang-format-violations": "int f(const int *p) {\n    return *p;\n}\n"})
+
+
+def test_clang_tidy():
+    expect("clang-tidy", "a.c", FUNCTION.format("return *p;"),
+           {"clang-analyzer-core.NullDereference": FUNCTION.format("return p ? 0 : *p;"),
+            "bugprone-sizeof-expression": FUNCTION.format("return sizeof(10) + *p;")})
+
+
+def test_ruff():
+    expect("ruff", "a.py", "print(1)\n", {"F821": "print(x)\n", "B006": "def f(a=[]):\n    pass\n"})
+
+
+def test_mypy():
+    expect("mypy", "a.py", "def f() -> int:\n    return 1\n",
+           {"no-untyped-def": "def f():\n    return 1\n"})
+
+
+def test_shellcheck():
+    expect("shellcheck", "a.sh", '#!/bin/sh\nls "$1"\n', {"SC2086": "#!/bin/sh\nls $1\n"})
+
+
+def test_files_get_the_linters_of_their_language():
+    assert linters.linters_for("base/arena.h") == ["clang-format", "clang-tidy"]
+    assert linters.linters_for("tests/lint/run.py") == ["ruff"]
+    assert linters.linters_for("bench/compare") == ["ruff", "mypy"]
+    assert linters.linters_for("scripts/test") == ["shellcheck"]
+    assert linters.linters_for("LICENSE") == []
+
+
+def test_exemptions_follow_moves_and_never_grow():
+    digest = exemptions.digest(exemptions.parse("a.c\nb.c\n"))
+
+    def accepted(text, *files):
+        return not list(exemptions.problems(exemptions.parse(text), files, digest))
+
+    assert accepted("a.c\nb.c\n", "a.c", "b.c", "new.c")
+    assert accepted("a.c\nb.c\n", "a.c"), "a deleted file"
+    assert accepted("a.c\nb.c -> x/b.c\n", "a.c", "x/b.c"), "a moved file"
+    assert not accepted("a.c\nb.c\nnew.c\n", "a.c", "b.c", "new.c"), "an added line"
+    assert not accepted("a.c\nnew.c\n", "a.c", "new.c"), "a replaced line"
+    assert not accepted("a.c\nb.c -> new.c\n", "a.c", "b.c", "new.c"), "a copy"
+    assert not accepted("a.c\nb.c -> x.c\nb.c -> y.c\n", "a.c", "x.c", "y.c"), "a split"
+
+
+if __name__ == "__main__":
+    cases.main("lint", globals())
