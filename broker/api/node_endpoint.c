@@ -15,7 +15,16 @@
 
 enum { FIRST_LISTENER_ERROR_VERSION = 6 };
 
-struct node_endpoint node_endpoint_for(const struct request *request)
+/* Whether this node is advertised on the request's listener. A controller-only node is no broker,
+ * whatever listeners it has. */
+static bool is_advertised(const struct request *request)
+{
+    const struct listener *listener = request->connection->listener;
+    return !listener->is_controller && listener->advertised_host.data != NULL &&
+           !config_is_controller_only(request->home->broker->config);
+}
+
+static struct node_endpoint node_endpoint_for(const struct request *request)
 {
     const struct broker *broker = request->home->broker;
     const struct listener *listener = request->connection->listener;
@@ -58,8 +67,10 @@ bool node_endpoint_of(const struct request *request, int32_t node_id,
                       struct node_endpoint *endpoint)
 {
     if (node_id == request->home->broker->node_id) {
-        *endpoint = node_endpoint_for(request);
-        return true;
+        if (is_advertised(request)) {
+            *endpoint = node_endpoint_for(request);
+        }
+        return is_advertised(request);
     }
     const struct cluster_broker *broker = cluster_image_find(cluster_of(request), node_id);
     return broker != NULL && !broker->is_fenced && on_listener(request, broker, endpoint);
@@ -72,7 +83,7 @@ struct node_endpoint *node_endpoint_all(struct request *request, bool with_fence
     int32_t self = request->home->broker->node_id;
     struct node_endpoint *all =
         request_take(request, (size_t)cluster->broker_count + 1, sizeof *all);
-    bool self_told = false;
+    bool self_told = !is_advertised(request);
     *count = 0;
     for (int32_t i = 0; i < cluster->broker_count; i++) {
         const struct cluster_broker *broker = &cluster->brokers[i];
@@ -94,7 +105,17 @@ struct node_endpoint *node_endpoint_all(struct request *request, bool with_fence
 int32_t node_endpoint_controller(const struct request *request)
 {
     int32_t leader = told_leader_of(request, METADATA_GROUP_ID).id;
-    return leader >= 0 ? leader : request->home->broker->node_id;
+    if (leader >= 0 || is_advertised(request)) {
+        return leader >= 0 ? leader : request->home->broker->node_id;
+    }
+    const struct cluster_image *cluster = cluster_of(request);
+    struct node_endpoint endpoint;
+    for (int32_t i = 0; i < cluster->broker_count; i++) {
+        if (node_endpoint_of(request, cluster->brokers[i].id, &endpoint)) {
+            return cluster->brokers[i].id;
+        }
+    }
+    return -1;
 }
 
 /* Why a leader that somebody told of is not told on: a client that asks by listener can be told
@@ -102,8 +123,9 @@ int32_t node_endpoint_controller(const struct request *request)
 static int16_t error_of(const struct request *request, int32_t leader)
 {
     const struct cluster_broker *broker = cluster_image_find(cluster_of(request), leader);
-    bool lacks_listener = broker != NULL && !broker->is_fenced &&
-                          peers_is_alive(request->home->broker, leader);
+    bool lacks_listener = leader == request->home->broker->node_id ||
+                          (broker != NULL && !broker->is_fenced &&
+                           peers_is_alive(request->home->broker, leader));
     return lacks_listener && request->api_version >= FIRST_LISTENER_ERROR_VERSION
                ? KAFKA_LISTENER_NOT_FOUND
                : KAFKA_LEADER_NOT_AVAILABLE;
@@ -118,7 +140,7 @@ struct told_leader told_leader_of(const struct request *request, uint64_t group_
     if (leader.leader < 0) {
         return told;
     }
-    if (leader.leader == broker->node_id) {
+    if (leader.leader == broker->node_id && is_advertised(request)) {
         return (struct told_leader){leader.leader, leader.epoch, KAFKA_NONE};
     }
     /* A client that is sent to a node that is silent waits there for as long as it has patience;

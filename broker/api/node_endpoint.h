@@ -21,19 +21,17 @@ struct node_endpoint {
     bool is_fenced;   /* told only where it is asked for */
 };
 
-/* This node as the request's client shall see it. */
-struct node_endpoint node_endpoint_for(const struct request *request);
-
 /* A node as the request's client shall see it, this one included; false when it is not told. */
 bool node_endpoint_of(const struct request *request, int32_t node_id,
                       struct node_endpoint *endpoint);
 
-/* All nodes that are told, by id, in the request's memory; this one is always among them. Those
- * that are fenced only when `with_fenced`. */
+/* All nodes that are told, by id, in the request's memory; none on a listener that no broker
+ * advertises. Those that are fenced only when `with_fenced`. */
 struct node_endpoint *node_endpoint_all(struct request *request, bool with_fenced,
                                         int32_t *count);
 
-/* The node that leads the metadata log when it is one of those that are told, else this one. */
+/* The active controller if it is advertised on the request's listener, else this node, else any
+ * advertised broker; -1 when there is none. */
 int32_t node_endpoint_controller(const struct request *request);
 
 /* Who leads a partition group, as the request's client is told. */

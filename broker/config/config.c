@@ -22,6 +22,7 @@ enum {
     FILE_LIMIT_BYTES = 1 << 20,
     ARENA_LIMIT_BYTES = 16 << 20,
     EXTRA_LIMIT = 1024,
+    VALUE_MAX_BYTES = INT16_MAX, /* the longest string of the Kafka protocol */
     NOTE_BYTES = 900
 };
 
@@ -186,6 +187,7 @@ static enum status join_ids(struct config *config, char *why)
     bool broker = config->origins[CONFIG_BROKER_ID] != CONFIG_ORIGIN_DEFAULT;
     struct view node_id = config_trim(config->values[CONFIG_NODE_ID].text);
     struct view broker_id = config_trim(config->values[CONFIG_BROKER_ID].text);
+    broker = broker && !view_is(broker_id, "-1"); /* Kafka's default, which means "not set" */
     if (node && broker && !view_equal(node_id, broker_id)) {
         snprintf(why, CONFIG_WHY_BYTES, "node.id %.*s and broker.id %.*s must be the same",
                  VIEW_PRINT(node_id), VIEW_PRINT(broker_id));
@@ -208,6 +210,31 @@ static enum status close_text(struct config *config, struct config_value *value)
     return value->text.data == NULL ? STATUS_LIMIT : STATUS_OK;
 }
 
+/* Values are sent to clients as protocol strings and used as C strings. Passwords are neither. */
+static enum status check_text(struct config *config, enum config_key key, struct view *why)
+{
+    struct view text = config->values[key].text;
+    if (text.length == 0 || config_keys[key].type == CONFIG_TYPE_PASSWORD ||
+        (text.length <= VALUE_MAX_BYTES && memchr(text.data, '\0', text.length) == NULL)) {
+        return STATUS_OK;
+    }
+    *why = arena_format(&config->arena, "Invalid value for configuration %s: must have at most %d "
+                        "bytes and no NUL character", config_keys[key].name, VALUE_MAX_BYTES);
+    return STATUS_INVALID;
+}
+
+/* A stray comma in a list of directories names no directory. */
+static void drop_empty_items(struct config_value *value)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < value->item_count; i++) {
+        if (value->items[i].length > 0) {
+            value->items[kept++] = value->items[i];
+        }
+    }
+    value->item_count = kept;
+}
+
 static enum status parse_all(struct config *config, char *why)
 {
     for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
@@ -217,11 +244,16 @@ static enum status parse_all(struct config *config, char *why)
         if (status == STATUS_OK) {
             status = close_text(config, &config->values[i]);
         }
+        if (status == STATUS_OK) {
+            status = check_text(config, (enum config_key)i, &reason);
+        }
         if (status != STATUS_OK) {
             snprintf(why, CONFIG_WHY_BYTES, "%.*s", VIEW_PRINT(reason));
             return status;
         }
     }
+    drop_empty_items(&config->values[CONFIG_LOG_DIRS]);
+    drop_empty_items(&config->values[CONFIG_LOG_DIR]);
     return STATUS_OK;
 }
 
@@ -438,4 +470,9 @@ bool config_has_role(const struct config *config, const char *role)
         }
     }
     return false;
+}
+
+bool config_is_controller_only(const struct config *config)
+{
+    return config_has_role(config, "controller") && !config_has_role(config, "broker");
 }

@@ -92,4 +92,7 @@ const struct view *config_data_directories(const struct config *config, uint32_t
 /* Whether process.roles has the role ("broker", "controller"). */
 bool config_has_role(const struct config *config, const char *role);
 
+/* Whether process.roles is controller alone. */
+bool config_is_controller_only(const struct config *config);
+
 #endif

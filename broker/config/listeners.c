@@ -14,7 +14,7 @@
 /* What one resolve works on. */
 struct resolver {
     const struct config *config;
-    const char *host_name;
+    struct view host_name; /* in the arena */
     struct arena *arena;
     struct listeners *listeners;
     struct view *why;
@@ -28,7 +28,7 @@ static const char *const protocol_names[] = {
     [SECURITY_SASL_SSL] = "SASL_SSL",
 };
 
-enum { PROTOCOL_COUNT = 4 };
+enum { PROTOCOL_COUNT = 4, NAME_MAX_BYTES = 255 };
 
 #define REFUSE(resolver, status, ...) \
     (*(resolver)->why = arena_format((resolver)->arena, __VA_ARGS__), (status))
@@ -68,6 +68,10 @@ static enum status parse_endpoint(struct resolver *to, struct view text, enum co
     if (status == STATUS_INVALID) {
         return REFUSE(to, status, "%s: %.*s must look like NAME://host:port",
                       config_keys[key].name, VIEW_PRINT(text));
+    }
+    if (endpoint->name.length > NAME_MAX_BYTES || endpoint->host.length > NAME_MAX_BYTES) {
+        return REFUSE(to, STATUS_INVALID, "%s: a listener name or host is longer than %d bytes",
+                      config_keys[key].name, NAME_MAX_BYTES);
     }
     return status;
 }
@@ -116,10 +120,12 @@ static enum status add_default(struct resolver *to)
 static enum status bind_addresses(struct resolver *to)
 {
     to->is_derived = config_origin(to->config, CONFIG_LISTENERS) == CONFIG_ORIGIN_DEFAULT;
-    if (!to->is_derived) {
-        return add_all(to, CONFIG_LISTENERS);
-    }
     uint32_t count = 0;
+    if (!to->is_derived) {
+        config_list(to->config, CONFIG_LISTENERS, &count);
+        return count > 0 ? add_all(to, CONFIG_LISTENERS)
+                         : REFUSE(to, STATUS_INVALID, "listeners: must not be empty");
+    }
     config_list(to->config, CONFIG_ADVERTISED_LISTENERS, &count);
     return count > 0 ? add_all(to, CONFIG_ADVERTISED_LISTENERS) : add_default(to);
 }
@@ -180,7 +186,8 @@ static enum status resolve_protocol(struct resolver *to, struct listener *listen
     }
     if (listener->protocol != SECURITY_PLAINTEXT) {
         return REFUSE(to, STATUS_UNSUPPORTED,
-                      "listener %.*s: %s is not offered by this version, use PLAINTEXT",
+                      "listeners, listener.security.protocol.map: %.*s uses %s, which this version "
+                      "does not support; use PLAINTEXT",
                       VIEW_PRINT(listener->name), protocol_names[listener->protocol]);
     }
     return STATUS_OK;
@@ -198,9 +205,23 @@ static bool is_controller_name(const struct config *config, struct arena *arena,
     return false;
 }
 
+/* A broker connects to the controller listeners without binding them, so their protocol matters on
+ * every node. */
+static enum status check_controller_protocols(struct resolver *to)
+{
+    uint32_t count = 0;
+    const struct view *names = config_list(to->config, CONFIG_CONTROLLER_LISTENER_NAMES, &count);
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+        struct listener remote = {.name = upper_case(to->arena, names[i]), .is_controller = true};
+        status = remote.name.length > 0 ? resolve_protocol(to, &remote) : STATUS_OK;
+    }
+    return status;
+}
+
 static enum status resolve_roles(struct resolver *to)
 {
-    enum status status = STATUS_OK;
+    enum status status = check_controller_protocols(to);
     for (int i = 0; i < to->listeners->count && status == STATUS_OK; i++) {
         struct listener *listener = &to->listeners->items[i];
         listener->is_controller = is_controller_name(to->config, to->arena, listener->name);
@@ -213,7 +234,7 @@ static enum status resolve_roles(struct resolver *to)
  * setting says localhost, which always resolves on the same machine. */
 static struct view own_host(const struct resolver *to)
 {
-    return to->is_derived ? VIEW_LITERAL("localhost") : view_text(to->host_name);
+    return to->is_derived ? VIEW_LITERAL("localhost") : to->host_name;
 }
 
 static enum status advertise_one(struct resolver *to, struct view text)
@@ -231,11 +252,16 @@ static enum status advertise_one(struct resolver *to, struct view text)
     }
     struct listener *listener = find(to->listeners, endpoint.name);
     if (listener == NULL) {
+        /* As in Kafka, an entry for the role that this node lacks needs no listener. */
+        bool is_controller = is_controller_name(to->config, to->arena, endpoint.name);
+        if (is_controller || config_is_controller_only(to->config)) {
+            return STATUS_OK;
+        }
         return REFUSE(to, STATUS_INVALID, "advertised.listeners: %.*s is not one of listeners",
                       VIEW_PRINT(endpoint.name));
     }
     bool has_host = endpoint.host.length > 0;
-    listener->advertised_host = has_host ? endpoint.host : view_text(to->host_name);
+    listener->advertised_host = has_host ? endpoint.host : to->host_name;
     listener->advertised_port = endpoint.port;
     return STATUS_OK;
 }
@@ -262,6 +288,10 @@ static enum status advertise(struct resolver *to)
 {
     uint32_t count = 0;
     const struct view *items = config_list(to->config, CONFIG_ADVERTISED_LISTENERS, &count);
+    if (config_extra(to->config, "advertised.host.name").length > NAME_MAX_BYTES) {
+        return REFUSE(to, STATUS_INVALID, "advertised.host.name: is longer than %d bytes",
+                      NAME_MAX_BYTES);
+    }
     if (count == 0) {
         advertise_bound(to);
         return STATUS_OK;
@@ -273,26 +303,39 @@ static enum status advertise(struct resolver *to)
     return status;
 }
 
-/* The named listener, or the first that clients are told about. */
+/* As in Kafka the listener named PLAINTEXT; without it, the first advertised broker listener. */
+static struct listener *default_inter_broker(const struct listeners *listeners)
+{
+    struct listener *chosen = NULL;
+    for (int i = 0; i < listeners->count; i++) {
+        struct listener *listener = &listeners->items[i];
+        bool fits = !listener->is_controller && listener->advertised_host.data != NULL;
+        if (fits && (chosen == NULL || view_is(listener->name, "PLAINTEXT"))) {
+            chosen = listener;
+        }
+    }
+    return chosen;
+}
+
+/* A controller-only node accepts any inter.broker.listener.name: it describes the brokers. */
 static enum status choose_inter_broker(struct resolver *to)
 {
     struct view name = config_text(to->config, CONFIG_INTER_BROKER_LISTENER_NAME);
-    struct listener *chosen = NULL;
-    if (name.data != NULL) {
+    bool is_broker = !config_is_controller_only(to->config);
+    struct listener *chosen = default_inter_broker(to->listeners);
+    if (chosen == NULL && is_broker) {
+        return REFUSE(to, STATUS_INVALID,
+                      "listeners, advertised.listeners: a broker needs an advertised listener that "
+                      "is not in controller.listener.names");
+    }
+    if (name.length > 0) {
         chosen = find(to->listeners, upper_case(to->arena, name));
-        if (chosen == NULL || chosen->advertised_host.data == NULL) {
-            return REFUSE(to, STATUS_INVALID,
-                          "inter.broker.listener.name: %.*s is not one of the advertised listeners",
-                          VIEW_PRINT(name));
-        }
+        chosen = chosen != NULL && chosen->advertised_host.data != NULL ? chosen : NULL;
     }
-    for (int i = 0; i < to->listeners->count && chosen == NULL; i++) {
-        struct listener *listener = &to->listeners->items[i];
-        bool fits = !listener->is_controller && listener->advertised_host.data != NULL;
-        chosen = fits ? listener : NULL;
-    }
-    if (chosen == NULL && config_has_role(to->config, "broker")) {
-        return REFUSE(to, STATUS_INVALID, "listeners: there is none that clients could use");
+    if (is_broker && chosen == NULL) {
+        return REFUSE(to, STATUS_INVALID,
+                      "inter.broker.listener.name: %.*s is not one of the advertised listeners",
+                      VIEW_PRINT(name));
     }
     if (chosen != NULL) {
         chosen->is_inter_broker = true;
@@ -308,8 +351,10 @@ enum status listeners_resolve(const struct config *config, const char *host_name
     *why = VIEW_LITERAL("too much text in the listeners");
     *listeners = (struct listeners){
         .items = arena_take(arena, LISTENER_LIMIT, sizeof *listeners->items)};
-    struct resolver resolver = {config, host_name, arena, listeners, why, false};
-    enum status status = listeners->items == NULL ? STATUS_LIMIT : bind_addresses(&resolver);
+    struct view own_name = arena_copy(arena, view_text(host_name));
+    struct resolver resolver = {config, own_name, arena, listeners, why, false};
+    bool has_room = listeners->items != NULL && own_name.data != NULL;
+    enum status status = has_room ? bind_addresses(&resolver) : STATUS_LIMIT;
     if (status == STATUS_OK) {
         status = resolve_roles(&resolver);
     }

@@ -43,7 +43,8 @@ struct listeners {
 };
 
 /* Reads the listeners out of the configuration. `host_name` is this machine's name, advertised
- * where a listener has no host of its own. All texts live in the arena or the configuration.
+ * where a listener has no host of its own. It is copied: all texts live in the arena or the
+ * configuration.
  *
  * Without any setting the one listener is PLAINTEXT on port 9092 of all addresses, advertised as
  * localhost. Without `listeners`, those of advertised.listeners are bound on all addresses, as

@@ -31,6 +31,7 @@
 #include "broker/server/first_start.h"
 #include "broker/server/guard.h"
 #include "broker/server/history.h"
+#include "broker/server/machine.h"
 #include "broker/server/metadata_log.h"
 #include "broker/server/registration.h"
 #include "broker/server/storage_watch.h"
@@ -180,6 +181,16 @@ static enum status open_acceptors(struct broker *broker)
     return STATUS_OK;
 }
 
+static struct cluster_endpoint endpoint_of(const struct listener *listener)
+{
+    assert(listener->advertised_host.data != NULL);
+    return (struct cluster_endpoint){
+        .name = listener->name,
+        .host = listener->advertised_host,
+        .port = listener->advertised_port != 0 ? listener->advertised_port : listener->port,
+        .security_protocol = (int16_t)listener->protocol};
+}
+
 /* What this node says of itself to the others and, standing alone, to itself. */
 static void describe_self(struct broker *broker)
 {
@@ -194,14 +205,16 @@ static void describe_self(struct broker *broker)
                                            .is_cordoned = is_cordoned,
                                            .is_cordoned_itself = is_cordoned,
                                            .endpoints = endpoints};
+    /* The inter-broker listener comes first: controller-only nodes dial the first endpoint. */
+    const struct listener *first = listeners_inter_broker(listeners);
+    if (first != NULL && !first->is_controller) {
+        endpoints[broker->self.endpoint_count++] = endpoint_of(first);
+    }
     for (int i = 0; i < listeners->count; i++) {
         const struct listener *listener = &listeners->items[i];
-        if (!listener->is_controller) {
-            endpoints[broker->self.endpoint_count++] = (struct cluster_endpoint){
-                .name = listener->name,
-                .host = listener->advertised_host,
-                .port = listener->advertised_port != 0 ? listener->advertised_port : listener->port,
-                .security_protocol = (int16_t)listener->protocol};
+        if (listener != first && !listener->is_controller &&
+            listener->advertised_host.data != NULL) {
+            endpoints[broker->self.endpoint_count++] = endpoint_of(listener);
         }
     }
 }
@@ -300,8 +313,12 @@ static enum status open_journal(struct broker *broker)
 static int count_shards(const struct config *config)
 {
     int count = config_int(config, CONFIG_OTTLA_SHARDS);
+    if (count > SHARDS_MAX) {
+        log_warn("config", "ottla.shards=%d is above the maximum; running %d shards", count,
+                 SHARDS_MAX);
+    }
     if (count == 0) {
-        count = (int)sysconf(_SC_NPROCESSORS_ONLN);
+        count = machine_cpu_count();
     }
     return count < 1 ? 1 : count > SHARDS_MAX ? SHARDS_MAX : count;
 }
@@ -382,7 +399,11 @@ void broker_ready(struct broker *broker)
     start_accepting(broker);
     for (int i = 0; i < broker->listeners.count; i++) {
         const struct listener *listener = &broker->listeners.items[i];
-        if (!listener->is_controller) {
+        if (!listener->is_controller && listener->advertised_host.data == NULL) {
+            log_warn("server", "listening on port %u as %.*s, which is not in "
+                     "advertised.listeners: clients cannot find this broker through it",
+                     listener->port, VIEW_PRINT(listener->name));
+        } else if (!listener->is_controller) {
             log_info("server", "listening on port %u as %.*s, known to clients as %.*s:%u",
                      listener->port, VIEW_PRINT(listener->name),
                      VIEW_PRINT(listener->advertised_host),

@@ -37,6 +37,46 @@ static const char *check_voters(const struct broker *broker)
     return NULL;
 }
 
+/* Whether other nodes can connect to this controller: on a controller listener, or on the listener
+ * whose port controller.quorum.voters gives for it. */
+static bool has_quorum_listener(const struct broker *broker)
+{
+    bool found = false;
+    for (int i = 0; i < broker->listeners.count; i++) {
+        const struct listener *listener = &broker->listeners.items[i];
+        found |= listener->is_controller;
+        for (int k = 0; k < broker->voter_count; k++) {
+            uint16_t port = broker->voters[k].port;
+            found |= broker->voters[k].node_id == broker->node_id &&
+                     (port == listener->port || port == listener->advertised_port);
+        }
+    }
+    return found;
+}
+
+/* Null when process.roles and node.id fit the quorum and the listeners, else the error message. */
+static const char *check_roles(const struct broker *broker)
+{
+    bool is_controller = config_has_role(broker->config, "controller");
+    if (!broker->in_cluster) {
+        return !config_is_controller_only(broker->config)
+                   ? NULL
+                   : "process.roles=controller needs a quorum: set controller.quorum.voters, or "
+                     "set controller.quorum.bootstrap.servers and run ottla format --standalone "
+                     "on the first controller";
+    }
+    if (!is_controller && !config_has_role(broker->config, "broker")) {
+        return "process.roles is empty: a node of a cluster is a broker, a controller or both";
+    }
+    if (broker->node_id == INT32_MAX) {
+        return "node.id must be below 2147483647 in a cluster";
+    }
+    if (is_controller && !broker->changes_voters && !has_quorum_listener(broker)) {
+        return "process.roles has controller, but listeners has none of controller.listener.names";
+    }
+    return NULL;
+}
+
 enum { WARN_FIRST = 10, WARN_EVERY = 100 }; /* tries */
 
 bool cluster_asks_others(const struct config *config, const struct listeners *listeners)
@@ -221,6 +261,7 @@ enum status cluster_read_voters(struct broker *broker)
     broker->changes_voters = broker->voter_count == 0 && has_quorum_elsewhere(broker);
     const char *wrong = broker->in_cluster ? check_voters(broker) : NULL;
     broker->in_cluster |= broker->changes_voters;
+    wrong = wrong != NULL ? wrong : check_roles(broker);
     broker->first_voters = broker->voters;
     broker->first_voter_count = broker->voter_count;
     if (wrong != NULL) {

@@ -33,7 +33,11 @@ static enum status resolve(const char *const *settings)
     struct config_sources sources = {.overrides = settings, .override_count = count};
     config_free(config);
     ck_assert_msg(config_load(&sources, &config, text) == STATUS_OK, "%s", text);
-    return listeners_resolve(config, "box", &arena, &listeners, &why);
+    static char host_name[4];
+    memcpy(host_name, "box", sizeof host_name);
+    enum status status = listeners_resolve(config, host_name, &arena, &listeners, &why);
+    memcpy(host_name, "bad", sizeof host_name); /* the result must not point into it */
+    return status;
 }
 
 static void resolved(const char *const *settings)
@@ -152,7 +156,10 @@ START_TEST(unreachable_or_broken_addresses_stop_the_start)
     refused(SETTINGS("listeners=OTHER://:9092"), STATUS_INVALID,
             "listener.security.protocol.map: has no entry for the listener OTHER");
     refused(SETTINGS("listeners=CONTROLLER://:9093"), STATUS_INVALID,
-            "listeners: there is none that clients could use");
+            "listeners, advertised.listeners: a broker needs an advertised listener that is not in "
+            "controller.listener.names");
+    refused(SETTINGS("process.roles=controller", "listeners="), STATUS_INVALID,
+            "listeners: must not be empty");
     refused(SETTINGS("listeners=PLAINTEXT://:9092", "inter.broker.listener.name=X"), STATUS_INVALID,
             "inter.broker.listener.name: X is not one of the advertised listeners");
 }
@@ -161,7 +168,12 @@ END_TEST
 START_TEST(security_is_refused_clearly)
 {
     refused(SETTINGS("listeners=SASL_SSL://:9092"), STATUS_UNSUPPORTED,
-            "listener SASL_SSL: SASL_SSL is not offered by this version, use PLAINTEXT");
+            "listeners, listener.security.protocol.map: SASL_SSL uses SASL_SSL, which this version "
+            "does not support; use PLAINTEXT");
+    refused(SETTINGS("process.roles=broker", "listener.security.protocol.map=CONTROLLER:SSL"),
+            STATUS_UNSUPPORTED,
+            "listeners, listener.security.protocol.map: CONTROLLER uses SSL, which this version "
+            "does not support; use PLAINTEXT");
     refused(SETTINGS("listeners=A://:9092", "listener.security.protocol.map=A:SSLX"),
             STATUS_INVALID,
             "listener.security.protocol.map: A:SSLX must end in PLAINTEXT, SSL, SASL_PLAINTEXT or "
@@ -174,6 +186,27 @@ START_TEST(a_controller_alone_needs_no_listener_for_clients)
     resolved(SETTINGS("process.roles=controller", "listeners=CONTROLLER://:9093"));
     ck_assert(listeners.items[0].is_controller);
     ck_assert_ptr_null(listeners_inter_broker(&listeners));
+}
+END_TEST
+
+START_TEST(settings_for_the_other_role_are_accepted)
+{
+    resolved(SETTINGS("process.roles=controller", "listeners=CONTROLLER://:9093",
+                      "inter.broker.listener.name=PLAINTEXT",
+                      "advertised.listeners=PLAINTEXT://localhost:9092"));
+    ck_assert_int_eq(listeners.count, 1);
+    ck_assert_ptr_null(listeners_inter_broker(&listeners));
+    resolved(SETTINGS("process.roles=broker", "listeners=PLAINTEXT://:9092",
+                      "advertised.listeners=PLAINTEXT://a:9092,CONTROLLER://a:9093"));
+    listener_is(0, "PLAINTEXT", "", 9092, "a", 9092);
+}
+END_TEST
+
+START_TEST(the_default_inter_broker_listener_is_plaintext)
+{
+    resolved(SETTINGS("listeners=OUTSIDE://:9094,PLAINTEXT://:9092",
+                      "listener.security.protocol.map=OUTSIDE:PLAINTEXT"));
+    ck_assert_ptr_eq(listeners_inter_broker(&listeners), &listeners.items[1]);
 }
 END_TEST
 
@@ -240,6 +273,8 @@ int main(void)
     tcase_add_test(tests, unreachable_or_broken_addresses_stop_the_start);
     tcase_add_test(tests, security_is_refused_clearly);
     tcase_add_test(tests, a_controller_alone_needs_no_listener_for_clients);
+    tcase_add_test(tests, settings_for_the_other_role_are_accepted);
+    tcase_add_test(tests, the_default_inter_broker_listener_is_plaintext);
     tcase_add_test(tests, too_many_listeners_are_refused);
     tcase_add_test(tests, quorum_voters);
     tcase_add_test(tests, first_voters_have_directories);
