@@ -251,8 +251,19 @@ class Chaos:
         for worker in self.workers:
             worker.kill()
         self.cluster.close(failed)
-        if not failed:
+        if failed:
+            self.keep_worker_logs()
+        else:
             subprocess.run(["rm", "-rf", self.folder], check=False)
+
+    def keep_worker_logs(self):
+        """Prints the end of each worker's log, and copies logs and histories to the brokers'."""
+        for worker in self.workers:
+            self.say("the log of %s ends with:\n%s" % (worker.name, worker.tail()))
+        log_dir = os.environ.get("OTTLA_LOG_DIR")
+        if log_dir:
+            kept = shutil.copytree(self.folder, os.path.join(log_dir, os.path.basename(self.folder)))
+            self.say("the workers' logs and histories are in %s" % kept)
 
     def say(self, text):
         print("%7.2f %s %s" % (time.monotonic() - self.begun,

@@ -13,6 +13,7 @@ The history has a line for each event, times in nanoseconds of the machine's mon
     read PARTITION OFFSET VALUE
     committed TIME PARTITION OFFSET  a commit of this offset was acknowledged before that time
     found TIME PARTITION OFFSET      asked after that time, the group's offset was this
+    note WHAT ERROR                  an error that the client reported; not checked
 
 OTTLA_CHAOS_DEBUG=eos,msg in the environment makes a producer say on stderr what librdkafka does.
 
@@ -29,6 +30,10 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 FLUSH_S = 60
 COMMIT_EVERY = 50
+# librdkafka reports this when the OffsetFetch of a new assignment fails, as it does when the
+# coordinator moves after SyncGroup. It does not send the request again: the member keeps its
+# partitions and fetches nothing until the next rebalance. Only the text identifies the request.
+OFFSET_FETCH_FAILED = "Failed to fetch committed offsets"
 PATIENCE = {"socket.timeout.ms": 3000, "reconnect.backoff.ms": 20, "reconnect.backoff.max.ms": 300,
             "topic.metadata.refresh.interval.ms": 2000,
             "topic.metadata.refresh.fast.interval.ms": 50}
@@ -43,10 +48,15 @@ def stop(*_):
 
 class History:
     def __init__(self, path):
-        self.file = open(path, "w", buffering=1 << 16)
+        self.file = open(path, "w", buffering=1)  # a failed run kills its workers
 
     def add(self, *words):
         self.file.write(" ".join(map(str, words)) + "\n")
+
+    def note(self, *words):
+        """An error that the client reported: also in the log, with the time of day."""
+        self.add("note", *words)
+        print(time.strftime("%H:%M:%S", time.gmtime()), *words, file=sys.stderr, flush=True)
 
     def close(self):
         self.file.close()
@@ -111,7 +121,7 @@ def consume(bootstrap, topic, partitions, name, group, path):
                 if part.error is None and part.offset >= 0:
                     history.add("found", asked, part.partition, part.offset)
         except KafkaException as error:
-            history.add("note", "committed", error)
+            history.note("committed", error)
 
     consumer.subscribe([topic], on_assign=assigned)
     unsure = {}
@@ -119,7 +129,11 @@ def consume(bootstrap, topic, partitions, name, group, path):
     while not stopping:
         message = consumer.poll(0.1)
         if message is not None and message.error():
-            history.add("note", "poll", message.error())
+            history.note("poll", message.error())
+            if message.error().str().startswith(OFFSET_FETCH_FAILED):
+                history.note("rejoin")
+                consumer.unsubscribe()
+                consumer.subscribe([topic], on_assign=assigned)
             continue
         if message is not None:
             count += 1
@@ -139,7 +153,7 @@ def commit(consumer, topic, unsure, history):
     try:
         done = consumer.commit(offsets=wanted, asynchronous=False)
     except KafkaException as error:
-        history.add("note", "commit", error)
+        history.note("commit", error)
         return
     now = time.monotonic_ns()
     for part in done:
