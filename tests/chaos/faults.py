@@ -12,8 +12,9 @@ import socket
 import time
 from dataclasses import dataclass, field
 
+from admin_load import AdminLoad
 from client import wait_for
-from membership import broker_comes_and_goes, voters_change
+from membership import VOTERS, broker_comes_and_goes, until, voters_change
 
 TWO_AT_ONCE = 0.35
 HOUR_MS = 3600 * 1000
@@ -69,6 +70,29 @@ def kill_all(chaos, _):
     yield chaos.hold() / 4
     for node in nodes:
         chaos.cluster.start(node, wait=False)
+
+
+def stop_all_during_admin(chaos, _):
+    yield from signal_all_during_admin(chaos, signal.SIGTERM)
+
+
+def kill_all_during_admin(chaos, _):
+    yield from signal_all_during_admin(chaos, signal.SIGKILL)
+
+
+def signal_all_during_admin(chaos, stop_signal):
+    """All nodes stop with admin requests in flight; every acknowledged change must survive."""
+    chaos.wait_in_sync()
+    nodes = list(chaos.members)
+    chaos.busy.update(nodes)
+    load = AdminLoad(chaos.cluster, VOTERS, chaos.chance)
+    load.start()
+    load.stop_nodes(nodes, stop_signal)
+    for node in nodes:
+        chaos.cluster.start(node, wait=False)
+    yield 0
+    yield from until("every acknowledged admin change", load.verify)
+    yield from until("the deletion of the admin clients' topics", load.delete_topics)
 
 
 def rolling_restart(chaos, _):
@@ -227,7 +251,8 @@ class Kind:
 
 
 KINDS = [Kind(kill), Kind(pause), Kind(freeze), Kind(freeze_all, alone=True), Kind(restart),
-         Kind(kill_all, alone=True),
+         Kind(kill_all, alone=True), Kind(stop_all_during_admin, alone=True),
+         Kind(kill_all_during_admin, alone=True),
          Kind(rolling_restart, alone=True), Kind(lose_directory, alone=True, loses=True),
          Kind(lose_directory_and_kill, alone=True, loses=True), Kind(full_disk), Kind(failing_disk),
          Kind(filled_disk, network=True, alone=True, node=SMALL),
