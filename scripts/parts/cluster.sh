@@ -54,9 +54,8 @@ stop_all() {
 
 # run_cluster NODES PORT [SERVER ARGUMENTS..]: starts them, waits, stops all on Ctrl-C.
 run_cluster() {
-  local nodes=$1 plan=data/cluster id voters="" bootstrap="" node port controller pids=()
+  local nodes=$1 plan=data/cluster id voters="" bootstrap="" node port controller pids=() ports=()
   mkdir -p data
-  [ ! -e data/meta.properties ] || die "$PWD/data holds a broker that stands alone"
   [ -e "$plan" ] || write_plan "$nodes" "$2" "$plan"
   shift 2
   [ "$(grep -vc '^cluster' "$plan")" = "$nodes" ] ||
@@ -64,7 +63,7 @@ run_cluster() {
   id=$(sed -n 's/^cluster //p' "$plan")
   while read -r node port controller; do
     voters+=${voters:+,}$node@127.0.0.1:$controller
-    bootstrap+=${bootstrap:+,}127.0.0.1:$port
+    ports+=("$port")
   done < <(grep -v '^cluster' "$plan")
   while read -r node port controller; do
     mkdir -p "data/$node"
@@ -73,6 +72,15 @@ run_cluster() {
     pids+=($!)
   done < <(grep -v '^cluster' "$plan")
   trap 'stop_all "${pids[@]}"; exit 0' INT TERM
+  for ((node = 1; node <= nodes; node++)); do
+    if port=$(wait_listening "${pids[node - 1]}" "${ports[node - 1]}"); then
+      bootstrap+=${bootstrap:+,}127.0.0.1:$port
+    else
+      say "broker $node did not start; the end of $PWD/data/$node/ottla.log:"
+      tail -n 3 "data/$node/ottla.log" >&2
+    fi
+  done
+  [ -n "$bootstrap" ] || die "no broker started"
   cat >&2 <<HELP
 
 $nodes brokers make cluster $id; data and logs in $PWD/data/1 to $nodes; Ctrl-C stops them.
