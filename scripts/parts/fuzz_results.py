@@ -9,6 +9,7 @@ import sys
 TOP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 sys.path.insert(0, os.path.join(TOP, "tests", "lib"))
 
+import tiers  # noqa: E402
 from jobs import Job, run_jobs  # noqa: E402
 
 
@@ -22,7 +23,8 @@ def targets():
 def main(build, seconds):
     script = os.path.join(TOP, "tests", "fuzz", "run.sh")
     # The first one builds what the others share.
-    run_jobs("fuzz", [Job(name, [script, build, seconds, name], timeout_s=900)
+    run_jobs("fuzz", [Job(name, [script, build, *(tiers.arguments("fuzz", name) or [seconds]),
+                                 name], timeout_s=900)
                       for name in targets()], parallel=1)
 
 

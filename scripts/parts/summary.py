@@ -1,11 +1,13 @@
-"""Prints what results.tsv says: a table by layer, every failure, every skip with its reason, and
-as the last line `N passed, N failed, N skipped`. Ends with status 1 when something failed, or when
-the file holds nothing at all.
+"""Prints what results.tsv says: the slowest tests, a table by layer, every failure, every skip with
+its reason, and as the last line `N passed, N failed, N skipped`.
+Ends with status 1 when something failed, or when the file holds nothing at all.
 
-usage: summary.py RESULTS_TSV SECONDS
+usage: summary.py RESULTS_TSV SECONDS [LAYER=SECONDS..]
 """
 import sys
 from collections import Counter
+
+SLOWEST = 25
 
 
 def read_rows(path):
@@ -17,13 +19,24 @@ def read_rows(path):
     return rows
 
 
-def main(path, seconds):
+def print_slowest(rows):
+    slow = sorted((row for row in rows if float(row[3]) >= 1), key=lambda row: -float(row[3]))
+    if slow:
+        print("\nslowest tests (tests/tiers.txt sets the default tier):")
+    for layer, test, _, seconds, _ in slow[:SLOWEST]:
+        print("%7s s  %s %s" % (seconds, layer, test))
+
+
+def main(path, seconds, *layer_times):
     rows = read_rows(path)
+    elapsed = dict(word.split("=") for word in layer_times)
+    print_slowest(rows)
     total = Counter(row[2] for row in rows)
-    print("\n%-10s %7s %7s %7s" % ("layer", "passed", "failed", "skipped"))
+    print("\n%-10s %7s %7s %7s %7s" % ("layer", "passed", "failed", "skipped", "seconds"))
     for layer in dict.fromkeys(row[0] for row in rows):
         count = Counter(row[2] for row in rows if row[0] == layer)
-        print("%-10s %7d %7d %7d" % (layer, count["PASS"], count["FAIL"], count["SKIP"]))
+        print("%-10s %7d %7d %7d %7s" % (layer, count["PASS"], count["FAIL"], count["SKIP"],
+                                         elapsed.get(layer, "")))
     for result in ("SKIP", "FAIL"):
         for layer, test, verdict, _, note in rows:
             if verdict == result:

@@ -14,10 +14,11 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import kafka_peer  # noqa: E402
+import tiers  # noqa: E402
 import toolchains  # noqa: E402
 from jobs import Job, run_jobs  # noqa: E402
 from ottla import new_broker  # noqa: E402
-from results import add_row  # noqa: E402
+from results import add_unavailable  # noqa: E402
 
 LAYER = "clients"
 SETTINGS = {
@@ -69,13 +70,13 @@ CLIENTS = {
 
 
 def commands(names):
-    """client -> command; a client that cannot be had is a skipped row."""
+    """client -> command; a client that cannot be had is a skipped row (failed in CI)."""
     found = {}
     for name in names:
         try:
             found[name] = CLIENTS[name][0]()
-        except toolchains.Unavailable as why:
-            add_row(LAYER, name, "SKIP", 0, why)
+        except toolchains.Missing as why:
+            add_unavailable(LAYER, name, why)
     return found
 
 
@@ -86,8 +87,12 @@ def job(client, command, broker, scenario, tag):
                env={"PYTHONPATH": os.path.join(HERE, "..", "lib")})
 
 
+def in_tier(jobs):
+    return [one for one in jobs if tiers.includes(LAYER, one.test)]
+
+
 def main(names):
-    found = commands(names)
+    found = commands(name for name in names if tiers.includes(LAYER, name + ":*"))
     run_id = uuid.uuid4().hex[:8]
     with new_broker(overrides=SETTINGS, name="broker-clients") as broker:
         jobs = [job(client, command, broker, scenario, "-".join((run_id, client, scenario)))
@@ -95,11 +100,12 @@ def main(names):
         savers = {client: command for client, command in found.items() if client != "kafka-tools"}
         jobs += [job(client, command, broker, "committed_write", "-".join((run_id, client)))
                  for client, command in savers.items()]
-        run_jobs(LAYER, jobs, parallel=3)
+        run_jobs(LAYER, in_tier(jobs), parallel=3)
         broker.kill9()
         broker.start()
-        run_jobs(LAYER, [job(client, command, broker, "committed_read", "-".join((run_id, client)))
-                         for client, command in savers.items()], parallel=3)
+        jobs = [job(client, command, broker, "committed_read", "-".join((run_id, client)))
+                for client, command in savers.items()]
+        run_jobs(LAYER, in_tier(jobs), parallel=3)
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "cases"), os.path.join(HERE, "..", "lib")]
 
+import tiers  # noqa: E402
 from jobs import Job, run_jobs  # noqa: E402
 from ottla import new_broker  # noqa: E402
 from results import add_row  # noqa: E402
@@ -49,7 +50,7 @@ def jobs(bootstrap):
 
 def main(words):
     def wanted(name):
-        return not words or any(word in name for word in words)
+        return any(word in name for word in words) if words else tiers.includes(LAYER, name)
     with new_broker(overrides=SETTINGS, name="broker-field") as broker:
         run_jobs(LAYER, [job for job in jobs(broker.bootstrap) if wanted(job.test)], parallel=3)
         for name, reason in NOT_RUN.items():

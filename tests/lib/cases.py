@@ -2,7 +2,7 @@
 
 main(layer, module globals) runs them in order, or those named on the command line, and exits with 1
 when one failed. A case fails by raising; Skip("why") skips it. What it prints goes to the log.
-Options every script takes: --seed N, --list.
+Options every script takes: --seed N, --list. Unless cases are named, tests/lib/tiers.py selects them.
 """
 import argparse
 import os
@@ -11,17 +11,31 @@ import sys
 import time
 import traceback
 
+import tiers
 from results import add_row
+
+NONE_SELECTED = 78  # exit status: the tier, the phase and the filter leave no case
 
 
 class Skip(Exception):
     """A case that cannot be run here; says why."""
 
 
+def stem_of(path):
+    """The part of a row's name that names the script: moves for test_moves.py."""
+    return os.path.splitext(os.path.basename(path))[0].replace("test_", "", 1)
+
+
+def selected(layer, stem, names):
+    """The cases of the tier and of scripts_layer.py's phase, which child processes do not inherit."""
+    phase = os.environ.pop("OTTLA_PHASE", None)
+    return [name for name in names if tiers.includes(layer, "%s:%s" % (stem, name))
+            and phase in (None, tiers.phase(layer, "%s:%s" % (stem, name)))]
+
+
 def skip_all(layer, why):
     """Ends a script none of whose cases can be run here."""
-    add_row(layer, os.path.splitext(os.path.basename(sys.argv[0]))[0].replace("test_", "", 1),
-            "SKIP", 0, why)
+    add_row(layer, stem_of(sys.argv[0]), "SKIP", 0, why)
     sys.exit(0)
 
 
@@ -60,8 +74,11 @@ def main(layer, scope, options=()):
         print("\n".join(cases))
         return
     print("seed %d" % chosen.seed)
-    stem = os.path.splitext(os.path.basename(sys.argv[0]))[0].replace("test_", "", 1)
+    stem = stem_of(sys.argv[0])
+    names = selected(layer, stem, cases)
+    if cases and not chosen.cases and not names:
+        sys.exit(NONE_SELECTED)
     good = [run_case(layer, "%s:%s" % (stem, name), cases[name], chosen.seed)
-            for name in chosen.cases or cases]
+            for name in chosen.cases or names]
     print("%d of %d cases failed" % (good.count(False), len(good)))
     sys.exit(0 if all(good) else 1)

@@ -111,6 +111,7 @@ class Broker:
     """
 
     kind = "ottla"
+    binary = None  # the program of the next start, if not OTTLA_BIN
     start_timeout_s = 30
     stop_timeout_s = 30
 
@@ -142,7 +143,7 @@ class Broker:
 
     # ---- life
     def command(self):
-        binary = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
+        binary = self.binary or os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
         words = self.prefix + [binary, "server"]
         if self.properties_file:
             words.append(self.properties_file)

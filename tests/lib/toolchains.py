@@ -5,7 +5,8 @@ Python clients and the wheels of Go and Node.js); go_program(), node_program(), 
 c_program() build the client programs in tests/clients, linear() the judge of tests/chaos. Everything is pinned, built once and kept in
 OTTLA_CACHE under a name made of its inputs' hash; a lock keeps two runs from building the same.
 
-Failure modes: Unavailable, with the end of what the tool said, when something cannot be had.
+Failure modes: Unavailable, with the end of what the tool said, when something cannot be had. With
+CI=true its base class Missing is raised instead, which tests do not catch: they fail, not skip.
 """
 import fcntl
 import hashlib
@@ -17,12 +18,22 @@ from contextlib import contextmanager
 
 import kafka_peer
 from ottla import TOP
+from results import in_ci
 
 CLIENTS = os.path.join(TOP, "tests", "clients")
 
 
-class Unavailable(Exception):
+class Missing(Exception):
     """A toolchain or a client that cannot be had on this machine."""
+
+
+class Unavailable(Missing):
+    """The same, where the test may be skipped."""
+
+
+def missing(why):
+    """The exception to raise for a missing toolchain."""
+    return Missing(why) if in_ci() else Unavailable(why)
 
 
 def run(argv, **options):
@@ -31,9 +42,9 @@ def run(argv, **options):
         done = subprocess.run(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, **options)
     except OSError as error:
-        raise Unavailable(str(error))
+        raise missing(str(error))
     if done.returncode != 0:
-        raise Unavailable("%s: %s" % (argv[0], done.stdout.decode(errors="replace")[-600:]))
+        raise missing("%s: %s" % (argv[0], done.stdout.decode(errors="replace")[-600:]))
 
 
 def inputs_hash(paths):
@@ -151,7 +162,7 @@ def java_classes():
     try:
         jars = os.path.join(kafka_peer.jars(), "lib", "*")
     except (OSError, subprocess.CalledProcessError) as error:
-        raise Unavailable("Kafka's jars: %s" % error)
+        raise missing("Kafka's jars: %s" % error)
     with cached("java-clients", [source]) as (folder, new):
         if new:
             run(["javac", "-d", folder, "-cp", jars, source])

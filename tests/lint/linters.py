@@ -71,13 +71,13 @@ def command(linter, path, build):
 
 
 def check(linter, path, build):
-    """The linter's report; empty if the file passes. Raises Unavailable without the linter."""
+    """The linter's report; empty if the file passes. Raises Missing without the linter."""
     try:
         done = subprocess.run(command(linter, path, build), cwd=TOP, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               errors="replace", timeout=TIMEOUT_S)
     except FileNotFoundError as error:
-        raise toolchains.Unavailable(str(error)) from error
+        raise toolchains.missing(str(error)) from error
     if done.returncode == 0:
         return ""
     report = re.sub(r"(?m)^\d+ warnings? .*generated\.\n", "", done.stdout)

@@ -13,6 +13,7 @@ sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "tidy"
 
 import exemptions
 import linters
+import tiers
 import toolchains
 from ottla import TOP
 from results import add_row, add_unavailable
@@ -33,7 +34,7 @@ def lint(linter, name, build):
     test, start = f"{linter}:{name}", time.monotonic()
     try:
         report = linters.check(linter, os.path.join(TOP, name), build)
-    except toolchains.Unavailable as why:
+    except toolchains.Missing as why:
         add_unavailable(LAYER, test, why)
         return
     sys.stdout.write(report)
@@ -52,7 +53,7 @@ def main(build, words):
                  if not words or any(word in name for word in words))
     generate_headers(build)
     work = [(linter, name) for name in new for linter in linters.linters_for(name)]
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    with ThreadPoolExecutor(tiers.jobs()) as pool:
         # All mypy runs share one cache directory, so they run one at a time.
         running = [pool.submit(lint, *item, build) for item in work if item[0] != "mypy"]
         for item in work:

@@ -1,4 +1,5 @@
 # One folder per simulation.
+tiered = files('tiered.py')
 foreach part : ['cluster', 'raft', 'storage']
   subdir(part)
 endforeach

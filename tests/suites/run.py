@@ -22,6 +22,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import kafka_peer  # noqa: E402
+import tiers  # noqa: E402
 import toolchains  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from ottla import REFERENCE, new_broker  # noqa: E402
@@ -72,7 +73,10 @@ class Suite:
 
     def __init__(self, name, env):
         self.name, self.env = name, env
-        self.control = control(name)
+        rows = control(name)
+        self.control = {test: row for test, row in rows.items()
+                        if tiers.includes(LAYER, "%s:%s" % (name, test))}
+        self.left_out = [test for test in rows if test not in self.control]
         self.results = {}
         self.lock = threading.Lock()
 
@@ -144,7 +148,7 @@ def librdkafka_jobs(suite, broker, numbers):
 
 
 def franz_jobs(suite, broker):
-    names = [row[1] for row in table("expected.tsv") if row[0] == suite.name]
+    names = [row[1] for row in table("expected.tsv") if row[0] == suite.name] + suite.left_out
     skip = "^(%s)$" % "|".join(n.replace("*", ".*") for n in names if "/" not in n)
     return [(10000, False, lambda: suite.script(broker.bootstrap, skip, LOG_DIR=logs("franz-go")))]
 
@@ -183,7 +187,7 @@ def main(words):
     suites = [Suite(name, three if name == "franz-go-3node" else env)
               for name in ("franz-go", "librdkafka", "franz-go-3node")
               if not words or name in words or (numbers and name == "librdkafka")]
-    suites = [suite for suite in suites if suite.build()]
+    suites = [suite for suite in suites if suite.control and suite.build()]
     with new_broker(overrides=SETTINGS, name="broker-suites") as broker:
         jobs = []
         for suite in [suite for suite in suites if suite.name != "franz-go-3node"]:

@@ -1,0 +1,14 @@
+"""Runs a simulator with the seeds of the test tier (tests/tiers.txt).
+
+usage: tiered.py SIMULATOR FIRST_SEED COUNT      the seeds of the full tier
+"""
+import os
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import tiers
+
+if __name__ == "__main__":
+    program, *seeds = sys.argv[1:]
+    os.execv(program, [program, *(tiers.arguments("sim", os.path.basename(program)) or seeds)])
