@@ -1,0 +1,70 @@
+"""The released brokers: each commit of releases.txt, built from the git history.
+
+A binary is built once and kept in OTTLA_CACHE. If it is not there and the history lacks the commit
+(a shallow clone, or no .git), the tests of that release are skipped, or fail with CI=true.
+
+usage: releases.py      builds them all
+"""
+import functools
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "lib"))
+
+import cases
+import toolchains
+from ottla import TOP
+
+
+def commits():
+    with open(os.path.join(HERE, "releases.txt")) as lines:
+        return [line.strip() for line in lines if line.strip() and not line.startswith("#")]
+
+
+def build(commit, folder):
+    with tempfile.TemporaryDirectory(prefix="ottla-release-") as source:
+        archive = os.path.join(source, "source.tar")
+        try:
+            toolchains.run(["git", "-C", TOP, "archive", "-o", archive, commit])
+        except toolchains.Missing as why:
+            raise toolchains.missing(
+                f"release {commit[:7]} is not in the git history: use a full clone, or run "
+                f"`git fetch --unshallow` ({str(why).strip()})") from why
+        # A release that does not build is a failure, never a skip.
+        for command in (["tar", "xf", archive],
+                        ["meson", "setup", "--buildtype=release", "-Dtests=false", "-Dwerror=false",
+                         "build"],
+                        ["ninja", "--quiet", "-C", "build", "ottla"]):
+            subprocess.run(command, cwd=source, check=True, stdin=subprocess.DEVNULL)
+        shutil.copy(os.path.join(source, "build", "ottla"), folder)
+
+
+def binary(commit):
+    with toolchains.cached("release-" + commit, []) as (folder, new):
+        if new:
+            build(commit, folder)
+    return os.path.join(folder, "ottla")
+
+
+def run_case(scenario, commit):
+    try:
+        return scenario(binary(commit))
+    except toolchains.Unavailable as why:
+        raise cases.Skip(why) from why
+
+
+def for_each(**scenarios):
+    """Cases for cases.main: NAME_from_COMMIT calls the scenario with the release's binary."""
+    return {f"test_{name}_from_{commit[:7]}": functools.partial(run_case, scenario, commit)
+            for commit in commits() for name, scenario in scenarios.items()}
+
+
+if __name__ == "__main__":
+    try:
+        print("\n".join(map(binary, commits())))
+    except toolchains.Missing as missing:
+        sys.exit(str(missing))

@@ -1,0 +1,58 @@
+#!/usr/bin/env python3
+"""Data written by a release opens whole with today's build: after a clean stop and after kill -9,
+on one node and on three.
+"""
+import functools
+import os
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import releases
+from cluster import Cluster
+from ottla import Broker
+from state import SETTINGS, State
+
+
+class SingleNode(Cluster):
+    """A broker in single-node mode, with Cluster's interface."""
+
+    def __init__(self, overrides):
+        super().__init__(0)
+        self.nodes[1] = Broker({"node.id": 1, **overrides})
+
+
+def restart_all(cluster, end, binary):
+    for node in cluster:
+        end(cluster, node)
+    for node in cluster:
+        cluster[node].binary = binary
+    cluster.start_all()
+
+
+def upgrade(nodes, end, release):
+    cluster = SingleNode(SETTINGS) if nodes == 1 else Cluster(nodes, SETTINGS)
+    for node in cluster:
+        cluster[node].binary = release
+    with cluster:
+        # The first round is in a checkpoint; after a kill the second is in the journal.
+        states = [State(cluster, 0).write()]
+        restart_all(cluster, Cluster.stop, release)
+        states.append(State(cluster, 1).write())
+        restart_all(cluster, end, None)
+        for state in states:
+            state.check()
+        # Today's build writes on, and reads the mixture.
+        states.append(State(cluster, 2).write())
+        restart_all(cluster, end, None)
+        for state in states:
+            state.check()
+
+
+if __name__ == "__main__":
+    cases.main("upgrade", releases.for_each(
+        one_node_stopped=functools.partial(upgrade, 1, Cluster.stop),
+        one_node_killed=functools.partial(upgrade, 1, Cluster.kill),
+        three_nodes_stopped=functools.partial(upgrade, 3, Cluster.stop),
+        three_nodes_killed=functools.partial(upgrade, 3, Cluster.kill)))

@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+"""Three nodes upgrade from a release to today's build one at a time, under load, and lose nothing.
+
+At each step every node leads a partition, so records replicate from old nodes to new and back.
+"""
+import json
+import os
+import subprocess
+import sys
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "lib"))
+
+import cases
+import releases
+import toolchains
+from client import NONE, wait_for
+from cluster import Cluster
+from kcat import kcat
+from leash import on_leash
+from state import SETTINGS, State, at_leader
+
+TOPIC, PARTITIONS, STEP_RECORDS = "load", 3, 50
+
+
+def wait_in_sync(cluster):
+    """Waits until every partition has all three replicas in its ISR, on every node."""
+    wait_for("full ISRs", lambda: all(
+        len(partition["isrNodes"]) == 3 for node in cluster
+        for topic in cluster.metadata(node)["topics"] for partition in topic["partitions"]), 60)
+
+
+def end_offset(cluster, partition):
+    with at_leader(cluster, TOPIC, partition) as client:
+        error, _, offset = client.list_offset(TOPIC, partition)
+    return offset if error == NONE else None
+
+
+def wait_progress(cluster):
+    """Waits until the load has added records to every partition."""
+    def ends():
+        found = [end_offset(cluster, partition) for partition in range(PARTITIONS)]
+        return None not in found and found
+
+    before = wait_for("the log end offsets", ends)
+    wait_for("new records in every partition", lambda: (now := ends()) and all(
+        new >= old + STEP_RECORDS for new, old in zip(now, before, strict=True)), 60, 0.1)
+
+
+def spread_leaders(cluster, shift=0):
+    for partition in range(PARTITIONS):
+        cluster.give_lead(TOPIC, partition, (partition + shift) % 3 + 1)
+
+
+def roll(cluster, states):
+    wait_progress(cluster)
+    for node in cluster:
+        cluster.stop(node)
+        wait_progress(cluster)
+        cluster[node].binary = None
+        cluster.start(node)
+        cluster.wait_brokers(3)
+        wait_in_sync(cluster)
+        spread_leaders(cluster)
+        wait_progress(cluster)
+        if node < 3:  # metadata and groups change while the versions are mixed
+            states.append(State(cluster, node).write())
+
+
+def check_load(cluster, report):
+    assert not report["errors"], report["errors"][:5]
+    expected = [[number, number] for number in range(report["sent"])]
+    for partition in range(PARTITIONS):
+        assert sorted(report["acknowledged"][partition]) == expected, f"acks of {partition}"
+        assert report["consumed"][partition] == expected, f"consumed from {partition}"
+    for shift in range(3):  # reads each replica, as the leader
+        spread_leaders(cluster, shift)
+        for partition in range(PARTITIONS):
+            lines = kcat(cluster.bootstrap, "-C", "-t", TOPIC, "-p", str(partition), "-e", "-q",
+                         "-X", "fetch.wait.max.ms=10", "-f", "%o %s\n")
+            assert [list(map(int, line.split())) for line in lines] == expected, (partition, shift)
+
+
+def upgrade_under_load(release):
+    python = toolchains.python()
+    cluster = Cluster(3, {**SETTINGS, "min.insync.replicas": 2})
+    for node in cluster:
+        cluster[node].binary = release
+    with cluster:
+        cluster.create_topic(TOPIC, PARTITIONS)
+        states = [State(cluster, 0).write()]
+        command = [python, os.path.join(HERE, "load.py"), cluster.bootstrap, TOPIC, str(PARTITIONS)]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                              preexec_fn=on_leash()) as load:
+            try:
+                roll(cluster, states)
+                report = json.loads(load.communicate(timeout=180)[0])
+            finally:
+                load.kill()
+        check_load(cluster, report)
+        for state in states:
+            state.check()
+    return f"{report['sent'] * PARTITIONS} records"
+
+
+if __name__ == "__main__":
+    cases.main("upgrade", releases.for_each(one_node_at_a_time=upgrade_under_load))
