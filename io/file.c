@@ -242,6 +242,16 @@ enum status file_size(struct file *file, uint64_t *size_bytes)
     return STATUS_OK;
 }
 
+enum status file_modified_ms(struct file *file, int64_t *time_ms)
+{
+    struct stat info;
+    if (fstat(file->descriptor, &info) != 0) {
+        return failure("stat", file->path);
+    }
+    *time_ms = (int64_t)info.st_mtim.tv_sec * 1000 + info.st_mtim.tv_nsec / 1000000;
+    return STATUS_OK;
+}
+
 enum status file_truncate(struct file *file, uint64_t size_bytes)
 {
     assert(size_bytes <= INT64_MAX);

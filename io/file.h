@@ -69,6 +69,9 @@ MUST_USE enum status file_sync(struct file *file);
 /* The current length. */
 MUST_USE enum status file_size(struct file *file, uint64_t *size_bytes);
 
+/* The time of the last write (mtime), in milliseconds since the epoch. */
+MUST_USE enum status file_modified_ms(struct file *file, int64_t *time_ms);
+
 /* Cuts or extends (with zeroes) to this length. */
 MUST_USE enum status file_truncate(struct file *file, uint64_t size_bytes);
 

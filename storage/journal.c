@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "storage/journal_flush.h"
 #include "storage/journal_scan.h"
 #include "storage/journal_state.h"
 
@@ -67,9 +68,15 @@ static bool seal(struct journal *journal, bool at_once)
     return true;
 }
 
+static uint64_t next_sync_ms(const struct journal *journal)
+{
+    uint64_t interval_end_ms = journal->last_sync_ms + journal->settings.flush_interval_ms;
+    return interval_end_ms < journal->sync_due_ms ? interval_end_ms : journal->sync_due_ms;
+}
+
 static bool sync_by_interval(struct journal *journal)
 {
-    bool due = journal->now_ms >= journal->last_sync_ms + journal->settings.flush_interval_ms;
+    bool due = journal->now_ms >= next_sync_ms(journal);
     if (!due || journal->synced == journal->sequence
         || journal->settings.flush != JOURNAL_FLUSH_INTERVAL) {
         return false;
@@ -108,7 +115,7 @@ static uint64_t next_deadline_ms(const struct journal *journal)
         deadline = journal->last_write_ms + journal->settings.seal_after_ms;
     }
     if (journal->settings.flush == JOURNAL_FLUSH_INTERVAL && journal->synced != journal->sequence) {
-        uint64_t sync = journal->last_sync_ms + journal->settings.flush_interval_ms;
+        uint64_t sync = next_sync_ms(journal);
         deadline = deadline == 0 || sync < deadline ? sync : deadline;
     }
     return deadline;
@@ -166,6 +173,7 @@ static struct journal *new_journal(const struct journal_settings *settings,
     list_init(&journal->taken);
     list_init(&journal->packed);
     journal->groups = journal_groups_new();
+    journal->sync_due_ms = UINT64_MAX;
     journal->handler = *handler;
     journal->settings = *settings;
     journal->settings.directory = NULL; /* the ring has a copy */
@@ -184,6 +192,7 @@ static void free_journal(struct journal *journal)
     assert(list_is_empty(&journal->pending) && list_is_empty(&journal->taken));
     journal_ring_close(&journal->ring);
     journal_groups_free(journal->groups);
+    journal_flush_free(journal);
     journal_frame_free(&journal->frame);
     pthread_cond_destroy(&journal->wake);
     pthread_mutex_destroy(&journal->lock);

@@ -167,6 +167,19 @@ void journal_mark(struct journal *journal, uint64_t group, uint64_t index);
  * thread. */
 void journal_forget(struct journal *journal, uint64_t group);
 
+/* Limits on the unsynced entries of one partition group: Kafka's flush.messages and flush.ms. */
+struct journal_flush_rule {
+    uint64_t messages; /* the operation that reaches this count is synced before it is done */
+    uint64_t delay_ms; /* max time until the sync, up to INT64_MAX; 0: before it is done */
+    /* The number of messages in an entry. Called on the journal's thread. */
+    uint32_t (*count_messages)(const struct journal_record *record);
+};
+
+/* Sets (copies) the rule of a group, or removes it if `rule` is null. JOURNAL_FLUSH_DURABLE meets
+ * every rule, so it has an effect only with JOURNAL_FLUSH_INTERVAL. From any thread. */
+void journal_set_flush_rule(struct journal *journal, uint64_t group,
+    const struct journal_flush_rule *rule);
+
 /* One turn of the writer: the next frame, or some background work. For threaded = false only.
  * Returns whether it did anything. `now_ms` drives sealing and interval syncs. */
 bool journal_run_once(struct journal *journal, uint64_t now_ms);

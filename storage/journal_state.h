@@ -30,6 +30,7 @@ struct journal {
 
     pthread_mutex_t groups_lock;
     struct journal_groups *groups;
+    struct journal_flush_entry *flush_rules;
 
     struct journal_handler handler;
     struct journal_settings settings;
@@ -47,6 +48,7 @@ struct journal {
     uint64_t now_ms;
     uint64_t last_write_ms;
     uint64_t last_sync_ms;
+    uint64_t sync_due_ms;     /* set by flush rules; UINT64_MAX: none is due */
     uint64_t last_pressure_ms;
     bool opened;              /* a frame was written since the open */
     bool sealed;              /* nothing to vouch for */

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "io/clock.h"
+#include "storage/journal_flush.h"
 
 /* Notes and packs a record that the journal itself writes. */
 static void pack_own(struct journal *journal, const struct journal_record *record)
@@ -50,6 +51,7 @@ static bool pack_operation(struct journal *journal, const struct journal_op *op)
         if (journal->payload_at < record->payload.length) {
             return false;
         }
+        journal_flush_note(journal, record);
         journal->payload_at = 0;
         journal->record_at++;
     }
@@ -182,8 +184,11 @@ enum status journal_write_frame(struct journal *journal, size_t limit_bytes, boo
     }
     count_frame(journal, padded, clock_monotonic_ns() - started);
     frame_written(journal);
+    if (journal->sync_due_ms <= journal->now_ms) {
+        status = journal_sync(journal); /* a failure completes the operations with its status */
+    }
     end_list(&journal->packed, STATUS_OK);
-    return STATUS_OK;
+    return status;
 }
 
 enum status journal_sync(struct journal *journal)
@@ -193,6 +198,7 @@ enum status journal_sync(struct journal *journal)
     }
     enum status status = journal_ring_sync(&journal->ring);
     journal->last_sync_ms = journal->now_ms;
+    journal->sync_due_ms = UINT64_MAX;
     if (status != STATUS_OK) {
         journal_fail(journal, status);
         return status;

@@ -206,19 +206,21 @@ static bool is_surplus(const struct partition_log *log, const struct log_segment
         && size_bytes - (uint64_t)keep >= segment->size_bytes;
 }
 
-/* Where the log starts without what is too old or too much; the active segment stays. */
-static int64_t retained_start(const struct partition_log *log, int64_t now_ms)
+/* The number of oldest segments that breach retention.ms or retention.bytes. The active segment
+ * counts too, unless it is empty. */
+static size_t count_deletable(const struct partition_log *log, int64_t now_ms)
 {
     const struct log_content *content = log->content;
+    size_t candidates = content->segment_count - (log_active(content)->size_bytes == 0 ? 1 : 0);
     uint64_t size = content->size_bytes;
     size_t gone = 0;
-    while (gone + 1 < content->segment_count
+    while (gone < candidates
         && (is_expired(log, content->segments[gone], now_ms)
             || is_surplus(log, content->segments[gone], size))) {
         size -= content->segments[gone]->size_bytes;
         gone++;
     }
-    return content->segments[gone]->base_offset;
+    return gone;
 }
 
 /* Ends the active segment, so that it can go when its time comes. */
@@ -243,10 +245,11 @@ int64_t partition_log_retention(struct partition_log *log, int64_t now_ms)
         return log->start_offset;
     }
     if (log->settings->delete_old) {
-        if (content->segment_count == 1 && is_expired(log, content->segments[0], now_ms)) {
+        size_t deletable = count_deletable(log, now_ms);
+        if (deletable == content->segment_count) {
             roll(log, now_ms);
         }
-        raise_start(log, retained_start(log, now_ms));
+        raise_start(log, content->segments[deletable]->base_offset);
     }
     log_drop_below_start(log, now_ms);
     return log->start_offset;

@@ -29,11 +29,13 @@ struct log_segment {
     struct log_index times;
     uint64_t bytes_since_index;
     int64_t last_index_offset; /* relative, of the last offset entry; -1 without one */
-    int64_t first_timestamp;   /* of its first batch, for segment.ms; -1 unknown */
+    int64_t first_timestamp;   /* of its first batch, for segment.ms; negative: none */
+    int64_t created_ms;        /* or opened; segment.ms counts from here without first_timestamp */
+    int64_t jitter_random;     /* drawn once for segment.jitter.ms; -1: not yet */
     int64_t max_timestamp;     /* -1 when no record has one */
     int64_t max_timestamp_offset; /* last offset of the first batch that has it */
     int64_t last_time_entry;   /* timestamp of the last time entry; -1 without one */
-    int64_t touched_ms;        /* last append, or the open; stands in for a missing timestamp */
+    int64_t touched_ms;        /* last append (file mtime); stands in for a missing timestamp */
     bool on_disk;              /* its files exist */
     bool finished;             /* it takes no more, and is written and synced */
 };

@@ -229,12 +229,13 @@ static void keep_snapshots(struct partition_log *log, const struct listing *list
 
 /* Segments ---------------------------------------------------------------------------------- */
 
-static enum status size_of(const char *path, uint64_t *size_bytes)
+static enum status stat_segment(const char *path, struct log_segment *segment)
 {
     struct file *file;
     enum status status = file_open(path, FILE_READ, &file);
     if (status == STATUS_OK) {
-        status = file_size(file, size_bytes);
+        status = file_size(file, &segment->size_bytes);
+        status = status == STATUS_OK ? file_modified_ms(file, &segment->touched_ms) : status;
         file_unref(file);
     }
     return status;
@@ -249,7 +250,7 @@ static enum status load_segments(struct partition_log *log, const struct listing
         log_file_path(listing->directory, listing->segments.values[i], LOG_FILE_LOG, path);
         struct log_segment *segment = log_content_add(log->content,
             listing->segments.values[i], now_ms);
-        enum status status = size_of(path, &segment->size_bytes);
+        enum status status = stat_segment(path, segment);
         if (status != STATUS_OK) {
             return status;
         }

@@ -1,8 +1,8 @@
 # Users link io_dep too, or a simulation's files in its place.
 storage_lib = static_library('storage',
   'checkpoint.c',
-  'journal.c', 'journal_format.c', 'journal_frame.c', 'journal_groups.c', 'journal_reader.c',
-  'journal_ring.c', 'journal_scan.c', 'journal_space.c', 'journal_write.c',
+  'journal.c', 'journal_flush.c', 'journal_format.c', 'journal_frame.c', 'journal_groups.c',
+  'journal_reader.c', 'journal_ring.c', 'journal_scan.c', 'journal_space.c', 'journal_write.c',
   'kept_records.c',
   'log_clean.c', 'log_dir.c', 'log_direct.c', 'log_epochs.c', 'log_index.c', 'log_open.c',
   'log_read.c', 'log_recover.c', 'log_scan.c', 'log_tail.c', 'log_time.c', 'log_write.c',

@@ -14,6 +14,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "io/random.h"
 #include "storage/log_content.h"
 
 enum { DEFAULT_PRODUCER_LIMIT = 100000 };
@@ -85,6 +86,8 @@ struct log_segment *log_segment_new(int64_t base_offset, int64_t now_ms)
     segment->max_timestamp = -1;
     segment->last_time_entry = -1;
     segment->touched_ms = now_ms;
+    segment->created_ms = now_ms;
+    segment->jitter_random = -1;
     return segment;
 }
 
@@ -233,9 +236,10 @@ void partition_log_expect_readers(struct partition_log *log, bool expected)
 
 /* Appending --------------------------------------------------------------------------------- */
 
-static void note_times(struct log_segment *segment, const struct batch_header *header)
+static void note_times(struct log_segment *segment, uint64_t position,
+    const struct batch_header *header)
 {
-    if (segment->first_timestamp < 0) {
+    if (position == 0) {
         segment->first_timestamp = header->max_timestamp;
     }
     if (header->max_timestamp > segment->max_timestamp) {
@@ -278,7 +282,7 @@ void log_note_batch(struct partition_log *log, struct log_segment *segment, uint
 {
     struct log_content *content = log->content;
     assert(position <= INT32_MAX);
-    note_times(segment, header);
+    note_times(segment, position, header);
     if (with_index) {
         note_indexes(log, segment, position, header);
     }
@@ -311,9 +315,35 @@ void log_note_producer(struct partition_log *log, const struct batch_header *hea
     producer_state_update(producers, &batch);
 }
 
+/* Whether segment.ms, less the jitter, has passed. As in Kafka, the age is measured in record
+ * timestamps if the segment's first batch has one, else by the broker's clock. */
+static bool is_too_old(const struct log_settings *settings, struct log_segment *segment,
+    int64_t timestamp_ms, int64_t now_ms)
+{
+    int64_t max_age_ms = settings->segment_ms;
+    if (settings->segment_jitter_ms > 0 && max_age_ms > 0) {
+        if (segment->jitter_random < 0) {
+            segment->jitter_random = (int64_t)random_below(INT64_MAX);
+        }
+        max_age_ms -= segment->jitter_random % settings->segment_jitter_ms;
+    }
+    if (segment->first_timestamp < 0) {
+        return now_ms - segment->created_ms > max_age_ms;
+    }
+    return timestamp_ms >= 0 && timestamp_ms - segment->first_timestamp > max_age_ms;
+}
+
+/* The last slot of the time index is reserved for the entry that is added at the roll. */
+static bool has_full_index(const struct log_settings *settings, const struct log_segment *segment)
+{
+    uint64_t max_bytes = (uint64_t)settings->segment_index_bytes;
+    return (log_index_count(&segment->offsets) + 1) * LOG_OFFSET_ENTRY_BYTES > max_bytes
+        || (log_index_count(&segment->times) + 2) * LOG_TIME_ENTRY_BYTES > max_bytes;
+}
+
 /* Whether the batch must go into a new segment. */
-static bool must_roll(const struct partition_log *log, const struct log_segment *segment,
-    const struct batch_header *header)
+static bool must_roll(const struct partition_log *log, struct log_segment *segment,
+    const struct batch_header *header, int64_t now_ms)
 {
     const struct log_settings *settings = log->settings;
     uint64_t size = segment->size_bytes + batch_size_bytes(header);
@@ -322,10 +352,8 @@ static bool must_roll(const struct partition_log *log, const struct log_segment 
     }
     return size > (uint64_t)settings->segment_bytes || size > INT32_MAX
         || batch_last_offset(header) - segment->base_offset > INT32_MAX
-        || (log_index_count(&segment->offsets) + 1) * LOG_OFFSET_ENTRY_BYTES
-            > (uint64_t)settings->segment_index_bytes
-        || (segment->first_timestamp >= 0 && header->max_timestamp > segment->first_timestamp
-            && header->max_timestamp - segment->first_timestamp > settings->segment_ms);
+        || has_full_index(settings, segment)
+        || is_too_old(settings, segment, header->max_timestamp, now_ms);
 }
 
 /* Remembers the producers as they are at the start of a new segment; the writer saves them. */
@@ -350,7 +378,7 @@ static struct log_segment *segment_for(struct partition_log *log,
     if (active == NULL) {
         return log_content_add(content, header->base_offset, now_ms);
     }
-    if (must_roll(log, active, header)) {
+    if (must_roll(log, active, header, now_ms)) {
         log_segment_end_times(active);
         snapshot_for_roll(log, header->base_offset);
         return log_content_add(content, header->base_offset, now_ms);

@@ -43,6 +43,7 @@ struct partition_log;
 struct log_settings {
     int64_t segment_bytes;
     int64_t segment_ms;
+    int64_t segment_jitter_ms; /* each segment rolls earlier by a random time below this */
     int64_t segment_index_bytes;
     int64_t index_interval_bytes;
     int64_t retention_ms;
@@ -162,6 +163,8 @@ struct log_read {
     size_t part_count;
     size_t total_bytes;
     int64_t base_offset; /* of the first batch; it may be below the offset asked for */
+    uint64_t available_bytes; /* from that batch to the end of its segment, whatever the limit */
+    bool is_in_old_segment;   /* that batch is not in the active segment */
     struct log_part few[LOG_READ_PARTS_INLINE];
 };
 

@@ -219,6 +219,9 @@ void replicas_add_group(struct replicas *replicas, struct group *group)
 void replicas_drop_group(struct replicas *replicas, struct group *group)
 {
     HASH_DELETE(by_id, replicas->groups, group);
+    if (replicas->journal != NULL) {
+        journal_set_flush_rule(replicas->journal, group->id, NULL);
+    }
     if (list_contains(&group->dirty)) {
         list_remove(&group->dirty);
     }

@@ -3,11 +3,13 @@
 
 #include <assert.h>
 
+#include "base/bytes.h"
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
 #include "broker/controller/topic_image.h"
 #include "broker/group/replicas.h"
 #include "broker/server/broker.h"
+#include "protocol/records.h"
 #include "storage/log_dir.h"
 
 /* Small, so that what a snapshot replaces leaves the disk. */
@@ -25,7 +27,11 @@ static void resolve_settings(struct group *group)
     const struct topic_settings *settings = topic_image_settings(group->topic);
     logs->producer_expire_ms = settings->producer_expire_ms;
     logs->segment_bytes = settings->segment_bytes;
-    logs->segment_ms = settings->segment_ms;
+    bool lag_rolls = settings->compacts && settings->max_compaction_lag_ms < settings->segment_ms;
+    logs->segment_ms = lag_rolls ? settings->max_compaction_lag_ms : settings->segment_ms;
+    logs->segment_jitter_ms = settings->segment_jitter_ms < settings->segment_ms
+                                  ? settings->segment_jitter_ms
+                                  : settings->segment_ms;
     logs->segment_index_bytes = settings->segment_index_bytes;
     logs->index_interval_bytes = settings->index_interval_bytes;
     logs->retention_ms = settings->retention_ms;
@@ -35,6 +41,38 @@ static void resolve_settings(struct group *group)
     logs->flush_ms = settings->flush_ms;
     logs->delete_old = settings->deletes;
     logs->compact = settings->compacts;
+}
+
+/* A DeleteRecords entry counts as one message, a Raft entry without data as none. */
+static uint32_t count_messages(const struct journal_record *record)
+{
+    struct view payload = {record->payload.data, record->payload.length};
+    struct batch_header header;
+    if (record->entry_kind != RAFT_ENTRY_DATA || payload.length <= GROUP_PAYLOAD_PREFIX) {
+        return 0;
+    }
+    bool is_batch = load_be32(payload.data) >> 24 == PAYLOAD_BATCH;
+    struct view batch =
+        view_slice(payload, GROUP_PAYLOAD_PREFIX, payload.length - GROUP_PAYLOAD_PREFIX);
+    return is_batch && batch_read_header(batch, &header) == STATUS_OK
+               ? (uint32_t)header.last_offset_delta + 1
+               : 1;
+}
+
+/* Responses wait for the journal, not for the log, so the journal enforces the flush settings. */
+static void set_flush_rule(const struct group *group)
+{
+    const struct log_settings *logs = &group->log_settings;
+    struct journal *journal = group->shard->replicas->journal;
+    struct journal_flush_rule rule = {
+        .messages = (uint64_t)logs->flush_messages,
+        .delay_ms = logs->flush_ms > 0 ? (uint64_t)logs->flush_ms : 0,
+        .count_messages = count_messages,
+    };
+    bool is_set = logs->flush_messages != INT64_MAX || logs->flush_ms != INT64_MAX;
+    if (journal != NULL) {
+        journal_set_flush_rule(journal, group->id, is_set ? &rule : NULL);
+    }
 }
 
 void topic_log_adopt(struct group *group, struct topic_image *topic)
@@ -48,6 +86,7 @@ void topic_log_adopt(struct group *group, struct topic_image *topic)
                                           : view_copy_text(topic->name);
     }
     resolve_settings(group);
+    set_flush_rule(group);
 }
 
 int32_t topic_log_next_partition(const struct group *group, int32_t from)

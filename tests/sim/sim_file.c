@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "io/clock.h"
 #include "io/file.h"
 #include "tests/sim/sim_disk.h"
 
@@ -223,6 +224,13 @@ enum status file_sync(struct file *file)
 enum status file_size(struct file *file, uint64_t *size_bytes)
 {
     *size_bytes = file->inode->seen.size;
+    return is_dead(file) ? STATUS_IO : STATUS_OK;
+}
+
+/* The simulated disk keeps no times: every file was written just now. */
+enum status file_modified_ms(struct file *file, int64_t *time_ms)
+{
+    *time_ms = clock_wall_ms();
     return is_dead(file) ? STATUS_IO : STATUS_OK;
 }
 

@@ -172,16 +172,16 @@ START_TEST(segments_roll_by_size_time_and_index)
     append(&f, 1, 6001, 0);
     ck_assert_uint_eq(partition_log_segment_count(f.log), 2);
     f.settings.segment_ms = INT64_MAX;
-    f.settings.segment_index_bytes = 8 * 2;
+    f.settings.segment_index_bytes = 8 * 5;
     f.settings.index_interval_bytes = 0;
-    for (int i = 0; i < 7; i++) {
+    for (int i = 0; i < 12; i++) {
         append(&f, 1, 6001, 0);
     }
     ck_assert_uint_eq(partition_log_segment_count(f.log), 4);
     ck_assert_int_eq(support_flush(&f.support, f.log), STATUS_OK);
     support_pass(&f.support, 60000);
     ck_assert_uint_eq(support_size(support_path(f.directory, "t-0/00000000000000000002.index")),
-        16);
+        40);
     ck_assert_uint_eq(support_size(support_path(f.directory,
         "t-0/00000000000000000000.timeindex")), 12);
     stop(&f);
