@@ -119,6 +119,15 @@ static void start_result(struct log_read *read)
     read->part_count = 0;
     read->total_bytes = 0;
     read->base_offset = -1;
+    read->available_bytes = 0;
+    read->is_in_old_segment = false;
+}
+
+static void note_start(struct log_read *read, const struct log_content *content,
+    const struct log_segment *segment, uint64_t position)
+{
+    read->available_bytes = segment->size_bytes - position;
+    read->is_in_old_segment = segment != log_active(content);
 }
 
 void log_read_release(struct log_read *read)
@@ -173,7 +182,10 @@ static void read_tail(struct log_content *content, size_t number, size_t max_byt
 {
     const struct log_tail *tail = &content->tail;
     assert(number < tail->count);
-    read->base_offset = log_tail_at(tail, number)->base_offset;
+    const struct tail_batch *first = log_tail_at(tail, number);
+    read->base_offset = first->base_offset;
+    note_start(read, content, content->segments[log_segment_at(content, first->segment)],
+        first->position);
     for (size_t i = number; i < tail->count; i++) {
         struct slice slice = log_tail_at(tail, i)->slice;
         bool fits = slice.length <= max_bytes && read->total_bytes <= max_bytes - slice.length;
@@ -249,6 +261,7 @@ static enum status read_range(struct partition_log *log, struct log_segment *seg
     size_t first_bytes = batch_size_bytes(first);
     uint64_t end = position + first_bytes;
     read->base_offset = first->base_offset;
+    note_start(read, log->content, segment, position);
     if (first_bytes > max_bytes && !whole_first) {
         return STATUS_OK;
     }

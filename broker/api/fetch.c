@@ -68,12 +68,8 @@ static int16_t read_log(struct fetch_part *part, struct partition *partition,
     if (error != KAFKA_NONE || part->diverging.epoch >= 0) {
         return error;
     }
-    const struct fetch_request *message = part->fetch->request->message;
-    size_t limit = bytes_of(part->asked.partition_max_bytes);
-    const struct config *config = part->fetch->request->home->broker->config;
-    size_t bound = (size_t)config_int(config, CONFIG_FETCH_MAX_BYTES);
-    size_t most = bytes_of(message->max_bytes);
-    most = most < bound ? most : bound;
+    size_t limit = part->max_bytes;
+    size_t most = part->fetch->max_bytes;
     size_t left = most > leg->bytes ? most - leg->bytes : 0;
     bool whole_first = leg->bytes == 0;
     if (left == 0 && !whole_first) { /* a reader who has lost its place need not wait for room */
@@ -283,6 +279,16 @@ static void watch_round(struct fetch *fetch)
     fan_out_go(fetch->fan);
 }
 
+/* Bytes that count towards min_bytes: those available within the partition's limit. The read itself
+ * may be shorter, because it ends at a batch boundary. */
+static size_t countable_bytes(const struct fetch_part *part)
+{
+    uint64_t available = part->read.available_bytes;
+    size_t bytes = available < part->max_bytes ? (size_t)available : part->max_bytes;
+    return bytes > part->read.total_bytes ? bytes : part->read.total_bytes;
+}
+
+/* As in Kafka, a fetch from an old segment never waits: that segment cannot grow. */
 static bool is_satisfied(const struct fetch *fetch)
 {
     const struct fetch_request *message = fetch->request->message;
@@ -290,13 +296,13 @@ static bool is_satisfied(const struct fetch *fetch)
     for (int32_t i = 0; i < fetch->part_count; i++) {
         const struct fetch_part *part = &fetch->parts[i];
         if (part->part.error != KAFKA_NONE || part->diverging.epoch >= 0 ||
-            part->preferred_replica >= 0) {
+            part->preferred_replica >= 0 || (part->has_read && part->read.is_in_old_segment)) {
             return true;
         }
-        bytes += part->has_read ? part->read.total_bytes : 0;
+        bytes += part->has_read ? countable_bytes(part) : 0;
     }
-    return fetch->part_count == 0 || message->min_bytes <= 0 || message->max_wait_ms <= 0 ||
-           bytes >= (size_t)message->min_bytes;
+    return fetch->part_count == 0 || message->max_wait_ms <= 0 ||
+           bytes >= bytes_of(message->min_bytes) || bytes >= fetch->max_bytes;
 }
 
 static void read_done(struct request *request)
@@ -356,6 +362,7 @@ static struct fetch_part *next_part(struct fetch *fetch,
     struct fetch_part *part = &fetch->parts[fetch->part_count++];
     part->fetch = fetch;
     part->asked = *asked;
+    part->max_bytes = bytes_of(asked->partition_max_bytes);
     part->part.partition = asked->partition;
     part->high_watermark = -1;
     part->log_start = -1;
@@ -498,6 +505,8 @@ void fetch_handle(struct request *request)
     int shard_count = request->home->broker->shard_count;
     struct fetch *fetch = request_take(request, 1, sizeof *fetch);
     assert(request->message != NULL);
+    int32_t broker_max = config_int(request->home->broker->config, CONFIG_FETCH_MAX_BYTES);
+    fetch->max_bytes = bytes_of(message->max_bytes < broker_max ? message->max_bytes : broker_max);
     fetch->request = request;
     fetch->wake.run = wake_deferred;
     request->state = fetch;

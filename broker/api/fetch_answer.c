@@ -75,23 +75,23 @@ static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
     }
 }
 
-/* Legs of different shards each kept to the request's limit: together they may be above it. */
+/* Each shard applied the response's limit, and exempted its own first batch from all limits. Only
+ * the first batch of the whole response is exempt. */
 static void keep_to_limit(struct fetch *fetch)
 {
-    const struct fetch_request *message = fetch->request->message;
-    size_t limit = message->max_bytes > 0 ? (size_t)message->max_bytes : 0;
     size_t total = 0;
     for (int32_t i = 0; i < fetch->part_count; i++) {
         struct fetch_part *part = &fetch->parts[i];
         if (!part->has_read || part->read.total_bytes == 0) {
             continue;
         }
-        if (total > 0 && total + part->read.total_bytes > limit) {
+        size_t bytes = part->read.total_bytes;
+        if (total > 0 && (total + bytes > fetch->max_bytes || bytes > part->max_bytes)) {
             log_read_release(&part->read);
             part->has_read = false;
             continue;
         }
-        total += part->read.total_bytes;
+        total += bytes;
     }
 }
 

@@ -27,6 +27,7 @@ struct fetch_part {
     bool is_confirmed;
     struct fetch *fetch;
     struct fetch_request_fetch_partition asked;
+    size_t max_bytes;                    /* partition_max_bytes, at least 0 */
     struct topic_image *topic;           /* a reference; null when it is not known */
     struct view topic_name;
     struct uuid topic_id;
@@ -52,6 +53,7 @@ struct fetch {
     struct shard_task wake;              /* a watched partition of the home shard moved */
     struct request *request;
     struct fetch_session *session;       /* null: none, or none yet */
+    size_t max_bytes;                    /* of the response: the request's limit or the broker's */
     bool any_replica;                    /* a follower may serve it (fetch_replica.h) */
     bool nearer;                         /* it wants a replica in its own rack */
     bool new_session;

@@ -6,6 +6,7 @@ import time
 
 from calls import (batch, connect, create, delete_records, fetch, fetch_request, list_offset, name,
                    produce, put, same)
+import ottla
 from wire import read_batches
 
 
@@ -341,3 +342,44 @@ def case_f7_the_last_offset_of_an_epoch(bootstrap):
         same(ask(-1, epoch + 10), (0, -1, -1), "an epoch to come")
         same(ask(epoch + 5, epoch)[0], 75, "UNKNOWN_LEADER_EPOCH")
         same(list_offset(conn, topic, -1)[2], 3)
+
+
+def case_f1_min_bytes_counts_what_is_available(bootstrap):
+    """Whole batches fall short of min_bytes, but more is there. Waiting would outlast the socket's
+    timeout."""
+    topic = name("f1")
+    with connect(bootstrap) as conn:
+        create(conn, topic)
+        for _ in range(10):
+            put(conn, topic, [b"x" * 3000])
+        for limits in ({"min_bytes": 10000, "partition_bytes": 10000},
+                       {"min_bytes": 1 << 20, "max_bytes": 10000}):
+            part = fetch(conn, topic, 0, max_wait_ms=600000, **limits)
+            assert 9000 < len(part["records"]) <= 10000, (limits, len(part["records"]))
+
+
+def case_f1_an_old_segment_never_waits(bootstrap):
+    topic = name("f1")
+    with connect(bootstrap) as conn:
+        create(conn, topic, 1, {"segment.bytes": 1 << 20})
+        for _ in range(2):
+            put(conn, topic, [b"x" * 600000])
+        part = fetch(conn, topic, 0, max_wait_ms=600000, min_bytes=5 << 20, max_bytes=5 << 20)
+        same(len(part["batches"]), 1)
+
+
+def case_f2_limits_hold_for_the_whole_response():
+    """The broker's fetch.max.bytes, and the exemption of the first batch, with several shards."""
+    topic = name("f2")
+    settings = {"fetch.max.bytes": 10000, "ottla.shards": 4}
+    with ottla.new_broker(overrides=settings) as broker, connect(broker.bootstrap) as conn:
+        create(conn, topic, 8)
+        for partition in range(8):
+            put(conn, topic, [b"x" * 3000], partition)
+        for partition_bytes, batches in ((1 << 20, 3), (100, 1)):
+            request = two_partitions(topic, [0] * 8, 1, 0)
+            for part in request["topics"][0]["partitions"]:
+                part["partitionMaxBytes"] = partition_bytes
+            parts = conn.call("Fetch", 12, **request)["responses"][0]["partitions"]
+            same([len(part["records"]) > 3000 for part in parts],
+                 [True] * batches + [False] * (8 - batches))
