@@ -67,6 +67,17 @@ def raw_records(*records):
                  (57, "i", len(records)))
 
 
+@functools.lru_cache(None)
+def of_size(size):
+    """An uncompressed batch of exactly `size` bytes with one record."""
+    overhead = len(wire.batch([b""])) - 2  # without the lengths of the value and the record
+    for lengths in range(2, 9):
+        value = bytes(size - overhead - lengths)
+        if 61 + len(wire.record(0, value, None, 0, ())) == size:
+            return wire.batch([value])
+    raise ValueError("no batch has %d bytes" % size)
+
+
 # ---- all of them
 # Offsets in a batch: length 8, leader epoch 12, format 16, attributes 21, last offset's delta 23,
 # first time 27, largest time 35, producer 43, its epoch 51, sequence 53, count 57.

@@ -5,66 +5,124 @@ from collections import namedtuple
 # API and path, Kafka's value and Ottla's (as repr), the scene's note; each a pattern as of file
 # names, in which [[] is a bracket.
 Known = namedtuple("Known", "where kafka ottla note reason")
+
+
+def group(reason, *entries):
+    """Entries with one reason; each is (where, kafka, ottla, note), the last ones optional."""
+    return [Known(*entry, *["*"] * (4 - len(entry)), reason) for entry in entries]
+
+
+def configs(*keys):
+    return [("*.configs." + key,) for key in keys]
+
+
+# Only deliberate differences belong here, each as narrow as its reason.
 KNOWN = [
-    # What is not offered
-    Known("ApiVersions.apiKeys.length", "*", "*", "*", "transactions and so on are not offered"),
-    Known("ApiVersions.*Features*", "*", "*", "*", "likewise, each has its own levels"),
-    Known("Produce.*.errorCode", "53", "48", "*", "transactions are not offered"),
-    Known("Fetch.*.abortedTransactions", "*", "*", "*", "none or null: there are no transactions"),
-    # Settings
-    Known("*.configs.*", "'ABSENT'", "*", "*", "keys that only Ottla has"),
-    Known("*.configs.min.insync.replicas*", "*", "*", "*",
-          "Kafka sets it for the cluster when eligible leader replicas are on"),
-    Known("*.configs.controller.*", "*", "*", "*", "set for Kafka alone"),
-    Known("*.configs.inter.broker.listener.name.*", "*", "*", "*", "set for Kafka alone"),
-    Known("*.configs.process.roles.*", "*", "*", "*", "set for Kafka alone"),
-    Known("*.configs.transaction.state.*", "*", "*", "*", "set for Kafka alone"),
-    Known("*.configs.share.coordinator.*", "*", "*", "*", "set for Kafka alone"),
-    Known("*.configs.listener*", "*", "*", "*", "the Kafka here has a listener for controllers"),
-    Known("*.configs.log.dir*", "*", "*", "*", "each broker's own directory"),
-    Known("*.configs.metric.reporters.*", "*", "*", "*", "no JMX"),
-    Known("*.configs.node.id.synonyms*", "*", "*", "*", "Kafka's node.id has no default"),
-    Known("DescribeConfigs.*.configs.nope", "*", "'ABSENT'", "*",
-          "Kafka keeps a broker's setting that nobody reads"),
-    Known("IncrementalAlterConfigs.*.errorCode", "0", "42", "*",
-          "Kafka lets a broker's setting be unset that cannot be set"),
-    Known("*AlterConfigs*.errorCode", "42", "40", "*", "both say that the value is refused"),
-    # Limits, values that nobody reads, and which of two errors is told
-    Known("Fetch.*.batches.length", "*", "*", "little room",
-          "which partition gets it: Kafka reads one segment at a time"),
-    Known("Produce.*.logStartOffset", "*", "-1", "*", "Ottla tells it with records that it takes"),
-    Known("Produce.*.logAppendTimeMs", "1000", "-1", "*",
-          "a batch sent again: Kafka tells the time of its records"),
-    Known("Metadata.*.topicAuthorizedOperations", "3576", "-2147483648", "*",
-          "of a name that cannot be"),
-    Known("DescribeLogDirs.*.partitionSize", "*", "*", "*",
-          "records of committed offsets, and of groups, are each broker's own"),
-    Known("Produce.*.errorCode", "87", "17", "*",
-          "records and a name that cannot be: Kafka looks at the records first"),
-    Known("AlterReplicaLogDirs.*.errorCode", "17", "57", "*",
-          "a name and a directory that cannot be: Kafka looks at the name first"),
-    # Groups
-    Known("DescribeGroups.*.groupState", "'Empty'", "'Dead'", "*",
-          "Kafka knows a group as soon as one request to it was refused"),
-    Known("DeleteGroups.*.errorCode", "0", "69", "*", "likewise"),
-    Known("OffsetDelete.errorCode", "0", "69", "*", "likewise"),
-    Known("OffsetCommit.*.errorCode", "25", "69", "*", "likewise, with a generation"),
-    Known("OffsetCommit.*.errorCode", "25", "22", "*", "a generation without a member"),
-    # Batches that no client makes, by the notes of every_batch
-    Known("Produce.*", "*", "*", "codec [1-4], [cejm]* to *",
-          "compressed records are opened only where the topic's settings ask for it"),
-    Known("Produce.*.errorCode", "-1", "87", "codec [57] to *", "Kafka has no error for it"),
-    Known("Produce.*.errorCode", "2", "87", "length * to *", "a length that cannot be"),
-    Known("Produce.*.errorCode", "2", "87", "magic * to *", "a format that cannot be"),
-    Known("Produce.*.errorCode", "87", "2", "cut to *", "a batch cut short is taken for damage"),
-    Known("Produce.*.errorCode", "87", "2", "short to *", "likewise"),
-    Known("Produce.*.errorCode", "87", "2", "one byte to *", "likewise"),
-    Known("Produce.*.errorCode", "87", "2", "length more to *", "likewise"),
-    Known("Produce.*.errorCode", "87", "32", "*future to compact", "of two errors the graver"),
-    Known("Produce.*", "*", "*", "trailing to *", "Kafka ignores bytes behind the last batch"),
-    Known("Produce.*", "*", "*", "base offset * to *", "Ottla gives the offsets, whatever it is"),
-    Known("*", "*", "*", "append time to *",
-          "a producer's mark for the broker's time: Kafka takes it off, Ottla keeps it"),
+    # ---- Features
+    *group("Ottla has no transactions, share groups or new group protocol.",
+           ("ApiVersions.apiKeys.length",), ("ApiVersions.*Features*",),
+           ("Produce.*.errorCode", "53", "48", "transactional to *"),
+           ("InitProducerId.errorCode", "*", "42", "*transactionalId = 'unknown'"),
+           ("FindCoordinator.*.errorCode", "*", "42", "*keyType = 1")),
+    *group("Without transactions an empty list and null say the same.",
+           ("Fetch.*.abortedTransactions", "[[]]", "None"),
+           ("Fetch.*.abortedTransactions", "None", "[[]]")),
+    *group("Followers do not replicate with Fetch, so a replica id gives no other rights.",
+           ("Fetch.*.errorCode", "6", "0", "fetch: replicaId = *")),
+
+    # ---- Settings
+    *group("Keys that only Ottla has.", *[
+        ("*.configs." + key, "'ABSENT'") for key in (
+            "ottla.*", "journal.*", "checkpoint.interval.ms", "flush.policy", "cluster.id")]),
+    *group("Kafka needs a controller listener and a node id, which a single Ottla does not.",
+           *configs("controller.quorum.bootstrap.servers.*", "controller.listener.names.*",
+                    "listeners.*value", "listener.security.protocol.map.*", "process.roles.*ource",
+                    "node.id.synonyms.length")),
+    *group("Each broker has its own directory.", *configs("log.dir.*value", "log.dirs.*value")),
+    *group("Ottla has no JMX.", *configs("metric.reporters.*value")),
+    *group("Kafka stores a cluster default for its eligible leader replicas; Raft needs none.",
+           ("*.configs.min.insync.replicas.configSource", "3", "5"),
+           ("*.configs.min.insync.replicas.synonyms.length",),
+           ("*.configs.min.insync.replicas", "*'configSource': 3*", "'ABSENT'")),
+    *group("An internal key, set here so that Kafka applies retention at once.",
+           ("*.configs.log.initial.task.delay.ms", "*", "'ABSENT'")),
+    *group("Ottla rejects a change to a broker key that is unknown or not dynamic; Kafka "
+           "acknowledges it and changes nothing.",
+           ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker {'name': 'nope'*"),
+           ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker *.hours'*: 1}"),
+           ("IncrementalAlterConfigs.*.errorCode", "0", "42", "alter_broker_configs: *.name *"),
+           ("DescribeConfigs.*.configs.nope", "*", "'ABSENT'")),
+    *group("CreateTopics reports the parsed value, as DescribeConfigs does on both brokers.",
+           ("CreateTopics.echoed value",)),
+    *group("Accidents of Java's parsers: a type suffix, NaN within a range, a list of nothing.",
+           ("CreateTopics.errorCode", "0", "40", "min.cleanable.dirty.ratio=0.5d"),
+           ("CreateTopics.errorCode", "0", "40", "min.cleanable.dirty.ratio=NaN"),
+           ("CreateTopics.errorCode", "0", "40", "*.throttled.replicas=,")),
+
+    # ---- Fetch and ListOffsets
+    *group("Kafka reads one segment at a time, so under a tight limit another partition may get "
+           "the room. fetch_max_bytes compares the limits exactly.",
+           ("Fetch.*.batches.length", "*", "*", "little room")),
+    *group("Kafka throws an exception. Ottla reads a negative limit as 0; without transactions all "
+           "isolation levels are the same; an unused session id is not looked at.",
+           ("Fetch*.errorCode", "-1", "0", "fetch: *axBytes *= -*"),
+           ("Fetch.errorCode", "-1", "0", "fetch: sessionId = *"),
+           ("*.errorCode", "-1", "0", "*: isolationLevel = *")),
+    *group("Every negative leader epoch means none, not only -1.",
+           ("*.errorCode", "74", "0", "*.currentLeaderEpoch = -2"),
+           ("OffsetForLeaderEpoch.*", "*", "-1", "*.leaderEpoch = -2")),
+    *group("A log without timestamps has no record with the largest one; Kafka names the first.",
+           *[("ListOffsets.*." + field, "0", "-1", note) for field in ("offset", "leaderEpoch")
+             for note in ("*records have none to *", "*right, negative to *")]),
+
+    # ---- Responses that fail on both brokers
+    *group("A batch is rejected before it reaches the partition's shard. Clients use this field "
+           "only with UNKNOWN_PRODUCER_ID.", ("Produce.*.logStartOffset", "*", "-1")),
+    *group("The request has two faults, and each broker reports another.",
+           ("Produce.*.errorCode", "87", "17"), ("AlterReplicaLogDirs.*.errorCode", "17", "57")),
+    *group("Fields beside the same error code that no client reads.",
+           ("Metadata.*.topicAuthorizedOperations", "3576", "-2147483648"),
+           ("DescribeCluster.endpointType", "1", "*", "*endpointType = *"),
+           ("ElectLeaders.replicaElectionResults.length", "*", "[[]]", "*electionType = *")),
+
+    # ---- One entry of a request given twice, or beside an invalid one
+    *group("Ottla carries out each entry and responds to each; Kafka drops all but the last.",
+           ("Produce.*.partitionResponses.length", "*", "*", "produce: * twice"),
+           ("Fetch.*.partitions.length", "*", "*", "fetch: * in a second element = *"),
+           ("DeleteRecords.*.partitions*", "*", "*", "*.offset in a second element = *")),
+    *group("A resource is described once, which bounds the response.",
+           ("DescribeConfigs.results.length", "*", "*", "*Keys in a second element = *")),
+    *group("An invalid entry fails alone in Ottla and fails the whole request in Kafka.",
+           ("DescribeConfigs.*.errorCode", "42", "0", "*resourceType in a second element = *")),
+    *group("A topic that is named twice is never deleted, even if one entry is invalid.",
+           ("DeleteTopics.*.errorCode", "0", "42", "*_by_id: *.name in a second element = *")),
+
+    # ---- Consumer groups
+    *group("A rejected request creates no consumer group in Ottla; in Kafka it leaves an empty one.",
+           ("DescribeGroups.*.groupState", "'Empty'", "'Dead'"),
+           ("DeleteGroups.*.errorCode", "0", "69"), ("OffsetDelete.errorCode", "0", "69"),
+           ("OffsetCommit.*.errorCode", "25", "69"), ("OffsetCommit.*.errorCode", "25", "22")),
+    *group("The protocol with the empty name is reported by that name, not as none.",
+           ("JoinGroup.protocolName", "None", "''", "join_group: protocols.0.name = *")),
+
+    # ---- Batches
+    *group("With CreateTime the protocol asks for -1, also for a batch that was sent again.",
+           ("Produce.*.logAppendTimeMs", "'NOW'", "-1", "epoch, sequence, count: *")),
+    *group("Kafka's codec throws an exception (UNKNOWN_SERVER_ERROR); Ottla names the fault.",
+           *[("Produce.*.errorCode", "-1", "87", note) for note in (
+               "codec * to *", "* framing: *", "* content: *")]),
+    *group("The same bytes can never succeed, so the error is not the retriable CORRUPT_MESSAGE.",
+           ("Produce.*.errorCode", "2", "87", "length * to *"),
+           ("Produce.*.errorCode", "2", "87", "magic * to *")),
+    *group("Kafka drops bytes after the last batch without an error; Ottla rejects the request.",
+           ("Produce.*.errorCode", "*", "87", "trailing to *"),
+           ("Produce.*.recordErrors.length", "*", "[[]]", "trailing to compact")),
+    *group("Kafka stores these, and consumers then get wrong offsets or cannot read on.",
+           *[("Produce.*.errorCode", "0", "87", note) for note in (
+               "none content: offset deltas *", "* content: record length *",
+               "* content: value length -2 to *")]),
+    *group("Kafka fails to recompress negative timestamps, which it accepts otherwise.",
+           ("Produce.*.errorCode", "-1", "0", "*right, negative to recompressed")),
 ]
 
 

@@ -11,6 +11,7 @@ import re
 import select
 import time
 
+import compression
 import wire
 
 PARKED, CLOSED, TIMEOUT = "PARKED", "CLOSED", "TIMEOUT"
@@ -22,6 +23,14 @@ UUID = re.compile(r"-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$")
 READS = ("Metadata", "ListOffsets", "OffsetForLeaderEpoch", "DescribeConfigs", "DescribeGroups",
          "ListGroups", "OffsetFetch", "DescribeCluster", "DescribeLogDirs", "FindCoordinator")
 SETTLE_S = 10
+# Topics whose sizes differ: each broker has its own records for consumer groups, and every_batch
+# has batches that only one accepts.
+OWN_SIZES = ("__consumer_offsets", "batches-")
+# Clients look up the results of these by topic and partition, or by name. Kafka builds most of
+# these responses from a map and Ottla from the request, which shows only if an entry is repeated
+# or has no partitions.
+KEYED = ("Produce", "Fetch", "ListOffsets", "DeleteRecords", "OffsetCommit", "OffsetDelete",
+         "DescribeLogDirs", "DescribeConfigs", "DeleteGroups")
 
 
 class Var:
@@ -132,6 +141,8 @@ class Side:
     def normal(self, value, key=""):
         """The answer as it is compared: words for what each side has for itself."""
         if isinstance(value, dict):
+            if key == "topics" and (value.get("name") or "").startswith(OWN_SIZES):
+                value = without_sizes(value)
             return {name: self.normal(item, name) for name, item in value.items()
                     if name not in WORDS}
         if key == "configs" and value is not None:
@@ -151,6 +162,8 @@ class Side:
             if value == NOTHING or value in (0, -1, "", None):
                 return self.words.get(value, value)
             return self.words.get(value, "unknown " + key)
+        if key == "usableBytes":  # changes between the two responses
+            return value > 0
         if key in ("leaderEpoch", "epoch") and value >= 0:
             return value - self.first_epoch
         if isinstance(value, int) and abs(value - time.time() * 1000) < 1800000:
@@ -158,7 +171,7 @@ class Side:
         return value
 
     def batches(self, data):
-        found = wire.read_batches(data)
+        found = compression.read_batches(data)
         for one in found:
             one["producer_id"] = self.words.get(one["producer_id"], one["producer_id"])
             if one["attributes"] & 8:  # the broker's time, which counts for every record
@@ -170,6 +183,13 @@ class Side:
         return {"batches": found}
 
 
+def without_sizes(topic):
+    """A topic of DescribeLogDirs without the sizes of its partitions."""
+    if not any("partitionSize" in one for one in topic.get("partitions") or ()):
+        return topic
+    return {**topic, "partitions": [{**one, "partitionSize": 0} for one in topic["partitions"]]}
+
+
 def by_topic(responses):
     """Fetch may answer with a topic twice: its partitions together."""
     merged = {}
@@ -177,6 +197,23 @@ def by_topic(responses):
         name = (item.get("topic"), item.get("topicId"))
         merged.setdefault(name, {**item, "partitions": []})["partitions"] += item["partitions"]
     return list(merged.values())
+
+
+def as_map(value):
+    """A response with the entries of one topic joined, without empty topics and repetitions."""
+    if isinstance(value, dict):
+        return {key: item if key == "records" else as_map(item) for key, item in value.items()}
+    if not isinstance(value, list):
+        return value
+    topics, entries = {}, []
+    for item in value:
+        keys = {"partitions", "partitionResponses"} & {*item} if isinstance(item, dict) else ()
+        for key in keys:
+            if item[key]:
+                topics.setdefault(repr(named(item)), {**item, key: []})[key] += item[key]
+        if not keys:
+            entries.append(item)
+    return list({repr(item): item for item in map(as_map, entries + [*topics.values()])}.values())
 
 
 # ---- comparing
@@ -226,6 +263,7 @@ class Pair:
         self.sides = [Side(kafka), Side(ottla)]
         self.is_known, self.asked = is_known, {}
         self.note = ""         # what is behind the next requests, for whoever reads of a difference
+        self.as_maps = False   # whether KEYED responses are compared through as_map()
         self.differences = []  # (api and path, Kafka's value, Ottla's, request, note)
 
     def send(self, conn, api, version, **values):
@@ -253,30 +291,42 @@ class Pair:
     def differ(self, api, answers):
         """What differs and is not known."""
         seen = [side.normal(answer) for side, answer in zip(self.sides, answers)]
+        if api in KEYED and self.as_maps:
+            seen = map(as_map, seen)
         return [(api + path, *values) for path, *values in compare(*seen)
                 if not self.is_known(api + path, *values, self.note)]
 
-    def take(self, conn, wait_s=20, keep=None):
-        """Both answers as they came, compared, or PARKED."""
+    def take(self, conn, wait_s=20, keep=None, once=False):
+        """Both answers as they came, compared, or PARKED. `once`: a read is not repeated."""
         answers, asked = self.answers(conn, wait_s, keep), self.asked[conn]
         if answers == PARKED:
             return PARKED
         found, end = self.differ(asked[0], answers), time.monotonic() + SETTLE_S
-        while found and asked[0] in READS and time.monotonic() < end:
+        while found and not once and asked[0] in READS and time.monotonic() < end:
             self.send(conn, asked[0], asked[1], **asked[2])
             answers = self.answers(conn, wait_s, keep)
             found = self.differ(asked[0], answers)
         self.differences += [(*one, asked, self.note) for one in found]
         return answers
 
-    def call(self, api, version, conn="main", keep=None, **values):
+    def call(self, api, version, conn="main", keep=None, once=False, **values):
         self.send(conn, api, version, **values)
-        answers = self.take(conn, keep=keep)
+        answers = self.take(conn, keep=keep, once=once)
         if answers == PARKED:
             self.differences.append((api, TIMEOUT, TIMEOUT, self.asked[conn], self.note))
             self.drop(conn)
             return [TIMEOUT, TIMEOUT]
         return answers
+
+    def each(self, api, version, **values):
+        """Both responses, not compared: for scenes that compare a property with observe()."""
+        self.send("main", api, version, **values)
+        return self.answers("main", 30, None)
+
+    def observe(self, where, kafka, ottla):
+        """Compares a property that a scene derived from the last responses."""
+        if kafka != ottla and not self.is_known(where, kafka, ottla, self.note):
+            self.differences.append((where, kafka, ottla, self.asked["main"], self.note))
 
     def drop(self, conn):
         for side in self.sides:

@@ -59,13 +59,14 @@ def idempotent(world):
     pair, version, steps = world.pair, world.version("Produce"), []
     new_producer(world, 4, transactionalId=None, transactionTimeoutMs=60000)
     name = world.pick("plain", "gzip")
+    now = int(time.time() * 1000)  # the state of a producer expires by its records' timestamps
     for _ in range(world.rng.randint(2, 10)):
         epoch, count = world.pick(0, 0, 0, 0, 0, 1, 2), world.pick(1, 2, 2)
         first = world.pick(0, 0, 0, 1, 2, 2, 3, 4, 5, 6, I32)
         steps.append((epoch, first, count))
         pair.note = "epoch, sequence, count: %s" % steps
         for side in pair.sides:  # the batch holds the id, so each side has its own
-            side.vars["batch"] = wire.batch([b"i"] * count, times=[1000] * count,
+            side.vars["batch"] = wire.batch([b"i"] * count, times=[now] * count,
                                             producer=(side.vars["pid"], epoch, first))
         pair.call("Produce", version, acks=-1, timeoutMs=9000, topicData=[
             world.named(name, partitionData=[{"index": 1, "records": Var("batch")}])])

@@ -2,7 +2,8 @@
 
 A scene is a few requests that belong together, drawn from the seed that is printed; one row a
 scene. What differs is told with the request and both values, unless known.py has a reason for it.
-A difference may lead to others: the first one counts.
+A difference may lead to others: the first one counts. The last scenes are not random: they
+enumerate limits, edge values of topic settings, mutations of valid requests and malformed batches.
 
 usage: run.py [--seed N] [SCENE..]
 """
@@ -15,9 +16,13 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "lib")]
 
+import fetch_limits  # noqa: E402
 import groups  # noqa: E402
 import known  # noqa: E402
+import malformed  # noqa: E402
+import mutations  # noqa: E402
 import records  # noqa: E402
+import topic_settings  # noqa: E402
 import topics  # noqa: E402
 from kafka_peer import KafkaBroker  # noqa: E402
 from ottla import new_broker  # noqa: E402
@@ -28,8 +33,13 @@ from world import World  # noqa: E402
 LAYER = "oracle"
 SETTINGS = {"num.partitions": 2, "group.initial.rebalance.delay.ms": 0, "node.id": 1,
             "offsets.topic.num.partitions": 4, "offsets.topic.replication.factor": 1,
-            "auto.create.topics.enable": "true",
+            "auto.create.topics.enable": "true", "fetch.max.bytes": fetch_limits.BROKER_MAX_BYTES,
+            "log.retention.check.interval.ms": 300, "log.initial.task.delay.ms": 300,
+            "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1,
+            "share.coordinator.state.topic.replication.factor": 1,
+            "share.coordinator.state.topic.min.isr": 1, "inter.broker.listener.name": "PLAINTEXT",
             "log.retention.ms": 9000000000000}  # records of 1970 stay
+SHARDS = {"ottla.shards": 3}  # a limit on a response must hold across shards
 # Scenes in their order, and how often each is played.
 SCENES = {
     records.every_batch: 1, records.produce: 60, records.unanswered: 40, records.idempotent: 40,
@@ -38,7 +48,14 @@ SCENES = {
     topics.metadata: 60, topics.auto_create: 20, topics.create_topics: 60,
     topics.create_partitions: 40, topics.delete_topics: 40, topics.describe_configs: 40,
     topics.alter_configs: 60, topics.admin: 100, topics.odd_versions: 60,
-    groups.list_groups: 30, groups.offsets: 60, groups.group: 25}
+    groups.list_groups: 30, groups.offsets: 60, groups.group: 25,
+    # These enumerate their cases. They come last because a difference can leave a topic on one
+    # broker only, which the scenes above would report again and again.
+    fetch_limits.fetch_min_bytes: 1, fetch_limits.fetch_max_bytes: 1,
+    topic_settings.setting_values: 1, topic_settings.setting_effects: 1,
+    topic_settings.size_limits: 1, topic_settings.compression_levels: 1,
+    topic_settings.rolling_and_retention: 1, topics.deleted_topic: 1, mutations.mutated_requests: 1,
+    malformed.batch_timestamps: 1, malformed.compressed_batches: 1}
 
 
 def short(value, most):
@@ -51,8 +68,11 @@ def play(scene, world, rounds, seed):
     pair, started, told = world.pair, time.monotonic(), 0
     world.rng = random.Random("%s %s" % (seed, scene.__name__))
     for _ in range(rounds):
-        pair.note = ""
-        scene(world)
+        pair.note, pair.as_maps = "", False
+        try:
+            scene(world)
+        except (AssertionError, OSError) as error:  # a broker has ended, or a wait timed out
+            pair.differences.append(("the scene", "", error, pair.asked["main"], pair.note))
         for where, kafka, ottla, (_, version, values), note in pair.differences:
             told += 1
             print("%s\n  kafka  %s\n  ottla  %s\n  asked  v%d %s\n  note   %s" % (
@@ -70,7 +90,7 @@ def main():
     words = parser.parse_args()
     print("seed %d" % words.seed)
     with KafkaBroker(overrides=SETTINGS, name="kafka-oracle") as kafka, \
-            new_broker(overrides=SETTINGS, name="broker-oracle") as ottla:
+            new_broker(overrides={**SETTINGS, **SHARDS}, name="broker-oracle") as ottla:
         world = World(Pair(kafka, ottla, known.is_known))
         world.begin()
         for scene, rounds in SCENES.items():

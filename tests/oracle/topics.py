@@ -1,6 +1,7 @@
 """Scenes of topics, settings and the cluster."""
 import wire
-from pair import NOTHING
+from client import wait_for
+from pair import NOTHING, Var
 from world import ODD_NAMES, STOCK
 
 TOPIC, BROKER = 2, 4
@@ -117,6 +118,25 @@ def delete_topics(world):
     world.gone += gone
 
 
+def deleted_topic(world):
+    """The first response of each API after DeleteTopics, by the topic's name and by its old id."""
+    pair = world.pair
+    for version in (1, 6, world.versions["Metadata"][1]):
+        name, = world.create_all({world.fresh("deleted"): {}})
+        pair.note = "after DeleteTopics"
+        pair.call("DeleteTopics", 5, topicNames=[name], timeoutMs=9000)
+        wait_for("the deletion of " + name, lambda name=name: all(
+            response["topics"][0]["errorCode"] == 3 for response in pair.each(
+                "Metadata", 12, topics=[{"name": name}], allowAutoTopicCreation=False)))
+        by_id = {"topicId": Var("topic:" + name)}
+        pair.call("Metadata", 12, once=True, topics=[by_id], allowAutoTopicCreation=True)
+        pair.call("DeleteTopics", 6, topics=[by_id], timeoutMs=9000)
+        pair.call("Fetch", 13, topics=[{**by_id, "partitions": [{"partitionMaxBytes": 1000}]}])
+        pair.call("Metadata", version, once=True, topics=[{"name": name}],
+                  allowAutoTopicCreation=True)
+        pair.call("Metadata", version, topics=[{"name": name}], allowAutoTopicCreation=True)
+
+
 # ---- settings
 def describe_configs(world):
     def resource():
@@ -140,6 +160,7 @@ def alter_configs(world):
         is_list = name == "cleanup.policy" and value
         setting["configOperation"] = world.pick(SET, *([APPEND, SUBTRACT] if is_list else [DELETE]))
     resource = {"resourceType": kind, "resourceName": "settings" if kind == TOPIC else "1"}
+    world.pair.note = "%s %s" % ("topic" if kind == TOPIC else "broker", setting)
     world.pair.call(api, world.version(api), validateOnly=world.pick(True, False),
                     resources=[{**resource, "configs": [setting]}])
     world.pair.call("DescribeConfigs", 4, includeSynonyms=True,

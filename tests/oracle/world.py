@@ -2,7 +2,7 @@
 import hashlib
 
 import wire
-from client import wait_for
+from client import by_partition, wait_for
 from pair import NOTHING, Var
 
 ODD_NAMES = ["nope", "", "bad name!", "..", "x" * 249, "x" * 250, "a/b"]
@@ -97,6 +97,35 @@ class World:
         self.pair.settle()
         self.pair.call("ListOffsets", 1, replicaId=-1, topics=[{"name": name, "partitions": [
             {"partitionIndex": index, "timestamp": -1} for index in range(partitions)]}])
+
+    def fresh(self, prefix):
+        """A name that no topic or consumer group has had."""
+        self.made += 1
+        return "%s-%d" % (prefix, self.made)
+
+    def create_all(self, topics, partitions=1):
+        """Creates {name: configs} and returns the names that both brokers accepted and lead.
+
+        Unlike create(), it does not require that the brokers agree on all other topics.
+        """
+        responses = self.pair.call("CreateTopics", 7, timeoutMs=30000, topics=[
+            {"name": name, "numPartitions": partitions, "replicationFactor": 1,
+             "configs": [{"name": key, "value": str(value)} for key, value in configs.items()]}
+            for name, configs in topics.items()])
+        rejected = {one["name"] for response in responses for one in response["topics"]
+                    if one["errorCode"]}
+        names = [name for name in topics if name not in rejected]
+        wait_for("leaders of new topics", lambda: all(
+            offset >= 0 for side in self.offsets(names, -1, partitions) for offset in side.values()
+        ), 60)
+        return names
+
+    def offsets(self, names, timestamp, partitions=1):
+        """ListOffsets as {(topic, partition): offset} for each broker, not compared."""
+        responses = self.pair.each("ListOffsets", 7, replicaId=-1, topics=[
+            {"name": name, "partitions": [{"partitionIndex": index, "timestamp": timestamp}
+                                          for index in range(partitions)]} for name in names])
+        return [by_partition(response["topics"], "offset") for response in responses]
 
     def produce(self, name, index, data):
         """The error codes of both sides."""
