@@ -262,7 +262,8 @@ class Chaos:
             self.say("the log of %s ends with:\n%s" % (worker.name, worker.tail()))
         log_dir = os.environ.get("OTTLA_LOG_DIR")
         if log_dir:
-            kept = shutil.copytree(self.folder, os.path.join(log_dir, os.path.basename(self.folder)))
+            kept = os.path.join(log_dir, os.path.basename(self.folder))
+            shutil.copytree(self.folder, kept)
             self.say("the workers' logs and histories are in %s" % kept)
 
     def say(self, text):

@@ -23,12 +23,19 @@ KNOWN = [
            ("ApiVersions.apiKeys.length",), ("ApiVersions.*Features*",),
            ("Produce.*.errorCode", "53", "48", "transactional to *"),
            ("InitProducerId.errorCode", "*", "42", "*transactionalId = 'unknown'"),
-           ("FindCoordinator.*.errorCode", "*", "42", "*keyType = 1")),
+           ("FindCoordinator*.errorCode", "*", "42", "*keyType = 1")),
     *group("Without transactions an empty list and null say the same.",
            ("Fetch.*.abortedTransactions", "[[]]", "None"),
            ("Fetch.*.abortedTransactions", "None", "[[]]")),
     *group("Followers do not replicate with Fetch, so a replica id gives no other rights.",
-           ("Fetch.*.errorCode", "6", "0", "fetch: replicaId = *")),
+           ("Fetch.*.errorCode", "*", "0", "v* fetch: replicaId = *")),
+    *group("Versions 10 and 11 have the topic id in their schema. Ottla serves it; Kafka rejects "
+           "the request.",
+           ("Metadata.*", "*", "*", "v1[01] metadata_by_id*"),
+           ("Metadata.*", "*", "*", "v1[01] metadata_by_name: *.topicId *"),
+           ("Metadata.*", "*", "*", "v1[01] metadata_by_name: *.name *= None")),
+    *group("Kafka throws an exception for a topic with neither name nor id.",
+           ("Metadata.*", "*", "*", "v1[23] metadata_by_name: *.name *= None")),
 
     # ---- Settings
     *group("Keys that only Ottla has.", *[
@@ -50,7 +57,7 @@ KNOWN = [
            "acknowledges it and changes nothing.",
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker {'name': 'nope'*"),
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker *.hours'*: 1}"),
-           ("IncrementalAlterConfigs.*.errorCode", "0", "42", "alter_broker_configs: *.name *"),
+           ("IncrementalAlterConfigs.*.errorCode", "0", "42", "v* alter_broker_configs: *.name *"),
            ("DescribeConfigs.*.configs.nope", "*", "'ABSENT'")),
     *group("CreateTopics reports the parsed value, as DescribeConfigs does on both brokers.",
            ("CreateTopics.echoed value",)),
@@ -65,9 +72,11 @@ KNOWN = [
            ("Fetch.*.batches.length", "*", "*", "little room")),
     *group("Kafka throws an exception. Ottla reads a negative limit as 0; without transactions all "
            "isolation levels are the same; an unused session id is not looked at.",
-           ("Fetch*.errorCode", "-1", "0", "fetch: *axBytes *= -*"),
-           ("Fetch.errorCode", "-1", "0", "fetch: sessionId = *"),
+           ("Fetch*.errorCode", "-1", "0", "v* fetch: *axBytes *= -*"),
+           ("Fetch.errorCode", "-1", "0", "v* fetch: sessionId = *"),
            ("*.errorCode", "-1", "0", "*: isolationLevel = *")),
+    *group("A fetch session without partitions would only take a place in the cache.",
+           ("Fetch.sessionId", "*", "0", "v* fetch: topics = *")),
     *group("Every negative leader epoch means none, not only -1.",
            ("*.errorCode", "74", "0", "*.currentLeaderEpoch = -2"),
            ("OffsetForLeaderEpoch.*", "*", "-1", "*.leaderEpoch = -2")),
@@ -87,8 +96,8 @@ KNOWN = [
 
     # ---- One entry of a request given twice, or beside an invalid one
     *group("Ottla carries out each entry and responds to each; Kafka drops all but the last.",
-           ("Produce.*.partitionResponses.length", "*", "*", "produce: * twice"),
-           ("Fetch.*.partitions.length", "*", "*", "fetch: * in a second element = *"),
+           ("Produce.*.partitionResponses.length", "*", "*", "v* produce: * twice"),
+           ("Fetch.*.partitions.length", "*", "*", "v* fetch: * in a second element = *"),
            ("DeleteRecords.*.partitions*", "*", "*", "*.offset in a second element = *")),
     *group("A resource is described once, which bounds the response.",
            ("DescribeConfigs.results.length", "*", "*", "*Keys in a second element = *")),
@@ -98,12 +107,12 @@ KNOWN = [
            ("DeleteTopics.*.errorCode", "0", "42", "*_by_id: *.name in a second element = *")),
 
     # ---- Consumer groups
-    *group("A rejected request creates no consumer group in Ottla; in Kafka it leaves an empty one.",
+    *group("A rejected request creates no consumer group in Ottla, and an empty one in Kafka.",
            ("DescribeGroups.*.groupState", "'Empty'", "'Dead'"),
            ("DeleteGroups.*.errorCode", "0", "69"), ("OffsetDelete.errorCode", "0", "69"),
            ("OffsetCommit.*.errorCode", "25", "69"), ("OffsetCommit.*.errorCode", "25", "22")),
     *group("The protocol with the empty name is reported by that name, not as none.",
-           ("JoinGroup.protocolName", "None", "''", "join_group: protocols.0.name = *")),
+           ("JoinGroup.protocolName", "None", "''", "v* join_group: protocols.0.name = *")),
 
     # ---- Batches
     *group("With CreateTime the protocol asks for -1, also for a batch that was sent again.",

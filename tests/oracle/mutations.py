@@ -14,7 +14,7 @@ from fnmatch import fnmatchcase
 
 import wire
 from pair import NOTHING, Epoch, Var
-from topics import BROKER, SET, TOPIC
+from topics import BROKER, DELETE, SET, TOPIC
 
 OMITTED = object()
 BITS = {"int8": 8, "int16": 16, "int32": 32, "int64": 64}
@@ -29,9 +29,10 @@ EXCLUDED = {
     "configOperation": (-128, -2, -1, 127),  # Kafka's controller fails and resigns
 }
 SKIPPED = (
-    # These ask for all topics, on which the brokers may disagree by now; see topics.admin.
+    # These ask for all topics, on which the brokers may disagree by now; topics.py has them.
     "elect_leaders: topicPartitions = None",
     "describe_log_dirs: topics = None",
+    "metadata_*: topics = *",
     # Kafka never responds to these.
     "produce: *.records = None",
     "produce: *.records in a second element = *",
@@ -67,8 +68,10 @@ def produce(world):
 
 def fetch(world):
     partition = {"partition": 0, "fetchOffset": 1, "partitionMaxBytes": 1 << 20}
+    partition["currentLeaderEpoch"] = Epoch(0)
     topics = [topic_of(world, "topic", filled_topic(world), partitions=[partition])]
-    return "Fetch", {"maxWaitMs": 20, "minBytes": 1, "maxBytes": 50 << 20, "topics": topics}
+    limits = {"maxWaitMs": 20, "minBytes": 1, "maxBytes": 50 << 20}
+    return "Fetch", {**limits, "sessionEpoch": 0, "topics": topics}
 
 
 def list_offsets(world):
@@ -158,6 +161,10 @@ def alter_configs_incrementally(world):
     return "IncrementalAlterConfigs", altered(world, configOperation=SET)
 
 
+def delete_config(world):
+    return "IncrementalAlterConfigs", altered(world, configOperation=DELETE, value=None)
+
+
 def alter_broker_configs(world):
     config = {"name": "max.connections", "value": "100000", "configOperation": SET}
     resource = {"resourceType": BROKER, "resourceName": "1", "configs": [config]}
@@ -184,6 +191,15 @@ def describe_log_dirs(world):
 
 def describe_cluster(world):
     return "DescribeCluster", {}
+
+
+def api_versions(world):
+    """From its second connection on, the Java client names the broker that it expects."""
+    responses = world.pair.each("Metadata", 12, topics=[])
+    for side, response in zip(world.pair.sides, responses, strict=True):
+        side.vars["cluster"] = response["clusterId"]
+    software = {"clientSoftwareName": "apache-kafka-java", "clientSoftwareVersion": "4.4.0"}
+    return "ApiVersions", {**software, "clusterId": Var("cluster"), "nodeId": 1}
 
 
 def find_coordinator(world):
@@ -258,7 +274,16 @@ def leave_group(world):
     return "LeaveGroup", {**member(world), "members": members}
 
 
+def remove_static_member(world):
+    """As the admin client does it: by the instance id, with an empty member id."""
+    api, values = join_group(world)
+    world.pair.call(api, 5, **values)
+    members = [{"groupInstanceId": "instance", "reason": "member was removed by an admin"}]
+    return "LeaveGroup", {"groupId": values["groupId"], "members": members}
+
+
 REQUESTS = (
+    *(api_versions, delete_config, remove_static_member),
     *(produce, fetch, list_offsets, leader_epoch, init_producer_id, delete_records),
     *(metadata_by_name, metadata_by_id, metadata_by_id_and_name),
     *(create_topics, create_assigned_topics, create_partitions),
@@ -350,7 +375,7 @@ def play(world, request, version, mutation):
     if mutation:
         path, operation, value = mutation
         mutate(values, path, operation, world.fresh(value) if value == UNKNOWN_NAME else value)
-    world.pair.note = note
+    world.pair.note = f"v{version} {note}"
     world.pair.call(api, version, conn="mutated", once=True, keep=keep_producer_id, **values)
 
 

@@ -132,7 +132,7 @@ class Side:
                 self.learn_topics(item)
         elif isinstance(value, dict):
             name, uuid = value.get("name"), value.get("topicId", NOTHING)
-            if name and uuid != NOTHING and uuid not in self.words:
+            if name and uuid != NOTHING and uuid not in self.words and not value.get("errorCode"):
                 self.learn("id of " + name, uuid)
                 self.vars["topic:" + name] = uuid
             for item in value.values():
