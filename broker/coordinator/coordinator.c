@@ -7,8 +7,13 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/bytes.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/coordinator/machine.h"
+#include "broker/coordinator/records.h"
+#include "protocol/api_table.h"
+#include "protocol/codec.h"
 
 void coordinator_config_init(struct coordinator_config *config)
 {
@@ -51,6 +56,9 @@ void coordinator_configure(struct coordinator *coordinator, const struct coordin
     assert(config->group_max_size > 0 && config->offset_metadata_max_bytes >= 0);
     assert(config->offsets_retention_check_interval_ms > 0);
     coordinator->config = *config;
+    if (config->offsets_retention_check_interval_ms > INT64_MAX / 2) {
+        coordinator->config.offsets_retention_check_interval_ms = INT64_MAX / 2; /* added to now */
+    }
 }
 
 /* Every event starts here. */
@@ -62,9 +70,38 @@ static void begin(struct coordinator *coordinator, int64_t now_ms)
     }
 }
 
+/* The type of a key, or the version of a value. */
+static int prefix_of(struct view bytes)
+{
+    return bytes.length >= 2 ? (int16_t)load_be16(bytes.data) : -1;
+}
+
+/* Logs the first record of a load that this build cannot read. */
+static void check_readable(struct coordinator *coordinator, struct view key, struct view value)
+{
+    struct coordinator_key name = coordinator_read_key(key);
+    if (name.kind == COORDINATOR_KEY_OTHER) {
+        if (!coordinator->has_unknown_records) {
+            log_warn("coordinator", "a partition of __consumer_offsets has records of unknown type "
+                     "%d, probably from a newer version. They are skipped but kept, so its log is "
+                     "not truncated any more", prefix_of(key));
+        }
+        coordinator->has_unknown_records = true;
+    } else if (!coordinator->is_unavailable && !coordinator_value_is_readable(name.kind, value)) {
+        log_error("coordinator", "cannot read %s of consumer group %.*s in __consumer_offsets: it "
+                  "has value version %d. The groups of that partition are unavailable; run the "
+                  "newer version that wrote it",
+                  name.kind == COORDINATOR_KEY_OFFSET ? "a committed offset" : "the metadata",
+                  VIEW_PRINT(name.group), prefix_of(value));
+        coordinator->has_unknown_records = true;
+        coordinator->is_unavailable = true;
+    }
+}
+
 void coordinator_replay(struct coordinator *coordinator, struct view key, struct view value)
 {
     assert(!coordinator->active);
+    check_readable(coordinator, key, value);
     offset_store_apply(&coordinator->store, key, value);
 }
 
@@ -72,6 +109,7 @@ void coordinator_replay_transactional(struct coordinator *coordinator, int64_t p
                                       struct view key, struct view value)
 {
     assert(!coordinator->active && producer_id >= 0);
+    check_readable(coordinator, key, value);
     offset_store_apply_open(&coordinator->store, producer_id, key, value);
 }
 
@@ -97,6 +135,9 @@ void coordinator_loaded(struct coordinator *coordinator, int64_t now_ms)
     assert(!coordinator->active && coordinator->groups == NULL);
     coordinator->now_ms = now_ms;
     coordinator->active = true;
+    if (coordinator->is_unavailable) {
+        return; /* no live group and no timer, so nothing is written */
+    }
     const struct stored_group *stored;
     for (stored = coordinator->store.groups; stored != NULL; stored = stored->hh.next) {
         coordinator_group_load(coordinator, stored);
@@ -178,12 +219,28 @@ bool coordinator_serves(enum api_key api)
     return handler_of(api) != NULL;
 }
 
+static void reject_unavailable(struct coordinator *coordinator,
+                               const struct coordinator_context *context, enum api_key api,
+                               const void *request)
+{
+    assert(coordinator->groups == NULL && list_is_empty(&coordinator->batches));
+    void *response = arena_take(context->arena, 1, api_find(api)->response->body->size_bytes);
+    assert(response != NULL);
+    coordinator_refuse(api, context->version, request, KAFKA_COORDINATOR_NOT_AVAILABLE,
+                       context->arena, response);
+    coordinator_answer(coordinator, context->token, api, response);
+}
+
 void coordinator_request(struct coordinator *coordinator, const struct coordinator_context *context,
                          enum api_key api, const void *request)
 {
     assert(coordinator->active && coordinator_serves(api));
     assert(context->arena != NULL && request != NULL);
     begin(coordinator, context->now_ms);
+    if (coordinator->is_unavailable) {
+        reject_unavailable(coordinator, context, api, request);
+        return;
+    }
     struct request_context in_work = {coordinator, context, api};
     handler_of(api)(&in_work, request);
 }
@@ -231,7 +288,7 @@ void coordinator_topic_deleted(struct coordinator *coordinator, struct view name
                                int64_t now_ms)
 {
     begin(coordinator, now_ms);
-    if (coordinator->active) {
+    if (coordinator->active && !coordinator->is_unavailable) {
         coordinator_drop_topic(coordinator, name, id);
     }
 }

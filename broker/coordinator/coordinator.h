@@ -120,8 +120,10 @@ void coordinator_free(struct coordinator *coordinator);
 void coordinator_configure(struct coordinator *coordinator,
                            const struct coordinator_config *config);
 
-/* Applies one committed record of the log, in log order, while not active. Records of types that
- * the classic protocol does not use, and records that cannot be decoded, are passed over. */
+/* Applies one committed record of the log, in log order, while not active. A record of an unknown
+ * type is skipped with a warning. An offset or group value of an unknown version is logged as an
+ * error, and every request then gets COORDINATOR_NOT_AVAILABLE. Either stops renewals, so the
+ * record stays in the log for a version that can read it. */
 void coordinator_replay(struct coordinator *coordinator, struct view key, struct view value);
 
 /* Replay of a record inside a transactional batch: it counts once the marker of the producer

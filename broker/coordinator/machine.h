@@ -35,6 +35,9 @@ struct coordinator {
     int64_t now_ms;                   /* of the event in work; never goes back */
     uint64_t rebalances;
     uint64_t expired_offsets;
+    bool has_unknown_records;         /* the log has record types or versions that this build cannot
+                                       * read, so no part of it may be deleted */
+    bool is_unavailable;              /* one of them is an offset or a group: nothing is served */
     bool active;
     bool in_host;                     /* the host is being called: no event may come in */
 };

@@ -133,3 +133,18 @@ bool coordinator_read_group_value(struct view value, struct arena *arena,
     struct view body = view_slice(value, 2, value.length - 2);
     return message_decode(&group_metadata_value_type, version, &body, arena, group) == STATUS_OK;
 }
+
+bool coordinator_value_is_readable(enum coordinator_key_kind kind, struct view value)
+{
+    assert(kind != COORDINATOR_KEY_OTHER);
+    struct coordinator_offset offset;
+    if (value.data == NULL || kind == COORDINATOR_KEY_OFFSET) {
+        return value.data == NULL || coordinator_read_offset_value(value, &offset);
+    }
+    struct arena arena;
+    struct group_metadata_value group;
+    arena_init(&arena, SIZE_MAX / 2);
+    bool is_readable = coordinator_read_group_value(value, &arena, &group);
+    arena_free(&arena);
+    return is_readable;
+}

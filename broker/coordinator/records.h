@@ -50,4 +50,7 @@ bool coordinator_read_offset_value(struct view value, struct coordinator_offset 
 bool coordinator_read_group_value(struct view value, struct arena *arena,
                                   struct group_metadata_value *group);
 
+/* Whether this version can read the value of a record with that key. A tombstone always is. */
+bool coordinator_value_is_readable(enum coordinator_key_kind kind, struct view value);
+
 #endif

@@ -132,7 +132,7 @@ void coordinator_renew(struct coordinator *coordinator)
 {
     assert(coordinator->active && !coordinator->in_host);
     /* What a transaction holds is not renewed, and may come into force later. */
-    bool may = coordinator->store.transactions == NULL;
+    bool may = coordinator->store.transactions == NULL && !coordinator->has_unknown_records;
     coordinator->renewal = (struct renewal){
         .state = may ? RENEWAL_RUNS : RENEWAL_NONE,
         .last_order = coordinator->store.order,
