@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/auxv.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -30,7 +32,7 @@ static const char help[] =
     "      -o, --override K=V      sets one key; may be repeated; wins over everything else\n"
     "\n"
     "      The environment sets keys too: KAFKA_X_Y or KAFKA_CFG_X_Y is x.y (__ is _, ___ is -).\n"
-    "      It wins over the file.\n"
+    "      It wins over the file, and KAFKA_CFG_X_Y wins over KAFKA_X_Y.\n"
     "\n"
     "  ottla format --cluster-id ID [server.properties] [--override key=value]...\n"
     "      Makes the directories of log.dirs for this node (node.id) of that cluster; afterwards\n"
@@ -285,8 +287,21 @@ static void tune_allocator(void)
     mallopt(M_ARENA_MAX, 4);
 }
 
+#define SELF_PATH "/proc/self/exe"
+
+/* The kernel names a process after the file it executes, so a restart would make it "exe". */
+static void restore_process_name(const char *program)
+{
+    const char *executed = (const char *)getauxval(AT_EXECFN);
+    if (program != NULL && executed != NULL && strcmp(executed, SELF_PATH) == 0) {
+        const char *slash = strrchr(program, '/');
+        prctl(PR_SET_NAME, slash != NULL ? slash + 1 : program);
+    }
+}
+
 int main(int count, char **words)
 {
+    restore_process_name(words[0]);
     tune_allocator();
     struct arguments arguments = {
         .overrides = memory_new_zero((size_t)count, sizeof(const char *)),
@@ -300,7 +315,7 @@ int main(int count, char **words)
     free(arguments.format.features);
     if (code == BROKER_RUN_AGAIN) {
         /* The storage works again, or others have come: start anew, from what is on the disk. */
-        execv("/proc/self/exe", words);
+        execv(SELF_PATH, words);
         perror("ottla: cannot start again");
         code = 1;
     }
