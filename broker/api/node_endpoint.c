@@ -26,6 +26,7 @@ static bool is_advertised(const struct request *request)
 
 static struct node_endpoint node_endpoint_for(const struct request *request)
 {
+    assert(is_advertised(request));
     const struct broker *broker = request->home->broker;
     const struct listener *listener = request->connection->listener;
     assert(listener != NULL);

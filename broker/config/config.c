@@ -6,24 +6,24 @@
 #include "broker/config/config.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/config/config_file.h"
 #include "broker/config/cordon.h"
 #include "broker/config/environment.h"
 #include "broker/config/properties.h"
+#include "broker/config/providers.h"
 #include "broker/config/value.h"
 
 enum {
-    FILE_LIMIT_BYTES = 1 << 20,
     ARENA_LIMIT_BYTES = 16 << 20,
     EXTRA_LIMIT = 1024,
     VALUE_MAX_BYTES = INT16_MAX, /* the longest string of the Kafka protocol */
-    NOTE_BYTES = 900
 };
 
 struct extra {
@@ -102,6 +102,18 @@ static void set_defaults(struct config *config)
     }
 }
 
+/* Paths and the cluster id must match what is on disk byte for byte. */
+static bool is_verbatim(struct view name)
+{
+    static const enum config_key keys[] = {CONFIG_LOG_DIR, CONFIG_LOG_DIRS,
+                                           CONFIG_CORDONED_LOG_DIRS, CONFIG_CLUSTER_ID};
+    bool found = false;
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        found |= view_is(name, config_keys[keys[i]].name);
+    }
+    return found;
+}
+
 static enum status load_text(struct config *config, const char *path, struct view text, char *why)
 {
     struct properties_reader reader;
@@ -114,6 +126,7 @@ static enum status load_text(struct config *config, const char *path, struct vie
             return STATUS_OK;
         }
         if (status == STATUS_OK) {
+            value = is_verbatim(key) ? value : config_file_utf8(value, &config->arena);
             status = set_raw(config, key, value, CONFIG_ORIGIN_FILE);
         }
         if (status != STATUS_OK) {
@@ -127,40 +140,44 @@ static enum status load_text(struct config *config, const char *path, struct vie
 
 static enum status load_file(struct config *config, const char *path, char *why)
 {
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        snprintf(why, CONFIG_WHY_BYTES, "cannot read %s: %s", path, strerror(errno));
-        return STATUS_IO;
-    }
-    char *text = memory_new(FILE_LIMIT_BYTES + 1);
-    size_t length = fread(text, 1, FILE_LIMIT_BYTES + 1, file);
-    enum status status = ferror(file) != 0 ? STATUS_IO : STATUS_OK;
-    fclose(file);
+    struct view text = VIEW_NULL;
+    struct view reason = VIEW_NULL;
+    enum status status = config_file_read(path, &config->arena, &text, &reason);
     if (status != STATUS_OK) {
-        snprintf(why, CONFIG_WHY_BYTES, "cannot read %s", path);
-    } else if (length > FILE_LIMIT_BYTES) {
-        snprintf(why, CONFIG_WHY_BYTES, "%s is larger than %d bytes", path, FILE_LIMIT_BYTES);
-        status = STATUS_LIMIT;
-    } else {
-        status = load_text(config, path, (struct view){(const uint8_t *)text, length}, why);
+        snprintf(why, CONFIG_WHY_BYTES, "%.*s", VIEW_PRINT(reason));
+        return status;
     }
-    free(text);
-    return status;
+    return load_text(config, path, text, why);
 }
 
+static int compare_variables(const void *a, const void *b)
+{
+    return environment_compare(*(char *const *)a, *(char *const *)b);
+}
+
+/* Variables are applied weakest first, so their order in the environment does not matter. */
 static enum status load_environment(struct config *config, char *const *environment, char *why)
 {
-    for (char *const *variable = environment; *variable != NULL; variable++) {
+    size_t count = 0;
+    while (environment[count] != NULL) {
+        count++;
+    }
+    char **sorted = memory_new_zero(count + 1, sizeof *sorted);
+    memcpy(sorted, environment, count * sizeof *sorted);
+    qsort(sorted, count, sizeof *sorted, compare_variables);
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < count && status != STATUS_LIMIT; i++) {
         struct view key = VIEW_NULL;
         struct view value = VIEW_NULL;
-        enum status status = environment_key(*variable, &config->arena, &key, &value);
+        status = environment_key(sorted[i], &config->arena, &key, &value);
         if (status == STATUS_OK) {
             status = set_raw(config, key, value, CONFIG_ORIGIN_ENVIRONMENT);
         }
-        if (status == STATUS_LIMIT) {
-            snprintf(why, CONFIG_WHY_BYTES, "too many or too long KAFKA_ environment variables");
-            return status;
-        }
+    }
+    free(sorted);
+    if (status == STATUS_LIMIT) {
+        snprintf(why, CONFIG_WHY_BYTES, "too many or too long KAFKA_ environment variables");
+        return status;
     }
     return STATUS_OK;
 }
@@ -178,6 +195,72 @@ static enum status load_override(struct config *config, const char *text, char *
         snprintf(why, CONFIG_WHY_BYTES, "too many or too long overrides");
     }
     return status;
+}
+
+static struct view provider_setting(const void *config, const char *name)
+{
+    return config_extra(config, name);
+}
+
+/* Version 0.1.0 took a reference in log.dirs for a directory name. Resolving it now would start an
+ * empty broker beside that data. */
+static enum status check_literal_directories(struct config *config, struct view text,
+                                             struct view *why)
+{
+    struct view *paths = NULL;
+    uint32_t count = 0;
+    enum status status = config_list_split(text, &config->arena, &paths, &count);
+    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+        struct view file =
+            arena_format(&config->arena, "%.*s/meta.properties", VIEW_PRINT(paths[i]));
+        if (file.data != NULL && strstr((const char *)file.data, "${") != NULL &&
+            access((const char *)file.data, F_OK) == 0) {
+            *why = arena_format(&config->arena, "a directory literally named %.*s holds data; move "
+                                "it to the path that the reference stands for",
+                                VIEW_PRINT(paths[i]));
+            status = STATUS_INVALID;
+        }
+    }
+    return status;
+}
+
+/* A reference that cannot be resolved is an error, except in an ignored key or an unknown name: a
+ * password may look like one, or come from a provider that only Kafka has. */
+static enum status resolve_references(struct config *config, char *const *environment, char *why)
+{
+    const struct providers providers = {
+        provider_setting, config, config_text(config, CONFIG_CONFIG_PROVIDERS), environment};
+    struct view resolved = VIEW_NULL;
+    struct view reason = VIEW_NULL;
+    for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
+        struct view text = config->values[i].text;
+        if (config->origins[i] == CONFIG_ORIGIN_DEFAULT) {
+            continue;
+        }
+        enum status status =
+            providers_resolve(&providers, text, &config->arena, &resolved, &reason);
+        bool is_directory = i == CONFIG_LOG_DIRS || i == CONFIG_LOG_DIR;
+        if (status == STATUS_OK && is_directory && resolved.data != text.data) {
+            status = check_literal_directories(config, text, &reason);
+        }
+        if (status == STATUS_OK) {
+            config->values[i].text = resolved;
+        } else if (config_keys[i].status != CONFIG_STATUS_IGNORED) {
+            snprintf(why, CONFIG_WHY_BYTES, "%s: %.*s", config_keys[i].name, VIEW_PRINT(reason));
+            return status;
+        }
+    }
+    for (int i = 0; i < config->extra_count; i++) {
+        struct view *value = &config->extras[i].value;
+        if (providers_resolve(&providers, *value, &config->arena, &resolved, &reason) ==
+            STATUS_OK) {
+            *value = resolved;
+        } else if (view_is(config->extras[i].name, "advertised.host.name")) {
+            snprintf(why, CONFIG_WHY_BYTES, "advertised.host.name: %.*s", VIEW_PRINT(reason));
+            return STATUS_INVALID;
+        }
+    }
+    return STATUS_OK;
 }
 
 /* broker.id is the old name of node.id; what is set in one is valid for both. */
@@ -282,6 +365,9 @@ static enum status load_all(struct config *config, const struct config_sources *
         status = load_override(config, sources->overrides[i], why);
     }
     if (status == STATUS_OK) {
+        status = resolve_references(config, sources->environment, why);
+    }
+    if (status == STATUS_OK) {
         status = join_ids(config, why);
     }
     if (status == STATUS_OK) {
@@ -353,25 +439,6 @@ void config_free(struct config *config)
     if (config != NULL) {
         arena_free(&config->arena);
         free(config);
-    }
-}
-
-void config_log_notes(const struct config *config)
-{
-    char names[NOTE_BYTES] = "";
-    size_t length = 0;
-    for (int i = 0; i < config->extra_count; i++) {
-        struct view name = config->extras[i].name;
-        const char *excuse = environment_excuse(name);
-        if (excuse == NULL && length + name.length + 3 < sizeof names) {
-            length += (size_t)snprintf(names + length, sizeof names - length, "%s%.*s",
-                                       length == 0 ? "" : ", ", VIEW_PRINT(name));
-        } else if (excuse != NULL && excuse[0] != '\0') {
-            log_info("config", "%.*s is left out: %s", VIEW_PRINT(name), excuse);
-        }
-    }
-    if (length > 0) {
-        log_info("config", "not known, so without effect: %s", names);
     }
 }
 
@@ -449,6 +516,17 @@ struct view config_extra(const struct config *config, const char *name)
         }
     }
     return VIEW_NULL;
+}
+
+bool config_extra_at(const struct config *config, int index, struct view *name, struct view *value)
+{
+    assert(index >= 0 && name != NULL && value != NULL);
+    if (index >= config->extra_count) {
+        return false;
+    }
+    *name = config->extras[index].name;
+    *value = config->extras[index].value;
+    return true;
 }
 
 const struct view *config_data_directories(const struct config *config, uint32_t *count)

@@ -57,9 +57,6 @@ struct config *config_with(const struct config *base, const struct config_settin
 /* Releases the configuration and every view that came out of it; null is allowed. */
 void config_free(struct config *config);
 
-/* Says once, at info level, which names were not known, and which were left out on purpose. */
-void config_log_notes(const struct config *config);
-
 /* Typed values. The key must be one of the broker scope and of that type, and not null. */
 bool config_bool(const struct config *config, enum config_key key);
 int32_t config_int(const struct config *config, enum config_key key); /* also type short */
@@ -85,6 +82,9 @@ enum config_origin config_origin(const struct config *config, enum config_key ke
 /* The value of a name that is no key (advertised.host.name, listener.name.x.y...); null view when
  * no source has it. */
 struct view config_extra(const struct config *config, const char *name);
+
+/* The name and value of the extra name with that index; false past the last. */
+bool config_extra_at(const struct config *config, int index, struct view *name, struct view *value);
 
 /* The data directories: log.dirs, or log.dir when that is not set; at least one. */
 const struct view *config_data_directories(const struct config *config, uint32_t *count);

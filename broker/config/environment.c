@@ -32,7 +32,7 @@ static const struct name_pair excuses[] = {
     {"confluent.", ""},
     {"advertised.host.name", ""},
     {"advertised.port", ""},
-    {"create.topics", ""},
+    {"create.topics", "topics are not created at startup; create them with an admin client"},
     {"home", ""},
     {"version", ""},
     {"debug", ""},
@@ -102,6 +102,21 @@ enum status environment_key(const char *variable, struct arena *arena, struct vi
     }
     *key = key_of(view_slice(name, skip, name.length - skip), arena);
     return key->data == NULL ? STATUS_LIMIT : STATUS_OK;
+}
+
+static int rank_of(const char *variable)
+{
+    if (alias_of((struct view){(const uint8_t *)variable, strcspn(variable, "=")}) != NULL) {
+        return 0;
+    }
+    return starts_with(variable, "KAFKA_CFG_") ? 2 : 1;
+}
+
+int environment_compare(const char *a, const char *b)
+{
+    assert(a != NULL && b != NULL);
+    int difference = rank_of(a) - rank_of(b);
+    return difference != 0 ? difference : strcmp(a, b);
 }
 
 const char *environment_excuse(struct view key)

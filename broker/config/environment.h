@@ -13,6 +13,10 @@
 MUST_USE enum status environment_key(const char *variable, struct arena *arena, struct view *key,
                                      struct view *value);
 
+/* Orders variables "NAME=value" by precedence, weakest first: aliases such as CLUSTER_ID, then
+ * KAFKA_X, then KAFKA_CFG_X. Ties are broken by the text, so the order is total. */
+int environment_compare(const char *a, const char *b);
+
 /* Why a name that is no key is left out on purpose: a short text for the log, "" when it is not
  * worth a line, null when the name is simply not known. */
 const char *environment_excuse(struct view key);

@@ -8,6 +8,7 @@ A new key is one line in keys.tsv. Fails with the line's number when a column ma
 import csv
 import re
 import sys
+import textwrap
 
 TYPES = ("boolean", "string", "int", "short", "long", "double", "list", "class", "password")
 SCOPES = {
@@ -20,6 +21,7 @@ SCOPES = {
     "quota-ip": ("QUOTA", "QUOTA_CONFIG_"),
 }
 UPDATES = {"read-only": "RESTART", "per-broker": "PER_BROKER", "cluster-wide": "CLUSTER_WIDE"}
+STATUSES = ("supported", "ignored", "rejected")
 IMPORTANCE = {"high": 0, "medium": 1, "low": 2}
 LIMITS = {"int": (-2**31, 2**31 - 1), "short": (-2**15, 2**15 - 1), "long": (-2**63, 2**63 - 1)}
 NUMBER = r"-?[0-9]+(?:\.[0-9]+)?"
@@ -34,8 +36,8 @@ def read_keys(path):
         keys = list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE))
     for line, key in enumerate(keys, start=2):
         key["line"] = line
-        if key["scope"] not in SCOPES or key["type"] not in TYPES or key["doc"] is None:
-            fail(line, "unknown scope or type, or a column is missing")
+        if key["scope"] not in SCOPES or key["type"] not in TYPES or key["status"] not in STATUSES:
+            fail(line, "unknown scope, type or status, or a column is missing")
         key["group"], prefix = SCOPES[key["scope"]]
         key["enum"] = prefix + re.sub(r"[^A-Z0-9]", "_", key["name"].upper())
         key["default_text"] = {"(required)": None, "(null)": None, "(empty)": ""}.get(
@@ -72,6 +74,8 @@ def read_check(key):
         return (name, low, high, None, [], "not empty" if name == "NOT_EMPTY" else None)
     if valid.startswith("[partitionId]"):
         return ("THROTTLED", 0, 0, None, [], "* or partition:broker,partition:broker...")
+    if valid == "host:count,...":
+        return ("ADDRESS_LIMITS", 0, 0, None, [], "host:count,host:count...")
     if valid in ("-", "custom", "non-null string") or valid.startswith("[latest"):
         return ("NONE", low, high, None, [], None)
     fail(key["line"], f"cannot read the valid column {valid!r}")
@@ -144,6 +148,7 @@ def row(key):
         "scope": "CONFIG_SCOPE_" + key["group"],
         "update": "CONFIG_UPDATE_" + UPDATES.get(key["update"], "ALWAYS"),
         "check": "CONFIG_CHECK_" + kind,
+        "status": "CONFIG_STATUS_" + key["status"].upper(),
         "importance": IMPORTANCE[key["importance"]],
         "internal": "true" if is_unlisted(key) else "false",
         "required": "true" if key["default"] == "(required)" else "false",
@@ -165,50 +170,104 @@ def cell(text):
     return text.replace("|", "\\|")
 
 
+def supported_table(keys):
+    print("| key | type | default | allowed | change | description |")
+    print("|---|---|---|---|---|---|")
+    for key in keys:
+        about = [key["doc"]] if key["doc"] else ["For tests."]
+        if key["broker_synonyms"] != "-":
+            about.append("From " + ", ".join(
+                f"`{word}`" for word in key["broker_synonyms"].split(",")) + ".")
+        words = [f"`{key['name']}`", key["type"], f"`{key['default']}`",
+                 key["check"][5] or "", key["update"], " ".join(about)]
+        print("| " + " | ".join(cell(word) for word in words) + " |")
+
+
+def name_list(keys):
+    names = ", ".join(f"`{key['name']}`" for key in keys)
+    print(textwrap.fill(names, 100, break_long_words=False, break_on_hyphens=False))
+
+
 def docs(keys):
     print(DOCS_HEAD)
-    titles = {"BROKER": "Broker", "TOPIC": "Topics", "GROUP": "Groups",
-              "CLIENT_METRICS": "Client metrics subscriptions", "QUOTA": "Client quotas"}
-    for group, title in titles.items():
-        print(f"\n## {title}\n\n| key | type | default | allowed | change | about |")
-        print("|---|---|---|---|---|---|")
-        for key in keys:
-            if key["group"] == group and key["internal"] != "internal":
-                about = [key["doc"]] if key["doc"] else []
-                if key["broker_synonyms"] != "-":
-                    about.append("From " + ", ".join(
-                        f"`{word}`" for word in key["broker_synonyms"].split(",")) + ".")
-                words = [f"`{key['name']}`", key["type"], f"`{key['default']}`",
-                         key["check"][5] or "", key["update"], " ".join(about)]
-                print("| " + " | ".join(cell(word) for word in words) + " |")
+    titles = {"BROKER": "broker", "TOPIC": "topic", "GROUP": "group",
+              "CLIENT_METRICS": "client metrics", "QUOTA": "client quota"}
+    for status in ("supported", "rejected", "ignored"):
+        for group, title in titles.items():
+            chosen = [key for key in keys if (key["group"], key["status"]) == (group, status)]
+            if chosen:
+                print(f"\n## {status.capitalize()} {title} keys\n")
+                (supported_table if status == "supported" else name_list)(chosen)
 
 
 DOCS_HEAD = """\
 # Configuration
 
-This page is made from `broker/config/keys.tsv` by `generate_keys.py docs`; a test compares them.
+`generate_keys.py docs` generates this page from `broker/config/keys.tsv`; a test compares them.
 
 Nothing has to be configured: without any setting Ottla is one node that listens for `PLAINTEXT` on
-port 9092 and keeps its data in `./data`.
+port 9092 and keeps its data in `./data`. The keys and values are Kafka's.
 
-The keys are Kafka's, and so are the values. A key is looked for in this order, first found wins:
+## Sources
 
-1. `--override key=value` on the command line,
-2. the environment: `KAFKA_LOG_RETENTION_MS` or `KAFKA_CFG_LOG_RETENTION_MS` is `log.retention.ms`
-   (`_` is a dot, `__` an underscore, `___` a dash); `CLUSTER_ID` is `cluster.id`,
-3. the file named on the command line, a Java properties file such as `server.properties`,
-4. the default below.
+The first of these that has a key wins:
 
-The page lists every key that Kafka has, so that any `server.properties` is taken. Keys without a
-text in the last column are taken and shown, but Ottla may have no use for them.
+1. `--override key=value` on the command line.
+2. `KAFKA_CFG_LOG_RETENTION_MS` in the environment, for `log.retention.ms` (`_` is a dot, `__` an
+   underscore, `___` a dash).
+3. `KAFKA_LOG_RETENTION_MS`, spelled the same way.
+4. The aliases `KAFKA_KRAFT_CLUSTER_ID` and then `CLUSTER_ID` for `cluster.id`, and
+   `KAFKA_LOG4J_ROOT_LOGLEVEL` for `ottla.log.level`.
+5. The Java properties file named on the command line, of at most 1 MiB. It may be in UTF-8, UTF-16
+   or UTF-32, with or without a byte order mark. A value that is not valid UTF-8 is read as
+   ISO 8859-1, except for directories and `cluster.id`, which are taken byte for byte.
+6. The default below.
 
-A key that Ottla does not know is named once in the log and otherwise left alone. A value that
-cannot be right stops the start with one line that says the key, the value and what is allowed.
-`change` tells which values may be set while brokers run, for one of them (`per-broker`) or also for
-all (`cluster-wide`), as it is in Kafka. Here that holds for all that are `cluster-wide`, and for
-`cordoned.log.dirs`; all else is read at the start. Topics' values count at once. While brokers run,
-`max.connections` and `max.connections.per.ip` cannot be set below 10, as a tool needs some
-connections to take them back."""
+An invalid value stops the start with one line that gives the key and what is allowed. A value has
+at most 32,767 bytes.
+
+## Config providers
+
+A value from any of these sources may contain references, which are resolved once at startup:
+
+| reference | value | Kafka's class |
+|---|---|---|
+| `${env:NAME}` | an environment variable | `EnvVarConfigProvider` |
+| `${file:/etc/node.properties:rack}` | a key of a properties file | `FileConfigProvider` |
+| `${dir:/run/secrets:rack}` | the content of a file in a directory | `DirectoryConfigProvider` |
+
+These three names work without a declaration. Kafka's declarations work too, with
+`param.allowed.paths` (file, dir) and `param.allowlist.pattern` (env; a POSIX extended regular
+expression here):
+
+```properties
+config.providers=secrets
+config.providers.secrets.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider
+config.providers.secrets.param.allowed.paths=/run/secrets
+broker.rack=${secrets:/run/secrets:rack}
+```
+
+Kafka keeps a reference that it cannot resolve as text. Ottla stops the start, unless the key is
+ignored or unknown.
+
+## Status of a key
+
+| status | when it is set |
+|---|---|
+| supported | It has the effect described below. |
+| ignored | It is validated and shown by DescribeConfigs, but has no effect. One log line lists the ignored keys that are set: at startup, and when they are set dynamically or for a topic. |
+| rejected | It asks for protection or a feature that this version lacks. A broker key stops the start unless its value is empty or the default, also in the form `listener.name.NAME.key`. Setting a rejected key through the admin API fails, except `remote.storage.enable=false`. |
+
+Names that are not on this page are listed in the log as unknown. The `ssl.*` and `sasl.*` keys are
+ignored because they apply only to SSL and SASL listeners, and such a listener stops the start.
+
+## Dynamic changes
+
+The column `change` gives Kafka's update mode. Keys marked `cluster-wide` can be changed while
+brokers run, for one broker or for all, and so can `cordoned.log.dirs` for one broker. Topic keys
+take effect at once. All other keys are read at startup. `max.connections` and
+`max.connections.per.ip` cannot be set below 10 dynamically, because a tool needs some connections
+to undo that."""
 
 
 def main():

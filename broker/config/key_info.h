@@ -46,6 +46,13 @@ enum config_update {
     CONFIG_UPDATE_ALWAYS        /* topics, groups, subscriptions, quotas */
 };
 
+/* Whether a key has an effect; see key_status.h. */
+enum config_status {
+    CONFIG_STATUS_SUPPORTED,
+    CONFIG_STATUS_IGNORED,  /* accepted and logged */
+    CONFIG_STATUS_REJECTED  /* any value but the default or an empty one is an error */
+};
+
 /* How a value is checked once its type fits. */
 enum config_check {
     CONFIG_CHECK_NONE,
@@ -53,6 +60,7 @@ enum config_check {
     CONFIG_CHECK_CHOICES,          /* one of the choices; for a list, each element */
     CONFIG_CHECK_CHOICES_ANY_CASE, /* the same, upper and lower case alike */
     CONFIG_CHECK_NOT_EMPTY,        /* a text of at least one character */
+    CONFIG_CHECK_ADDRESS_LIMITS,   /* host:count entries, see address_limit.h */
     CONFIG_CHECK_THROTTLED         /* "*", or a list of partition:broker */
 };
 
@@ -77,6 +85,7 @@ struct config_key_info {
     uint8_t scope;      /* enum config_scope */
     uint8_t update;     /* enum config_update */
     uint8_t check;      /* enum config_check */
+    uint8_t status;     /* enum config_status */
     uint8_t importance; /* 0 high, 1 medium, 2 low */
     bool has_or;
     bool internal;      /* accepted, but not listed by DescribeConfigs */

@@ -44,6 +44,13 @@ static struct view take_line(struct properties_reader *reader)
     return view_slice(rest, 0, length);
 }
 
+/* Files that were concatenated have a byte order mark at the start of a later line. */
+static struct view skip_mark(struct view line)
+{
+    bool has_mark = line.length >= 3 && memcmp(line.data, "\xef\xbb\xbf", 3) == 0;
+    return has_mark ? view_slice(line, 3, line.length - 3) : line;
+}
+
 static bool is_continued(struct view line)
 {
     size_t count = 0;
@@ -73,7 +80,7 @@ static enum status take_logical_line(struct properties_reader *reader, struct ar
         if (reader->rest.length == 0) {
             return STATUS_NOT_FOUND;
         }
-        line = skip_blanks(take_line(reader));
+        line = skip_blanks(skip_mark(take_line(reader)));
     }
     while (is_continued(line)) {
         line = view_slice(line, 0, line.length - 1);
@@ -98,9 +105,10 @@ static int hex_digit(uint8_t byte)
     return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
-/* Writes a code unit as UTF-8 and returns its length. Surrogates are written one by one. */
+/* Writes a code point as UTF-8 and returns its length. */
 static size_t write_unit(uint8_t *out, unsigned unit)
 {
+    assert(unit <= 0x10ffff);
     if (unit < 0x80) {
         out[0] = (uint8_t)unit;
         return 1;
@@ -109,6 +117,13 @@ static size_t write_unit(uint8_t *out, unsigned unit)
         out[0] = (uint8_t)(0xc0 | unit >> 6);
         out[1] = (uint8_t)(0x80 | (unit & 63));
         return 2;
+    }
+    if (unit >= 0x10000) {
+        out[0] = (uint8_t)(0xf0 | unit >> 18);
+        out[1] = (uint8_t)(0x80 | (unit >> 12 & 63));
+        out[2] = (uint8_t)(0x80 | (unit >> 6 & 63));
+        out[3] = (uint8_t)(0x80 | (unit & 63));
+        return 4;
     }
     out[0] = (uint8_t)(0xe0 | unit >> 12);
     out[1] = (uint8_t)(0x80 | (unit >> 6 & 63));
@@ -146,6 +161,17 @@ static int read_unit(struct view digits)
     return unit;
 }
 
+/* The code point of a high surrogate and the escaped low surrogate at the start of `rest`; -1 when
+ * they are not such a pair. */
+static int join_surrogates(int high, struct view rest)
+{
+    if (high < 0xd800 || high > 0xdbff || rest.length < 6 || memcmp(rest.data, "\\u", 2) != 0) {
+        return -1;
+    }
+    int low = read_unit(view_slice(rest, 2, 4));
+    return low >= 0xdc00 && low <= 0xdfff ? 0x10000 + ((high - 0xd800) << 10) + (low - 0xdc00) : -1;
+}
+
 /* An escaped text is never shorter than what it stands for. */
 static enum status unescape(struct view text, struct arena *arena, struct view *out)
 {
@@ -164,8 +190,10 @@ static enum status unescape(struct view text, struct arena *arena, struct view *
             if (unit < 0) {
                 return STATUS_INVALID;
             }
-            length += write_unit(bytes + length, (unsigned)unit);
             i += 4;
+            int pair = join_surrogates(unit, view_slice(text, i + 1, text.length - i - 1));
+            length += write_unit(bytes + length, (unsigned)(pair < 0 ? unit : pair));
+            i += pair < 0 ? 0 : 6;
         }
     }
     assert(length <= text.length);

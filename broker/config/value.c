@@ -12,6 +12,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "broker/config/address_limit.h"
+
 enum { LONGEST_NUMBER = 64, LONGEST_SHOWN = 200 };
 
 struct view config_trim(struct view text)
@@ -290,6 +292,16 @@ static bool is_throttled_list(const struct config_value *value)
     return true;
 }
 
+static bool are_address_limits(struct view text)
+{
+    struct address_limit limit;
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK) {
+        status = address_limit_next(&text, &limit);
+    }
+    return status == STATUS_NOT_FOUND;
+}
+
 static bool passes_check(const struct config_key_info *info, const struct config_value *value)
 {
     switch ((enum config_check)info->check) {
@@ -302,6 +314,8 @@ static bool passes_check(const struct config_key_info *info, const struct config
         return value->text.length > 0;
     case CONFIG_CHECK_THROTTLED:
         return is_throttled_list(value);
+    case CONFIG_CHECK_ADDRESS_LIMITS:
+        return are_address_limits(value->text);
     case CONFIG_CHECK_NONE:
         return true;
     }

@@ -6,7 +6,9 @@
 #include <assert.h>
 #include <string.h>
 
+#include "broker/config/address_limit.h"
 #include "broker/config/describe.h"
+#include "broker/config/value.h"
 
 #define INCREMENTAL incremental_alter_configs_request_alter_configs_resource
 #define INCREMENTAL_CONFIG incremental_alter_configs_request_alterable_config
@@ -74,6 +76,44 @@ static const struct config_wish *wishes_of(struct alterer *alterer,
     return wishes;
 }
 
+/* Whether a dynamic max.connections.per.ip.overrides needs DNS, which would block an event loop. */
+static bool names_a_host(struct view overrides)
+{
+    struct address_limit limit;
+    while (address_limit_next(&overrides, &limit) == STATUS_OK) {
+        if (!address_limit_is_literal(&limit)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Rejects broker settings that would be stored without the effect they ask for. */
+static struct refusal check_effect(struct arena *arena, const struct INCREMENTAL *resource)
+{
+    assert(resource->resource_type == CONFIG_RESOURCE_BROKER);
+    for (int32_t i = 0; i < resource->configs_count; i++) {
+        const struct INCREMENTAL_CONFIG *config = &resource->configs[i];
+        enum config_key key = CONFIG_KEY_COUNT;
+        if (config->config_operation == CONFIG_OPERATION_DELETE ||
+            !config_key_find(CONFIG_SCOPE_BROKER, config->name, &key)) {
+            continue;
+        }
+        if (config_keys[key].status == CONFIG_STATUS_REJECTED) {
+            return (struct refusal){KAFKA_INVALID_REQUEST,
+                                    arena_format(arena, "%s is not supported by this version",
+                                                 config_keys[key].name)};
+        }
+        if (key == CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES && names_a_host(config->value)) {
+            return (struct refusal){
+                KAFKA_INVALID_CONFIG,
+                VIEW_LITERAL("A dynamic max.connections.per.ip.overrides takes IP addresses; host "
+                             "names are resolved only at startup")};
+        }
+    }
+    return REFUSAL_NONE;
+}
+
 static enum status alter_one(struct alterer *alterer, size_t at)
 {
     const struct INCREMENTAL *resource = &alterer->request->resources[at];
@@ -83,6 +123,10 @@ static enum status alter_one(struct alterer *alterer, size_t at)
         return STATUS_LIMIT;
     }
     if (resource->resource_type == CONFIG_RESOURCE_BROKER) {
+        alterer->refusals[at] = check_effect(alterer->command.arena, resource);
+        if (alterer->refusals[at].error != KAFKA_NONE) {
+            return STATUS_OK;
+        }
         return broker_change(&alterer->command, resource->resource_name, wishes,
                              resource->configs_count, alterer->replaces, validate_only,
                              &alterer->refusals[at]);

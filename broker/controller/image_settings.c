@@ -6,10 +6,13 @@
  * made anew from the one that the node started with, and every topic gets a picture with what that
  * makes of its settings. There are many topics, but such records are few. */
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/config/describe.h"
+#include "broker/config/key_status.h"
 #include "broker/config/settings.h"
 #include "broker/config/value.h"
 #include "broker/controller/image_state.h"
@@ -45,6 +48,22 @@ void image_settings_note(struct image *image, const struct config_record *record
     }
 }
 
+/* Config providers are resolved at startup only, so a dynamic config.providers has no effect. */
+static void log_ignored_settings(const struct config *before, const struct config *after)
+{
+    struct key_list list = {.title = "ignored dynamic keys, which have no effect in this version"};
+    for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
+        enum config_key key = (enum config_key)i;
+        bool is_new = config_origin(after, key) >= CONFIG_ORIGIN_ALL_BROKERS &&
+                      config_origin(before, key) < CONFIG_ORIGIN_ALL_BROKERS;
+        bool is_supported = config_keys[key].status == CONFIG_STATUS_SUPPORTED;
+        if (is_new && (!is_supported || key == CONFIG_CONFIG_PROVIDERS)) {
+            key_list_add(&list, view_text(config_keys[key].name));
+        }
+    }
+    key_list_log(&list);
+}
+
 static void make_config(struct image *image)
 {
     struct config_setting *settings = memory_new_zero(image->config_count + 1, sizeof *settings);
@@ -54,8 +73,10 @@ static void make_config(struct image *image)
     while (image_next_config(image, &cursor, &config)) {
         count += read_setting(image, &config, &settings[count]) ? 1 : 0;
     }
-    config_free(image->config);
+    struct config *before = image->config;
     image->config = config_with(image->own, settings, count);
+    log_ignored_settings(before, image->config);
+    config_free(before);
     free(settings);
 }
 
@@ -94,6 +115,53 @@ static void renew_topics(struct image *image, struct image_changes *changes)
     free(topics);
 }
 
+static bool is_compacted(const struct topic_image *topic)
+{
+    return topic != NULL && topic_image_settings(topic)->compacts;
+}
+
+static bool has_override(const struct topic_image *topic, enum config_key key)
+{
+    return topic != NULL &&
+           topic_override_find(topic->overrides, topic->override_count, key) != NULL;
+}
+
+/* Logs the settings without effect that the change introduces. At startup the changes are the
+ * topic's whole history, so only settings that `current` still has are logged. */
+static void log_ignored_of_topic(const struct image_change *change,
+                                 const struct topic_image *current)
+{
+    char title[KEY_LIST_BYTES / 2];
+    struct key_list list = {.title = title};
+    assert(change->after != NULL && current != NULL);
+    if (is_compacted(change->after) && !is_compacted(change->before) && is_compacted(current)) {
+        log_warn("config", "topic %.*s has cleanup.policy=compact, but this version does not "
+                 "compact logs: records with the same key are all kept", VIEW_PRINT(current->name));
+    }
+    snprintf(title, sizeof title, "ignored keys of topic %.*s, which have no effect",
+             VIEW_PRINT(current->name));
+    for (uint32_t i = 0; i < change->after->override_count; i++) {
+        enum config_key key = change->after->overrides[i].key;
+        if (config_keys[key].status == CONFIG_STATUS_IGNORED &&
+            !has_override(change->before, key) && has_override(current, key)) {
+            key_list_add(&list, view_text(config_keys[key].name));
+        }
+    }
+    key_list_log(&list);
+}
+
+static void log_ignored_of_topics(const struct image *image, const struct image_changes *changes)
+{
+    for (size_t i = 0; i < changes->count; i++) {
+        const struct topic_image *after = changes->items[i].after;
+        const struct topic_image *current =
+            after == NULL ? NULL : image_topic_by_id(image, after->id);
+        if (current != NULL && !current->is_internal) {
+            log_ignored_of_topic(&changes->items[i], current);
+        }
+    }
+}
+
 void image_settings_finish(struct image *image, struct image_changes *changes)
 {
     assert(!image->draft.is_active);
@@ -103,6 +171,7 @@ void image_settings_finish(struct image *image, struct image_changes *changes)
     if (image->topics_changed) {
         renew_topics(image, changes);
     }
+    log_ignored_of_topics(image, changes);
     image->settings_changed = false;
     image->topics_changed = false;
 }

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -17,6 +18,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/net/connection.h"
+#include "broker/net/connection_quota.h"
 #include "broker/server/broker.h"
 #include "io/clock.h"
 
@@ -24,7 +26,8 @@ enum {
     BACKLOG = 1024,
     ACCEPTS_PER_TURN = 64,
     PAUSE_MS = 100,
-    SOCKETS_PER_LISTENER = 2,
+    SOCKETS_PER_LISTENER = 8,    /* addresses of one host name */
+    THROTTLE_LOG_MS = 60000,
     FILES_KEPT = 4096,           /* of the limit of open files, or half of it, for all else */
 };
 
@@ -42,6 +45,8 @@ struct acceptor {
     struct event *resume;
     int fd_count;
     unsigned next_shard;
+    bool is_rate_limited;        /* max.connection.creation.rate applies */
+    uint64_t throttle_logged_ms;
     bool is_deaf;                /* it was told that it cannot listen again */
 };
 
@@ -117,18 +122,26 @@ static uint32_t files_for_connections(void)
 }
 
 /* Null when it may come in, else which bound it would pass; none holds where only nodes come in. */
-static const char *admit(struct connection_register *reg, const char *address, bool bounded)
+static const char *admit(struct broker *broker, const struct sockaddr_storage *peer,
+                         const char *address, bool bounded)
 {
+    struct connection_register *reg = &broker->connection_register;
+    uint32_t override = 0;
+    bool has_override = connection_quota_override(&broker->connection_quota,
+                                                  (const struct sockaddr *)peer, &override);
     char host[CONNECTION_ADDRESS_BYTES];
     host_of(address, host);
     pthread_mutex_lock(&reg->lock);
     const char *refused = NULL;
     struct address_count *entry = find_address(reg, host);
+    uint32_t from_address = entry != NULL ? entry->count : 0;
     if (bounded && reg->count >= reg->limit) {
         refused = "max.connections";
     } else if (bounded && reg->count >= files_for_connections()) {
         refused = "what the limit of open files leaves for them (ulimit -n)";
-    } else if (bounded && entry != NULL && entry->count >= reg->limit_per_address) {
+    } else if (bounded && has_override && from_address >= override) {
+        refused = "max.connections.per.ip.overrides";
+    } else if (bounded && !has_override && from_address >= reg->limit_per_address) {
         refused = "max.connections.per.ip";
     } else {
         if (entry == NULL) {
@@ -209,7 +222,7 @@ static void hand_over(struct acceptor *acceptor, int fd, const struct sockaddr_s
     struct arrival *arrival = memory_new_zero(1, sizeof *arrival);
     print_address(peer, arrival->address);
     bool bounded = !acceptor->listener->is_controller;
-    if (admit(&broker->connection_register, arrival->address, bounded) != NULL) {
+    if (admit(broker, peer, arrival->address, bounded) != NULL) {
         close(fd);
         free(arrival);
         return;
@@ -226,12 +239,14 @@ static void hand_over(struct acceptor *acceptor, int fd, const struct sockaddr_s
     shard_post(&broker->shards[shard], &arrival->mail);
 }
 
-static void pause_accepting(struct acceptor *acceptor)
+static void pause_accepting(struct acceptor *acceptor, uint32_t wait_ms)
 {
+    assert(wait_ms > 0);
     for (int i = 0; i < acceptor->fd_count; i++) {
         event_del(acceptor->events[i]);
     }
-    struct timeval wait = {.tv_usec = PAUSE_MS * 1000};
+    struct timeval wait = {.tv_sec = wait_ms / 1000,
+                           .tv_usec = (suseconds_t)(wait_ms % 1000) * 1000};
     event_add(acceptor->resume, &wait);
 }
 
@@ -255,7 +270,7 @@ static void listen_again(struct acceptor *acceptor, int fd)
                       VIEW_PRINT(acceptor->listener->name), strerror(errno));
         }
         acceptor->is_deaf = true;
-        pause_accepting(acceptor);
+        pause_accepting(acceptor, PAUSE_MS);
         return;
     }
     acceptor->is_deaf = false;
@@ -263,20 +278,44 @@ static void listen_again(struct acceptor *acceptor, int fd)
              VIEW_PRINT(acceptor->listener->name));
 }
 
+/* Whether the connection rate is used up. If a connection is known to wait, the listener pauses
+ * until the rate allows it. */
+static bool throttle(struct acceptor *acceptor, bool is_waited_for)
+{
+    const struct connection_quota *quota = &acceptor->broker->connection_quota;
+    uint32_t delay_ms =
+        acceptor->is_rate_limited ? connection_quota_delay_ms(quota, clock_monotonic_ns()) : 0;
+    if (delay_ms == 0 || !is_waited_for) {
+        return delay_ms > 0;
+    }
+    uint64_t now_ms = clock_monotonic_ms();
+    if (acceptor->throttle_logged_ms == 0 ||
+        now_ms - acceptor->throttle_logged_ms >= THROTTLE_LOG_MS) {
+        acceptor->throttle_logged_ms = now_ms;
+        log_warn("net", "listener %.*s delays new connections: max.connection.creation.rate is "
+                 "reached", VIEW_PRINT(acceptor->listener->name));
+    }
+    pause_accepting(acceptor, delay_ms);
+    return true;
+}
+
 static void acceptable(evutil_socket_t fd, short what, void *argument)
 {
     (void)what;
     struct acceptor *acceptor = argument;
-    for (int i = 0; i < ACCEPTS_PER_TURN; i++) {
+    for (int i = 0; i < ACCEPTS_PER_TURN && !throttle(acceptor, i == 0); i++) {
         struct sockaddr_storage peer;
         socklen_t length = sizeof peer;
         int accepted = accept4(fd, (struct sockaddr *)&peer, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (accepted >= 0) {
+            if (acceptor->is_rate_limited) {
+                connection_quota_charge(&acceptor->broker->connection_quota, clock_monotonic_ns());
+            }
             hand_over(acceptor, accepted, &peer);
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM) {
             log_warn("net", "cannot accept a connection: %s. Trying again in %d ms; raise the "
                      "limit of open files (ulimit -n)", strerror(errno), PAUSE_MS);
-            pause_accepting(acceptor);
+            pause_accepting(acceptor, PAUSE_MS);
             return;
         } else if (errno == EINVAL) {
             listen_again(acceptor, fd);
@@ -318,54 +357,96 @@ static uint16_t bound_port(int fd)
                                       : ntohs(((struct sockaddr_in *)(void *)&name)->sin_port);
 }
 
-/* All addresses: one IPv6 socket takes both families; without IPv6 an IPv4 one. A name: all that
- * it stands for, at most SOCKETS_PER_LISTENER. */
-static void bind_all(struct acceptor *acceptor, const struct addrinfo *found, bool wildcard)
+static bool is_repeated(const struct addrinfo *first, const struct addrinfo *address)
 {
-    for (int pass = 0; pass < 2; pass++) {
-        for (const struct addrinfo *at = found; at != NULL; at = at->ai_next) {
-            bool wanted = (at->ai_family == AF_INET6) == (pass == 0);
-            if (!wanted || acceptor->fd_count == SOCKETS_PER_LISTENER) {
-                continue;
-            }
-            int fd = listen_at(at);
-            if (fd >= 0) {
-                acceptor->fds[acceptor->fd_count++] = fd;
-            } else if (errno == EADDRINUSE) {
-                return;
-            }
-        }
-        if (wildcard && acceptor->fd_count > 0) {
-            return;
+    for (const struct addrinfo *at = first; at != address; at = at->ai_next) {
+        if (at->ai_addrlen == address->ai_addrlen &&
+            memcmp(at->ai_addr, address->ai_addr, at->ai_addrlen) == 0) {
+            return true;
         }
     }
+    return false;
 }
 
+/* Binds one more socket, on the port of the first. Returns 0 or errno. */
+static int bind_one(struct acceptor *acceptor, const struct addrinfo *found)
+{
+    struct sockaddr_storage storage = {0};
+    struct addrinfo address = *found;
+    assert(found->ai_addrlen <= sizeof storage && acceptor->fd_count < SOCKETS_PER_LISTENER);
+    address.ai_addr = memcpy(&storage, found->ai_addr, found->ai_addrlen);
+    if (acceptor->fd_count > 0 && found->ai_family == AF_INET6) {
+        ((struct sockaddr_in6 *)&storage)->sin6_port = htons(bound_port(acceptor->fds[0]));
+    } else if (acceptor->fd_count > 0) {
+        ((struct sockaddr_in *)&storage)->sin_port = htons(bound_port(acceptor->fds[0]));
+    }
+    int fd = listen_at(&address);
+    if (fd < 0) {
+        return errno;
+    }
+    acceptor->fds[acceptor->fd_count++] = fd;
+    return 0;
+}
+
+/* All addresses: one IPv6 socket takes both families; without IPv6 an IPv4 one. A name: all that
+ * it stands for and this machine has, at most SOCKETS_PER_LISTENER. A port that is taken on any of
+ * them is an error, as some clients would reach the other process. Returns 0 or errno. */
+static int bind_all(struct acceptor *acceptor, const struct addrinfo *found, bool wildcard)
+{
+    int error = EADDRNOTAVAIL;
+    for (int pass = 0; pass < 2 && !(wildcard && acceptor->fd_count > 0); pass++) {
+        for (const struct addrinfo *at = found; at != NULL; at = at->ai_next) {
+            bool wanted = (at->ai_family == AF_INET6) == (pass == 0) && !is_repeated(found, at);
+            if (wanted && acceptor->fd_count < SOCKETS_PER_LISTENER) {
+                error = bind_one(acceptor, at);
+            }
+            if (error == EADDRINUSE) {
+                return error;
+            }
+        }
+    }
+    return acceptor->fd_count > 0 ? 0 : error;
+}
+
+/* "localhost" is both loopback addresses, whatever /etc/hosts says: many clients resolve it by
+ * themselves. getaddrinfo gives those for a null host without AI_PASSIVE. */
 static enum status bind_listener(struct acceptor *acceptor, struct listener *listener)
 {
     char port[8];
     char *host = view_copy_text(listener->host);
     bool wildcard = host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
+    bool loopback = strcasecmp(host, "localhost") == 0;
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = wildcard ? AI_PASSIVE : 0};
     struct addrinfo *found = NULL;
     snprintf(port, sizeof port, "%u", listener->port);
-    int failed = getaddrinfo(wildcard ? NULL : host, port, &hints, &found);
+    int failed = getaddrinfo(wildcard || loopback ? NULL : host, port, &hints, &found);
+    int error = EADDRNOTAVAIL;
     if (failed == 0) {
-        errno = EADDRNOTAVAIL;
-        bind_all(acceptor, found, wildcard);
+        error = bind_all(acceptor, found, wildcard);
         freeaddrinfo(found);
     }
-    enum status status = acceptor->fd_count > 0 ? STATUS_OK
-                         : errno == EADDRINUSE   ? STATUS_BUSY
-                                                 : STATUS_IO;
-    if (status != STATUS_OK) {
+    if (error != 0) {
         log_error("net", "listener %.*s cannot use %s port %s: %s. Choose another port in "
                   "listeners, or stop what uses it", VIEW_PRINT(listener->name),
                   wildcard ? "every address," : host, port,
-                  failed != 0 ? gai_strerror(failed) : strerror(errno));
+                  failed != 0 ? gai_strerror(failed) : strerror(error));
+        while (acceptor->fd_count > 0) {
+            close(acceptor->fds[--acceptor->fd_count]);
+        }
     }
     free(host);
-    return status;
+    return error == 0 ? STATUS_OK : error == EADDRINUSE ? STATUS_BUSY : STATUS_IO;
+}
+
+/* As in Kafka, controller listeners are exempt from the connection rate, and so is the inter-broker
+ * listener of a broker that has another one for clients. */
+static bool is_rate_limited(const struct listeners *listeners, const struct listener *listener)
+{
+    int for_clients = 0;
+    for (int i = 0; i < listeners->count; i++) {
+        for_clients += listeners->items[i].is_controller ? 0 : 1;
+    }
+    return !listener->is_controller && !(listener->is_inter_broker && for_clients > 1);
 }
 
 enum status acceptor_open(struct broker *broker, struct listener *listener, struct acceptor **out)
@@ -374,6 +455,7 @@ enum status acceptor_open(struct broker *broker, struct listener *listener, stru
     assert(listener->protocol == SECURITY_PLAINTEXT);
     acceptor->broker = broker;
     acceptor->listener = listener;
+    acceptor->is_rate_limited = is_rate_limited(&broker->listeners, listener);
     enum status status = bind_listener(acceptor, listener);
     if (status != STATUS_OK) {
         free(acceptor);

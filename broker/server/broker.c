@@ -22,6 +22,7 @@
 #include "broker/api/fetch_session.h"
 #include "broker/api/producer_ids.h"
 #include "broker/config/cordon.h"
+#include "broker/config/value.h"
 #include "broker/group/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/server/cluster.h"
@@ -125,28 +126,60 @@ static void hand_over_tick(struct shard *shard, uint64_t now_ms)
     }
 }
 
+static bool may_stop(const struct shard *shard, uint64_t now_ms)
+{
+    return shard->stop_begun && (shard->replicas->checkpoints_pending == 0 ||
+                                 now_ms >= atomic_load(&shard->broker->stop_deadline_ms));
+}
+
 /* A stop under way takes its next step. */
 static void stop_tick(struct shard *shard, uint64_t now_ms)
 {
     if (shard->stop_asked && !shard->stop_begun) {
         hand_over_tick(shard, now_ms);
     }
-    if (shard->stop_begun &&
-        (shard->replicas->checkpoints_pending == 0 ||
-         now_ms >= atomic_load(&shard->broker->stop_deadline_ms))) {
+    if (may_stop(shard, now_ms)) {
         shard_stop(shard);
     }
+}
+
+/* The dynamic value for this broker, else the one for all brokers; the null view without either. */
+static struct view dynamic_setting(const struct broker *broker, enum config_key key)
+{
+    const struct cluster_image *cluster = broker->shards[0].replicas->cluster;
+    char id[sizeof "-2147483648"];
+    assert(cluster != NULL);
+    snprintf(id, sizeof id, "%d", broker->node_id);
+    struct view own = cluster_image_setting(cluster, view_text(id), key);
+    return own.data != NULL ? own : cluster_image_setting(cluster, VIEW_EMPTY, key);
+}
+
+/* On shard 0, or before it runs. */
+static void update_connection_quota(struct broker *broker)
+{
+    int64_t rate = -1;
+    if (!config_number_parse(dynamic_setting(broker, CONFIG_MAX_CONNECTION_CREATION_RATE), &rate) ||
+        rate < 0 || rate > INT32_MAX) {
+        rate = config_int(broker->config, CONFIG_MAX_CONNECTION_CREATION_RATE);
+    }
+    connection_quota_update(&broker->connection_quota, (uint32_t)rate,
+                            dynamic_setting(broker, CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES));
 }
 
 static void shard_tick(struct shard *shard)
 {
     uint64_t now_ms = clock_monotonic_ms();
+    if (may_stop(shard, now_ms)) {
+        shard_stop(shard); /* before the ticks below can start another checkpoint */
+        return;
+    }
     connections_tick(shard, now_ms);
     replicas_tick(shard->replicas, now_ms);
     group_moves_tell(shard, now_ms);
     peers_tick(shard, now_ms);
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);
+        update_connection_quota(shard->broker);
     }
     stop_tick(shard, now_ms);
 }
@@ -374,6 +407,7 @@ static enum status start_shards(struct broker *broker)
 /* On shard 0, or before it runs. */
 static void start_accepting(struct broker *broker)
 {
+    update_connection_quota(broker);
     for (int i = 0; i < broker->acceptor_count && !broker->accepting; i++) {
         acceptor_start(broker->acceptors[i]);
     }
@@ -518,6 +552,7 @@ void broker_free(struct broker *broker)
     }
     boot_free(&broker->boot);
     connection_register_free(&broker->connection_register);
+    connection_quota_free(&broker->connection_quota);
     directory_free(&broker->directory);
     free(broker->data_path);
     arena_free(&broker->arena);
@@ -588,6 +623,11 @@ enum status broker_open(struct broker *broker)
     }
     if (status == STATUS_OK) {
         status = cluster_read_voters(broker);
+    }
+    if (status == STATUS_OK) {
+        status = connection_quota_configure(
+            &broker->connection_quota,
+            config_text(broker->config, CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES));
     }
     if (status != STATUS_OK) {
         return status;

@@ -19,6 +19,7 @@
 #include "broker/group/throttle.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
+#include "broker/net/connection_quota.h"
 #include "broker/net/shard.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/only_voter.h"
@@ -61,6 +62,7 @@ struct broker {
     int shard_count;
     struct connection_limits connection_limits;
     struct connection_register connection_register;
+    struct connection_quota connection_quota;
     struct directory directory;
     char *data_path;                     /* the one of log.dirs that is used */
     struct log_dir *log_dir;

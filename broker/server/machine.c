@@ -69,6 +69,7 @@ static void read_limits(const char *directory, bool is_v2, struct cgroup_limits 
 static void read_hierarchy(const char *root, const char *mount_point, const char *below, bool is_v2,
                            struct cgroup_limits *limits)
 {
+    assert(below[0] == '/' || below[0] == '\0');
     char directory[PATH_MAX];
     int length = snprintf(directory, sizeof directory, "%s%s%s", root, mount_point, below);
     if (length <= 0 || (size_t)length >= sizeof directory) {
@@ -83,6 +84,7 @@ static void read_hierarchy(const char *root, const char *mount_point, const char
 
 static bool list_has(const char *list, const char *item)
 {
+    assert(item[0] != '\0');
     size_t length = strlen(item);
     for (const char *at = list; at != NULL; at = strchr(at, ',')) {
         at += *at == ',';

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/log.h"
+#include "broker/config/key_status.h"
 #include "broker/server/broker.h"
 #include "broker/server/cluster.h"
 #include "broker/server/storage_watch.h"
@@ -51,9 +52,12 @@ int broker_run(const struct config *config)
 {
     sigset_t signals;
     assert(config != NULL);
-    struct broker *broker = broker_new(config, true);
     log_info("server", "Ottla " OTTLA_VERSION " starts");
+    if (config_check_rejected(config) != STATUS_OK) {
+        return 1;
+    }
     config_log_notes(config);
+    struct broker *broker = broker_new(config, true);
     raise_file_limit();
     block_signals(&signals);
     enum status status = broker_open(broker);

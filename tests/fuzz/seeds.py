@@ -55,9 +55,20 @@ def storage_seeds():
             yield b'\2' + point + batch
 
 
+def config_seeds():
+    lines = ['listeners=A://[::1]:1,\\\r\n CONTROLLER://:2', 'advertised.listeners : A://h:1',
+             'listener.security.protocol.map=A:PLAINTEXT', 'process.roles=controller',
+             'controller.quorum.voters=1@h:2', 'broker.rack=\\ud83d\\ude00 ${env:A}', '# \xfc',
+             'max.connections.per.ip.overrides=[::1]:5,h:0', 'log.dirs=a,b', 'cordoned.log.dirs=*',
+             'inter.broker.listener.name=A', 'advertised.host.name=h', 'broker.id=1']
+    for text in lines + ['\n'.join(lines)]:
+        for encoding in ('utf-8-sig', 'latin-1', 'utf-16', 'utf-32-be'):
+            yield text.encode(encoding)
+
+
 def main():
     makers = {'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
-              'unpack': unpack_seeds, 'storage': storage_seeds}
+              'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)
     for seed in makers[sys.argv[1]]():
         if len(seed) <= SEED_LIMIT_BYTES:

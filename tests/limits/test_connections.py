@@ -15,7 +15,7 @@ import cases  # noqa: E402
 from client import (FETCH, LOST, NONE, PRODUCE, Client, batch, fetch_body,  # noqa: E402
                     produce_body, wait_for)
 from hostile import MIB, Watched, framed, header, open_files_suffice, received_exactly  # noqa: E402
-from ottla import Broker  # noqa: E402
+from ottla import Broker, free_port  # noqa: E402
 
 INVALID_CONFIG = 40
 API_VERSIONS_0 = framed(header(18, 0))
@@ -95,6 +95,63 @@ def test_max_connections_per_ip_bounds_one_address_only():
         other.connect(("127.0.0.1", watched.port))
         assert served(other), "another address is refused too"
         assert "max.connections.per.ip is reached" in open(watched.broker.log_path).read()
+
+
+def connect_from(host, port):
+    return socket.create_connection(("127.0.0.1", port), 10, source_address=(host, 0))
+
+
+def count_served(host, port, attempts=6):
+    """How many connections from the address are served at the same time."""
+    socks = [connect_from(host, port) for _ in range(attempts)]
+    count = sum(served(sock) for sock in socks)
+    for sock in socks:
+        sock.close()
+    return count
+
+
+def set_dynamic(admin, key, value):
+    config = {"name": key, "configOperation": 1 if value is None else 0, "value": value}
+    answer = admin.call("IncrementalAlterConfigs", 1, validateOnly=False, resources=[
+        {"resourceType": 4, "resourceName": "", "configs": [config]}])
+    return answer["responses"][0]["errorCode"]
+
+
+def test_overrides_replace_the_limit_of_an_address():
+    key = "max.connections.per.ip.overrides"
+    settings = {"max.connections.per.ip": 2, key: "localhost:9, 127.0.0.2:4,127.0.0.3:0,[::2]:1"}
+    for host in ("127.0.0.1", ""):  # on the wildcard, IPv4 clients have mapped IPv6 addresses
+        port = free_port()
+        with Broker({**settings, "listeners": "PLAINTEXT://%s:%d" % (host, port)}, port=port) as broker:
+            counts = [count_served("127.0.0.%d" % n, port) for n in (1, 2, 3, 4)]
+            assert counts == [6, 4, 0, 2], counts
+            assert key + " is reached" in broker.log_tail()
+    with Broker(settings) as broker, Client(broker.port) as admin:
+        for wrong in ("127.0.0.3", "127.0.0.3:-1", "gateway:5"):
+            assert set_dynamic(admin, key, wrong) == INVALID_CONFIG, wrong
+        assert set_dynamic(admin, key, "127.0.0.3:5") == NONE
+        wait_for("the dynamic limit", lambda: count_served("127.0.0.3", broker.port) == 5)
+        assert count_served("127.0.0.2", broker.port) == 2
+        assert set_dynamic(admin, key, None) == NONE
+        wait_for("the static limit", lambda: count_served("127.0.0.3", broker.port) == 0)
+
+
+def test_the_connection_rate_delays_connections_and_drops_none():
+    """Only lower bounds of time are checked: a second's worth is free, the others must wait."""
+    key = "max.connection.creation.rate"
+
+    def seconds_for(count):
+        begin = time.monotonic()
+        assert count_served("127.0.0.1", broker.port, count) == count
+        return time.monotonic() - begin
+
+    with Broker({key: 10}) as broker:
+        assert seconds_for(25) >= 1.4
+        assert key + " is reached" in broker.log_tail()
+    with Broker() as broker, Client(broker.port) as admin:
+        assert set_dynamic(admin, key, "0") == NONE
+        wait_for("the dynamic rate", lambda: seconds_for(2) and key in broker.log_tail())
+        assert seconds_for(2) >= 0.9
 
 
 def test_max_connections_changes_while_the_broker_runs():

@@ -4,6 +4,7 @@
 Meant for the sanitizer build (OTTLA_BIN). OTTLA_TIER=full runs more cases; --seed repeats a run.
 """
 
+import csv
 import ipaddress
 import os
 import random
@@ -18,9 +19,9 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import cases
 import toolchains
-from client import Client, wait_for
+from client import LOST, Client, batch, wait_for
 from cluster import new_cluster_id
-from ottla import Broker, answers, free_port
+from ottla import TOP, Broker, answers, free_port
 
 FULL = os.environ.get("OTTLA_TIER") == "full"
 SANITIZERS = {
@@ -298,6 +299,59 @@ def test_a_mistake_is_reported_with_its_key():
             with ExitStack() as stack:
                 line = exit_line(spawn(stack, {**base, key: value}, node.listeners[0]))
                 assert line is not None and key in line, (base, key, value[:100], line)
+
+
+def edge_values():
+    """(key, value) for both ends of the range of each numeric key that has an effect."""
+    bits = {"short": 15, "int": 31, "long": 63}
+    with open(os.path.join(TOP, "broker", "config", "keys.tsv")) as file:
+        rows = list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE))
+    for row in rows:
+        if row["scope"] == "broker" and row["type"] in bits and row["status"] == "supported":
+            top = 2 ** bits[row["type"]]
+            bounds = row["valid"].split("]")[0].strip("[").split(",")
+            if len(bounds) == 1:
+                values = (-top, -1, 0, 1, top - 1)
+            else:
+                values = (bounds[0], bounds[2] if len(bounds) == 3 else top - 1)
+            yield from ((row["name"], value) for value in values)
+
+
+def exercise(broker):
+    """Uses topics and consumer groups. The settings may well make any of it fail."""
+    with suppress(AssertionError, *LOST), Client(broker.port, timeout_s=5) as client:
+        client.call("Metadata", 5, topics=[{"name": "t"}], allowAutoTopicCreation=True)
+        for _ in range(2):
+            client.produce("t", 0, batch([b"x" * 5000]))
+        client.fetch("t", 0, 0)
+        wait_for("a coordinator", lambda: client.find_coordinator("g") == 0, 1)
+        wait_for("a commit", lambda: client.commit("g", {("t", 0): 1})["t", 0] == 0, 1)
+        _, generation, member = client.join("g")
+        client.sync("g", generation, member)
+
+
+def test_edge_values_do_not_crash():
+    values = list(edge_values())
+    if not FULL:
+        values = next(generators("edge", 1, 1)).sample(values, 12)
+    quick = {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1}
+    for key, value in values:
+        print(f"{key}={value}")
+        with ExitStack() as stack:
+            broker = Broker({**quick, key: value}, env=SANITIZERS)
+            stack.callback(broker.close)
+            broker.spawn()
+            wait_for(
+                "the broker to be ready or exit",
+                lambda broker=broker: not broker.alive() or "ready after" in broker.log_tail(),
+                60,
+            )
+            if broker.alive():
+                exercise(broker)
+                broker.stop()
+            else:
+                assert key in exit_line(broker), broker.log_tail()
+    return f"{len(values)} values"
 
 
 if __name__ == "__main__":

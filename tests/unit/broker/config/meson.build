@@ -1,5 +1,5 @@
-foreach name : ['config', 'describe', 'environment', 'listeners', 'properties', 'topic_config',
-    'topic_name', 'value']
+foreach name : ['config', 'describe', 'environment', 'listeners', 'properties', 'sources',
+    'topic_config', 'topic_name', 'value']
   test(name, executable('test_config_' + name, 'test_' + name + '.c',
     dependencies: [config_dep, check]), suite: ['unit', 'broker'], protocol: 'tap',
     env: ['OTTLA_TEST_DATA=' + meson.current_source_dir()])
@@ -9,3 +9,5 @@ test('configuration_page_is_current', find_program('test_docs.sh'),
 test('machine', executable('test_server_machine', '../server/test_machine.c',
   '../../../../broker/server/machine.c', include_directories: root, dependencies: check),
   suite: ['unit', 'broker'], protocol: 'tap')
+test('key_status_matches_the_code', python,
+  args: ['-B', files('test_key_status.py'), meson.project_source_root()], suite: ['unit', 'broker'])

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "broker/config/cordon.h"
+#include "broker/config/key_status.h"
 #include "tests/unit/runner.h"
 
 static char why[CONFIG_WHY_BYTES];

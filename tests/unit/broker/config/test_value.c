@@ -67,7 +67,7 @@ START_TEST(numbers_that_their_type_cannot_hold)
 {
     bad(CONFIG_OFFSET_METADATA_MAX_BYTES, "2147483648",
         "Invalid value 2147483648 for configuration offset.metadata.max.bytes: must be a whole "
-        "number of 32 bits");
+        "number of 32 bits, at least 0");
     bad(CONFIG_SASL_LOGIN_REFRESH_BUFFER_SECONDS, "-32769",
         "Invalid value -32769 for configuration sasl.login.refresh.buffer.seconds: must be a whole "
         "number of 16 bits");

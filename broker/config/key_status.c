@@ -1,0 +1,139 @@
+/* The startup report on keys that have no effect. */
+#include "broker/config/key_status.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "broker/config/environment.h"
+#include "broker/config/value.h"
+
+#define LISTENER_PREFIX "listener.name."
+
+enum { NAME_SHOWN_BYTES = 200 };
+
+void key_list_add(struct key_list *list, struct view name)
+{
+    assert(name.data != NULL && list->length < sizeof list->names);
+    size_t length = name.length < NAME_SHOWN_BYTES ? name.length : NAME_SHOWN_BYTES;
+    if (list->length + length + sizeof ", " > sizeof list->names) {
+        key_list_log(list);
+    }
+    int written = snprintf(list->names + list->length, sizeof list->names - list->length, "%s%.*s",
+                           list->length > 0 ? ", " : "", (int)length, (const char *)name.data);
+    list->length += (size_t)written;
+    assert(written >= 0 && list->length < sizeof list->names);
+}
+
+void key_list_log(struct key_list *list)
+{
+    assert(list->title != NULL);
+    if (list->length > 0) {
+        log_info("config", "%s: %s", list->title, list->names);
+    }
+    list->length = 0;
+}
+
+static bool starts_with(struct view text, const char *prefix)
+{
+    return text.length >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
+}
+
+/* Whether the name is listener.name.NAME.key for a known key. */
+static bool is_listener_key(struct view name, enum config_key *key)
+{
+    size_t skip = strlen(LISTENER_PREFIX);
+    if (!starts_with(name, LISTENER_PREFIX)) {
+        return false;
+    }
+    for (size_t at = skip; at < name.length; at++) {
+        struct view rest = view_slice(name, at + 1, name.length - at - 1);
+        if (name.data[at] == '.' && config_key_find(CONFIG_SCOPE_BROKER, rest, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool reject(enum config_key key, struct view name, struct view value)
+{
+    assert(key < BROKER_CONFIG_COUNT);
+    const struct config_key_info *info = &config_keys[key];
+    value = config_trim(value);
+    if (info->status != CONFIG_STATUS_REJECTED || value.length == 0 ||
+        view_equal(value, view_text(info->default_text))) {
+        return false;
+    }
+    assert(info->type != CONFIG_TYPE_PASSWORD);
+    log_error("config",
+              "%.*s=%.*s is not supported: this version cannot enforce it. Remove the key to run "
+              "without that protection",
+              VIEW_PRINT(name), VIEW_PRINT(value));
+    return true;
+}
+
+enum status config_check_rejected(const struct config *config)
+{
+    assert(config != NULL);
+    bool found = false;
+    for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
+        enum config_key key = (enum config_key)i;
+        found |= reject(key, view_text(config_keys[key].name), config_text(config, key));
+    }
+    struct view name = VIEW_NULL;
+    struct view value = VIEW_NULL;
+    for (int i = 0; config_extra_at(config, i, &name, &value); i++) {
+        enum config_key key = CONFIG_KEY_COUNT;
+        found |= is_listener_key(name, &key) && reject(key, name, value);
+    }
+    return found ? STATUS_UNSUPPORTED : STATUS_OK;
+}
+
+/* Of the replica selectors only Kafka's own two exist here. */
+static bool is_ignored(const struct config *config, enum config_key key)
+{
+    struct view text = config_text(config, key);
+    if (key == CONFIG_REPLICA_SELECTOR_CLASS) {
+        return text.length > 0 &&
+               !view_is(text, "org.apache.kafka.common.replica.RackAwareReplicaSelector") &&
+               !view_is(text, "org.apache.kafka.common.replica.LeaderSelector");
+    }
+    return config_keys[key].status == CONFIG_STATUS_IGNORED;
+}
+
+/* Names outside the key table that have an effect. */
+static bool is_used(const struct config *config, struct view name)
+{
+    if (view_is(name, "advertised.host.name") || view_is(name, "advertised.port")) {
+        return config_text(config, CONFIG_ADVERTISED_LISTENERS).length == 0 &&
+               config_extra(config, "advertised.host.name").length > 0;
+    }
+    return starts_with(name, "config.providers.");
+}
+
+void config_log_notes(const struct config *config)
+{
+    assert(config != NULL);
+    struct key_list ignored = {.title = "ignored keys, which have no effect in this version"};
+    struct key_list unknown = {.title = "unknown keys, which have no effect"};
+    for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
+        enum config_key key = (enum config_key)i;
+        if (config_origin(config, key) != CONFIG_ORIGIN_DEFAULT && is_ignored(config, key)) {
+            key_list_add(&ignored, view_text(config_keys[key].name));
+        }
+    }
+    struct view name = VIEW_NULL;
+    struct view value = VIEW_NULL;
+    for (int i = 0; config_extra_at(config, i, &name, &value); i++) {
+        enum config_key key = CONFIG_KEY_COUNT;
+        const char *excuse = environment_excuse(name);
+        if (excuse != NULL && excuse[0] != '\0') {
+            log_info("config", "%.*s is ignored: %s", VIEW_PRINT(name), excuse);
+        } else if (!is_used(config, name)) {
+            key_list_add(excuse != NULL || is_listener_key(name, &key) ? &ignored : &unknown, name);
+        }
+    }
+    key_list_log(&ignored);
+    key_list_log(&unknown);
+}

@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""The status column of keys.tsv is true: a key is `supported` exactly when the code reads it.
+
+usage: test_key_status.py SOURCE_ROOT
+"""
+
+import csv
+import re
+import sys
+from pathlib import Path
+
+# These name keys only to validate, describe or log them.
+NOT_READERS = {"settings.c", "key_status.c", "describe.c", "image_settings.c", "alter_configs.c"}
+# The field of struct topic_settings for each key that is not in the table of topic_config.c.
+OTHER_FIELDS = {
+    "TOPIC_CONFIG_CLEANUP_POLICY": "deletes",
+    "TOPIC_CONFIG_COMPRESSION_TYPE": "compression",
+    "TOPIC_CONFIG_INTERNAL_SEGMENT_BYTES": "segment_bytes",
+    "TOPIC_CONFIG_MESSAGE_TIMESTAMP_TYPE": "uses_append_time",
+    "TOPIC_CONFIG_MIN_CLEANABLE_DIRTY_RATIO": "min_cleanable_ratio",
+    "TOPIC_CONFIG_PREALLOCATE": "preallocates",
+}
+PREFIXES = {"broker": "", "topic": "TOPIC_", "group": "GROUP_", "client": "CLIENT_METRICS_"}
+# Supported keys whose readers are being added.
+PENDING = {"ottla.memory.bytes", "ottla.validate.compressed.records"}
+
+
+def enum_name(row):
+    prefix = PREFIXES.get(row["scope"].split("-")[0], "QUOTA_")
+    return prefix + "CONFIG_" + re.sub(r"[^A-Z0-9]", "_", row["name"].upper())
+
+
+def read_keys(root, rows):
+    """The enum names of the keys whose value reaches code that acts on it."""
+    code = {
+        path: re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
+        for path in (root / "broker").rglob("*.c")
+        if path.name not in NOT_READERS
+    }
+    resolver = code.pop(root / "broker/config/topic_config.c")
+    users = "\n".join(code.values())
+    read = set(re.findall(r"\b(?:[A-Z_]+_)?CONFIG_\w+", users))
+    read |= set(re.findall(r"\bCONFIG_\w+", resolver))
+    fields = dict(re.findall(r"TARGET\((TOPIC_CONFIG_\w+), (\w+)\)", resolver)) | OTHER_FIELDS
+    read |= {key for key, field in fields.items() if re.search(rf"(->|\.){field}\b", users)}
+    for row in rows:
+        if row["scope"] == "topic" and enum_name(row) in read:
+            names = re.split(r"[,*]", row["broker_synonyms"])
+            read |= {enum_name({"scope": "broker", "name": name}) for name in names}
+    return read
+
+
+def main():
+    root = Path(sys.argv[1])
+    with open(root / "broker/config/keys.tsv") as file:
+        rows = list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE))
+    read = read_keys(root, rows)
+    errors = []
+    for row in rows:
+        is_read, is_supported = enum_name(row) in read, row["status"] == "supported"
+        if is_read != is_supported and row["name"] not in PENDING:
+            errors.append(f"{row['name']} is {row['status']} but {'' if is_read else 'not '}read")
+        if is_supported and row["doc"] == "-" and row["internal"] != "internal":
+            errors.append(f"{row['name']} is supported but has no description")
+    sys.exit("\n".join(errors) if errors else 0)
+
+
+if __name__ == "__main__":
+    main()
