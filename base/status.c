@@ -18,6 +18,7 @@ static const char *const texts[] = {
     [STATUS_BUSY] = "busy",
     [STATUS_CLOSED] = "closed",
     [STATUS_TIMEOUT] = "timed out",
+    [STATUS_NO_FILES] = "too many open files",
 };
 
 _Static_assert(sizeof texts / sizeof texts[0] == STATUS_COUNT, "every status has a text");

@@ -23,6 +23,7 @@ enum status {
     STATUS_BUSY,        /* not now; try again later */
     STATUS_CLOSED,      /* the other side or this part is gone */
     STATUS_TIMEOUT,     /* it took longer than it may; it may still happen */
+    STATUS_NO_FILES,    /* out of file descriptors; says nothing about the disk */
     STATUS_COUNT
 };
 

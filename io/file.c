@@ -8,13 +8,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/openat2.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -24,8 +27,16 @@ struct file {
     atomic_uint references;
     int descriptor;
     size_t direct_unit;
+    atomic_size_t *counter; /* may be null */
     char path[];
 };
+
+enum { LOAD_CHUNK_BYTES = 128 * 1024, PROBED_PAGES = 4096 };
+
+static _Thread_local struct {
+    bool (*should_retry)(void *context);
+    void *context;
+} no_descriptors;
 
 static enum status status_of_errno(int error)
 {
@@ -40,7 +51,7 @@ static enum status status_of_errno(int error)
         return STATUS_READ_ONLY;
     case EMFILE:
     case ENFILE:
-        return STATUS_LIMIT;
+        return STATUS_NO_FILES;
     case EWOULDBLOCK:
         return STATUS_BUSY;
     default:
@@ -71,7 +82,7 @@ static int open_flags(unsigned flags)
     return result;
 }
 
-/* Since Linux 6.1. */
+/* The alignment of direct I/O, which Linux reports since 6.1; 0 if FILE_ALIGNMENT is too small. */
 static size_t ask_direct_unit(int descriptor)
 {
     struct statx info;
@@ -81,8 +92,56 @@ static size_t ask_direct_unit(int descriptor)
         unit = info.stx_dio_mem_align > info.stx_dio_offset_align ? info.stx_dio_mem_align
                                                                   : info.stx_dio_offset_align;
     }
-    bool is_usable = unit < FILE_ALIGNMENT && (unit & (unit - 1)) == 0;
-    return is_usable ? unit : FILE_ALIGNMENT;
+    return FILE_ALIGNMENT % unit == 0 ? unit : 0;
+}
+
+/* After a failed read or write: turns O_DIRECT off if its alignment was the cause. The kernel
+ * rejects such a request before it transfers anything, so the caller may repeat it. */
+static bool fall_back_from_direct(const struct file *file)
+{
+    if (errno != EINVAL) {
+        return false;
+    }
+    int flags = fcntl(file->descriptor, F_GETFL);
+    bool is_changed = flags >= 0 && (flags & O_DIRECT) != 0
+        && fcntl(file->descriptor, F_SETFL, flags & ~O_DIRECT) == 0;
+    errno = EINVAL;
+    return is_changed;
+}
+
+void file_on_no_descriptors(bool (*should_retry)(void *context), void *context)
+{
+    no_descriptors.should_retry = should_retry;
+    no_descriptors.context = context;
+}
+
+/* After a failed open; keeps errno. */
+static bool should_retry_open(void)
+{
+    int error = errno;
+    bool retries = status_of_errno(error) == STATUS_NO_FILES && no_descriptors.should_retry != NULL
+        && no_descriptors.should_retry(no_descriptors.context);
+    errno = error;
+    return retries;
+}
+
+static int open_descriptor(const char *path, int flags)
+{
+    int descriptor;
+    do {
+        descriptor = open(path, flags, 0644);
+    } while (descriptor < 0 && should_retry_open());
+    return descriptor;
+}
+
+/* RESOLVE_CACHED needs Linux 5.12, and a seccomp filter may deny openat2: on any other error than
+ * a cache miss, the plain open decides. */
+static int open_cached(const char *path, int flags)
+{
+    struct open_how how = {.flags = (uint64_t)flags, .resolve = RESOLVE_CACHED};
+    assert((flags & (O_CREAT | O_TRUNC)) == 0);
+    int descriptor = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
+    return descriptor >= 0 || errno == EAGAIN ? descriptor : open_descriptor(path, flags);
 }
 
 enum status file_open(const char *path, unsigned flags, struct file **file)
@@ -90,20 +149,34 @@ enum status file_open(const char *path, unsigned flags, struct file **file)
     assert(path != NULL);
     assert((flags & FILE_WRITE) != 0 || (flags & (FILE_CREATE | FILE_EMPTY)) == 0);
     *file = NULL;
-    int descriptor = open(path, open_flags(flags), 0644);
+    int descriptor = (flags & FILE_CACHED_PATH) != 0 ? open_cached(path, open_flags(flags))
+                                                     : open_descriptor(path, open_flags(flags));
     if (descriptor < 0 && errno == EINVAL && (flags & FILE_DIRECT) != 0) {
         return STATUS_UNSUPPORTED;
     }
     if (descriptor < 0) {
         return failure("open", path);
     }
+    size_t direct_unit = (flags & FILE_DIRECT) != 0 ? ask_direct_unit(descriptor) : 1;
+    if (direct_unit == 0) {
+        close(descriptor);
+        return STATUS_UNSUPPORTED;
+    }
     size_t length = strlen(path) + 1;
     *file = memory_new(sizeof **file + length);
     atomic_init(&(*file)->references, 1);
     (*file)->descriptor = descriptor;
-    (*file)->direct_unit = (flags & FILE_DIRECT) != 0 ? ask_direct_unit(descriptor) : 1;
+    (*file)->direct_unit = direct_unit;
     memcpy((*file)->path, path, length);
+    (*file)->counter = NULL;
     return STATUS_OK;
+}
+
+void file_count_in(struct file *file, atomic_size_t *counter)
+{
+    assert(file->counter == NULL);
+    file->counter = counter;
+    atomic_fetch_add_explicit(counter, 1, memory_order_relaxed);
 }
 
 struct file *file_ref(struct file *file)
@@ -123,6 +196,9 @@ void file_unref(struct file *file)
     assert(before > 0);
     if (before == 1) {
         close(file->descriptor);
+        if (file->counter != NULL) {
+            atomic_fetch_sub_explicit(file->counter, 1, memory_order_relaxed);
+        }
         free(file);
     }
 }
@@ -153,7 +229,7 @@ enum status file_read(struct file *file, uint64_t position, void *bytes, size_t 
     while (*got < length) {
         ssize_t n = pread(file->descriptor, (char *)bytes + *got, length - *got,
             (off_t)(position + *got));
-        if (n < 0 && errno == EINTR) {
+        if (n < 0 && (errno == EINTR || fall_back_from_direct(file))) {
             continue;
         }
         if (n < 0) {
@@ -166,6 +242,72 @@ enum status file_read(struct file *file, uint64_t position, void *bytes, size_t 
     }
     assert(*got <= length);
     return STATUS_OK;
+}
+
+enum status file_read_cached(struct file *file, uint64_t position, void *bytes, size_t length,
+    size_t *got)
+{
+    assert(position <= INT64_MAX - length);
+    struct iovec part = {bytes, length};
+    ssize_t n = preadv2(file->descriptor, &part, 1, (off_t)position, RWF_NOWAIT);
+    *got = n > 0 ? (size_t)n : 0;
+    if (*got == length) {
+        return STATUS_OK;
+    }
+    /* A short read is a partial hit or the end of the file; not all file systems take the flag. */
+    bool is_miss = (n < 0 && errno == EAGAIN) || !file_is_cached(file, position, length);
+    return is_miss ? STATUS_BUSY : file_read(file, position, bytes, length, got);
+}
+
+bool file_is_cached(struct file *file, uint64_t position, size_t length)
+{
+    size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+    uint64_t end = position + length;
+    bool is_cached = true;
+    for (uint64_t at = position - position % page_bytes; at < end && is_cached;
+         at += PROBED_PAGES * page_bytes) {
+        unsigned char pages[PROBED_PAGES];
+        size_t count = (size_t)((end - at + page_bytes - 1) / page_bytes);
+        count = count < PROBED_PAGES ? count : PROBED_PAGES;
+        void *map = mmap(NULL, count * page_bytes, PROT_READ, MAP_SHARED, file->descriptor,
+            (off_t)at);
+        if (map == MAP_FAILED) {
+            return true;
+        }
+        bool is_known = mincore(map, count * page_bytes, pages) == 0;
+        munmap(map, count * page_bytes);
+        for (size_t i = 0; i < count && is_known; i++) {
+            is_cached = is_cached && (pages[i] & 1) != 0;
+        }
+    }
+    return is_cached;
+}
+
+/* Queues reads without waiting for them; in chunks, because the kernel caps each request. */
+static void start_reading(const struct file *file, uint64_t position, size_t length)
+{
+    for (size_t done = 0; done < length; done += LOAD_CHUNK_BYTES) {
+        size_t chunk = length - done < LOAD_CHUNK_BYTES ? length - done : LOAD_CHUNK_BYTES;
+        posix_fadvise(file->descriptor, (off_t)(position + done), (off_t)chunk,
+            POSIX_FADV_WILLNEED);
+    }
+}
+
+/* The kernel's readahead marks pages so that their next reader, an event loop, continues it. */
+enum status file_load(struct file *file, uint64_t position, size_t length, size_t readahead_bytes)
+{
+    assert(length > 0);
+    posix_fadvise(file->descriptor, 0, 0, POSIX_FADV_RANDOM);
+    start_reading(file, position, length + readahead_bytes);
+    uint8_t *bytes = memory_new(LOAD_CHUNK_BYTES);
+    enum status status = STATUS_OK;
+    for (size_t done = 0; done < length && status == STATUS_OK; done += LOAD_CHUNK_BYTES) {
+        size_t chunk = length - done < LOAD_CHUNK_BYTES ? length - done : LOAD_CHUNK_BYTES;
+        size_t got;
+        status = file_read(file, position + done, bytes, chunk, &got);
+    }
+    free(bytes);
+    return status;
 }
 
 /* Drops the first `done` bytes of the parts. */
@@ -195,7 +337,7 @@ static enum status write_some(struct file *file, uint64_t *position, const struc
     skip_parts(left, &first, count, 0);
     while (first < count) {
         ssize_t n = pwritev(file->descriptor, left + first, count - first, (off_t)*position);
-        if (n < 0 && errno == EINTR) {
+        if (n < 0 && (errno == EINTR || fall_back_from_direct(file))) {
             continue;
         }
         if (n < 0) {
@@ -307,7 +449,10 @@ static bool entry_is_directory(int directory, const struct dirent *entry)
 enum status file_list(const char *path,
     bool (*each)(void *context, const char *name, bool is_directory), void *context)
 {
-    DIR *directory = opendir(path);
+    DIR *directory;
+    do {
+        directory = opendir(path);
+    } while (directory == NULL && should_retry_open());
     if (directory == NULL) {
         return failure("list", path);
     }
@@ -337,7 +482,7 @@ enum status file_remove(const char *path)
 /* Opens a directory, runs one call on it, closes it. */
 static enum status on_directory(const char *path, int (*call)(int), const char *action)
 {
-    int descriptor = open(path, O_RDONLY | O_CLOEXEC);
+    int descriptor = open_descriptor(path, O_RDONLY | O_CLOEXEC);
     if (descriptor < 0) {
         return failure("open", path);
     }

@@ -6,13 +6,14 @@
  * or sync: after one the caller must treat the file's content as unknown.
  *
  * Errors, everywhere: STATUS_NOT_FOUND (no such file or directory), STATUS_NO_SPACE (disk or quota
- * full), STATUS_READ_ONLY, STATUS_LIMIT (out of descriptors), STATUS_UNSUPPORTED (the file system
- * cannot do this), STATUS_BUSY (locked by another process), STATUS_IO (anything else). The text of
- * the last system error is logged by the implementation, with the path.
+ * full), STATUS_READ_ONLY, STATUS_NO_FILES (out of descriptors), STATUS_UNSUPPORTED (the file
+ * system cannot do this), STATUS_BUSY (locked by another process), STATUS_IO (anything else). The
+ * text of the last system error is logged by the implementation, with the path.
  */
 #ifndef OTTLA_IO_FILE_H
 #define OTTLA_IO_FILE_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -30,14 +31,25 @@ enum file_flag {
     FILE_EMPTY = 1 << 2,  /* cut to length 0 when it is there */
     FILE_DIRECT = 1 << 3, /* past the page cache; position and length are multiples of
                              FILE_ALIGNMENT, memory and length of each part of file_direct_unit.
-                             STATUS_UNSUPPORTED where the file system refuses */
-    FILE_DURABLE = 1 << 4 /* a write returns when it is on the disk (O_DSYNC) */
+                             STATUS_UNSUPPORTED where the file system refuses or needs a larger
+                             alignment. If only a read or write shows that, the file goes on
+                             through the page cache; FILE_DURABLE still holds */
+    FILE_DURABLE = 1 << 4, /* a write returns when it is on the disk (O_DSYNC) */
+    FILE_CACHED_PATH = 1 << 5 /* STATUS_BUSY if the path lookup would have to read the disk */
 };
 
 enum { FILE_ALIGNMENT = 4096 };
 
 /* Opens the file with one reference, to be given back with file_unref. */
 MUST_USE enum status file_open(const char *path, unsigned flags, struct file **file);
+
+/* Adds 1 to the counter until the file is closed; the counter must live that long. At most once for
+ * a file, before it is shared. */
+void file_count_in(struct file *file, atomic_size_t *counter);
+
+/* Sets a callback for the calling thread that runs whenever an operation finds no free descriptor.
+ * The operation is retried as long as the callback returns true. */
+void file_on_no_descriptors(bool (*should_retry)(void *context), void *context);
 
 /* One more reference; returns the file. From any thread. */
 struct file *file_ref(struct file *file);
@@ -58,6 +70,18 @@ size_t file_direct_unit(const struct file *file);
 /* Reads up to `length` bytes at `position`; `*got` is smaller only at the end of the file. */
 MUST_USE enum status file_read(struct file *file, uint64_t position, void *bytes, size_t length,
     size_t *got);
+
+/* file_read that returns STATUS_BUSY instead of waiting for the disk. */
+MUST_USE enum status file_read_cached(struct file *file, uint64_t position, void *bytes,
+    size_t length, size_t *got);
+
+/* Whether the whole range is in the page cache; true if the kernel does not say. */
+bool file_is_cached(struct file *file, uint64_t position, size_t length);
+
+/* Reads the range into the page cache, and starts reading up to `readahead_bytes` after it. Blocks.
+ * Turns the kernel's own readahead off for this handle. */
+MUST_USE enum status file_load(struct file *file, uint64_t position, size_t length,
+    size_t readahead_bytes);
 
 /* Writes all parts one after another, starting at `position`. */
 MUST_USE enum status file_write(struct file *file, uint64_t position, const struct iovec *parts,

@@ -50,6 +50,10 @@ static enum status open_direct(struct journal_ring *ring, uint32_t number, unsig
     if (ring->direct) {
         status = file_open(path, flags | FILE_WRITE | FILE_DIRECT, file);
     }
+    if (status == STATUS_UNSUPPORTED && ring->direct) {
+        log_info("journal", "Direct I/O with %d-byte alignment is not available in %s; writing "
+            "through the page cache, with the same syncs.", JOURNAL_PAGE, ring->directory);
+    }
     if (status == STATUS_UNSUPPORTED) {
         ring->direct = false;
         status = file_open(path, flags | FILE_WRITE, file);
@@ -430,6 +434,10 @@ static enum status fill_step(struct journal_ring *ring, struct journal_file *fil
     enum status status = STATUS_OK;
     if (file->filler == NULL) {
         status = open_direct(ring, file->number, 0, &file->filler);
+    }
+    if (status == STATUS_NO_FILES) {
+        file->filler = file_ref(file->file); /* slower: this handle syncs every write */
+        status = STATUS_OK;
     }
     uint64_t left = file->size_bytes - file->filled_bytes;
     size_t step = left < FILL_STEP_BYTES ? (size_t)left : FILL_STEP_BYTES;

@@ -171,7 +171,8 @@ static enum status get_free_file(struct journal *journal)
     if (grown == STATUS_OK) {
         return has_usable(journal) ? STATUS_OK : STATUS_BUSY;
     }
-    bool hopeless = journal->ring.oldest == journal->ring.generation && grown != STATUS_LIMIT;
+    bool hopeless = journal->ring.oldest == journal->ring.generation && grown != STATUS_LIMIT
+        && grown != STATUS_NO_FILES;
     return hopeless ? grown : STATUS_BUSY;
 }
 

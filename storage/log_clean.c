@@ -412,7 +412,7 @@ struct log_deletion {
     char *doomed;     /* its new name */
     char *data_path;
     int64_t delay_ms;
-    int64_t now_ms;
+    enum status status; /* of the rename */
     void (*done)(void *context, enum status status);
     void *context;
 };
@@ -425,18 +425,29 @@ static bool is_anothers(const struct log_deletion *deletion)
         && !uuid_equal(found, deletion->topic_id);
 }
 
-static enum status run_doom(struct log_job *job)
+/* Deletions that share one directory sync. */
+struct deletion_batch {
+    struct log_job job;
+    size_t count;
+    struct log_deletion *deletions[];
+};
+
+static enum status run_renames(struct log_job *job)
 {
-    struct log_deletion *deletion = container_of(job, struct log_deletion, job);
-    if (is_anothers(deletion)) {
-        log_warn("log", "%s belongs to another topic of that name and stays", deletion->directory);
-        return STATUS_OK;
+    struct deletion_batch *batch = container_of(job, struct deletion_batch, job);
+    bool has_renamed = false;
+    for (size_t i = 0; i < batch->count; i++) {
+        struct log_deletion *deletion = batch->deletions[i];
+        if (is_anothers(deletion)) {
+            log_warn("log", "%s belongs to another topic of that name and stays",
+                deletion->directory);
+            continue;
+        }
+        enum status status = file_rename(deletion->directory, deletion->doomed);
+        has_renamed = has_renamed || status == STATUS_OK;
+        deletion->status = status == STATUS_NOT_FOUND ? STATUS_OK : status; /* never written */
     }
-    enum status status = file_rename(deletion->directory, deletion->doomed);
-    if (status == STATUS_NOT_FOUND) {
-        return STATUS_OK; /* it was never written */
-    }
-    return status == STATUS_OK ? file_sync_directory(deletion->data_path) : status;
+    return has_renamed ? file_sync_directory(batch->deletions[0]->data_path) : STATUS_OK;
 }
 
 static enum status run_remove_doomed(struct log_job *job)
@@ -454,21 +465,29 @@ static void free_deletion(struct log_job *job, enum status status)
     free(deletion);
 }
 
-static void doomed(struct log_job *job, enum status status)
+static void doomed(struct log_deletion *deletion, enum status status)
 {
-    struct log_deletion *deletion = container_of(job, struct log_deletion, job);
     if (deletion->done != NULL) {
         deletion->done(deletion->context, status);
     }
     if (status != STATUS_OK) {
-        free_deletion(job, status);
+        free_deletion(&deletion->job, status);
         return;
     }
     deletion->job.run = run_remove_doomed;
     deletion->job.even_offline = true;
     deletion->job.done = free_deletion;
-    deletion->job.not_before_ms = removal_time(deletion->now_ms, deletion->delay_ms);
-    log_writer_submit(deletion->writer, job->shard, job);
+    deletion->job.not_before_ms = removal_time(deletion->shard->now_ms, deletion->delay_ms);
+    log_writer_submit(deletion->writer, deletion->shard, &deletion->job);
+}
+
+static void renames_done(struct log_job *job, enum status status)
+{
+    struct deletion_batch *batch = container_of(job, struct deletion_batch, job);
+    for (size_t i = 0; i < batch->count; i++) {
+        doomed(batch->deletions[i], status == STATUS_OK ? batch->deletions[i]->status : status);
+    }
+    free(batch);
 }
 
 /* <topic>-<partition>.<32 digits>-delete, the topic shortened where the name gets too long. */
@@ -504,20 +523,31 @@ struct log_deletion *log_deletion_new(struct log_shard *shard,
     deletion->writer = shard->writer;
     deletion->shard = shard;
     deletion->delay_ms = file_delete_delay_ms;
-    deletion->now_ms = shard->now_ms;
     deletion->done = done;
     deletion->context = context;
-    deletion->job.run = run_doom;
-    deletion->job.done = doomed;
     return deletion;
+}
+
+void log_deletion_begin_batch(struct log_deletion *const *deletions, size_t count)
+{
+    assert(count > 0);
+    struct deletion_batch *batch =
+        memory_new_zero(1, sizeof *batch + count * sizeof batch->deletions[0]);
+    batch->job = (struct log_job){.run = run_renames, .done = renames_done};
+    batch->count = count;
+    for (size_t i = 0; i < count; i++) {
+        assert(deletions[i]->shard == deletions[0]->shard);
+        batch->deletions[i] = deletions[i];
+    }
+    log_writer_submit(deletions[0]->writer, deletions[0]->shard, &batch->job);
 }
 
 void log_deletion_begin(struct log_deletion *deletion, enum status status)
 {
     assert(!list_contains(&deletion->job.link));
     if (status == STATUS_OK) {
-        log_writer_submit(deletion->writer, deletion->shard, &deletion->job);
+        log_deletion_begin_batch(&deletion, 1);
     } else {
-        doomed(&deletion->job, status);
+        doomed(deletion, status);
     }
 }

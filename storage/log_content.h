@@ -170,6 +170,11 @@ void log_segment_end_times(struct log_segment *segment);
 MUST_USE enum status log_segment_file(struct partition_log *log, struct log_segment *segment,
     struct file **file);
 
+/* Starts a scan of the written part of the segment's file; it takes part in the shard's
+ * non-blocking read, if one is in progress. */
+void log_segment_scan(const struct partition_log *log, const struct log_segment *segment,
+    struct file *file, uint64_t position, struct log_scan *scan);
+
 /* Finds the batch that holds the offset, or the next one of the segment; its header and position.
  * Looks only at what is in the file. STATUS_NOT_FOUND: the segment has none. */
 MUST_USE enum status log_segment_locate(struct partition_log *log, struct log_segment *segment,

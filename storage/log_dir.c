@@ -18,6 +18,9 @@
 enum { PROPERTIES_MAX = 1024 * 1024, TOPIC_NAME_MAX = 249, PROBE_BYTES = 4096 };
 enum { META_PROPERTIES_VERSION = 1 };
 
+/* Leaves room in FILE_PATH_MAX for a partition's directory and any file name in it. */
+enum { DATA_PATH_MAX = 3500 };
+
 #define INCOMPLETE_NAME ".incomplete"
 #define JOURNAL_NAME "journal"
 
@@ -42,6 +45,21 @@ static char *inside_copy(const char *path, const char *name)
     char result[FILE_PATH_MAX];
     inside(path, name, result);
     return memory_copy_text(result);
+}
+
+static bool is_usable_path(const char *path)
+{
+    return path[0] != '\0' && strlen(path) <= DATA_PATH_MAX;
+}
+
+static enum status check_path(const char *path)
+{
+    if (!is_usable_path(path)) {
+        log_error("data", "The path in log.dirs has %zu bytes; it must have 1 to %d.", strlen(path),
+            DATA_PATH_MAX);
+        return STATUS_INVALID;
+    }
+    return STATUS_OK;
 }
 
 /* meta.properties --------------------------------------------------------------------------- */
@@ -162,9 +180,7 @@ static enum status make_identity(struct log_dir *dir, const struct log_dir_setti
     return status == STATUS_OK ? write_identity(dir) : status;
 }
 
-/* Whether this build reads the version of a meta.properties or partition.metadata file; logs an
- * error if not. A file without a version has version 0, as in Kafka. */
-static bool check_version(const char *path, const char *text, int32_t max_version)
+bool log_dir_check_version(const char *path, const char *text, int32_t max_version)
 {
     char *value = property(text, "version");
     int32_t version = 0;
@@ -191,7 +207,7 @@ static enum status read_identity(const char *directory, struct log_dir_identity 
     enum status status = file_read_whole(path, PROPERTIES_MAX, &bytes);
     if (status == STATUS_OK) {
         char *text = view_copy_text(buffer_view(&bytes));
-        if (!check_version(path, text, META_PROPERTIES_VERSION)) {
+        if (!log_dir_check_version(path, text, META_PROPERTIES_VERSION)) {
             status = STATUS_INVALID;
         } else if (!parse_identity(text, identity)) {
             log_error("data", "%s cannot be read: it needs cluster.id and node.id", path);
@@ -206,7 +222,8 @@ static enum status read_identity(const char *directory, struct log_dir_identity 
 enum status log_dir_check(const struct log_dir_settings *wanted, struct log_dir_identity *identity)
 {
     struct log_dir_identity found = {0};
-    enum status status = read_identity(wanted->path, &found);
+    enum status status = check_path(wanted->path);
+    status = status == STATUS_OK ? read_identity(wanted->path, &found) : status;
     assert(identity != NULL);
     if (status == STATUS_NOT_FOUND) {
         return STATUS_OK;
@@ -270,9 +287,12 @@ static enum status check_author(struct log_dir *dir)
 
 enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir **result)
 {
-    assert(settings->node_id >= 0 && settings->path[0] != '\0');
-    struct log_dir *dir = memory_new_zero(1, sizeof *dir);
+    assert(settings->node_id >= 0);
     *result = NULL;
+    if (check_path(settings->path) != STATUS_OK) {
+        return STATUS_INVALID;
+    }
+    struct log_dir *dir = memory_new_zero(1, sizeof *dir);
     dir->path = memory_copy_text(settings->path);
     dir->journal_path = inside_copy(dir->path, JOURNAL_NAME);
     dir->groups_path = inside_copy(dir->path, "groups");
@@ -302,7 +322,9 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
 bool log_dir_is_formatted(const char *path)
 {
     char properties[FILE_PATH_MAX];
-    assert(path[0] != '\0');
+    if (!is_usable_path(path)) {
+        return false;
+    }
     inside(path, "meta.properties", properties);
     return file_exists(properties);
 }
@@ -310,7 +332,9 @@ bool log_dir_is_formatted(const char *path)
 bool log_dir_has_data(const char *path)
 {
     char journal[FILE_PATH_MAX];
-    assert(path[0] != '\0');
+    if (!is_usable_path(path)) {
+        return false;
+    }
     inside(path, JOURNAL_NAME, journal);
     return file_exists(journal);
 }
@@ -529,7 +553,7 @@ enum status log_dir_remove_leftovers(struct log_dir *dir)
     return status == STATUS_OK ? visit.status : status;
 }
 
-enum status log_dir_discard_partition(struct log_dir *dir, const char *topic, int32_t partition)
+enum status log_dir_rename_discarded(struct log_dir *dir, const char *topic, int32_t partition)
 {
     char path[FILE_PATH_MAX];
     char doomed[FILE_PATH_MAX];
@@ -540,7 +564,12 @@ enum status log_dir_discard_partition(struct log_dir *dir, const char *topic, in
     length = snprintf(doomed, sizeof doomed, "%s/%.200s-%d.%s-delete", dir->path, topic,
         (int)partition, unique);
     assert(length > 0 && (size_t)length < sizeof doomed);
-    enum status status = file_rename(path, doomed);
+    return file_rename(path, doomed);
+}
+
+enum status log_dir_discard_partition(struct log_dir *dir, const char *topic, int32_t partition)
+{
+    enum status status = log_dir_rename_discarded(dir, topic, partition);
     return status == STATUS_OK ? file_sync_directory(dir->path) : status;
 }
 
@@ -570,5 +599,5 @@ enum status log_dir_probe(struct log_dir *dir, uint64_t free_bytes)
     if (status == STATUS_OK) {
         status = file_remove(path);
     }
-    return status;
+    return status == STATUS_NO_FILES ? STATUS_OK : status;
 }

@@ -87,6 +87,10 @@ struct log_dir_partition {
     bool is_empty;       /* nothing was written yet, not even whose it is */
 };
 
+/* Whether this build reads `text`, the content of a meta.properties or partition.metadata file;
+ * logs an error if not. A file without a version has version 0, as in Kafka. */
+bool log_dir_check_version(const char *path, const char *text, int32_t max_version);
+
 /* The topic id in the partition.metadata of a partition's directory; zero when there is none, or it
  * cannot be read. */
 struct uuid log_dir_topic_id(const char *directory);
@@ -103,9 +107,14 @@ MUST_USE enum status log_dir_remove_leftovers(struct log_dir *dir);
 MUST_USE enum status log_dir_discard_partition(struct log_dir *dir, const char *topic,
     int32_t partition);
 
+/* The same without the sync, for many partitions: the caller syncs log_dir_path afterwards. */
+MUST_USE enum status log_dir_rename_discarded(struct log_dir *dir, const char *topic,
+    int32_t partition);
+
 /* Whether the directory takes writes again: writes, syncs and removes a small file and looks for
  * `free_bytes` of space. After STATUS_OK a directory that went offline may be opened again:
- * abandon the journal, close the logs, and do what a start does. Blocks. */
+ * abandon the journal, close the logs, and do what a start does. Running out of file descriptors
+ * does not count as a failure. Blocks. */
 MUST_USE enum status log_dir_probe(struct log_dir *dir, uint64_t free_bytes);
 
 /* Bytes that can be written, and in total, on the directory's file system. */

@@ -70,7 +70,7 @@ enum status log_index_read(struct log_shard *shard, struct log_index *index, con
     enum status status = log_handle_open(shard, &index->handle, path, FILE_WRITE, &file);
     size_t got = 0;
     if (status == STATUS_OK) {
-        status = file_read(file, at, entry, index->entry_bytes, &got);
+        status = log_prefetch_read(shard->prefetch, file, at, entry, index->entry_bytes, &got);
     }
     return status == STATUS_OK && got != index->entry_bytes ? STATUS_CORRUPT : status;
 }

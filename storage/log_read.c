@@ -11,12 +11,23 @@
 #include "base/memory.h"
 #include "storage/log_content.h"
 
+/* Max bytes copied per read while descriptors are short: for a response's first partition, and for
+ * each other one. A larger first batch is copied whole. */
+enum { MAX_FIRST_COPY_BYTES = 1024 * 1024, MAX_COPY_BYTES = 64 * 1024 };
+
 enum status log_segment_file(struct partition_log *log, struct log_segment *segment,
     struct file **file)
 {
     char path[FILE_PATH_MAX];
     log_content_path(log, segment->base_offset, LOG_FILE_LOG, path);
     return log_handle_open(log->shard, &segment->log, path, FILE_WRITE, file);
+}
+
+void log_segment_scan(const struct partition_log *log, const struct log_segment *segment,
+    struct file *file, uint64_t position, struct log_scan *scan)
+{
+    log_scan_start(scan, file, position, segment->written_bytes);
+    scan->prefetch = log->shard->prefetch;
 }
 
 static void index_path(struct partition_log *log, const struct log_segment *segment,
@@ -36,7 +47,7 @@ static bool entry_is_true(struct partition_log *log, struct log_segment *segment
         || log_segment_file(log, segment, &file) != STATUS_OK) {
         return false;
     }
-    log_scan_start(&scan, file, (uint64_t)entry.position, segment->written_bytes);
+    log_segment_scan(log, segment, file, (uint64_t)entry.position, &scan);
     bool is_true = log_scan_header(&scan, &header) == STATUS_OK
         && batch_last_offset(&header) == segment->base_offset + entry.offset;
     log_scan_free(&scan);
@@ -83,7 +94,7 @@ static enum status locate_from(struct partition_log *log, struct log_segment *se
     if (status != STATUS_OK) {
         return status;
     }
-    log_scan_start(&scan, file, *position, segment->written_bytes);
+    log_segment_scan(log, segment, file, *position, &scan);
     status = scan_to(&scan, offset, header);
     *position = scan.position;
     log_scan_free(&scan);
@@ -227,14 +238,14 @@ static enum status range_end(struct partition_log *log, struct log_segment *segm
     if (status != STATUS_OK) {
         return status;
     }
-    log_scan_start(&scan, file, position, segment->written_bytes);
+    log_segment_scan(log, segment, file, position, &scan);
     while (status == STATUS_OK && scan.position + batch_size_bytes(&header) <= limit) {
         log_scan_skip(&scan, &header);
         status = log_scan_header(&scan, &header);
     }
     *end = scan.position;
     log_scan_free(&scan);
-    return status == STATUS_IO ? status : STATUS_OK;
+    return status == STATUS_IO || status == STATUS_BUSY ? status : STATUS_OK;
 }
 
 /* Remembers where a reader that got everything below `end` goes on. */
@@ -254,6 +265,42 @@ static void put_cursor(struct partition_log *log, struct log_segment *segment, u
     *cursor = (struct log_cursor){header.base_offset, segment->base_offset, end};
 }
 
+/* Requires the longest range that the read can return, and the header after it, to be cached. */
+static enum status require_cached(struct partition_log *log, struct log_segment *segment,
+    uint64_t position, uint64_t max_bytes)
+{
+    struct file *file;
+    uint64_t length = segment->written_bytes - position;
+    if (length > LOG_SCAN_WINDOW_BYTES && length - LOG_SCAN_WINDOW_BYTES > max_bytes) {
+        length = max_bytes + LOG_SCAN_WINDOW_BYTES;
+    }
+    enum status status = log_segment_file(log, segment, &file);
+    return status == STATUS_OK
+        ? log_prefetch_require(log->shard->prefetch, file, position, (size_t)length) : status;
+}
+
+/* A file range keeps its file open until it is sent; a copy does not. */
+static enum status add_range(struct partition_log *log, struct log_segment *segment,
+    struct log_part part, bool copies, struct log_read *read)
+{
+    struct file *file;
+    enum status status = log_segment_file(log, segment, &file);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (copies) {
+        size_t got = 0;
+        part.slice = slice_of(block_new(part.length_bytes), 0, part.length_bytes);
+        status = file_read(file, part.position, part.slice.block->bytes, part.length_bytes, &got);
+        status = status == STATUS_OK && got != part.length_bytes ? STATUS_CORRUPT : status;
+    } else {
+        part.file = file_ref(file);
+    }
+    read->total_bytes = part.length_bytes;
+    add_part(read, part);
+    return status;
+}
+
 static enum status read_range(struct partition_log *log, struct log_segment *segment,
     uint64_t position, const struct batch_header *first, size_t max_bytes, bool whole_first,
     struct log_read *read)
@@ -265,23 +312,21 @@ static enum status read_range(struct partition_log *log, struct log_segment *seg
     if (first_bytes > max_bytes && !whole_first) {
         return STATUS_OK;
     }
-    if (first_bytes < max_bytes) {
-        enum status status = range_end(log, segment, position, first, max_bytes, &end);
-        if (status != STATUS_OK) {
-            return status;
-        }
+    bool copies = log_writer_is_short_of_files(log->shard->writer);
+    size_t copy_bytes = whole_first ? MAX_FIRST_COPY_BYTES : MAX_COPY_BYTES;
+    max_bytes = copies && copy_bytes < max_bytes ? copy_bytes : max_bytes;
+    enum status status = require_cached(log, segment, position,
+        first_bytes > max_bytes ? first_bytes : max_bytes);
+    if (status == STATUS_OK && first_bytes < max_bytes) {
+        status = range_end(log, segment, position, first, max_bytes, &end);
     }
-    assert(end > position && end <= segment->written_bytes);
-    put_cursor(log, segment, end);
-    struct file *file;
-    enum status status = log_segment_file(log, segment, &file);
     if (status != STATUS_OK) {
         return status;
     }
-    read->total_bytes = (size_t)(end - position);
-    add_part(read, (struct log_part){.file = file_ref(file), .position = position,
-        .length_bytes = read->total_bytes});
-    return STATUS_OK;
+    assert(end > position && end <= segment->written_bytes);
+    put_cursor(log, segment, end);
+    struct log_part part = {.position = position, .length_bytes = (size_t)(end - position)};
+    return add_range(log, segment, part, copies, read);
 }
 
 /* Finds the batch in the files: where a cursor waits, or through the index. */

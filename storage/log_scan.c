@@ -38,8 +38,8 @@ static enum status load(struct log_scan *scan, size_t length)
     uint64_t left = scan->end - scan->position;
     size_t wanted = left < scan->window_capacity ? (size_t)left : scan->window_capacity;
     scan->window_position = scan->position;
-    enum status status = file_read(scan->file, scan->position, scan->window, wanted,
-        &scan->window_length);
+    enum status status = log_prefetch_read(scan->prefetch, scan->file, scan->position,
+        scan->window, wanted, &scan->window_length);
     if (status != STATUS_OK) {
         scan->window_length = 0;
         return status;

@@ -9,11 +9,13 @@
 #include "base/view.h"
 #include "io/file.h"
 #include "protocol/records.h"
+#include "storage/log_prefetch.h"
 
 enum { LOG_SCAN_WINDOW_BYTES = 8192 };
 
 struct log_scan {
     struct file *file;      /* borrowed */
+    struct log_prefetch *prefetch; /* null, as log_scan_start leaves it: reads block */
     uint64_t position;      /* of the batch looked at next */
     uint64_t end;           /* nothing is read from here on */
     uint64_t window_position;

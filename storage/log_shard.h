@@ -10,6 +10,7 @@
 
 #include "base/list.h"
 #include "io/file.h"
+#include "storage/log_prefetch.h"
 #include "storage/log_writer.h"
 
 struct log_shard {
@@ -27,6 +28,7 @@ struct log_shard {
     size_t unwritten_bytes;    /* of those, not in files yet */
     int64_t now_ms;            /* of the last tick or append */
     struct log_shard_stats stats;
+    struct log_prefetch *prefetch; /* of the non-blocking read in progress; null: reads block */
 };
 
 /* A file of a log that may be open; embedded where the path is known. Zeroed to begin with. */

@@ -62,7 +62,7 @@ static enum status find_in_file(struct partition_log *log, struct log_segment *s
     if (status != STATUS_OK) {
         return status;
     }
-    log_scan_start(&scan, file, position, segment->written_bytes);
+    log_segment_scan(log, segment, file, position, &scan);
     while ((status = log_scan_header(&scan, &header)) == STATUS_OK) {
         if (header.max_timestamp >= timestamp_ms
             && batch_last_offset(&header) >= log->start_offset) {
@@ -78,7 +78,8 @@ static enum status find_in_file(struct partition_log *log, struct log_segment *s
         log_scan_skip(&scan, &header);
     }
     log_scan_free(&scan);
-    bool answered = status == STATUS_OK || status == STATUS_NOT_FOUND || status == STATUS_IO;
+    bool answered = status == STATUS_OK || status == STATUS_NOT_FOUND || status == STATUS_IO
+        || status == STATUS_BUSY;
     return answered ? status : STATUS_CORRUPT;
 }
 

@@ -9,6 +9,7 @@
  */
 #include <assert.h>
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +26,7 @@ enum { TRIM_AT_ONCE = 64, JOB_BATCHES_MAX = 4096, JOB_BYTES_MAX = 8 * 1024 * 102
 struct log_write {
     struct log_job job;
     struct partition_log *log; /* null: it was closed meanwhile; the shard's side only */
+    atomic_bool is_cancelled;  /* the partition is being deleted */
     char *directory;
     char *data_path;
     struct uuid topic_id;
@@ -107,6 +109,7 @@ static enum status open_missing(struct log_write *write)
         if (status != STATUS_OK) {
             return status;
         }
+        log_writer_count_file(write->job.shard->writer, *files[i]);
     }
     return STATUS_OK;
 }
@@ -183,15 +186,37 @@ static enum status sync_files(struct log_write *write)
     return status;
 }
 
+/* Finished jobs pile up while their shard is busy, as in recovery, so they take their files to the
+ * shard's cache only while descriptors are plentiful. */
+static void close_files_if_short(struct log_write *write)
+{
+    struct file **files[] = {&write->log_file, &write->offsets_file, &write->times_file};
+    if (!log_writer_is_short_of_files(write->job.shard->writer)) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        file_unref(*files[i]);
+        *files[i] = NULL;
+    }
+}
+
 static enum status sync_write(struct log_job *job)
 {
-    return sync_files(container_of(job, struct log_write, job));
+    struct log_write *write = container_of(job, struct log_write, job);
+    assert(!job->grouped && write->log_file != NULL);
+    enum status status = sync_files(write);
+    close_files_if_short(write);
+    return status;
 }
 
 static enum status run_write(struct log_job *job)
 {
     struct log_write *write = container_of(job, struct log_write, job);
     enum status status = STATUS_OK;
+    if (atomic_load(&write->is_cancelled)) {
+        job->sync = NULL;
+        return STATUS_OK;
+    }
     if (write->make_directory) {
         status = make_directory(write);
     }
@@ -206,6 +231,9 @@ static enum status run_write(struct log_job *job)
     }
     if (status == STATUS_OK) {
         status = write_small_files(write);
+    }
+    if (!sync_each(write)) {
+        close_files_if_short(write);
     }
     return status;
 }
@@ -426,6 +454,14 @@ void log_write_orphan(struct partition_log *log)
     }
 }
 
+void partition_log_cancel_write(struct partition_log *log)
+{
+    if (log->content != NULL && log->content->flying != NULL) {
+        atomic_store(&log->content->flying->is_cancelled, true);
+        log_write_orphan(log);
+    }
+}
+
 /* Making a job ------------------------------------------------------------------------------ */
 
 /* The first segment that is not finished; there is always one. */
@@ -543,6 +579,9 @@ static struct log_write *new_write(struct partition_log *log, struct log_segment
     write->base_offset = segment->base_offset;
     write->position = segment->written_bytes;
     write->end_offset = log->content->written_offset;
+    if (log_writer_is_short_of_files(log->shard->writer)) {
+        return write; /* a queued job would keep the files open */
+    }
     write->log_file = ref_or_null(&segment->log);
     write->offsets_file = ref_or_null(&segment->offsets.handle);
     write->times_file = ref_or_null(&segment->times.handle);

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -12,7 +13,9 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "storage/log_direct.h"
+#include "storage/log_read_pool.h"
 #include "storage/log_shard.h"
+#include "storage/pending_deletions.h"
 
 struct log_writer {
     pthread_mutex_t lock;
@@ -25,7 +28,14 @@ struct log_writer {
     pthread_t thread;
     uint8_t *pages; /* null until a job asks; the writer thread's */
     int turns; /* of delayed jobs: one for each other job that ran; the writer thread's */
+    struct log_read_pool *readers; /* null when not threaded */
+    struct pending_deletions *deletions;
+    atomic_size_t open_files;    /* see log_writer_count_file */
+    atomic_bool is_out_of_files; /* the running job has had to wait for a descriptor */
+    uint64_t next_warning_ms;    /* about that; the writer thread's */
 };
+
+enum { DESCRIPTOR_RETRY_MS = 20, DESCRIPTOR_WARNING_MS = 10000, MIN_CACHED_FILES = 3 };
 
 enum { DEFAULT_GROUP_MIN = 8, GROUP_LOOK = 64, DEFAULT_GROUP_MAX = 256 };
 
@@ -177,6 +187,7 @@ bool log_writer_run_once(struct log_writer *writer, int64_t now_ms)
     } else if (job != NULL) {
         run_job(writer, job);
     }
+    atomic_store(&writer->is_out_of_files, false);
     return job != NULL;
 }
 
@@ -199,10 +210,32 @@ static bool wait_for_job(struct log_writer *writer)
     return go_on;
 }
 
+/* Callback for EMFILE and ENFILE. The shards close their cached files meanwhile. */
+static bool wait_for_descriptor(void *context)
+{
+    struct log_writer *writer = context;
+    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t until_ms = now_ms + DESCRIPTOR_RETRY_MS;
+    struct timespec until = {(time_t)(until_ms / 1000), (long)(until_ms % 1000) * 1000000};
+    atomic_store(&writer->is_out_of_files, true);
+    if (now_ms >= writer->next_warning_ms) {
+        writer->next_warning_ms = now_ms + DESCRIPTOR_WARNING_MS;
+        log_warn("log", "Out of file descriptors; log writes wait until one is free. Raise the "
+            "limit on open files (ulimit -n).");
+    }
+    pthread_mutex_lock(&writer->lock);
+    while (!writer->stopping && pthread_cond_timedwait(&writer->wake, &writer->lock, &until) == 0) {
+    }
+    bool should_retry = !writer->stopping;
+    pthread_mutex_unlock(&writer->lock);
+    return should_retry;
+}
+
 static void *writer_main(void *context)
 {
     struct log_writer *writer = context;
     bool go_on = true;
+    file_on_no_descriptors(wait_for_descriptor, writer);
     while (go_on) {
         if (!log_writer_run_once(writer, clock_wall_ms())) {
             go_on = wait_for_job(writer);
@@ -228,7 +261,9 @@ struct log_writer *log_writer_new(const struct log_writer_settings *settings)
     writer->settings.group_max = settings->group_max == 0 ? DEFAULT_GROUP_MAX : settings->group_max;
     assert(writer->settings.group_max >= 1);
     assert(writer->settings.group_min > 0 && writer->settings.group_min <= GROUP_LOOK);
+    writer->deletions = pending_deletions_new();
     if (settings->threaded) {
+        writer->readers = log_read_pool_new(hand_back);
         error = pthread_create(&writer->thread, NULL, writer_main, writer);
         assert(error == 0);
     }
@@ -237,6 +272,9 @@ struct log_writer *log_writer_new(const struct log_writer_settings *settings)
 
 void log_writer_stop(struct log_writer *writer)
 {
+    if (writer->readers != NULL) {
+        log_read_pool_stop(writer->readers);
+    }
     pthread_mutex_lock(&writer->lock);
     writer->stopping = true;
     pthread_cond_signal(&writer->wake);
@@ -260,6 +298,10 @@ void log_writer_free(struct log_writer *writer)
     assert(!writer->settings.threaded);
     pthread_cond_destroy(&writer->wake);
     pthread_mutex_destroy(&writer->lock);
+    if (writer->readers != NULL) {
+        log_read_pool_free(writer->readers);
+    }
+    pending_deletions_free(writer->deletions);
     free(writer->pages);
     free(writer);
 }
@@ -295,6 +337,37 @@ void log_writer_submit(struct log_writer *writer, struct log_shard *shard, struc
     if (stopping) {
         hand_back(job, STATUS_CLOSED);
     }
+}
+
+void log_writer_submit_read(struct log_writer *writer, struct log_shard *shard, struct log_job *job)
+{
+    assert(job->sync == NULL && !job->fatal && job->not_before_ms == 0);
+    if (writer->readers == NULL) {
+        log_writer_submit(writer, shard, job);
+        return;
+    }
+    job->shard = shard;
+    shard->job_count++;
+    if (!log_read_pool_submit(writer->readers, job)) {
+        hand_back(job, STATUS_CLOSED);
+    }
+}
+
+void log_writer_count_file(struct log_writer *writer, struct file *file)
+{
+    file_count_in(file, &writer->open_files);
+}
+
+bool log_writer_is_short_of_files(struct log_writer *writer)
+{
+    size_t max = writer->settings.max_open_files;
+    return atomic_load(&writer->is_out_of_files)
+        || (max > 0 && atomic_load(&writer->open_files) > max);
+}
+
+struct pending_deletions *log_writer_deletions(struct log_writer *writer)
+{
+    return writer->deletions;
 }
 
 enum status log_writer_status(struct log_writer *writer)
@@ -380,8 +453,27 @@ size_t log_shard_drain(struct log_shard *shard)
     return count;
 }
 
+static void close_oldest(struct log_shard *shard)
+{
+    assert(shard->open_count > 0);
+    struct list_link *link = list_first(&shard->open_handles);
+    log_handle_close(shard, container_of(link, struct log_handle, use));
+}
+
+/* Closes the least recently used files, down to the shard's limit and to the process's. */
+static void close_surplus(struct log_shard *shard)
+{
+    while (shard->open_count > shard->settings.open_file_limit
+        || (shard->open_count > MIN_CACHED_FILES && log_writer_is_short_of_files(shard->writer))) {
+        close_oldest(shard);
+    }
+}
+
 void log_shard_tick(struct log_shard *shard, int64_t now_ms)
 {
+    while (shard->open_count > 0 && atomic_load(&shard->writer->is_out_of_files)) {
+        close_oldest(shard);
+    }
     shard->now_ms = now_ms;
     partition_log_write_due(shard);
     partition_log_trim(shard);
@@ -399,24 +491,22 @@ void log_shard_read_stats(const struct log_shard *shard, struct log_shard_stats 
     stats->open_files = shard->open_count;
 }
 
-/* Closes the files that were not used for longest, down to the limit. */
-static void close_surplus(struct log_shard *shard)
-{
-    while (shard->open_count > shard->settings.open_file_limit) {
-        struct list_link *link = list_first(&shard->open_handles);
-        log_handle_close(shard, container_of(link, struct log_handle, use));
-    }
-}
-
 enum status log_handle_open(struct log_shard *shard, struct log_handle *handle, const char *path,
     unsigned flags, struct file **file)
 {
     if (handle->file == NULL) {
         struct file *opened;
-        enum status status = file_open(path, flags, &opened);
+        enum status status = log_prefetch_open(shard->prefetch, path, flags, &opened);
+        if (status == STATUS_NO_FILES && shard->open_count > 0) {
+            while (shard->open_count > 0) {
+                close_oldest(shard);
+            }
+            status = log_prefetch_open(shard->prefetch, path, flags, &opened);
+        }
         if (status != STATUS_OK) {
             return status;
         }
+        log_writer_count_file(shard->writer, opened);
         log_handle_put(shard, handle, opened);
     } else {
         list_remove(&handle->use);

@@ -11,7 +11,8 @@
  * them write, then one sync of the file system serves them all.
  *
  * A failed write or sync in a job of a partition log takes the whole writer offline: that job and
- * all later ones end with the status, nothing more touches the disk.
+ * all later ones end with the status, nothing more touches the disk. Running out of file
+ * descriptors is not such a failure: the writer waits until it gets one.
  */
 #ifndef OTTLA_STORAGE_LOG_WRITER_H
 #define OTTLA_STORAGE_LOG_WRITER_H
@@ -23,8 +24,10 @@
 #include "base/list.h"
 #include "base/status.h"
 
+struct file;
 struct log_writer;
 struct log_shard;
+struct pending_deletions;
 
 /* Something slow to do. Memory is the submitter's, untouched from submit to done. */
 struct log_job {
@@ -49,7 +52,8 @@ struct log_job {
 struct log_writer_settings {
     bool threaded; /* false: the owner calls log_writer_run_once (simulation) */
     int group_min; /* so many waiting jobs that sync share one sync; 0 means 8 */
-    int group_max; /* at most so many, each with up to three open files; 0 means 256 */
+    int group_max; /* at most so many; 0 means 256 */
+    size_t max_open_files; /* see log_writer_is_short_of_files; 0 means no limit */
     /* Called once, on the writer thread, when a fatal job failed. May be null. */
     void (*failed)(void *context, enum status status);
     void *context;
@@ -67,6 +71,23 @@ void log_writer_free(struct log_writer *writer);
 
 /* Adds a job. From the thread of `shard`. */
 void log_writer_submit(struct log_writer *writer, struct log_shard *shard, struct log_job *job);
+
+/* Adds a job that only reads. It runs on a reader thread, in no order with other jobs; with
+ * threaded = false, as any other job. From the thread of `shard`. */
+void log_writer_submit_read(struct log_writer *writer, struct log_shard *shard,
+    struct log_job *job);
+
+/* Counts a segment or index file, just opened, towards max_open_files until it is closed, which
+ * must be before log_writer_free. From any thread. */
+void log_writer_count_file(struct log_writer *writer, struct file *file);
+
+/* Whether more than max_open_files are counted, or the process has run out of file descriptors.
+ * Then no file is kept open for later: not by jobs, read results or the shards' caches. From any
+ * thread. */
+bool log_writer_is_short_of_files(struct log_writer *writer);
+
+/* The deleted topics whose directories this writer has yet to rename; owned by the writer. */
+struct pending_deletions *log_writer_deletions(struct log_writer *writer);
 
 /* Runs one job that is due; returns whether there was one. For threaded = false only. */
 bool log_writer_run_once(struct log_writer *writer, int64_t now_ms);

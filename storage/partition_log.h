@@ -10,7 +10,8 @@
  * Descriptors are opened when needed and cached for all logs of a shard.
  *
  * Everything here runs on the thread of the log's shard; nothing blocks on writes. Reads of index
- * files and of headers of old batches are small reads on that thread.
+ * files and of headers of old batches are small reads on that thread; storage/log_prefetch.h makes
+ * them, and the file range that is returned, non-blocking.
  *
  * Damage (storage rules of docs/architecture.md): at open the log is checked from the recovery
  * point on. What is not whole above it was never synced and is cut: the journal has it. What is not
@@ -85,7 +86,8 @@ struct log_damage {
 /* Opens the log. Cuts a torn tail, rebuilds indexes that do not fit, restores epochs and producer
  * state. `damage->file` is empty unless there is damage; the status is STATUS_OK in both cases.
  * Blocks on reading; called at start and when a partition is created (then there is nothing to
- * read). Errors: as io/file.h, STATUS_INVALID when partition.metadata names another topic id. */
+ * read). Errors: as io/file.h, STATUS_INVALID when partition.metadata names another topic id,
+ * STATUS_UNSUPPORTED when it has a newer version. */
 MUST_USE enum status partition_log_open(struct log_shard *shard,
     const struct log_identity *identity, const struct log_settings *settings,
     const struct log_recovery *recovery, struct partition_log **log, struct log_damage *damage);
@@ -93,6 +95,10 @@ MUST_USE enum status partition_log_open(struct log_shard *shard,
 /* Lets go of memory and files. Batches that are not written are lost to the file (not to the
  * journal): flush first. Safe with jobs in flight. */
 void partition_log_close(struct partition_log *log);
+
+/* For a log that is about to be deleted: the writer skips its queued write. The log must be closed
+ * next. */
+void partition_log_cancel_write(struct partition_log *log);
 
 /* Deletes a partition, whether its log could be opened or not; one that is open is to be closed.
  * When the caller says with log_deletion_begin that the files may go, the log writer renames the
@@ -103,6 +109,10 @@ struct log_deletion *log_deletion_new(struct log_shard *shard,
     const struct log_identity *identity, int64_t file_delete_delay_ms,
     void (*done)(void *context, enum status status), void *context);
 void log_deletion_begin(struct log_deletion *deletion, enum status status);
+
+/* log_deletion_begin with STATUS_OK for several partitions of one shard, with one directory sync
+ * for all of them. The array is copied. */
+void log_deletion_begin_batch(struct log_deletion *const *deletions, size_t count);
 
 /* Takes other settings from now on. */
 void partition_log_configure(struct partition_log *log, const struct log_settings *settings);
@@ -120,8 +130,8 @@ MUST_USE enum status partition_log_reset(struct partition_log *log, int64_t star
  * offset must be the log's end (or above, when copying a compacted log: the log remembers that).
  * Takes a reference on the block; small batches are copied instead. Also updates epochs and
  * producer state.
- * STATUS_OUT_OF_RANGE: below the end. STATUS_CORRUPT: the log is damaged. Else the status of the
- * writer, when it is offline. */
+ * STATUS_OUT_OF_RANGE: below the end. STATUS_CORRUPT: the log is damaged, or the bytes are not one
+ * batch. Else the status of the writer, when it is offline. */
 MUST_USE enum status partition_log_append(struct partition_log *log, struct slice batch,
     int64_t now_ms);
 
@@ -170,7 +180,8 @@ struct log_read {
 
 /* Whole batches from the one that holds `offset` (or, where compaction left a gap, the next one)
  * on, at most `max_bytes` of them; with `whole_first` the first batch whatever its size. Memory
- * parts or one file range, never both. At the end of the log the result is empty.
+ * parts or one file range, never both; while descriptors are short, a copy of a shorter range. At
+ * the end of the log the result is empty.
  * STATUS_OUT_OF_RANGE: below the start or above the end. STATUS_CORRUPT, STATUS_IO: the data cannot
  * be read. Release the result in every case of STATUS_OK. */
 MUST_USE enum status partition_log_read(struct partition_log *log, int64_t offset,

@@ -4,6 +4,9 @@
  * round leaves a watch at every partition that has not moved since; a partition that moves, or the
  * deadline, starts the next read round, which also takes the watches away. So nothing is watched
  * when the answer is given, and nobody polls.
+ *
+ * A partition whose data is not in the page cache waits for a reader thread. The request's later
+ * partitions on that shard queue behind it, so no more is loaded than fits the response.
  */
 #include <assert.h>
 
@@ -62,7 +65,7 @@ static size_t bytes_of(int32_t limit)
 }
 
 static int16_t read_log(struct fetch_part *part, struct partition *partition,
-                        struct fetch_leg *leg)
+                        const struct fetch_leg *leg, enum status *failure)
 {
     int16_t error = look_for_divergence(part, partition);
     if (error != KAFKA_NONE || part->diverging.epoch >= 0) {
@@ -82,12 +85,11 @@ static int16_t read_log(struct fetch_part *part, struct partition *partition,
     switch (status) {
     case STATUS_OK:
         part->has_read = true;
-        leg->bytes += part->read.total_bytes;
         return KAFKA_NONE;
     case STATUS_OUT_OF_RANGE:
         return fetch_replica_out_of_range(part, partition);
     default:
-        unread_log(partition->group, status);
+        *failure = status;
         return KAFKA_KAFKA_STORAGE_ERROR;
     }
 }
@@ -135,11 +137,39 @@ static bool wants_confirming(struct shard *shard, struct fetch_part *part,
     return true;
 }
 
-static void read_part(struct shard *shard, struct part *base)
+static void range_loaded(struct log_prefetch *prefetch);
+
+/* Reads the partition into `part`. False if that missed the page cache and has to be repeated. */
+static bool try_read(struct shard *shard, struct fetch_part *part, struct partition *partition)
 {
-    struct fetch_part *part = container_of(base, struct fetch_part, part);
+    struct fetch_leg *leg = &part->fetch->legs[shard->number];
+    enum status failure = STATUS_OK;
+    log_prefetch_begin(&leg->prefetch, shard->replicas->logs, range_loaded);
+    part->seen_end = partition_log_end(partition->log);
+    part->preferred_replica = fetch_replica_nearer(part, partition);
+    if (part->preferred_replica < 0) {
+        part->part.error = read_log(part, partition, leg, &failure);
+    }
+    if (log_prefetch_submit(&leg->prefetch)) {
+        release_read(part);
+        part->part.error = KAFKA_NONE;
+        part->diverging.epoch = -1;
+        leg->loading = part;
+        return false;
+    }
+    leg->bytes += part->has_read ? part->read.total_bytes : 0;
+    if (failure != STATUS_OK) {
+        unread_log(partition->group, failure);
+    }
+    return true;
+}
+
+/* Ending the leg's last part may free the fetch. */
+static void read_now(struct shard *shard, struct fetch_leg *leg, struct fetch_part *part)
+{
+    assert(leg->loading == NULL);
+    struct part *base = &part->part;
     struct partition *partition = part_partition(shard, base);
-    unwatch(part);
     part->high_watermark = -1;
     part->log_start = -1;
     part->preferred_replica = -1;
@@ -149,12 +179,10 @@ static void read_part(struct shard *shard, struct part *base)
     if (base->error == KAFKA_NONE) {
         base->error = partition_epoch_error(partition, part->asked.current_leader_epoch);
     }
-    if (base->error == KAFKA_NONE) {
-        part->seen_end = partition_log_end(partition->log);
-        part->preferred_replica = fetch_replica_nearer(part, partition);
-        if (part->preferred_replica < 0) {
-            base->error = read_log(part, partition, &part->fetch->legs[shard->number]);
-        }
+    if (base->error != KAFKA_NONE) {
+        log_prefetch_cancel(&leg->prefetch);
+    } else if (!try_read(shard, part, partition)) {
+        return;
     }
     if (partition != NULL && wants_confirming(shard, part, partition)) {
         return;
@@ -165,6 +193,35 @@ static void read_part(struct shard *shard, struct part *base)
         part->log_start = partition_log_start(partition->log);
     }
     part_done(shard, base);
+}
+
+static void range_loaded(struct log_prefetch *prefetch)
+{
+    struct fetch_leg *leg = container_of(prefetch, struct fetch_leg, prefetch);
+    struct fetch_part *part = leg->loading;
+    assert(part != NULL);
+    struct shard *shard = part_shard(&part->part);
+    leg->loading = NULL;
+    while (!list_is_empty(&leg->queue)) {
+        read_now(shard, leg, part);
+        if (leg->loading != NULL) {
+            return;
+        }
+        part = container_of(list_pop_front(&leg->queue), struct fetch_part, queued);
+    }
+    read_now(shard, leg, part);
+}
+
+static void read_part(struct shard *shard, struct part *base)
+{
+    struct fetch_part *part = container_of(base, struct fetch_part, part);
+    struct fetch_leg *leg = &part->fetch->legs[shard->number];
+    unwatch(part);
+    if (leg->loading != NULL) {
+        list_push_back(&leg->queue, &part->queued);
+    } else {
+        read_now(shard, leg, part);
+    }
 }
 
 static void wake_up(struct fetch *fetch)
@@ -530,6 +587,7 @@ void fetch_handle(struct request *request)
     fetch->legs = request_take(request, (size_t)shard_count, sizeof *fetch->legs);
     for (int i = 0; i < shard_count; i++) {
         fetch->legs[i].fetch = fetch;
+        list_init(&fetch->legs[i].queue);
     }
     fetch->fan = fan_out_begin(request, read_part, read_done);
     tell_connection(fetch);

@@ -14,6 +14,7 @@
 #include "broker/api/node_endpoint.h"
 #include "broker/group/partition.h"
 #include "messages/fetch.h"
+#include "storage/log_prefetch.h"
 #include "storage/partition_log.h"
 
 struct fetch;
@@ -22,6 +23,7 @@ struct fetch;
 struct fetch_part {
     struct part part;
     struct watch watch;
+    struct list_link queued;             /* in its leg's queue */
     struct confirm confirm;              /* before an answer that moves the reader */
     struct shard *confirm_shard;
     bool is_confirmed;
@@ -47,6 +49,9 @@ struct fetch_leg {
     struct fetch *fetch;
     atomic_bool posted;
     size_t bytes;                        /* read so far in this round */
+    struct fetch_part *loading;          /* waits for a reader thread; null: none does */
+    struct log_prefetch prefetch;        /* of that part */
+    struct list queue;                   /* parts that wait behind it, in order */
 };
 
 struct fetch {

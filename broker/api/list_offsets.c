@@ -1,5 +1,6 @@
 /* ListOffsets: the first, the next, or the first offset at or after a time (KIP-79), each partition
- * on its group's shard. */
+ * on its group's shard. Searches by time may wait for the disk, so they run in a second round,
+ * after the first has confirmed leadership. */
 #include <assert.h>
 
 #include "broker/api/confirmed_part.h"
@@ -10,6 +11,7 @@
 #include "broker/group/replicas.h"
 #include "messages/errors.h"
 #include "messages/list_offsets.h"
+#include "storage/log_prefetch.h"
 
 /* Timestamps that mean something else (ListOffsetsRequest). */
 enum special_time {
@@ -27,11 +29,14 @@ struct list_part {
     struct confirmed_part confirmed;
     const struct list_offsets_request_list_offsets_partition *asked;
     struct list_offsets_response_list_offsets_partition_response *out;
+    bool needs_search;
+    struct log_prefetch prefetch;
 };
 
 struct list_state {
     struct list_part *parts;
     int32_t count;
+    struct fan_out *fan;
     struct list_offsets_response response;
 };
 
@@ -51,7 +56,6 @@ static void look_up(struct confirmed_part *confirmed, struct partition *partitio
 {
     struct list_part *part = container_of(confirmed, struct list_part, confirmed);
     struct partition_log *log = partition->log;
-    struct log_time_offset found;
     switch (part->asked->timestamp) {
     case TIME_EARLIEST:
     case TIME_EARLIEST_LOCAL:
@@ -64,15 +68,45 @@ static void look_up(struct confirmed_part *confirmed, struct partition *partitio
         part->out->offset = partition_log_end(log);
         part->out->leader_epoch = partition_epoch(partition);
         break;
-    case TIME_MAX:
-        set_time(part, partition_log_find_max_time(log, &found), &found);
-        break;
     case TIME_LATEST_TIERED:
     case TIME_EARLIEST_PENDING_UPLOAD:
         break; /* there is no second tier: -1 */
     default:
-        set_time(part, partition_log_find_time(log, part->asked->timestamp, &found), &found);
+        part->needs_search = true;
         break;
+    }
+}
+
+static void search(struct shard *shard, struct part *base);
+
+static void range_loaded(struct log_prefetch *prefetch)
+{
+    struct part *base = &container_of(prefetch, struct list_part, prefetch)->confirmed.part;
+    search(part_shard(base), base);
+}
+
+static void search(struct shard *shard, struct part *base)
+{
+    struct list_part *part = container_of(base, struct list_part, confirmed.part);
+    struct partition *partition = part_partition(shard, base);
+    assert(part->needs_search);
+    if (partition != NULL) {
+        base->error = partition_error(partition);
+    }
+    if (base->error != KAFKA_NONE) {
+        log_prefetch_cancel(&part->prefetch);
+        part_done(shard, base);
+        return;
+    }
+    struct log_time_offset found;
+    int64_t timestamp = part->asked->timestamp;
+    log_prefetch_begin(&part->prefetch, shard->replicas->logs, range_loaded);
+    enum status status = timestamp == TIME_MAX
+                             ? partition_log_find_max_time(partition->log, &found)
+                             : partition_log_find_time(partition->log, timestamp, &found);
+    if (!log_prefetch_submit(&part->prefetch)) {
+        set_time(part, status, &found);
+        part_done(shard, base);
     }
 }
 
@@ -87,6 +121,20 @@ static void list_done(struct request *request)
         }
     }
     request_answer(request, request->home, &state->response);
+}
+
+static void start_searches(struct request *request)
+{
+    struct list_state *state = request->state;
+    fan_out_reset(state->fan, search, list_done);
+    for (int32_t i = 0; i < state->count; i++) {
+        struct part *part = &state->parts[i].confirmed.part;
+        if (state->parts[i].needs_search) {
+            assert(part->error == KAFKA_NONE);
+            fan_out_add_group(state->fan, part, part->group_id);
+        }
+    }
+    fan_out_go(state->fan);
 }
 
 static int32_t count_parts(const struct list_offsets_request *message)
@@ -139,7 +187,8 @@ void list_offsets_handle(struct request *request)
     state->response.topics = request_take(request, topic_count, sizeof *state->response.topics);
     state->response.topics_count = (int32_t)topic_count;
     request->state = state;
-    struct fan_out *fan = fan_out_begin(request, confirmed_part_run, list_done);
+    struct fan_out *fan = fan_out_begin(request, confirmed_part_run, start_searches);
+    state->fan = fan;
     struct list_part *part = state->parts;
     for (int32_t t = 0; t < message->topics_count; t++) {
         const struct list_offsets_request_list_offsets_topic *asked = &message->topics[t];

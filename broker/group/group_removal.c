@@ -16,11 +16,13 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/controller/topic_image.h"
 #include "broker/group/group_journal.h"
 #include "broker/group/partition.h"
 #include "broker/group/replicas.h"
 #include "broker/server/broker.h"
 #include "storage/checkpoint.h"
+#include "storage/pending_deletions.h"
 
 struct steps {
     struct log_job job;
@@ -86,34 +88,87 @@ void group_removal_steps(struct group *carrier, const uint64_t *ids, size_t coun
     group_journal_forget(carrier, steps->ids, count, forgotten, steps);
 }
 
+/* A group renames one batch of directories at a time, so that the log writer's other jobs run in
+ * between. A deleted topic with more partitions than one batch is removed in the background. */
+enum { RENAME_BATCH = 128 };
+
 struct removal {
     struct replicas *replicas;
+    char *background_topic; /* null: the metadata update waits for the removal */
+    size_t begun;
+    size_t renamed;
     size_t log_count;
     struct log_deletion *logs[];
 };
 
+static void end_removal(struct removal *removal)
+{
+    struct replicas *replicas = removal->replicas;
+    assert(removal->renamed == removal->log_count);
+    if (removal->background_topic != NULL) {
+        pending_deletions_remove(log_writer_deletions(replicas->writer),
+                                 view_text(removal->background_topic));
+    } else {
+        replicas_group_started(replicas);
+    }
+    free(removal->background_topic);
+    free(removal);
+}
+
+static void begin_next_batch(struct removal *removal)
+{
+    size_t first = removal->begun;
+    size_t left = removal->log_count - first;
+    assert(removal->renamed == first);
+    if (left == 0) {
+        end_removal(removal);
+        return;
+    }
+    removal->begun += left < RENAME_BATCH ? left : RENAME_BATCH;
+    log_deletion_begin_batch(&removal->logs[first], removal->begun - first);
+}
+
+static void log_renamed(void *context, enum status status)
+{
+    struct removal *removal = context;
+    (void)status; /* logged by the storage; a later topic of the name meets it again */
+    if (++removal->renamed == removal->begun) {
+        begin_next_batch(removal);
+    }
+}
+
 static void remove_logs(void *context, enum status status)
 {
     struct removal *removal = context;
-    assert(removal->replicas->groups_starting > removal->log_count);
-    for (size_t i = 0; i < removal->log_count; i++) {
-        log_deletion_begin(removal->logs[i], status);
+    size_t count = removal->log_count;
+    if (status == STATUS_OK || count == 0) {
+        begin_next_batch(removal);
+        return;
     }
-    replicas_group_started(removal->replicas);
-    free(removal);
+    removal->begun = count;
+    for (size_t i = 0; i < count; i++) {
+        log_deletion_begin(removal->logs[i], status); /* the last one frees `removal` */
+    }
 }
 
 void group_removal_begin(struct group *group)
 {
-    size_t most = (size_t)group->partition_count;
-    assert(group->closed && replicas_group(group->shard->replicas, group->id) != group);
+    struct replicas *replicas = group->shard->replicas;
+    const struct topic_image *topic = group->topic;
+    size_t count = (size_t)group->partition_count;
+    assert(group->closed && replicas_group(replicas, group->id) != group);
     struct removal *removal =
-        memory_new_zero(1, sizeof *removal + most * sizeof removal->logs[0]);
-    removal->replicas = group->shard->replicas;
-    removal->replicas->groups_starting++;
-    for (int32_t i = 0; i < group->partition_count; i++) {
-        removal->logs[removal->log_count++] = partition_remove(group->partitions[i]);
+        memory_new_zero(1, sizeof *removal + count * sizeof removal->logs[0]);
+    removal->replicas = replicas;
+    if (topic->partition_count > RENAME_BATCH && !replicas_topic_by_id(replicas, topic->id)) {
+        removal->background_topic = view_copy_text(topic->name);
+        pending_deletions_add(log_writer_deletions(replicas->writer), topic->name);
+    } else {
+        replicas->groups_starting++;
     }
-    assert(removal->log_count == most);
+    for (; removal->log_count < count; removal->log_count++) {
+        removal->logs[removal->log_count] =
+            partition_remove(group->partitions[removal->log_count], log_renamed, removal);
+    }
     group_removal_steps(group, &group->id, 1, remove_logs, removal);
 }

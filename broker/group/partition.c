@@ -48,13 +48,6 @@ void partition_wake(struct partition *partition)
     }
 }
 
-/* The directory of a deleted partition is out of the way: a topic of the same name may come. */
-static void renamed(void *context, enum status status)
-{
-    (void)status; /* logged by the storage; a later topic of the name meets it again */
-    replicas_group_started(context);
-}
-
 void partition_end(struct partition *partition)
 {
     if (partition->log != NULL) {
@@ -64,15 +57,18 @@ void partition_end(struct partition *partition)
     partition_wake(partition);
 }
 
-struct log_deletion *partition_remove(struct partition *partition)
+struct log_deletion *partition_remove(struct partition *partition,
+                                      void (*renamed)(void *context, enum status status),
+                                      void *context)
 {
     struct replicas *replicas = partition->group->shard->replicas;
     struct log_identity identity = topic_log_identity(partition);
-    replicas->groups_starting++;
+    if (partition->log != NULL) {
+        partition_log_cancel_write(partition->log);
+    }
     partition_end(partition);
     return log_deletion_new(replicas->logs, &identity,
-                            partition->group->log_settings.file_delete_delay_ms, renamed,
-                            replicas);
+                            partition->group->log_settings.file_delete_delay_ms, renamed, context);
 }
 
 void partition_free(struct partition *partition)

@@ -66,8 +66,10 @@ void partition_free(struct partition *partition);
 void partition_end(struct partition *partition);
 
 /* The same, and its files are to go, also when they could not be read: log_deletion_begin is the
- * caller's. */
-struct log_deletion *partition_remove(struct partition *partition);
+ * caller's. `renamed` is the callback of log_deletion_new. */
+struct log_deletion *partition_remove(struct partition *partition,
+                                      void (*renamed)(void *context, enum status status),
+                                      void *context);
 
 /* Appends a batch whose header and CRC are checked. `done` runs later, or at once on an error. The
  * caller's reference on the block stays the caller's. */

@@ -24,9 +24,11 @@
 #include "broker/server/broker.h"
 #include "broker/server/metadata_log.h"
 #include "io/clock.h"
+#include "storage/pending_deletions.h"
 
 enum { CHECKPOINTS_PER_TICK = 64, AHEAD_AT_ONCE = 4 };
 enum { HEARTBEAT_TICKS = 2, HIBERNATE_TICKS = 40, BUSY_COMMITS = 4 };
+enum { MAX_UNCACHED_FILES = 2048 };
 
 /* On the writer's thread: some of the shard's jobs have ended. */
 struct drain_mail {
@@ -81,6 +83,13 @@ static size_t open_files(const struct broker *broker)
     return are_few ? (size_t)allowed / 4 : wanted;
 }
 
+size_t replicas_max_open_files(const struct broker *broker)
+{
+    long allowed = sysconf(_SC_OPEN_MAX);
+    bool are_few = broker->threaded && allowed > 0 && allowed / 8 < MAX_UNCACHED_FILES;
+    return open_files(broker) + (are_few ? (size_t)allowed / 8 : MAX_UNCACHED_FILES);
+}
+
 void replicas_open(struct replicas *replicas, struct shard *shard, struct log_writer *writer,
                    struct journal *journal)
 {
@@ -124,6 +133,10 @@ void replicas_open(struct replicas *replicas, struct shard *shard, struct log_wr
 
 void replicas_close_groups(struct replicas *replicas)
 {
+    if (replicas->deferred_changes != NULL) {
+        replicas->deferred_changes = NULL;
+        replicas_group_started(replicas);
+    }
     awaited_end_all(replicas);
     struct group *group;
     struct group *next;
@@ -310,8 +323,37 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
     offsets_groups_topic_deleted(replicas->shard, topic);
 }
 
+/* Whether the changes create a topic whose predecessor of the same name still has directories. */
+static bool must_defer(const struct replicas *replicas, const struct image_changes *changes)
+{
+    struct pending_deletions *deletions = log_writer_deletions(replicas->writer);
+    for (size_t i = 0; i < changes->count; i++) {
+        const struct topic_image *topic = changes->items[i].after;
+        if (topic != NULL && pending_deletions_contain(deletions, topic->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void apply_deferred_changes(struct replicas *replicas)
+{
+    const struct image_changes *changes = replicas->deferred_changes;
+    if (changes != NULL) {
+        replicas->deferred_changes = NULL;
+        replicas_change(replicas, changes);
+        replicas_group_started(replicas);
+    }
+}
+
 void replicas_change(struct replicas *replicas, const struct image_changes *changes)
 {
+    assert(replicas->deferred_changes == NULL);
+    if (must_defer(replicas, changes)) {
+        replicas->deferred_changes = changes;
+        replicas->groups_starting++;
+        return;
+    }
     image_changes_apply(changes, &replicas->topics_by_name);
     image_changes_apply(changes, &replicas->topics_by_id);
     for (size_t i = 0; i < changes->count; i++) {
@@ -378,6 +420,7 @@ static void checkpoint_due(struct replicas *replicas, uint64_t now_ms)
 
 void replicas_tick(struct replicas *replicas, uint64_t now_ms)
 {
+    apply_deferred_changes(replicas);
     replicas_raft_tick(replicas, now_ms);
     admission_tick(replicas, now_ms);
     awaited_tick(replicas, now_ms);

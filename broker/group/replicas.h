@@ -29,6 +29,7 @@
 enum { REPLICAS_STEP_DEPTH = 8 };
 
 struct awaited;
+struct broker;
 struct metadata_update;
 
 /* Lines that would come for each of many groups at once: of each kind one a second is enough. */
@@ -83,9 +84,14 @@ struct replicas {
     uint64_t next_retention_ms;
     struct awaited *awaited;          /* broker/group/awaited.h */
     struct metadata_update *update;   /* is here until groups_starting is 0 again */
+    const struct image_changes *deferred_changes; /* of that update; see replicas_change */
     unsigned groups_starting;         /* not leading yet, or not yet out of the way when deleted */
     unsigned checkpoints_pending;
 };
+
+/* The file descriptors that logs may hold: the shards' caches, and an eighth of the process's
+ * limit (at most 2048) for log writes and Fetch responses. */
+size_t replicas_max_open_files(const struct broker *broker);
 
 /* Starts empty; of the cluster it knows this node (broker->self). */
 void replicas_open(struct replicas *replicas, struct shard *shard, struct log_writer *writer,
@@ -116,7 +122,9 @@ void replicas_each_topic(struct replicas *replicas,
                          void (*each)(void *context, struct topic_image *topic), void *context);
 
 /* Topics were added, changed or removed: brings the indexes up to date, opens the groups that
- * belong to this shard, ends those of topics that are gone and removes their data. */
+ * belong to this shard, ends those of topics that are gone and removes their data. If a new topic
+ * has the name of one that is still being removed, all of this is deferred until that is done; it
+ * counts in groups_starting, and `changes` must stay valid meanwhile. */
 void replicas_change(struct replicas *replicas, const struct image_changes *changes);
 
 /* For groups: enters and leaves the index; leads (or failed) for the first time. */

@@ -23,13 +23,13 @@ enum { HAND_OVER_EVERY_MS = 10 * 1000 };
 bool unread_at_opening(const struct group *group)
 {
     assert(group->raft == NULL);
-    return group->storage == STATUS_IO;
+    return group->storage == STATUS_IO || group->storage == STATUS_NO_FILES;
 }
 
 void unread_note(struct group *group, const struct group_start *start)
 {
     struct replicas *replicas = group->shard->replicas;
-    assert(group->storage == STATUS_IO && !list_contains(&group->unread));
+    assert(group->storage != STATUS_OK && !list_contains(&group->unread));
     group->is_unread = true;
     /* What it lacks, if it lacks something, is not known yet: the directory is not whole before. */
     atomic_fetch_add(&group->shard->broker->groups_catching_up, 1);

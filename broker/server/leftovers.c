@@ -29,13 +29,29 @@ struct discard {
     uint64_t *groups;            /* of each of them */
     size_t count;
     size_t capacity;
+    size_t renamed;              /* directories */
 };
 
-static void discard_partition(const struct broker *broker, const char *topic, int32_t partition)
+enum { MAX_LOGGED_PARTITIONS = 100 };
+
+static void discard_partition(struct discard *discard, const char *topic, int32_t partition)
 {
-    enum status status = log_dir_discard_partition(broker->log_dir, topic, partition);
-    log_info("storage", "%s-%d belongs to no topic of this node any more: %s", topic, partition,
-             status == STATUS_OK ? "it is removed" : status_text(status));
+    enum status status = log_dir_rename_discarded(discard->broker->log_dir, topic, partition);
+    if (status != STATUS_OK || ++discard->renamed <= MAX_LOGGED_PARTITIONS) {
+        log_info("storage", "%s-%d belongs to no topic of this node any more: %s", topic, partition,
+                 status == STATUS_OK ? "it is removed" : status_text(status));
+    }
+}
+
+static void sync_renames(const struct discard *discard)
+{
+    if (discard->renamed > MAX_LOGGED_PARTITIONS) {
+        log_info("storage", "Removing %zu stray logs in all.", discard->renamed);
+    }
+    if (discard->renamed > 0) {
+        enum status status = file_sync_directory(log_dir_path(discard->broker->log_dir));
+        (void)status; /* logged; the next start finds any directory that a crash brings back */
+    }
 }
 
 static void add_stray(struct discard *discard, const struct log_dir_partition *found,
@@ -65,7 +81,7 @@ static void check_partition(void *context, const struct log_dir_partition *found
     bool is_of_topic = topic != NULL && (uuid_is_zero(found->topic_id) ||
                                          uuid_equal(found->topic_id, topic->id));
     if (!is_of_topic || !topic_image_has(topic, found->partition)) {
-        discard_partition(discard->broker, found->topic, found->partition);
+        discard_partition(discard, found->topic, found->partition);
         return;
     }
     const struct partition_group *group = topic_image_group(topic, found->partition);
@@ -78,6 +94,7 @@ static void end(struct discard *discard)
 {
     void (*done)(void *context) = discard->done;
     void *context = discard->context;
+    sync_renames(discard);
     for (size_t i = 0; i < discard->count; i++) {
         free(discard->strays[i].topic);
     }
@@ -97,7 +114,7 @@ static void discard_strays(void *context, enum status status)
         if (!planted(PLANT_STRAYS_FIRST)) {
             boot_forget(&broker->boot, discard->groups[i]);
         }
-        discard_partition(broker, discard->strays[i].topic, discard->strays[i].partition);
+        discard_partition(discard, discard->strays[i].topic, discard->strays[i].partition);
     }
     end(discard);
 }

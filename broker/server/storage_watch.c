@@ -5,7 +5,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -17,8 +16,8 @@
 /* Free space that must be there before a full disk counts as recovered. */
 enum { RECOVERED_FREE_BYTES = 64 * 1024 * 1024 };
 
-/* Of the limit of open files: jobs that share a sync keep three open each, a quarter of all. */
-enum { GROUP_MOST = 4096, FILES_FOR_JOB = 12 };
+/* Max log writes that share one sync. */
+enum { GROUP_MOST = 4096 };
 
 struct failure_mail {
     struct mail mail;
@@ -39,6 +38,8 @@ static const char *advice(enum status status)
         return "Free some space: the broker goes on by itself when there is enough";
     case STATUS_READ_ONLY:
         return "Mount the file system writable: the broker goes on by itself";
+    case STATUS_NO_FILES:
+        return "Raise the limit on open files (ulimit -n)";
     default:
         return "Look at the disk and the kernel's log; the broker tries again by itself, and a "
                "restart is safe";
@@ -121,10 +122,8 @@ struct journal_handler storage_watch_handler(struct broker *broker)
 
 struct log_writer_settings storage_watch_writer(struct broker *broker)
 {
-    long files = sysconf(_SC_OPEN_MAX);
-    bool is_few = broker->threaded && files > 0 && files / FILES_FOR_JOB < GROUP_MOST;
     return (struct log_writer_settings){
-        .group_max = is_few ? (int)(files / FILES_FOR_JOB) + 1 : GROUP_MOST,
+        .group_max = GROUP_MOST, .max_open_files = replicas_max_open_files(broker),
         .threaded = true, .failed = tell_all, .context = broker};
 }
 

@@ -7,6 +7,11 @@
  * every write takes so many milliseconds; "STALL": none ends before the file is changed. Sockets
  * and logs are left alone: only calls on files whose path begins with DISK_FAULT_UNDER fail. Built
  * by the tests.
+ *
+ * "HOLD read" and "HOLD rename": blocking reads of .log files, or renames of deleted partitions, do
+ * not return before the trigger changes; the file TRIGGER.held shows that one waits. "EMFILE open":
+ * opening fails, with a third word as above. "SECTORS told" and "SECTORS untold": direct I/O needs
+ * 16 KiB alignment, and statx does or does not report that.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -22,6 +27,7 @@
 #include <unistd.h>
 
 enum what { WRITES, SYNCS, READS, SENDS };
+enum { LARGE_SECTOR = 16384 };
 
 struct trigger {
     int words;     /* 0: there is none */
@@ -45,6 +51,10 @@ static struct trigger read_trigger(void)
 /* Reads never wait, and fail only when they are meant. */
 static int is_meant(const struct trigger *trigger, enum what what)
 {
+    if (strcmp(trigger->name, "HOLD") == 0 || strcmp(trigger->name, "EMFILE") == 0
+        || strcmp(trigger->name, "SECTORS") == 0) {
+        return 0;
+    }
     int reads = strcmp(trigger->only, "read") == 0;
     int sends = strcmp(trigger->only, "send") == 0;
     switch (what) {
@@ -86,6 +96,32 @@ static int is_under(const char *path)
     return under != NULL && strncmp(path, under, strlen(under)) == 0;
 }
 
+static int is_set(const char *name, const char *only)
+{
+    struct trigger trigger = read_trigger();
+    return strcmp(trigger.name, name) == 0 && (only == NULL || strcmp(trigger.only, only) == 0);
+}
+
+static void hold(const char *only)
+{
+    char mark[4096];
+    if (is_set("HOLD", only)) {
+        snprintf(mark, sizeof mark, "%s.held", getenv("DISK_FAULT"));
+        close(creat(mark, 0644));
+    }
+    while (is_set("HOLD", only)) {
+        usleep(5000);
+    }
+}
+
+static int is_misaligned(int fd, off64_t at, size_t count)
+{
+    int misaligned = (fcntl(fd, F_GETFL) & O_DIRECT) != 0 && is_set("SECTORS", NULL)
+        && (at % LARGE_SECTOR != 0 || count % LARGE_SECTOR != 0);
+    errno = misaligned ? EINVAL : errno;
+    return misaligned;
+}
+
 static int fails(int fd, enum what what)
 {
     int saved = errno;
@@ -106,10 +142,9 @@ static int fails(int fd, enum what what)
     type name parameters { return fails(fd, what) ? -1 : REAL(name) arguments; }
 
 SHIM(ssize_t, write, WRITES, (int fd, const void *data, size_t count), (fd, data, count))
-SHIM(ssize_t, pwritev64, WRITES, (int fd, const struct iovec *parts, int count, off64_t at),
-     (fd, parts, count, at))
-SHIM(ssize_t, pread64, READS, (int fd, void *data, size_t count, off64_t at),
-     (fd, data, count, at))
+SHIM(ssize_t, preadv64v2, READS,
+     (int fd, const struct iovec *parts, int count, off64_t at, int flags),
+     (fd, parts, count, at, flags))
 SHIM(ssize_t, sendfile, SENDS, (int to, int fd, off_t *at, size_t count), (to, fd, at, count))
 SHIM(ssize_t, sendfile64, SENDS, (int to, int fd, off64_t *at, size_t count), (to, fd, at, count))
 SHIM(int, fsync, SYNCS, (int fd), (fd))
@@ -118,6 +153,42 @@ SHIM(int, ftruncate64, WRITES, (int fd, off64_t size), (fd, size))
 SHIM(int, fallocate64, WRITES, (int fd, int mode, off64_t at, off64_t length),
      (fd, mode, at, length))
 
+ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t at)
+{
+    int rejected = fails(fd, WRITES) || is_misaligned(fd, at, parts[0].iov_len);
+    return rejected ? -1 : REAL(pwritev64)(fd, parts, count, at);
+}
+
+ssize_t pread64(int fd, void *data, size_t count, off64_t at)
+{
+    char link[64], path[4096] = "";
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    if (readlink(link, path, sizeof path - 1) > 0 && is_under(path) && strstr(path, ".log")) {
+        hold("read");
+    }
+    int rejected = fails(fd, READS) || is_misaligned(fd, at, count);
+    return rejected ? -1 : REAL(pread64)(fd, data, count, at);
+}
+
+int statx(int fd, const char *path, int flags, unsigned mask, struct statx *info)
+{
+    int result = REAL(statx)(fd, path, flags, mask, info);
+    if (result == 0 && is_set("SECTORS", "told")) {
+        info->stx_mask |= STATX_DIOALIGN;
+        info->stx_dio_mem_align = 512;
+        info->stx_dio_offset_align = LARGE_SECTOR;
+    }
+    return result;
+}
+
+int rename(const char *from, const char *to)
+{
+    if (is_under(to) && strstr(to, "-delete") != NULL) {
+        hold("rename");
+    }
+    return REAL(rename)(from, to);
+}
+
 int open64(const char *path, int flags, ...)
 {
     va_list rest;
@@ -125,6 +196,9 @@ int open64(const char *path, int flags, ...)
     mode_t mode = flags & (O_CREAT | O_TMPFILE) ? va_arg(rest, mode_t) : 0;
     va_end(rest);
     int fault = (flags & O_CREAT) != 0 && is_under(path) ? fault_of(WRITES, path) : 0;
+    if (is_under(path) && is_set("EMFILE", NULL) && strstr(path, read_trigger().part) != NULL) {
+        fault = EMFILE;
+    }
     if (fault != 0) {
         errno = fault;
         return -1;

@@ -17,7 +17,11 @@ struct file {
     unsigned flags;
     bool locks;
     struct sim_inode *inode;
+    char path[];
 };
+
+/* One in so many probes of the page cache is a miss. */
+enum { CACHE_MISS_ONE_IN = 8 };
 
 static bool is_dead(const struct file *file)
 {
@@ -58,9 +62,23 @@ enum status file_open(const char *path, unsigned flags, struct file **file)
         sim_inode_resize(inode, 0);
     }
     inode->references++;
-    *file = memory_new_zero(1, sizeof **file);
+    *file = memory_new_zero(1, sizeof **file + strlen(path) + 1);
     **file = (struct file){1, sim_disk->incarnation, flags, false, inode};
+    memcpy((*file)->path, path, strlen(path) + 1);
     return STATUS_OK;
+}
+
+/* The simulated disk has no limit on open files. */
+void file_count_in(struct file *file, atomic_size_t *counter)
+{
+    (void)file;
+    (void)counter;
+}
+
+void file_on_no_descriptors(bool (*should_retry)(void *context), void *context)
+{
+    (void)should_retry;
+    (void)context;
 }
 
 struct file *file_ref(struct file *file)
@@ -87,8 +105,7 @@ void file_unref(struct file *file)
 
 const char *file_path(const struct file *file)
 {
-    (void)file;
-    return "a simulated file";
+    return file->path;
 }
 
 int file_descriptor(const struct file *file)
@@ -122,6 +139,24 @@ enum status file_read(struct file *file, uint64_t position, void *bytes, size_t 
         sim_image_get(seen, position, bytes, *got);
     }
     return STATUS_OK;
+}
+
+bool file_is_cached(struct file *file, uint64_t position, size_t length)
+{
+    return !is_unreadable(file, position, length) && sim_disk_random(CACHE_MISS_ONE_IN) != 0;
+}
+
+enum status file_read_cached(struct file *file, uint64_t position, void *bytes, size_t length,
+    size_t *got)
+{
+    return file_is_cached(file, position, length) ? file_read(file, position, bytes, length, got)
+                                                  : STATUS_BUSY;
+}
+
+enum status file_load(struct file *file, uint64_t position, size_t length, size_t readahead_bytes)
+{
+    (void)readahead_bytes;
+    return is_dead(file) || is_unreadable(file, position, length) ? STATUS_IO : STATUS_OK;
 }
 
 static void put(struct file *file, uint64_t position, const uint8_t *bytes, uint64_t length)

@@ -1,0 +1,100 @@
+/* A FIFO queue under one mutex. A thread is added when more jobs wait than threads are idle. */
+#include "storage/log_read_pool.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+
+struct log_read_pool {
+    pthread_mutex_t lock;
+    pthread_cond_t wake;
+    struct list queue;
+    size_t job_count; /* queued or running */
+    size_t thread_count;
+    bool is_stopping;
+    void (*finish)(struct log_job *job, enum status status);
+    pthread_t threads[LOG_READ_POOL_MAX_THREADS];
+};
+
+static void *reader_main(void *context)
+{
+    struct log_read_pool *pool = context;
+    pthread_setname_np(pthread_self(), "log-reader");
+    pthread_mutex_lock(&pool->lock);
+    while (!pool->is_stopping) {
+        struct list_link *link = list_pop_front(&pool->queue);
+        if (link == NULL) {
+            pthread_cond_wait(&pool->wake, &pool->lock);
+            continue;
+        }
+        pthread_mutex_unlock(&pool->lock);
+        struct log_job *job = container_of(link, struct log_job, link);
+        enum status status = job->run(job);
+        pthread_mutex_lock(&pool->lock);
+        assert(pool->job_count > 0);
+        pool->job_count--;
+        pthread_mutex_unlock(&pool->lock);
+        pool->finish(job, status);
+        pthread_mutex_lock(&pool->lock);
+    }
+    pthread_mutex_unlock(&pool->lock);
+    return NULL;
+}
+
+struct log_read_pool *log_read_pool_new(void (*finish)(struct log_job *job, enum status status))
+{
+    assert(finish != NULL);
+    struct log_read_pool *pool = memory_new_zero(1, sizeof *pool);
+    pthread_mutex_init(&pool->lock, NULL);
+    pthread_cond_init(&pool->wake, NULL);
+    list_init(&pool->queue);
+    pool->finish = finish;
+    return pool;
+}
+
+bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job)
+{
+    assert(job->run != NULL && !list_contains(&job->link));
+    pthread_mutex_lock(&pool->lock);
+    size_t count = pool->thread_count;
+    if (!pool->is_stopping && pool->job_count >= count && count < LOG_READ_POOL_MAX_THREADS &&
+        pthread_create(&pool->threads[count], NULL, reader_main, pool) == 0) {
+        pool->thread_count++;
+    }
+    bool is_accepted = !pool->is_stopping && pool->thread_count > 0;
+    if (is_accepted) {
+        list_push_back(&pool->queue, &job->link);
+        pool->job_count++;
+        pthread_cond_signal(&pool->wake);
+    }
+    pthread_mutex_unlock(&pool->lock);
+    return is_accepted;
+}
+
+void log_read_pool_stop(struct log_read_pool *pool)
+{
+    pthread_mutex_lock(&pool->lock);
+    size_t count = pool->thread_count;
+    pool->thread_count = 0;
+    pool->is_stopping = true;
+    pthread_cond_broadcast(&pool->wake);
+    pthread_mutex_unlock(&pool->lock);
+    for (size_t i = 0; i < count; i++) {
+        pthread_join(pool->threads[i], NULL);
+    }
+    struct list_link *link;
+    while ((link = list_pop_front(&pool->queue)) != NULL) {
+        pool->job_count--;
+        pool->finish(container_of(link, struct log_job, link), STATUS_CLOSED);
+    }
+}
+
+void log_read_pool_free(struct log_read_pool *pool)
+{
+    assert(pool->thread_count == 0 && pool->job_count == 0);
+    pthread_cond_destroy(&pool->wake);
+    pthread_mutex_destroy(&pool->lock);
+    free(pool);
+}

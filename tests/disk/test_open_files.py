@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Many more partitions than file descriptors: writing, recovery, checkpoints, Fetch and shutdown
+stay inside the limit, and running out of descriptors is not a disk failure.
+"""
+
+import os
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+from account import log_says
+from client import NONE, STORAGE_ERROR, Client, batch, read_batches, wait_for
+from faulty import Faulty
+from ottla import Broker
+
+CHUNK = 2000
+
+
+def log_of(broker):
+    with open(broker.log_path, errors="replace") as log:
+        return log.read()
+
+
+def chunks():
+    count = OPTIONS.partitions
+    return [range(first, min(first + CHUNK, count)) for first in range(0, count, CHUNK)]
+
+
+def produce_to_all(broker):
+    data = batch([b"x"])
+    with Client(broker.port, 300) as client:
+        for chunk in chunks():
+            parts = [{"index": partition, "records": data} for partition in chunk]
+            topics = [{"name": "t", "partitionData": parts}]
+            response = client.call("Produce", 7, acks=-1, timeoutMs=300000, topicData=topics)
+            errors = {part["errorCode"] for part in response["responses"][0]["partitionResponses"]}
+            assert errors == {NONE}, errors
+
+
+def check_all(broker, end_offset):
+    with Client(broker.port, 300) as client:
+        for chunk in chunks():
+            for name, part in client.fetch_many([("t", p, 0) for p in chunk]).items():
+                assert (part.error, part.high_watermark) == (NONE, end_offset), (name, part)
+                assert read_batches(part.records), name
+
+
+def test_more_partitions_than_descriptors():
+    settings = {"ottla.shards": 2, "checkpoint.interval.ms": 3600000}
+    broker = Broker(settings, prefix=["prlimit", "--nofile=%d" % OPTIONS.files])
+    broker.start_timeout_s = broker.stop_timeout_s = 60 + OPTIONS.partitions // 100
+    with broker:
+        with Client(broker.port, 300) as client:
+            client.create_topic("t", OPTIONS.partitions)
+        produce_to_all(broker)
+        broker.kill9()
+        broker.start()
+        check_all(broker, 1)
+        produce_to_all(broker)
+        broker.restart()
+        check_all(broker, 2)
+        broker.stop()
+        errors = [line for line in log_of(broker).splitlines() if " ERROR " in line]
+        assert not errors and "Out of file descriptors" not in log_of(broker), errors[:3]
+
+
+def test_writes_wait_for_a_descriptor():
+    with Faulty({"checkpoint.interval.ms": 1000}) as broker, Client(broker.port) as client:
+        client.create_topic("t")
+        broker.fault("EMFILE open")
+        assert client.produce("t", 0, batch([b"a"])) == (NONE, 0)
+        log_says(broker, "WARN", "Out of file descriptors")
+        assert client.produce("t", 0, batch([b"b"])) == (NONE, 1)
+        broker.heal()
+        segment = broker.data_dir + "/t-0/00000000000000000000.log"
+        size = 2 * len(batch([b"a"]))
+        wait_for("the log", lambda: os.path.exists(segment) and os.path.getsize(segment) == size)
+        assert " ERROR " not in log_of(broker), log_of(broker)
+
+
+def test_a_log_that_finds_no_descriptor_is_opened_later():
+    with Faulty() as broker:
+        with Client(broker.port) as client:
+            client.create_topic("t")
+            assert client.produce("t", 0, batch([b"a"])) == (NONE, 0)
+        broker.stop()
+        broker.fault("EMFILE open /groups/1/")
+        broker.start()
+        with Client(broker.port) as client:
+            assert client.fetch("t", 0, 0).error == STORAGE_ERROR
+            broker.heal()
+            wait_for("t-0 is online", lambda: client.fetch("t", 0, 0).high_watermark == 1)
+        assert "corrupt" not in log_of(broker), log_of(broker)
+
+
+OPTIONS = None
+if __name__ == "__main__":
+    SIZES = [("--partitions", int, 2000, "of the topic"), ("--files", int, 256, "ulimit -n")]
+    cases.main("disk", globals(), SIZES)
