@@ -79,6 +79,10 @@ static bool remove_entry(void *context, const char *name, bool is_directory)
 {
     struct removal *removal = context;
     char path[FILE_PATH_MAX];
+    if (strlen(removal->path) + 1 + strlen(name) >= sizeof path) {
+        removal->status = STATUS_LIMIT;
+        return true;
+    }
     join(path, removal->path, "/", name);
     enum status status = is_directory ? file_remove_tree(path) : file_remove(path);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND && removal->status == STATUS_OK) {

@@ -216,7 +216,10 @@ enum status checkpoint_read(const char *groups_directory, uint64_t group,
     if (status != STATUS_OK) {
         checkpoint_free(checkpoint);
     }
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+    if (status == STATUS_UNSUPPORTED) {
+        log_error("checkpoint", "%s has a version that is not supported; this build reads version "
+            "%d.", path, CHECKPOINT_VERSION);
+    } else if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
         log_warn("checkpoint", "%s: %s", path, status_text(status));
     }
     buffer_free(&text);

@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/log.h"
@@ -222,7 +223,11 @@ enum status journal_open(const struct journal_settings *settings,
     journal->last_write_ms = journal->now_ms;
     if (settings->threaded) {
         int error = pthread_create(&journal->thread, NULL, writer_main, journal);
-        assert(error == 0);
+        if (error != 0) {
+            log_error("journal", "Cannot start the journal's thread: %s.", strerror(error));
+            free_journal(journal);
+            return STATUS_LIMIT;
+        }
     }
     *result = journal;
     return STATUS_OK;

@@ -138,7 +138,8 @@ struct journal_stats {
 };
 
 /* Opens or makes the journal, replays what it holds and starts the writer. The settings are copied.
- * Errors: as io/file.h; STATUS_UNSUPPORTED for a newer format. Damage is no error. */
+ * Errors: as io/file.h; STATUS_UNSUPPORTED for a newer format. Damage is no error, unless a file is
+ * missing and no frame is left whole (STATUS_CORRUPT). */
 MUST_USE enum status journal_open(const struct journal_settings *settings,
     const struct journal_handler *handler, struct journal **journal);
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "io/file_whole.h"
 #include "storage/journal_ring.h"
@@ -98,6 +99,9 @@ bool journal_reader_find(struct journal_reader *reader, uint64_t position, uint6
             continue;
         }
         if (found->header.version != JOURNAL_FORMAT_VERSION) {
+            log_error("journal", "%s has format version %u, which is not supported; this build "
+                "reads version %d.", file_path(reader->file), (unsigned)found->header.version,
+                JOURNAL_FORMAT_VERSION);
             reader->status = STATUS_UNSUPPORTED;
             return false;
         }

@@ -411,6 +411,9 @@ static enum status settle(struct scan *scan)
     struct journal_ring *ring = scan->ring;
     struct journal_file *tail = journal_ring_find(ring, scan->tail_generation);
     enum status status = STATUS_OK;
+    if (tail == NULL) {
+        return STATUS_CORRUPT; /* the missing file was reported, and no whole frame follows it */
+    }
     for (uint32_t i = 0; i < ring->file_count && status == STATUS_OK; i++) {
         struct journal_file *file = &ring->files[i];
         if (file->file != NULL && file->generation > scan->tail_generation) {
@@ -418,18 +421,15 @@ static enum status settle(struct scan *scan)
             file->generation = 0;
         }
     }
-    if (status == STATUS_OK && tail != NULL) {
+    if (status == STATUS_OK) {
         status = erase_behind(scan, tail, scan->tail_position);
     }
     ring->generation = scan->tail_generation;
     ring->oldest = scan->end.oldest < ring->generation ? scan->end.oldest : ring->generation;
     ring->durable_oldest = ring->oldest;
-    if (tail != NULL) {
-        ring->current = tail->number;
-        ring->position = scan->tail_position;
-        tail->filled_bytes = tail->filled_bytes < ring->position ? ring->position
-                                                                 : tail->filled_bytes;
-    }
+    ring->current = tail->number;
+    ring->position = scan->tail_position;
+    tail->filled_bytes = tail->filled_bytes < ring->position ? ring->position : tail->filled_bytes;
     return status;
 }
 

@@ -222,8 +222,13 @@ enum status kept_records_read(const char *groups_directory, uint64_t group,
         status = take(block, group, kept);
     }
     block_unref(block);
-    if (status != STATUS_OK) {
+    if (status == STATUS_UNSUPPORTED) {
+        log_error("group", "%s has a version that is not supported; this build reads version %d.",
+            path, VERSION);
+    } else if (status != STATUS_OK) {
         log_warn("group", "%s: %s", path, status_text(status));
+    }
+    if (status != STATUS_OK) {
         kept_records_free(kept);
     }
     return status;

@@ -146,10 +146,11 @@ enum status log_epochs_load(struct log_epochs *epochs, struct view text)
 {
     log_epochs_free(epochs);
     char *copy = view_copy_text(text);
+    bool is_newer = strtol(copy, NULL, 10) > 0;
     bool good = load_lines(epochs, copy);
     free(copy);
     if (!good) {
         log_epochs_free(epochs);
     }
-    return good ? STATUS_OK : STATUS_CORRUPT;
+    return good ? STATUS_OK : is_newer ? STATUS_UNSUPPORTED : STATUS_CORRUPT;
 }

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "storage/log_content.h"
+#include "storage/log_dir.h"
 #include "storage/log_recover.h"
 
 enum { SMALL_FILE_MAX = 64 * 1024 * 1024 };
@@ -51,6 +52,12 @@ static void sort_offsets(struct offsets *offsets)
     if (offsets->count > 1) {
         qsort(offsets->values, offsets->count, sizeof(int64_t), compare_offsets);
     }
+}
+
+/* Whether a file could not be read for now, which says nothing about its content. */
+static bool is_transient(enum status status)
+{
+    return status == STATUS_IO || status == STATUS_NO_FILES;
 }
 
 static bool ends_with(const char *name, const char *suffix)
@@ -114,6 +121,18 @@ static bool parse_metadata(struct view bytes, struct uuid *topic_id)
     return good;
 }
 
+/* A torn file, which lacks the first line, has no version to judge. */
+static bool is_newer_metadata(const char *path, struct view bytes)
+{
+    static const char prefix[] = "version: ";
+    char *text = view_copy_text(bytes);
+    bool has_version = strncmp(text, prefix, strlen(prefix)) == 0
+        && strspn(text + strlen(prefix), "0123456789") > 0;
+    bool is_newer = has_version && !log_dir_check_version(path, text, 0);
+    free(text);
+    return is_newer;
+}
+
 /* Compares the topic id in partition.metadata with the one expected. A file that has none counts as
  * missing: it is written again. */
 static enum status check_metadata(const struct partition_log *log, struct listing *listing)
@@ -123,7 +142,9 @@ static enum status check_metadata(const struct partition_log *log, struct listin
     struct uuid topic_id;
     snprintf(path, sizeof path, "%.4000s/partition.metadata", listing->directory);
     enum status status = file_read_whole(path, SMALL_FILE_MAX, &text);
-    if (status == STATUS_OK && !parse_metadata(buffer_view(&text), &topic_id)) {
+    if (status == STATUS_OK && is_newer_metadata(path, buffer_view(&text))) {
+        status = STATUS_UNSUPPORTED;
+    } else if (status == STATUS_OK && !parse_metadata(buffer_view(&text), &topic_id)) {
         log_warn("log", "%s names no topic id and is written again", path);
         listing->has_metadata = false;
     } else if (status == STATUS_OK && !uuid_equal(topic_id, log->identity.topic_id)
@@ -146,9 +167,13 @@ static enum status load_epochs(struct partition_log *log, const struct listing *
     if (status == STATUS_OK) {
         status = log_epochs_load(&log->content->epochs, buffer_view(&text));
     }
+    if (status == STATUS_UNSUPPORTED) {
+        log_error("log", "%s has a version that is not supported; this build reads version 0. "
+            "Rebuilding the leader epochs from the log.", path);
+    }
     buffer_free(&text);
     *loaded = status == STATUS_OK;
-    return status == STATUS_IO ? status : STATUS_OK;
+    return is_transient(status) ? status : STATUS_OK;
 }
 
 static enum status load_snapshot_at(struct partition_log *log, const struct listing *listing,
@@ -162,7 +187,10 @@ static enum status load_snapshot_at(struct partition_log *log, const struct list
         status = producer_state_load(partition_log_producers(log), buffer_view(&bytes));
     }
     buffer_free(&bytes);
-    if (status != STATUS_OK && status != STATUS_IO) {
+    if (status == STATUS_UNSUPPORTED) {
+        log_error("log", "%s has a version that is not supported; this build reads version 1. "
+            "Rebuilding the producer state from the log.", path);
+    } else if (status != STATUS_OK && !is_transient(status)) {
         log_warn("log", "%s: broken, the log is read instead", path);
     }
     return status;
@@ -177,7 +205,7 @@ static enum status load_snapshot(struct partition_log *log, const struct listing
     const struct offsets *snapshots = &listing->snapshots;
     enum status status = STATUS_NOT_FOUND;
     *found = -1;
-    for (size_t i = snapshots->count; i > 0 && *found < 0 && status != STATUS_IO; i--) {
+    for (size_t i = snapshots->count; i > 0 && *found < 0 && !is_transient(status); i--) {
         if (snapshots->values[i - 1] <= recovery_point) {
             status = load_snapshot_at(log, listing, snapshots->values[i - 1]);
             *found = status == STATUS_OK ? snapshots->values[i - 1] : -1;
@@ -189,7 +217,7 @@ static enum status load_snapshot(struct partition_log *log, const struct listing
         *found = status == STATUS_OK ? snapshots->values[0] : -1;
         *broken = status != STATUS_OK;
     }
-    return status == STATUS_IO ? status : STATUS_OK;
+    return is_transient(status) ? status : STATUS_OK;
 }
 
 /* Those below the first segment are from before the log began anew, with producers of then. */

@@ -254,7 +254,8 @@ static enum status check_batch(struct log_recover *recover, const struct log_seg
     if (status != STATUS_OK) {
         return status;
     }
-    if (header->base_offset < segment->base_offset || !offsets_fit(recover, segment, header)) {
+    if (header->base_offset < segment->base_offset || !offsets_fit(recover, segment, header)
+        || scan->position + batch_size_bytes(header) > INT32_MAX) {
         return STATUS_INVALID;
     }
     if (header->base_offset < recover->recovery_point) {
@@ -357,6 +358,10 @@ static enum status scan_batches(struct log_recover *recover, struct log_segment 
     while ((status = check_batch(recover, segment, &scan, &header)) == STATUS_OK) {
         take_batch(recover, segment, scan.position, &header);
         log_scan_skip(&scan, &header);
+    }
+    if (status == STATUS_UNSUPPORTED) {
+        log_error("log", "%s has a batch at position %" PRIu64 " whose magic is not supported; this"
+            " build reads magic %d.", file_path(held), scan.position, BATCH_MAGIC);
     }
     if (status != STATUS_IO) {
         status = settle_end(recover, segment, held, scan.position, is_last, result);

@@ -66,7 +66,8 @@ bool log_file_offset(const char *name, const char *suffix, int64_t *offset)
         return false;
     }
     long long value = strtoll(name, &end, 10);
-    if (end != name + 20 || *end != '.' || strcmp(end + 1, suffix) != 0 || value < 0) {
+    if (end != name + 20 || *end != '.' || strcmp(end + 1, suffix) != 0
+        || value > INT64_MAX - INT32_MAX) {
         return false;
     }
     *offset = value;
@@ -415,7 +416,9 @@ enum status partition_log_append(struct partition_log *log, struct slice batch, 
         return status;
     }
     status = batch_read_header(slice_view(batch), &header);
-    assert(status == STATUS_OK && batch_size_bytes(&header) == batch.length);
+    if (status != STATUS_OK || batch_size_bytes(&header) != batch.length) {
+        return STATUS_CORRUPT;
+    }
     if (header.base_offset < log->next_offset) {
         return STATUS_OUT_OF_RANGE;
     }

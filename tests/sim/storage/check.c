@@ -367,8 +367,8 @@ static bool open_log(struct world *world, unsigned number, unsigned i,
     enum status status = partition_log_open(world->shard, &identity, &world->log_settings,
         &recovery, &partition->log, &damage);
     world_require(world, status == STATUS_OK || sim_disk_crashed()
-        || (world->tampered && status == STATUS_INVALID), "partition_log_open: %s",
-        status_text(status));
+        || (world->tampered && (status == STATUS_INVALID || status == STATUS_UNSUPPORTED)),
+        "partition_log_open: %s", status_text(status));
     if (status != STATUS_OK) {
         partition->log = NULL;
         return false;
