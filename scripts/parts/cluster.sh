@@ -33,7 +33,7 @@ write_properties() {
 node.id=$1
 cluster.id=$4
 controller.quorum.voters=$5
-listeners=PLAINTEXT://127.0.0.1:$2,CONTROLLER://127.0.0.1:$3
+listeners=PLAINTEXT://localhost:$2,CONTROLLER://127.0.0.1:$3
 log.dirs=$PWD/data/$1
 default.replication.factor=3
 min.insync.replicas=2
@@ -54,7 +54,7 @@ stop_all() {
 
 # run_cluster NODES PORT [SERVER ARGUMENTS..]: starts them, waits, stops all on Ctrl-C.
 run_cluster() {
-  local nodes=$1 plan=data/cluster id voters="" bootstrap="" node port controller pids=() ports=()
+  local nodes=$1 plan=data/cluster id voters="" bootstrap="" node port controller pids=() ports=() bound=()
   mkdir -p data
   [ -e "$plan" ] || write_plan "$nodes" "$2" "$plan"
   shift 2
@@ -75,12 +75,15 @@ run_cluster() {
   for ((node = 1; node <= nodes; node++)); do
     if port=$(wait_listening "${pids[node - 1]}" "${ports[node - 1]}"); then
       bootstrap+=${bootstrap:+,}127.0.0.1:$port
+      bound+=("$port")
     else
       say "broker $node did not start; the end of $PWD/data/$node/ottla.log:"
       tail -n 3 "data/$node/ottla.log" >&2
     fi
   done
   [ -n "$bootstrap" ] || die "no broker started"
+  wait_brokers "${#bound[@]}" "${bound[@]}" ||
+    say "not all brokers have joined the cluster yet: see $PWD/data/*/ottla.log"
   cat >&2 <<HELP
 
 $nodes brokers make cluster $id; data and logs in $PWD/data/1 to $nodes; Ctrl-C stops them.

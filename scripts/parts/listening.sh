@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Finds out when a broker has bound its port, for the banner of scripts/run. Sourced, not run.
+# Finds out when a broker is ready, for the banner of scripts/run. Sourced, not run.
 
 # listening_ports PID: the TCP ports on which this process listens, one a line.
 listening_ports() {
@@ -23,10 +23,26 @@ wait_listening() {
   return 1
 }
 
-# responds PORT: sends ApiVersions v0 to the port and waits for the response. Fails if the broker
-# ends instead: it binds its port before it opens its data.
-responds() (
-  exec 2>/dev/null 3<>"/dev/tcp/127.0.0.1/$1" || exit 1
-  printf '\x00\x00\x00\x0a\x00\x12\x00\x00\x00\x00\x00\x01\xff\xff' >&3
-  [ "$(head -c 4 <&3 | wc -c)" = 4 ]
-)
+# broker_count PORT [TIMEOUT_SECONDS]: the number of brokers in the response to Metadata v1. Prints 0
+# without a response: a broker binds its port before it opens its data, and may still fail.
+broker_count() {
+  local count
+  count=$(
+    exec 2>/dev/null 3<>"/dev/tcp/127.0.0.1/$1" || exit
+    printf '\x00\x00\x00\x0e\x00\x03\x00\x01\x00\x00\x00\x01\xff\xff\x00\x00\x00\x00' >&3
+    timeout --foreground "${2:-0}" od -An -j8 -N4 -tu4 --endian=big <&3
+  ) 2>/dev/null || true
+  echo $((count))
+}
+
+# wait_brokers COUNT PORT..: waits until each of these brokers reports at least so many brokers, so
+# that a topic with that replication factor can be created. Fails after about 30 s.
+wait_brokers() {
+  local port end=$((SECONDS + 30))
+  for port in "${@:2}"; do
+    until [ "$(broker_count "$port" 1)" -ge "$1" ]; do
+      [ "$SECONDS" -lt "$end" ] || return 1
+      sleep 0.05
+    done
+  done
+}

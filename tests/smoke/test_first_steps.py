@@ -15,7 +15,7 @@ import tempfile
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-from client import wait_for
+from client import Client, wait_for
 from kcat import kcat, require
 from leash import on_leash
 from ottla import TOP, free_ports
@@ -46,15 +46,17 @@ class Run:
         return self.log.read()
 
     def banner(self):
-        """Waits for the banner and returns its bootstrap servers, which must be bound by then."""
+        """Waits for the banner and returns its bootstrap servers, which must be ready by then."""
         def printed():
             assert self.process.poll() is None, self.output()
             return BANNER.search(self.output())
 
         bootstrap = wait_for("the banner", printed, TIMEOUT_S, 0.001)[1]
-        for server in bootstrap.split(","):
-            host, port = server.split(":")
-            socket.create_connection((host, int(port)), 10).close()
+        servers = [server.split(":") for server in bootstrap.split(",")]
+        for host, port in servers:
+            with Client(int(port), host=host) as client:
+                brokers = client.call("Metadata", 1, topics=[])["brokers"]
+            assert len(brokers) == len(servers), brokers
         return bootstrap
 
     def failure(self):
@@ -81,6 +83,14 @@ def readme_steps():
             [line for line in lines if not line.startswith("$ ")])
 
 
+def has_ipv6():
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        return False
+    return True
+
+
 def follow_readme(*words):
     commands, expected = readme_steps()
     assert commands and expected
@@ -91,6 +101,9 @@ def follow_readme(*words):
         done = subprocess.run(["bash", "-e", "-o", "pipefail", "-c", script], capture_output=True,
                               text=True, stdin=subprocess.DEVNULL, timeout=60)
         assert (done.returncode, done.stdout.splitlines(), done.stderr) == (0, expected, ""), done
+        if has_ipv6():  # localhost is ::1 too on most machines
+            got = kcat(f"[::1]:{port}", "-C", "-t", "greetings", "-e", "-q", "-K:")
+            assert got == expected, got
 
 
 def test_readme_on_one_node():
