@@ -276,6 +276,11 @@ static enum status join_ids(struct config *config, char *why)
                  VIEW_PRINT(node_id), VIEW_PRINT(broker_id));
         return STATUS_INVALID;
     }
+    if (broker && broker_id.length > 0 && broker_id.data[0] == '-') {
+        snprintf(why, CONFIG_WHY_BYTES, "broker.id %.*s must not be negative",
+                 VIEW_PRINT(broker_id));
+        return STATUS_INVALID;
+    }
     enum config_key from = broker && !node ? CONFIG_BROKER_ID : CONFIG_NODE_ID;
     enum config_key to = broker && !node ? CONFIG_NODE_ID : CONFIG_BROKER_ID;
     config->values[to].text = config->values[from].text;

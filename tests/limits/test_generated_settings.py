@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 import cases
 import toolchains
 from client import LOST, Client, batch, wait_for
-from cluster import new_cluster_id
+from cluster import Cluster, new_cluster_id
 from ottla import TOP, Broker, answers, free_port
 
 FULL = os.environ.get("OTTLA_TIER") == "full"
@@ -31,6 +31,7 @@ SANITIZERS = {
 WILDCARDS = ("", "0.0.0.0", "::")
 COORDINATOR_NOT_AVAILABLE = 15
 PARTITIONS = 3
+QUICK_GROUPS = {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1}
 MIB = 1 << 20
 # Values that people write, round in decimal or in binary.
 SIZES = {
@@ -45,6 +46,17 @@ SIZES = {
     "ottla.memory.bytes": (0, 100_000_000, 1_000_000_000),
     "ottla.shards": (1, 2, 3),
 }
+# Numeric keys that only a cluster uses.
+CLUSTER_KEYS = (
+    "broker.session.timeout.ms",
+    "leader.imbalance.check.interval.seconds",
+    "metadata.log.max.record.bytes.between.snapshots",
+    "ottla.elections.max",
+    "ottla.node.silent.ms",
+    "ottla.replica.linger.ms",
+    "ottla.stopped.disconnect.ms",
+    "replica.lag.time.max.ms",
+)
 
 
 def has_ipv6():
@@ -334,11 +346,10 @@ def test_edge_values_do_not_crash():
     values = list(edge_values())
     if not FULL:
         values = next(generators("edge", 1, 1)).sample(values, 12)
-    quick = {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1}
     for key, value in values:
         print(f"{key}={value}")
         with ExitStack() as stack:
-            broker = Broker({**quick, key: value}, env=SANITIZERS)
+            broker = Broker({**QUICK_GROUPS, key: value}, env=SANITIZERS)
             stack.callback(broker.close)
             broker.spawn()
             wait_for(
@@ -351,6 +362,19 @@ def test_edge_values_do_not_crash():
                 broker.stop()
             else:
                 assert key in exit_line(broker), broker.log_tail()
+    return f"{len(values)} values"
+
+
+def test_edge_values_do_not_crash_a_cluster():
+    values = [(key, value) for key, value in edge_values() if key in CLUSTER_KEYS]
+    if not FULL:
+        values = next(generators("cluster edge", 1, 1)).sample(values, 2)
+    for key, value in values:
+        print(f"{key}={value}")
+        settings = {**QUICK_GROUPS, "default.replication.factor": 3, key: value}
+        with Cluster(3, settings, env=SANITIZERS) as cluster:
+            for node in cluster:
+                exercise(cluster[node])
     return f"{len(values)} values"
 
 

@@ -134,7 +134,7 @@ END_TEST
 START_TEST(a_wrong_value_stops_the_start)
 {
     refused("num.partitions=0", "Invalid value 0 for configuration num.partitions: must be a whole "
-                                "number of 32 bits, at least 1");
+                                "number of 32 bits, 1 to 100000");
     refused("flush.policy=sometimes",
             "Invalid value sometimes for configuration flush.policy: must be a text, one of "
             "durable, interval");

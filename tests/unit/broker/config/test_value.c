@@ -42,11 +42,11 @@ START_TEST(numbers_and_their_limits)
     ck_assert_int_eq(good(TOPIC_CONFIG_RETENTION_MS, "9223372036854775807").number, INT64_MAX);
     ck_assert_int_eq(good(TOPIC_CONFIG_RETENTION_BYTES, "-9223372036854775808").number, INT64_MIN);
     bad(CONFIG_NUM_PARTITIONS, "0",
-        "Invalid value 0 for configuration num.partitions: must be a whole number of 32 bits, at "
-        "least 1");
+        "Invalid value 0 for configuration num.partitions: must be a whole number of 32 bits, "
+        "1 to 100000");
     bad(CONFIG_NUM_PARTITIONS, "2147483648",
         "Invalid value 2147483648 for configuration num.partitions: must be a whole number of 32 "
-        "bits, at least 1");
+        "bits, 1 to 100000");
     bad(TOPIC_CONFIG_RETENTION_MS, "9223372036854775808",
         "Invalid value 9223372036854775808 for configuration retention.ms: must be a whole number "
         "of 64 bits, at least -1");
