@@ -19,6 +19,7 @@ full demo b:only
 parallel demo a
 alone demo a:timed
 args demo a --count 2
+asan demo e
 """
 SCRIPT = """
 import sys
@@ -34,6 +35,7 @@ BODIES = {
     "c": "def test_tool():\n try: toolchains.run(['/no/such/tool'])\n"
          " except toolchains.Unavailable as why: raise cases.Skip(why)",
     "d": "raise SystemExit(3)",
+    **dict.fromkeys("ef", "import os\ndef test_binary(): return os.environ['OTTLA_BIN']"),
 }
 
 
@@ -74,6 +76,11 @@ def test_the_filter_selects_by_name():
 def test_a_missing_toolchain_fails_only_in_ci():
     assert [row[:2] for row in run_layer("c")] == [("c:tool", "SKIP")]
     assert [row[:2] for row in run_layer("c", CI="true")] == [("c:tool", "FAIL")]
+
+
+def test_only_listed_scripts_get_the_asan_broker():
+    assert run_layer("ef", OTTLA_BIN="plain", OTTLA_ASAN_BIN="asan") == [
+        ("e:binary", "PASS", "asan"), ("f:binary", "PASS", "plain")]
 
 
 def test_a_script_that_dies_is_a_failure():

@@ -1,5 +1,4 @@
 # One folder per simulation.
-tiered = files('tiered.py')
 foreach part : ['cluster', 'raft', 'storage']
   subdir(part)
 endforeach

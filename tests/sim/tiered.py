@@ -1,4 +1,4 @@
-"""Runs a simulator with the seeds of the test tier (tests/tiers.txt).
+"""Wrapper for `meson test`: runs a simulator with the seeds of the test tier (tests/tiers.txt).
 
 usage: tiered.py SIMULATOR FIRST_SEED COUNT      the seeds of the full tier
 """

@@ -18,8 +18,7 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append'],
   dependencies: [broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
-test('sim_cluster', python, args: ['-B', tiered, sim_cluster, '1', '1000'],
-  suite: ['sim', 'cluster'], timeout: 900)
+test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'], timeout: 900)
 if get_option('planted')
   test('planted', python, args: [files('planted.py'), sim_cluster], suite: ['sim', 'planted'],
     protocol: 'tap', timeout: 900)

@@ -1,4 +1,3 @@
 sim_storage = executable('sim_storage', 'sim_storage.c', 'world.c', 'check.c', '../sim_disk.c',
   '../sim_file.c', '../sim_image.c', '../sim_clock.c', dependencies: storage_dep)
-test('sim_storage', python, args: ['-B', tiered, sim_storage, '1', '500'],
-  suite: ['sim', 'storage'], timeout: 300)
+test('sim_storage', sim_storage, args: ['1', '500'], suite: ['sim', 'storage'], timeout: 300)
