@@ -53,7 +53,9 @@ struct coordinator_context group_call_context(struct request *request)
 
 struct topic_image *group_call_topic(const struct request *request)
 {
-    return replicas_topic(request->home->replicas, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
+    struct topic_image *topic =
+        replicas_topic(request->home->replicas, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
+    return topic != NULL && topic->partition_count > 0 ? topic : NULL;
 }
 
 static void answered(struct coordinator_call *call, enum api_key api, const void *response)

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "broker/api/handlers.h"
 #include "broker/api/request.h"
+#include "broker/controller/topic_image.h"
 #include "broker/group/awaited.h"
 #include "broker/group/directory.h"
 #include "broker/peer/liveness.h"
@@ -84,8 +85,7 @@ static void arrived(struct shard *shard, struct mail *mail)
 
 static bool is_possible(const struct peer_leaders_request_leader *wire)
 {
-    return wire->group >= 0 && wire->epoch >= 0 &&
-           wire->group / DIRECTORY_PAGE_GROUPS < DIRECTORY_PAGES;
+    return wire->group >= 0 && wire->epoch >= 0 && (uint64_t)wire->group < PARTITION_GROUP_ID_END;
 }
 
 static bool belongs_to(const struct peer_leaders_request_leader *wire, const struct shard *shard)

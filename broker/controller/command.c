@@ -68,8 +68,9 @@ static enum status find_brokers(struct command *command)
             absent[command->absent_count++] = broker->broker_id;
         }
     }
-    if (count == 0 && command->cordoned_count == 0) {
-        found[count++].id = config_int(controller_config(command->controller), CONFIG_NODE_ID);
+    const struct config *config = controller_config(command->controller);
+    if (image_broker_count(image) == 0 && config_has_role(config, "broker")) {
+        found[count++].id = config_int(config, CONFIG_NODE_ID); /* single-node mode */
     }
     if (count > 0) {
         alternate_racks(found, count);

@@ -9,8 +9,8 @@ struct command {
     const struct controller *controller;
     struct arena *arena;
     struct record_list *records;
-    const int32_t *brokers; /* none where all are cordoned; neighbours are of different racks where
-                             * they can be */
+    const int32_t *brokers; /* none if all are fenced, stopping or cordoned; neighbours are of
+                             * different racks where they can be */
     const int32_t *racks;   /* for each of them: the number of its rack, from 0 */
     int broker_count;
     const int32_t *absent;  /* fenced, or stopping: taken only where the others do not suffice */

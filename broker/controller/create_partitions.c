@@ -31,6 +31,10 @@ static struct refusal check_count(const struct command *command, const struct WI
                                 VIEW_LITERAL("One request may make no more than 100000 "
                                              "partitions")};
     }
+    if (wish->count > TOPIC_PARTITIONS_MAX) {
+        return (struct refusal){KAFKA_INVALID_PARTITIONS,
+                                VIEW_LITERAL("A topic can have at most 16777216 partitions")};
+    }
     int32_t added = wish->count - topic->partition_count;
     if (wish->assignments_count >= 0 && wish->assignments_count != added) {
         return (struct refusal){KAFKA_INVALID_REPLICA_ASSIGNMENT,

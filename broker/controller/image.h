@@ -56,11 +56,15 @@ void image_free(struct image *image);
 
 /* Applies the value of one record. A topic's change is told when the first record about something
  * else comes, or by image_finish. Records of kinds that this version knows but does not use are
- * skipped. STATUS_CORRUPT: the bytes are no record, or contradict what is there.
- * STATUS_UNSUPPORTED: a kind or version that only a later broker knows. After a failure the image
- * must not be used further. */
+ * skipped. STATUS_INVALID: the record is invalid or contradicts the image; it has no effect, and
+ * later records may be applied. STATUS_CORRUPT: the bytes are no record. STATUS_UNSUPPORTED: a kind
+ * or version that only a later broker knows. After these two the image must not be used further. */
 MUST_USE enum status image_apply(struct image *image, struct view record,
                                  struct image_changes *changes);
+
+/* Whether the records, applied in order, would all be valid. The image stays unchanged. The cost
+ * depends on the topics that the records name, not on the size of the image. */
+bool image_accepts(const struct image *image, const struct record_list *records);
 
 /* Ends a run of image_apply calls: tells the last change. Lookups are true only after it. */
 void image_finish(struct image *image, struct image_changes *changes);

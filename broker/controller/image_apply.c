@@ -1,6 +1,6 @@
 /* Metadata records into the image. Happy path: the record is opened, its type looked up in one
- * table, decoded into a scratch arena and applied. A record that contradicts the image is corrupt:
- * every one was made by a command that checked it. */
+ * table, decoded into a scratch arena and applied. A handler checks its record before it changes
+ * anything, so an invalid record leaves the image as it was. */
 #include "broker/controller/image_state.h"
 
 #include <assert.h>
@@ -14,6 +14,7 @@
 #include "base/planted.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
+#include "broker/controller/replica_list.h"
 #include "messages/ottla_records.h"
 #include "protocol/codec.h"
 
@@ -28,12 +29,29 @@ static enum status apply_topic(struct image *image, const void *message,
     image_draft_finish(image, changes);
     bool is_known = image_topic(image, record->name) != NULL ||
                     image_topic_by_id(image, record->topic_id) != NULL;
-    bool is_named = record->name.length > 0 && record->name.length <= TOPIC_NAME_LONGEST;
+    struct arena arena;
+    struct view why;
+    arena_init(&arena, SCRATCH_BYTES);
+    bool is_named = topic_name_check(record->name, &arena, &why) == STATUS_OK;
+    arena_free(&arena);
     if (is_known || !is_named || uuid_is_zero(record->topic_id)) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     image_draft_new(image, record->name, record->topic_id);
     return STATUS_OK;
+}
+
+/* Release 0.1.0 could commit a replica list that names a broker twice. No broker could open such a
+ * partition group, so it has no data, and every node makes the same repair. */
+static int32_t repair_replicas(const struct image *image, int32_t *replicas, int32_t count)
+{
+    int32_t kept = image->is_trial ? count : replica_list_remove_repeats(replicas, count);
+    if (kept != count) {
+        log_warn("metadata", "A replica list of topic %.*s names a broker twice; using %d replicas "
+                 "instead of %d. Reassign its partitions to restore the replication factor.",
+                 VIEW_PRINT(image->draft.name), kept, count);
+    }
+    return kept;
 }
 
 static enum status apply_groups(struct image *image, const void *message,
@@ -41,18 +59,20 @@ static enum status apply_groups(struct image *image, const void *message,
 {
     const struct partition_groups_record *record = message;
     if (!image_draft_open_id(image, record->topic_id, changes)) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     uint32_t count = record->groups_count < 0 ? 0 : (uint32_t)record->groups_count;
     struct partition_group *groups = memory_new_zero(count, sizeof *groups);
     for (uint32_t i = 0; i < count; i++) {
-        groups[i] = (struct partition_group){.id = (uint64_t)record->groups[i].group_id,
-                                             .replicas = record->groups[i].replicas,
-                                             .replica_count = record->groups[i].replicas_count};
+        const struct partition_groups_record_partition_group *group = &record->groups[i];
+        groups[i] = (struct partition_group){
+            .id = (uint64_t)group->group_id,
+            .replicas = group->replicas,
+            .replica_count = repair_replicas(image, group->replicas, group->replicas_count)};
     }
     bool fits = image_draft_add(image, groups, count, record->first_partition, record->slots);
     free(groups);
-    return fits ? STATUS_OK : STATUS_CORRUPT;
+    return fits ? STATUS_OK : STATUS_INVALID;
 }
 
 static int32_t *copy_replicas(int32_t *to, const int32_t *from, int32_t count)
@@ -70,9 +90,9 @@ static enum status apply_group_replicas(struct image *image, const void *message
     int32_t original = record->replicas_count;
     int32_t target = record->target_count;
     int32_t others = record->others_count;
-    if (original < 1 || original > INT16_MAX || target < 0 || target > INT16_MAX || others < 0 ||
+    if (!replica_list_is_valid(record->replicas, original) || target < 0 || others < 0 ||
         (target == 0 && others > 0) || !image_draft_open_id(image, record->topic_id, changes)) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     int32_t *numbers = memory_new_zero((size_t)original + (size_t)target + (size_t)others + 1,
                                        sizeof *numbers);
@@ -84,9 +104,10 @@ static enum status apply_group_replicas(struct image *image, const void *message
     group.replica_count = target == 0 ? original : target + others;
     group.target_count = (int16_t)target;
     group.original_count = target == 0 ? 0 : (int16_t)original;
-    bool is_there = image_draft_move(image, &group);
+    bool is_applied = replica_list_is_valid(group.replicas, group.replica_count) &&
+                      image_draft_move(image, &group);
     free(numbers);
-    return is_there ? STATUS_OK : STATUS_CORRUPT;
+    return is_applied ? STATUS_OK : STATUS_INVALID;
 }
 
 static enum status apply_remove(struct image *image, const void *message,
@@ -96,7 +117,7 @@ static enum status apply_remove(struct image *image, const void *message,
     image_draft_finish(image, changes);
     struct topic_image *topic = image_topic_by_id(image, record->topic_id);
     if (topic == NULL) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     image_remove_topic(image, topic, changes);
     return STATUS_OK;
@@ -108,7 +129,7 @@ static enum status apply_topic_config(struct image *image, const struct config_r
                                       struct image_changes *changes)
 {
     if (!image_draft_open_name(image, record->resource_name, changes)) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     enum config_key key = CONFIG_KEY_COUNT;
     if (!config_key_find(CONFIG_SCOPE_TOPIC, record->name, &key)) {
@@ -220,6 +241,9 @@ static enum status apply_register(struct image *image, const void *message,
                                   struct image_changes *changes)
 {
     const struct register_broker_record *record = message;
+    if (record->broker_id < 0) {
+        return STATUS_INVALID;
+    }
     int at = broker_place(image, record->broker_id);
     if (is_broker(image, at, record->broker_id)) {
         remove_broker(image, at);
@@ -240,7 +264,7 @@ static enum status apply_unregister(struct image *image, const void *message,
     const struct unregister_broker_record *record = message;
     int at = broker_place(image, record->broker_id);
     if (!is_broker(image, at, record->broker_id)) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     remove_broker(image, at);
     changes->brokers_changed = true;
@@ -263,7 +287,7 @@ static enum status set_fenced(struct image *image, int32_t id, int64_t epoch, bo
 {
     struct register_broker_record *broker = find_registration(image, id, epoch);
     if (broker == NULL) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     broker->fenced = fenced;
     changes->brokers_changed = true;
@@ -307,7 +331,7 @@ static enum status apply_registration_change(struct image *image, const void *me
     bool is_known = record->fenced >= -1 && record->fenced <= 1 &&
                     record->in_controlled_shutdown >= 0 && record->in_controlled_shutdown <= 1;
     if (broker == NULL || !is_known) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     broker->fenced = record->fenced == 0 ? broker->fenced : record->fenced > 0;
     broker->in_controlled_shutdown |= record->in_controlled_shutdown == 1;
@@ -346,6 +370,9 @@ static enum status apply_voter(struct image *image, const void *message,
 {
     const struct voter_record *record = message;
     assert(image->voter_count >= 0);
+    if (record->voter_id < 0) {
+        return STATUS_INVALID;
+    }
     int at = voter_place(image, record->voter_id);
     if (is_voter(image, at, record->voter_id)) {
         remove_voter(image, at);
@@ -370,7 +397,7 @@ static enum status apply_remove_voter(struct image *image, const void *message,
     const struct remove_voter_record *record = message;
     int at = voter_place(image, record->voter_id);
     if (!is_voter(image, at, record->voter_id)) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     remove_voter(image, at);
     changes->brokers_changed = true;
@@ -383,7 +410,7 @@ static enum status apply_producer_ids(struct image *image, const void *message,
     (void)changes;
     const struct producer_ids_record *record = message;
     if (record->next_producer_id < image->next_producer_id) {
-        return STATUS_CORRUPT;
+        return STATUS_INVALID;
     }
     if (!planted(PLANT_PRODUCER_IDS_REUSED)) {
         image->next_producer_id = record->next_producer_id;
@@ -397,6 +424,9 @@ static enum status apply_next_group(struct image *image, const void *message,
     (void)changes;
     const struct next_group_record *record = message;
     uint64_t next = (uint64_t)record->next_group_id;
+    if (next > PARTITION_GROUP_ID_END) {
+        return STATUS_INVALID;
+    }
     image->next_group_id = next > image->next_group_id ? next : image->next_group_id;
     return STATUS_OK;
 }

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/controller/replica_list.h"
 
 enum { DRAFT_ARENA_BYTES = 256 << 20 };
 
@@ -69,7 +70,9 @@ static void start_from(struct topic_draft *draft, struct topic_image *topic)
     }
     uint32_t count = (uint32_t)topic->partition_count;
     draft->slots = reserve(draft->slots, 0, count, &draft->slot_capacity, sizeof *draft->slots);
-    memcpy(draft->slots, topic->slots, count * sizeof *draft->slots);
+    if (count > 0) {
+        memcpy(draft->slots, topic->slots, count * sizeof *draft->slots);
+    }
     draft->slot_count = count;
     draft->overrides = reserve(draft->overrides, 0, topic->override_count + 1,
                                &draft->override_capacity, sizeof *draft->overrides);
@@ -113,6 +116,23 @@ bool image_draft_open_name(struct image *image, struct view name, struct image_c
     return open_topic(image, topic_index_find(&image->by_name, name));
 }
 
+/* The ids of a topic's partition groups ascend, and they are new in a proposed record. */
+static bool are_groups_valid(const struct image *image, const struct partition_group *groups,
+                             uint32_t count)
+{
+    const struct topic_draft *draft = &image->draft;
+    uint64_t last = draft->group_count > 0 ? draft->groups[draft->group_count - 1].id
+                                           : METADATA_GROUP_ID;
+    last = image->is_trial ? image->next_group_id - 1 : last;
+    bool are_valid = count <= TOPIC_GROUPS_MOST - draft->group_count;
+    for (uint32_t i = 0; i < count && are_valid; i++) {
+        are_valid = groups[i].id > last && groups[i].id < PARTITION_GROUP_ID_END &&
+                    replica_list_is_valid(groups[i].replicas, groups[i].replica_count);
+        last = groups[i].id;
+    }
+    return are_valid;
+}
+
 bool image_draft_add(struct image *image, const struct partition_group *groups,
                      uint32_t group_count, int32_t first_partition, struct view slots)
 {
@@ -121,27 +141,25 @@ bool image_draft_add(struct image *image, const struct partition_group *groups,
     size_t count = slots.length / 2;
     bool fits = slots.length % 2 == 0 && first_partition >= 0 &&
                 (uint32_t)first_partition == draft->slot_count &&
-                count <= INT32_MAX - draft->slot_count &&
-                group_count <= TOPIC_GROUPS_MOST - draft->group_count;
-    for (uint32_t i = 0; i < group_count && fits; i++) {
-        fits = groups[i].replica_count > 0;
-        if (fits) {
-            add_group(draft, &groups[i]);
-            uint64_t next = planted(PLANT_GROUP_IDS_REUSED) ? 0 : groups[i].id + 1;
-            image->next_group_id = next > image->next_group_id ? next : image->next_group_id;
-        }
+                count <= TOPIC_PARTITIONS_MAX - draft->slot_count &&
+                are_groups_valid(image, groups, group_count);
+    for (size_t i = 0; i < count && fits; i++) {
+        fits = load_be16(slots.data + 2 * i) < draft->group_count + group_count;
     }
     if (!fits) {
         return false;
     }
+    for (uint32_t i = 0; i < group_count; i++) {
+        add_group(draft, &groups[i]);
+        uint64_t next = planted(PLANT_GROUP_IDS_REUSED) ? 0 : groups[i].id + 1;
+        image->next_group_id = next > image->next_group_id ? next : image->next_group_id;
+    }
     draft->slots = reserve(draft->slots, draft->slot_count, (uint32_t)count, &draft->slot_capacity,
                            sizeof *draft->slots);
-    for (size_t i = 0; i < count && fits; i++) {
-        uint16_t slot = load_be16(slots.data + 2 * i);
-        draft->slots[draft->slot_count++] = slot;
-        fits = slot < draft->group_count;
+    for (size_t i = 0; i < count; i++) {
+        draft->slots[draft->slot_count++] = load_be16(slots.data + 2 * i);
     }
-    return fits;
+    return true;
 }
 
 bool image_draft_move(struct image *image, const struct partition_group *group)
@@ -249,6 +267,14 @@ void image_replace_topic(struct image *image, struct topic_image *before,
     }
     add_to_indexes(image, after);
     topic_image_unref(after);
+}
+
+void image_borrow_topic(struct image *trial, struct topic_image *topic)
+{
+    assert(trial->is_trial && !trial->draft.is_active);
+    if (topic != NULL && topic_index_find_id(&trial->by_id, topic->id) == NULL) {
+        add_to_indexes(trial, topic);
+    }
 }
 
 void image_draft_finish(struct image *image, struct image_changes *changes)

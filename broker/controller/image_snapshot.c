@@ -82,14 +82,8 @@ static void add_counters(const struct image *image, struct record_list *records)
     record_list_add(records, &next_group_record_type, 0, &next);
 }
 
-void image_snapshot(const struct image *image, struct record_list *records)
+static void add_nodes(const struct image *image, struct record_list *records)
 {
-    assert(image != NULL && records != NULL);
-    assert(!image->draft.is_active);
-    if (image->cluster_id.data != NULL) {
-        struct cluster_record cluster = {.cluster_id = image->cluster_id};
-        record_list_add(records, &cluster_record_type, 0, &cluster);
-    }
     for (int i = 0; i < image->broker_count; i++) {
         record_list_add(records, &register_broker_record_type,
                         register_broker_record_type.last_version, &image->brokers[i].record);
@@ -100,6 +94,23 @@ void image_snapshot(const struct image *image, struct record_list *records)
                                       voter->port};
         record_list_add(records, &voter_record_type, 0, &record);
     }
+}
+
+void image_snapshot_nodes(const struct image *image, struct record_list *records)
+{
+    add_nodes(image, records);
+    add_counters(image, records);
+}
+
+void image_snapshot(const struct image *image, struct record_list *records)
+{
+    assert(image != NULL && records != NULL);
+    assert(!image->draft.is_active);
+    if (image->cluster_id.data != NULL) {
+        struct cluster_record cluster = {.cluster_id = image->cluster_id};
+        record_list_add(records, &cluster_record_type, 0, &cluster);
+    }
+    add_nodes(image, records);
     add_other_configs(image, records);
     uint32_t cursor = 0;
     const struct topic_image *topic;

@@ -1,5 +1,5 @@
 /* The inside of the image, for its own files alone (image.c, image_apply.c, image_draft.c,
- * image_snapshot.c). */
+ * image_snapshot.c, image_trial.c). */
 #ifndef OTTLA_BROKER_CONTROLLER_IMAGE_STATE_H
 #define OTTLA_BROKER_CONTROLLER_IMAGE_STATE_H
 
@@ -56,7 +56,14 @@ struct image {
     uint64_t next_group_id;
     int64_t next_producer_id;
     int64_t partition_count;
+    bool is_trial; /* a scratch image that validates proposed records; it repairs nothing */
 };
+
+/* Adds a topic of the real image to a trial image, unless it is null or already there. */
+void image_borrow_topic(struct image *trial, struct topic_image *topic);
+
+/* Appends the records of a snapshot that describe brokers, voters and counters. */
+void image_snapshot_nodes(const struct image *image, struct record_list *records);
 
 /* Makes a fresh topic the draft; there must be none of that name or id. */
 void image_draft_new(struct image *image, struct view name, struct uuid id);
@@ -66,8 +73,8 @@ void image_draft_new(struct image *image, struct view name, struct uuid id);
 bool image_draft_open_id(struct image *image, struct uuid id, struct image_changes *changes);
 bool image_draft_open_name(struct image *image, struct view name, struct image_changes *changes);
 
-/* Adds groups and partitions; the slots are big-endian uint16. False when they contradict what the
- * topic has. */
+/* Adds groups and partitions; the slots are big-endian uint16. False when they are invalid or
+ * contradict the topic; the draft is then unchanged. */
 bool image_draft_add(struct image *image, const struct partition_group *groups,
                      uint32_t group_count, int32_t first_partition, struct view slots);
 

@@ -85,7 +85,7 @@ static int next_place(const struct command *command, const struct choice *choice
 static int32_t *choose_replicas(struct command *command, int32_t replication)
 {
     size_t count = (size_t)command->broker_count;
-    assert(command->next_group > METADATA_GROUP_ID);
+    assert(command->next_group > METADATA_GROUP_ID && count > 0);
     assert(replication > 0 && replication <= command->broker_count + command->absent_count);
     int32_t there = replication < command->broker_count ? replication : command->broker_count;
     int32_t *replicas = arena_take(command->arena, (size_t)replication, sizeof *replicas);
@@ -94,7 +94,7 @@ static int32_t *choose_replicas(struct command *command, int32_t replication)
     if (replicas == NULL || choice.is_chosen == NULL || choice.rack_uses == NULL) {
         return NULL;
     }
-    uint64_t first = count > 0 ? command->next_group % count : 0;
+    uint64_t first = command->next_group % count;
     uint64_t shift = count > 1 ? command->next_group / count % (count - 1) : 0;
     int place = (int)first;
     for (int32_t i = 0; i < there; i++) {
@@ -258,10 +258,10 @@ struct refusal placement_check(const struct command *command, struct replica_lis
 struct refusal placement_reach(const struct command *command, int32_t replication)
 {
     int registered = command->broker_count + command->absent_count;
-    if (replication >= 1 && replication <= registered) {
+    if (replication >= 1 && replication <= registered && command->broker_count > 0) {
         return REFUSAL_NONE;
     }
-    if (registered == 0) {
+    if (command->broker_count == 0) {
         return (struct refusal){
             KAFKA_INVALID_REPLICATION_FACTOR,
             arena_format(command->arena,

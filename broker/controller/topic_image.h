@@ -15,7 +15,13 @@
 #include "broker/config/config.h"
 #include "broker/config/topic_config.h"
 
-enum { TOPIC_GROUPS_MOST = UINT16_MAX };
+enum {
+    TOPIC_GROUPS_MOST = UINT16_MAX,
+    TOPIC_PARTITIONS_MAX = 1 << 24, /* a Raft entry has 24 bits for the partition number */
+};
+
+/* Partition group ids are below this. They are never reused. */
+#define PARTITION_GROUP_ID_END ((uint64_t)1 << 38)
 
 /* One Raft group and where it lives. */
 struct partition_group {

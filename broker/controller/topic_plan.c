@@ -189,6 +189,11 @@ static enum status place_by_count(struct command *command, const struct topic_wi
                             ? config_int(config, CONFIG_DEFAULT_REPLICATION_FACTOR)
                             : topic->replication_factor;
     *refusal = placement_reach(command, plan->replication);
+    if (plan->partition_count > REQUEST_PARTITIONS_MOST) {
+        *refusal = (struct refusal){KAFKA_POLICY_VIOLATION,
+                                    VIEW_LITERAL("One request may make no more than 100000 "
+                                                 "partitions")};
+    }
     if (refusal->error != KAFKA_NONE) {
         return STATUS_OK;
     }

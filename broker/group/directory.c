@@ -1,23 +1,55 @@
-/* A two-level array of atomics. A page, once published, stays until the end. */
+/* A three-level array of atomics. A table or page, once published, stays until the end. */
 #include "broker/group/directory.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/controller/topic_image.h"
+
+#define TABLE_GROUPS ((uint64_t)DIRECTORY_PAGE_GROUPS * DIRECTORY_TABLE_PAGES)
+
+_Static_assert(TABLE_GROUPS * DIRECTORY_TABLES == PARTITION_GROUP_ID_END, "every id has an entry");
+
+static struct directory_table *table_of(const struct directory *directory, uint64_t group_id)
+{
+    return group_id >= PARTITION_GROUP_ID_END
+               ? NULL
+               : atomic_load_explicit(&directory->tables[group_id / TABLE_GROUPS],
+                                      memory_order_acquire);
+}
+
+static size_t page_number(uint64_t group_id)
+{
+    return group_id % TABLE_GROUPS / DIRECTORY_PAGE_GROUPS;
+}
 
 static struct directory_page *page_of(const struct directory *directory, uint64_t group_id)
 {
-    uint64_t page = group_id / DIRECTORY_PAGE_GROUPS;
-    if (page >= DIRECTORY_PAGES) {
-        return NULL;
+    struct directory_table *table = table_of(directory, group_id);
+    return table == NULL
+               ? NULL
+               : atomic_load_explicit(&table->pages[page_number(group_id)], memory_order_acquire);
+}
+
+static struct directory_table *add_table(struct directory *directory, uint64_t group_id)
+{
+    struct directory_table *found = table_of(directory, group_id);
+    if (found != NULL) {
+        return found;
     }
-    return atomic_load_explicit(&directory->pages[page], memory_order_acquire);
+    struct directory_table *table = memory_new_zero(1, sizeof *table);
+    if (atomic_compare_exchange_strong(&directory->tables[group_id / TABLE_GROUPS], &found,
+                                       table)) {
+        return table;
+    }
+    free(table); /* another thread was first */
+    return found;
 }
 
 void directory_add(struct directory *directory, uint64_t group_id)
 {
-    assert(group_id / DIRECTORY_PAGE_GROUPS < DIRECTORY_PAGES);
+    assert(group_id < PARTITION_GROUP_ID_END);
     if (page_of(directory, group_id) != NULL) {
         return;
     }
@@ -28,8 +60,8 @@ void directory_add(struct directory *directory, uint64_t group_id)
         atomic_init(&page->entries[i].lag, 0);
     }
     struct directory_page *expected = NULL;
-    if (!atomic_compare_exchange_strong(&directory->pages[group_id / DIRECTORY_PAGE_GROUPS],
-                                        &expected, page)) {
+    struct directory_table *table = add_table(directory, group_id);
+    if (!atomic_compare_exchange_strong(&table->pages[page_number(group_id)], &expected, page)) {
         free(page); /* another thread was first */
     }
 }
@@ -88,8 +120,10 @@ uint64_t directory_next_led(const struct directory *directory, uint64_t from, in
 {
     uint64_t group = from;
     assert(leader >= 0);
-    while (group / DIRECTORY_PAGE_GROUPS < DIRECTORY_PAGES) {
-        if (page_of(directory, group) == NULL) {
+    while (group < PARTITION_GROUP_ID_END) {
+        if (table_of(directory, group) == NULL) {
+            group = (group / TABLE_GROUPS + 1) * TABLE_GROUPS;
+        } else if (page_of(directory, group) == NULL) {
             group = (group / DIRECTORY_PAGE_GROUPS + 1) * DIRECTORY_PAGE_GROUPS;
         } else if (directory_get(directory, group).leader == leader) {
             return group;
@@ -111,7 +145,11 @@ uint64_t directory_lag(const struct directory *directory, uint64_t group_id)
 
 void directory_free(struct directory *directory)
 {
-    for (int i = 0; i < DIRECTORY_PAGES; i++) {
-        free(atomic_load(&directory->pages[i]));
+    for (int i = 0; i < DIRECTORY_TABLES; i++) {
+        struct directory_table *table = atomic_load(&directory->tables[i]);
+        for (int k = 0; table != NULL && k < DIRECTORY_TABLE_PAGES; k++) {
+            free(atomic_load(&table->pages[k]));
+        }
+        free(table);
     }
 }

@@ -16,7 +16,8 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-enum { DIRECTORY_PAGE_GROUPS = 1024, DIRECTORY_PAGES = 4096 };
+/* Three levels that cover every id below PARTITION_GROUP_ID_END. */
+enum { DIRECTORY_PAGE_GROUPS = 1024, DIRECTORY_TABLE_PAGES = 65536, DIRECTORY_TABLES = 4096 };
 
 #define DIRECTORY_NO_GROUP UINT64_MAX
 
@@ -30,8 +31,12 @@ struct directory_page {
     struct directory_entry entries[DIRECTORY_PAGE_GROUPS];
 };
 
+struct directory_table {
+    _Atomic(struct directory_page *) pages[DIRECTORY_TABLE_PAGES];
+};
+
 struct directory {
-    _Atomic(struct directory_page *) pages[DIRECTORY_PAGES];
+    _Atomic(struct directory_table *) tables[DIRECTORY_TABLES];
 };
 
 /* What one read gives; leader -1 when nobody leads. */

@@ -6,6 +6,7 @@
 
 #include <assert.h>
 
+#include "base/log.h"
 #include "base/planted.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -121,6 +122,13 @@ static void run_current(struct metadata_log *log)
         return;
     }
     bool is_snapshot = log->current == &log->snapshot;
+    if (!is_snapshot && !image_accepts(log->image, &records)) {
+        log_error("metadata", "Rejected a metadata change whose records are invalid. This is a "
+                  "bug in the controller; nothing was written.");
+        record_list_free(&records);
+        refuse_current(log, KAFKA_UNKNOWN_SERVER_ERROR);
+        return;
+    }
     struct slice payload = build_payload(&records, is_snapshot ? SNAPSHOT_KEY : VIEW_NULL);
     log->append = (struct append){.payload = payload, .done = appended};
     log->append.proposal.when_durable = planted(PLANT_COMMAND_BEFORE_COMMIT);

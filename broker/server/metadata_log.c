@@ -1,7 +1,8 @@
 /* The metadata group's machine: the image is read from the log once what was there at the start is
  * applied, and follows each committed batch from then on. A leader begins when it leads; a follower
- * when a leader has told it what of its own log is committed. Failures: a record that cannot be
- * applied takes the group offline, since nothing after it could be trusted. */
+ * when a leader has told it what of its own log is committed. Failures: an invalid record is
+ * skipped, on every node alike. One that cannot be decoded takes the group offline, since nothing
+ * after it could be trusted. */
 #include "broker/server/metadata_log.h"
 
 #include <assert.h>
@@ -52,7 +53,12 @@ static void apply_record(void *context, const struct batch_header *header,
         return; /* the image has all of it already */
     }
     enum status status = image_apply(log->image, record->value, &log->changes);
-    if (status != STATUS_OK && log->group->storage == STATUS_OK) {
+    if (status == STATUS_INVALID) {
+        log->has_skipped_records = true;
+        log_error("metadata", "Skipped the invalid record at offset %lld of __cluster_metadata. A "
+                  "topic that it was to create stays offline: delete and recreate that topic.",
+                  (long long)record->offset);
+    } else if (status != STATUS_OK && log->group->storage == STATUS_OK) {
         log_error("metadata", "the record at offset %lld of __cluster_metadata cannot be applied: "
                   "%s. Was it written by a later version?", (long long)record->offset,
                   status_text(status));
@@ -125,8 +131,10 @@ static void begin(struct metadata_log *log)
     }
     begin_with_image(log);
     log->ready = true;
-    log->clearing = true;
-    leftovers_discard_partitions(log->group, log->image, leftovers_gone, log);
+    if (!log->has_skipped_records) { /* an incomplete image cannot tell which logs are stray */
+        log->clearing = true;
+        leftovers_discard_partitions(log->group, log->image, leftovers_gone, log);
+    }
     metadata_rounds_take(log);
 }
 

@@ -70,6 +70,7 @@ struct metadata_log {
     enum first_start first_start;
     uint64_t first_start_ms;             /* when the group was first looked at */
     bool is_loss_told;                   /* that most voters lost their disks */
+    bool has_skipped_records;            /* invalid ones, since this process started */
     bool clearing;                       /* leftovers go first: no round begins (leftovers.h) */
     bool announced;                      /* the first round is over */
     bool closed;                         /* the broker ends: nothing is taken any more */

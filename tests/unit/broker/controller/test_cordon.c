@@ -133,13 +133,14 @@ START_TEST(an_absent_broker_is_no_substitute_when_it_is_cordoned)
 }
 END_TEST
 
-START_TEST(absent_brokers_are_all_that_is_left)
+START_TEST(fenced_brokers_alone_get_no_topic)
 {
     controller_fence_broker(&world.controller, 3, true, &world.records);
     world_commit(&world);
     cordon("1");
     cordon("2");
-    ck_assert_int_eq(replicas_on(3, 4, 1), 4);
+    begin();
+    ck_assert_int_eq(placement_reach(&command, 1).error, KAFKA_INVALID_REPLICATION_FACTOR);
 }
 END_TEST
 
@@ -270,7 +271,7 @@ int main(void)
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_add_test(tests, nothing_new_is_placed_there);
     tcase_add_test(tests, an_absent_broker_is_no_substitute_when_it_is_cordoned);
-    tcase_add_test(tests, absent_brokers_are_all_that_is_left);
+    tcase_add_test(tests, fenced_brokers_alone_get_no_topic);
     tcase_add_test(tests, nobody_can_name_it);
     tcase_add_test(tests, what_is_there_stays_and_may_leave);
     tcase_add_test(tests, a_broker_says_so_itself);

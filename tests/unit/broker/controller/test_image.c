@@ -329,7 +329,7 @@ START_TEST(a_change_is_of_one_registration)
     add_change_record(1, 7, 1, 0);
     ck_assert_int_eq(
         image_apply(world.image, record_list_get(&world.records, 0), &world.changes),
-        STATUS_CORRUPT);
+        STATUS_INVALID);
 }
 END_TEST
 
@@ -365,50 +365,100 @@ static enum status apply_all(void)
     return status;
 }
 
-/* Each on an image of its own, because a failed one must not be used further. */
-static void corrupt(void)
+/* The controller would not propose them, and replay skips the last of them. */
+static void invalid(void)
 {
-    ck_assert_int_eq(apply_all(), STATUS_CORRUPT);
+    ck_assert(!image_accepts(world.image, &world.records));
+    ck_assert_int_eq(apply_all(), STATUS_INVALID);
+    image_finish(world.image, &world.changes);
+    ck_assert_int_eq(image_partition_count(world.image), 0);
+    world_create(&world, "later", 2, 1);
     tear_down();
     set_up();
 }
 
-START_TEST(records_that_contradict_the_image_are_corrupt)
+START_TEST(records_that_contradict_the_image_are_invalid)
 {
     add_groups_record(1, 0, 5, SLOTS("\0\0"));
-    corrupt();
+    invalid();
     add_config_record("a", "retention.ms", "7");
-    corrupt();
+    invalid();
     add_remove_record(1);
-    corrupt();
+    invalid();
     add_topic_record("a", 1);
     add_topic_record("a", 2);
-    corrupt();
+    invalid();
     add_topic_record("a", 1);
     add_topic_record("b", 1);
-    corrupt();
+    invalid();
     add_topic_record("", 1);
-    corrupt();
+    invalid();
     add_topic_record("a", 1);
     add_groups_record(1, 1, 5, SLOTS("\0\0"));
-    corrupt();
+    invalid();
     add_topic_record("a", 1);
     add_groups_record(1, 0, 5, SLOTS("\0\1"));
-    corrupt();
+    invalid();
     add_topic_record("a", 1);
     add_groups_record(1, 0, 5, SLOTS("\0\0\0"));
-    corrupt();
+    invalid();
     add_topic_record("a", 1);
     add_groups_record(1, 0, 0, SLOTS("\0\0"));
-    corrupt();
+    invalid();
+    add_topic_record("../a", 1);
+    invalid();
+    add_topic_record("a", 1);
+    add_groups_record(1, 0, (int64_t)PARTITION_GROUP_ID_END, SLOTS("\0\0"));
+    invalid();
+    struct register_broker_record negative = register_broker_record_default;
+    negative.broker_id = -2;
+    record_list_add(&world.records, &register_broker_record_type, 0, &negative);
+    invalid();
     struct producer_ids_record ids = {.next_producer_id = 1000};
     record_list_add(&world.records, &producer_ids_record_type, 0, &ids);
     ids.next_producer_id = 0;
     record_list_add(&world.records, &producer_ids_record_type, 0, &ids);
-    corrupt();
+    invalid();
     struct unregister_broker_record gone = {.broker_id = 1};
     record_list_add(&world.records, &unregister_broker_record_type, 0, &gone);
-    corrupt();
+    invalid();
+}
+END_TEST
+
+START_TEST(a_repeated_replica_is_not_proposed_and_is_repaired_on_replay)
+{
+    int32_t replicas[] = {2, 1, 2};
+    struct partition_groups_record_partition_group group = {5, replicas, 3};
+    struct partition_groups_record record = {
+        .topic_id = id_of(1), .groups = &group, .groups_count = 1, .slots = SLOTS("\0\0")};
+    add_topic_record("a", 1);
+    record_list_add(&world.records, &partition_groups_record_type, 0, &record);
+    ck_assert(!image_accepts(world.image, &world.records));
+    ck_assert_int_eq(apply_all(), STATUS_OK);
+    image_finish(world.image, &world.changes);
+    const struct partition_group *repaired = &world_topic(&world, "a")->groups[0];
+    ck_assert_int_eq(repaired->replica_count, 2);
+    ck_assert_mem_eq(repaired->replicas, replicas, 2 * sizeof *replicas);
+}
+END_TEST
+
+START_TEST(proposed_records_are_checked_against_the_topics_they_name)
+{
+    world_create(&world, "a", 1, 1);
+    struct remove_topic_record removal = {.topic_id = world_topic(&world, "a")->id};
+    add_config_record("a", "retention.ms", "7");
+    record_list_add(&world.records, &remove_topic_record_type, 0, &removal);
+    ck_assert(image_accepts(world.image, &world.records));
+    record_list_add(&world.records, &remove_topic_record_type, 0, &removal);
+    ck_assert(!image_accepts(world.image, &world.records));
+    record_list_free(&world.records);
+    add_topic_record("a", 2);
+    ck_assert(!image_accepts(world.image, &world.records));
+    record_list_free(&world.records);
+    add_topic_record("b", 2);
+    add_groups_record(2, 0, 1, SLOTS("\0\0")); /* the id of a's partition group */
+    ck_assert(!image_accepts(world.image, &world.records));
+    ck_assert_uint_eq(world_topic(&world, "a")->override_count, 0);
 }
 END_TEST
 
@@ -587,7 +637,9 @@ int main(void)
     tcase_add_test(tests, the_difference_of_two_images);
     tcase_add_test(tests, a_registration_changes);
     tcase_add_test(tests, a_change_is_of_one_registration);
-    tcase_add_test(tests, records_that_contradict_the_image_are_corrupt);
+    tcase_add_test(tests, records_that_contradict_the_image_are_invalid);
+    tcase_add_test(tests, a_repeated_replica_is_not_proposed_and_is_repaired_on_replay);
+    tcase_add_test(tests, proposed_records_are_checked_against_the_topics_they_name);
     tcase_add_test(tests, bytes_that_are_no_record_are_corrupt_and_later_kinds_unsupported);
     tcase_add_test(tests, a_snapshot_makes_the_same_image);
     tcase_add_test(tests, producer_ids_are_given_out_once);

@@ -68,7 +68,7 @@ END_TEST
 START_TEST(what_a_node_leads_is_found)
 {
     struct directory *directory = calloc(1, sizeof *directory);
-    uint64_t last = (uint64_t)DIRECTORY_PAGE_GROUPS * DIRECTORY_PAGES - 1;
+    uint64_t last = (uint64_t)DIRECTORY_PAGE_GROUPS * DIRECTORY_TABLE_PAGES * DIRECTORY_TABLES - 1;
     ck_assert_uint_eq(directory_next_led(directory, 0, 3), DIRECTORY_NO_GROUP);
     directory_set_told(directory, 5, 3, 1, 0);
     directory_set_told(directory, 6, 2, 1, 0);
