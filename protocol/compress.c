@@ -1,109 +1,155 @@
-/* Chooses the compression and keeps the bound: every decompressor writes into a sink that stops it
- * at the limit, whatever the input claims about its size. On failure the output is cut back. */
+/* Dispatch to the codecs, and the whole-buffer functions on top of the streams. The output of
+ * compress_unpack stops at the limit, whatever the input claims about its size. */
 #include "protocol/compress.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "protocol/compress_formats.h"
 
-enum { SINK_ROOM_MINIMUM_BYTES = 512, SINK_ROOM_MAXIMUM_BYTES = 1 << 20 };
+enum {
+    ROOM_MIN_BYTES = 512,
+    ROOM_MAX_BYTES = 1 << 20,
+    KEPT_BYTES = 4 << 20, /* a larger buffer is not kept for the next stream */
+};
 
-static size_t sink_used(const struct compress_sink *sink)
-{
-    assert(sink->buffer->length >= sink->start);
-    return sink->buffer->length - sink->start;
-}
+/* Null for COMPRESSION_NONE. */
+static const struct compress_format *const formats[COMPRESSION_COUNT] = {
+    [COMPRESSION_GZIP] = &compress_gzip,
+    [COMPRESSION_SNAPPY] = &compress_snappy,
+    [COMPRESSION_LZ4] = &compress_lz4,
+    [COMPRESSION_ZSTD] = &compress_zstd,
+};
 
 static size_t smaller(size_t a, size_t b)
 {
     return a < b ? a : b;
 }
 
-uint8_t *compress_sink_room(struct compress_sink *sink, size_t hint_bytes, size_t *bytes)
+enum status decompressor_start(struct decompressor *stream, enum compression compression,
+    struct view input)
 {
-    struct buffer *buffer = sink->buffer;
-    size_t allowed = sink->limit_bytes + 1 - sink_used(sink);
-    assert(allowed > 0);
-    if (buffer->capacity == buffer->length) {
-        size_t want = smaller(hint_bytes, SINK_ROOM_MAXIMUM_BYTES);
-        want = want < SINK_ROOM_MINIMUM_BYTES ? SINK_ROOM_MINIMUM_BYTES : want;
-        size_t length = buffer->length;
-        buffer_extend(buffer, smaller(want, allowed));
-        buffer->length = length;
+    if (compression >= COMPRESSION_COUNT) {
+        return STATUS_INVALID;
     }
-    *bytes = smaller(buffer->capacity - buffer->length, allowed);
-    assert(*bytes > 0);
-    return buffer->data + buffer->length;
+    stream->compression = compression;
+    stream->input = input;
+    stream->is_complete = compression == COMPRESSION_NONE;
+    if (compression == COMPRESSION_NONE) {
+        return STATUS_OK;
+    }
+    return input.length == 0 ? STATUS_TRUNCATED : formats[compression]->read_start(stream);
 }
 
-enum status compress_sink_take(struct compress_sink *sink, size_t bytes)
+enum status decompressor_read(struct decompressor *stream, uint8_t *output, size_t capacity,
+    size_t *made)
 {
-    assert(bytes <= sink->buffer->capacity - sink->buffer->length);
-    sink->buffer->length += bytes;
-    return sink_used(sink) <= sink->limit_bytes ? STATUS_OK : STATUS_LIMIT;
+    size_t left = stream->input.length;
+    assert(capacity > 0 && stream->compression < COMPRESSION_COUNT);
+    *made = 0;
+    if (left == 0 && stream->is_complete) {
+        return STATUS_NOT_FOUND;
+    }
+    if (stream->compression == COMPRESSION_NONE) {
+        *made = smaller(left, capacity);
+        memcpy(output, stream->input.data, *made);
+        decompressor_consume(stream, *made);
+        return STATUS_OK;
+    }
+    enum status status = formats[stream->compression]->read(stream, output, capacity, made);
+    bool is_stuck = *made == 0 && stream->input.length == left && !stream->is_complete;
+    assert(*made <= capacity);
+    return status == STATUS_OK && is_stuck ? STATUS_TRUNCATED : status;
+}
+
+void decompressor_trim(struct decompressor *stream)
+{
+    void **zstd = &stream->contexts[COMPRESSION_ZSTD];
+    if (stream->block.capacity > KEPT_BYTES) {
+        buffer_free(&stream->block);
+    }
+    if (*zstd != NULL && compress_zstd_context_bytes(*zstd) > KEPT_BYTES) {
+        compress_zstd.read_free(*zstd);
+        *zstd = NULL;
+    }
+}
+
+void decompressor_free(struct decompressor *stream)
+{
+    for (int i = 0; i < COMPRESSION_COUNT; i++) {
+        if (stream->contexts[i] != NULL) {
+            formats[i]->read_free(stream->contexts[i]);
+        }
+    }
+    buffer_free(&stream->block);
+    *stream = (struct decompressor){0};
+}
+
+void compressor_start(struct compressor *stream, enum compression compression, int32_t level,
+    uint64_t total_bytes, struct buffer *output)
+{
+    assert(compression < COMPRESSION_COUNT && stream->context == NULL);
+    stream->compression = compression;
+    if (compression != COMPRESSION_NONE) {
+        formats[compression]->write_start(stream, level, total_bytes, output);
+    }
+}
+
+void compressor_write(struct compressor *stream, struct view input, struct buffer *output)
+{
+    if (stream->compression == COMPRESSION_NONE) {
+        buffer_append(output, input.data, input.length);
+    } else if (input.length > 0) {
+        formats[stream->compression]->write(stream, input, output);
+    }
+}
+
+void compressor_finish(struct compressor *stream, struct buffer *output)
+{
+    if (stream->context != NULL) {
+        formats[stream->compression]->write_finish(stream, output);
+    }
+}
+
+void compressor_free(struct compressor *stream)
+{
+    if (stream->context != NULL) {
+        formats[stream->compression]->write_free(stream->context);
+    }
+    *stream = (struct compressor){0};
 }
 
 void compress_pack(enum compression compression, int32_t level, struct view input,
     struct buffer *output)
 {
-    size_t length = output->length;
-    switch (compression) {
-    case COMPRESSION_GZIP:
-        compress_gzip_pack(level, input, output);
-        break;
-    case COMPRESSION_SNAPPY:
-        compress_snappy_pack(input, output);
-        break;
-    case COMPRESSION_LZ4:
-        compress_lz4_pack(level, input, output);
-        break;
-    case COMPRESSION_ZSTD:
-        compress_zstd_pack(level, input, output);
-        break;
-    default:
-        assert(compression == COMPRESSION_NONE);
-        buffer_append(output, input.data, input.length);
-    }
-    assert(output->length >= length);
-}
-
-static enum status unpack_plain(struct view input, struct compress_sink *sink)
-{
-    if (input.length > sink->limit_bytes) {
-        return STATUS_LIMIT;
-    }
-    buffer_append(sink->buffer, input.data, input.length);
-    return STATUS_OK;
-}
-
-static enum status unpack_into(enum compression compression, struct view input,
-    struct compress_sink *sink)
-{
-    switch (compression) {
-    case COMPRESSION_NONE:
-        return unpack_plain(input, sink);
-    case COMPRESSION_GZIP:
-        return compress_gzip_unpack(input, sink);
-    case COMPRESSION_SNAPPY:
-        return compress_snappy_unpack(input, sink);
-    case COMPRESSION_LZ4:
-        return compress_lz4_unpack(input, sink);
-    case COMPRESSION_ZSTD:
-        return compress_zstd_unpack(input, sink);
-    default:
-        return STATUS_INVALID;
-    }
+    struct compressor stream = {0};
+    compressor_start(&stream, compression, level, input.length, output);
+    compressor_write(&stream, input, output);
+    compressor_finish(&stream, output);
+    compressor_free(&stream);
 }
 
 enum status compress_unpack(enum compression compression, struct view input, size_t limit_bytes,
     struct buffer *output)
 {
     assert(limit_bytes < SIZE_MAX / 2);
-    struct compress_sink sink = {output, output->length, limit_bytes};
-    enum status status = unpack_into(compression, input, &sink);
-    if (status != STATUS_OK) {
-        output->length = sink.start;
+    struct decompressor stream = {.block_limit_bytes = limit_bytes};
+    size_t start = output->length;
+    size_t step = smaller(ROOM_MIN_BYTES + 4 * input.length, ROOM_MAX_BYTES);
+    enum status status = decompressor_start(&stream, compression, input);
+    while (status == STATUS_OK) {
+        /* One byte above the limit tells a stream that fills it from one that exceeds it. */
+        size_t room = smaller(step, limit_bytes + 1 - (output->length - start));
+        size_t made = 0;
+        status = decompressor_read(&stream, buffer_extend(output, room), room, &made);
+        output->length -= room - made;
+        status = output->length - start > limit_bytes ? STATUS_LIMIT : status;
     }
-    assert(sink_used(&sink) <= limit_bytes);
-    return status;
+    decompressor_free(&stream);
+    if (status != STATUS_NOT_FOUND) {
+        output->length = start;
+        return status;
+    }
+    assert(output->length - start <= limit_bytes);
+    return STATUS_OK;
 }

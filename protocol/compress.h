@@ -1,5 +1,5 @@
-/* The four compressions of record batches, whole blocks at a time, with a bound on what comes
- * out.
+/* The four compressions of record batches: as streams, and for whole buffers with a bound on the
+ * output.
  *
  * Unpacking reads every framing that clients write: gzip with several members, snappy in the
  * frame of snappy-java and as one raw block (librdkafka), any LZ4 frame, any zstd frame. Packing
@@ -9,6 +9,7 @@
 #ifndef OTTLA_PROTOCOL_COMPRESS_H
 #define OTTLA_PROTOCOL_COMPRESS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -30,7 +31,8 @@ enum compression {
 enum { COMPRESS_LEVEL_DEFAULT = INT32_MIN };
 
 /* Appends the packed bytes. Levels are the library's own (gzip 1-9, lz4 1-17, zstd -131072 to 22);
- * others are brought into that range; snappy has none. Cannot fail. */
+ * others are brought into that range; snappy has none. As in Kafka, lz4 level 9 selects the fast
+ * compressor. Cannot fail. */
 void compress_pack(enum compression compression, int32_t level, struct view input,
     struct buffer *output);
 
@@ -40,5 +42,50 @@ void compress_pack(enum compression compression, int32_t level, struct view inpu
  * is as before. */
 MUST_USE enum status compress_unpack(enum compression compression, struct view input,
     size_t limit_bytes, struct buffer *output);
+
+/* A decompression stream. It starts zeroed and can be reused, which keeps the codecs' contexts. */
+struct decompressor {
+    enum compression compression;
+    struct view input;            /* not consumed yet */
+    bool is_strict;               /* accept only the LZ4 framing that Kafka's Java client reads */
+    size_t block_limit_bytes;     /* snappy cannot stream inside a block: the max size of one */
+    bool is_complete;             /* the input may end here */
+    bool is_framed;               /* snappy: the input has snappy-java's framing */
+    struct buffer block;          /* snappy: the current block */
+    size_t block_read_bytes;
+    void *contexts[COMPRESSION_COUNT];
+};
+
+/* Starts a stream. The caller sets is_strict and block_limit_bytes before. The input must stay
+ * alive while it is read. Errors are those of decompressor_read. */
+MUST_USE enum status decompressor_start(struct decompressor *stream, enum compression compression,
+    struct view input);
+
+/* Writes up to `capacity` bytes and sets *made, which may be 0 while input is consumed.
+ * STATUS_NOT_FOUND: the stream has ended. Other errors are those of compress_unpack. */
+MUST_USE enum status decompressor_read(struct decompressor *stream, uint8_t *output,
+    size_t capacity, size_t *made);
+
+/* Releases the buffers of an unusually large stream, and keeps the rest for the next one. */
+void decompressor_trim(struct decompressor *stream);
+
+/* Releases everything; the struct is zeroed. */
+void decompressor_free(struct decompressor *stream);
+
+/* A compression stream. It starts zeroed. */
+struct compressor {
+    enum compression compression;
+    void *context;
+};
+
+/* Starts a stream that will get exactly `total_bytes`. Levels are those of compress_pack. All three
+ * functions append to `output`. */
+void compressor_start(struct compressor *stream, enum compression compression, int32_t level,
+    uint64_t total_bytes, struct buffer *output);
+void compressor_write(struct compressor *stream, struct view input, struct buffer *output);
+void compressor_finish(struct compressor *stream, struct buffer *output);
+
+/* Releases a stream, finished or not; the struct is zeroed. */
+void compressor_free(struct compressor *stream);
 
 #endif

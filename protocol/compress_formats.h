@@ -1,41 +1,35 @@
-/* One pair of functions for each compression, behind compress.h; and the bounded output that
- * unpacking writes into. For the compress_*.c files alone. */
+/* The interface between compress.c and the codecs. For the compress*.c files alone. */
 #ifndef OTTLA_PROTOCOL_COMPRESS_FORMATS_H
 #define OTTLA_PROTOCOL_COMPRESS_FORMATS_H
 
-#include <stddef.h>
-#include <stdint.h>
+#include "protocol/compress.h"
 
-#include "base/buffer.h"
-#include "base/status.h"
-#include "base/view.h"
-
-/* Output that grows up to a limit. One byte above it can be written, so that a decompressor which
- * fills exactly the limit and one that wants more can be told apart. */
-struct compress_sink {
-    struct buffer *buffer;
-    size_t start;        /* the buffer's length before */
-    size_t limit_bytes;
+/* The functions of one codec; compress.h describes what they do. */
+struct compress_format {
+    enum status (*read_start)(struct decompressor *stream);
+    /* Not called when the input is consumed and stream->is_complete is set. */
+    enum status (*read)(struct decompressor *stream, uint8_t *output, size_t capacity,
+        size_t *made);
+    void (*read_free)(void *context);
+    void (*write_start)(struct compressor *stream, int32_t level, uint64_t total_bytes,
+        struct buffer *output);
+    void (*write)(struct compressor *stream, struct view input, struct buffer *output);
+    void (*write_finish)(struct compressor *stream, struct buffer *output);
+    void (*write_free)(void *context);
 };
 
-/* Where to write next; `*bytes` is how much goes there, at least 1 while the sink is not over its
- * limit. The first room is about `hint_bytes`. */
-uint8_t *compress_sink_room(struct compress_sink *sink, size_t hint_bytes, size_t *bytes);
+extern const struct compress_format compress_gzip;
+extern const struct compress_format compress_snappy;
+extern const struct compress_format compress_lz4;
+extern const struct compress_format compress_zstd;
 
-/* Takes what was written. STATUS_LIMIT when it is too much. */
-MUST_USE enum status compress_sink_take(struct compress_sink *sink, size_t bytes);
+/* The memory that a zstd decompression context holds, its window included. */
+size_t compress_zstd_context_bytes(const void *context);
 
-/* Append the input packed in the format. */
-void compress_gzip_pack(int32_t level, struct view input, struct buffer *output);
-void compress_snappy_pack(struct view input, struct buffer *output);
-void compress_lz4_pack(int32_t level, struct view input, struct buffer *output);
-void compress_zstd_pack(int32_t level, struct view input, struct buffer *output);
-
-/* Unpack the whole input into the sink. STATUS_CORRUPT or STATUS_TRUNCATED: it is not of this
- * format; STATUS_LIMIT: the sink is full. */
-MUST_USE enum status compress_gzip_unpack(struct view input, struct compress_sink *sink);
-MUST_USE enum status compress_snappy_unpack(struct view input, struct compress_sink *sink);
-MUST_USE enum status compress_lz4_unpack(struct view input, struct compress_sink *sink);
-MUST_USE enum status compress_zstd_unpack(struct view input, struct compress_sink *sink);
+/* Marks the first `bytes` of the stream's input as consumed. */
+static inline void decompressor_consume(struct decompressor *stream, size_t bytes)
+{
+    stream->input = view_slice(stream->input, bytes, stream->input.length - bytes);
+}
 
 #endif

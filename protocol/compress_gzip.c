@@ -5,13 +5,14 @@
 #include <assert.h>
 #include <limits.h>
 #include <stddef.h>
+#include <stdlib.h>
 
 #include <zlib.h>
 
-#include "protocol/compress.h"
+#include "base/memory.h"
 
 /* 15 bits of window, and 16 says gzip instead of the zlib format. */
-enum { GZIP_WINDOW_BITS = 15 + 16, GZIP_MEMORY_LEVEL = 8 };
+enum { GZIP_WINDOW_BITS = 15 + 16, GZIP_MEMORY_LEVEL = 8, OUTPUT_STEP_BYTES = 16 * 1024 };
 
 static void *input_bytes(struct view input)
 {
@@ -26,63 +27,88 @@ static int clamp_level(int32_t level)
     return level < 1 ? 1 : level > 9 ? 9 : level;
 }
 
-void compress_gzip_pack(int32_t level, struct view input, struct buffer *output)
+static void write_start(struct compressor *stream, int32_t level, uint64_t total_bytes,
+    struct buffer *output)
 {
-    assert(input.length <= INT_MAX);
-    z_stream stream = {0};
-    int code = deflateInit2(&stream, clamp_level(level), Z_DEFLATED, GZIP_WINDOW_BITS,
+    (void)total_bytes;
+    (void)output;
+    stream->context = memory_new_zero(1, sizeof(z_stream));
+    int code = deflateInit2(stream->context, clamp_level(level), Z_DEFLATED, GZIP_WINDOW_BITS,
         GZIP_MEMORY_LEVEL, Z_DEFAULT_STRATEGY);
     assert(code == Z_OK);
-    uLong bound = deflateBound(&stream, input.length);
-    size_t length = output->length;
-    stream.next_out = buffer_extend(output, bound);
-    stream.avail_out = (uInt)bound;
-    stream.next_in = input_bytes(input);
-    stream.avail_in = (uInt)input.length;
-    code = deflate(&stream, Z_FINISH);
-    assert(code == Z_STREAM_END);
-    output->length = length + stream.total_out;
-    deflateEnd(&stream);
 }
 
-/* Inflates one step into the sink. Z_STREAM_END in `*code` when a member is complete. */
-static enum status inflate_step(z_stream *stream, size_t hint_bytes, struct compress_sink *sink,
-    int *code)
+static void deflate_all(z_stream *zlib, struct view input, int flush, struct buffer *output)
 {
-    size_t room = 0;
-    stream->next_out = compress_sink_room(sink, hint_bytes, &room);
-    stream->avail_out = room < UINT_MAX ? (uInt)room : UINT_MAX;
-    uInt offered = stream->avail_out;
-    *code = inflate(stream, Z_NO_FLUSH);
-    assert(*code != Z_MEM_ERROR && *code != Z_STREAM_ERROR);
-    enum status status = compress_sink_take(sink, offered - stream->avail_out);
-    if (status != STATUS_OK || *code == Z_OK || *code == Z_STREAM_END) {
-        return status;
-    }
-    return *code == Z_BUF_ERROR ? STATUS_TRUNCATED : STATUS_INVALID;
+    assert(input.length <= INT_MAX);
+    zlib->next_in = input_bytes(input);
+    zlib->avail_in = (uInt)input.length;
+    do {
+        zlib->next_out = buffer_extend(output, OUTPUT_STEP_BYTES);
+        zlib->avail_out = OUTPUT_STEP_BYTES;
+        int code = deflate(zlib, flush);
+        assert(code != Z_STREAM_ERROR);
+        output->length -= zlib->avail_out;
+    } while (zlib->avail_out == 0);
 }
 
-enum status compress_gzip_unpack(struct view input, struct compress_sink *sink)
+static void write_some(struct compressor *stream, struct view input, struct buffer *output)
 {
-    if (input.length == 0) {
-        return STATUS_TRUNCATED;
-    }
-    if (input.length > INT_MAX) {
+    deflate_all(stream->context, input, Z_NO_FLUSH, output);
+}
+
+static void write_finish(struct compressor *stream, struct buffer *output)
+{
+    deflate_all(stream->context, VIEW_EMPTY, Z_FINISH, output);
+}
+
+static void write_free(void *context)
+{
+    deflateEnd(context);
+    free(context);
+}
+
+static enum status read_start(struct decompressor *stream)
+{
+    void **context = &stream->contexts[COMPRESSION_GZIP];
+    if (stream->input.length > INT_MAX) {
         return STATUS_LIMIT;
     }
-    z_stream stream = {.next_in = input_bytes(input), .avail_in = (uInt)input.length};
-    int code = inflateInit2(&stream, GZIP_WINDOW_BITS);
-    assert(code == Z_OK);
-    enum status status = STATUS_OK;
-    bool done = false;
-    while (status == STATUS_OK && !done) {
-        status = inflate_step(&stream, 4 * input.length, sink, &code);
-        if (status == STATUS_OK && code == Z_STREAM_END) {
-            done = stream.avail_in == 0;
-            code = inflateReset(&stream);
-            assert(code == Z_OK);
-        }
+    if (*context == NULL) {
+        *context = memory_new_zero(1, sizeof(z_stream));
+        int code = inflateInit2(*context, GZIP_WINDOW_BITS);
+        assert(code == Z_OK);
     }
-    inflateEnd(&stream);
-    return status;
+    inflateReset(*context);
+    return STATUS_OK;
 }
+
+static enum status read_some(struct decompressor *stream, uint8_t *output, size_t capacity,
+    size_t *made)
+{
+    z_stream *zlib = stream->contexts[COMPRESSION_GZIP];
+    assert(capacity <= UINT_MAX);
+    zlib->next_in = input_bytes(stream->input);
+    zlib->avail_in = (uInt)stream->input.length;
+    zlib->next_out = output;
+    zlib->avail_out = (uInt)capacity;
+    int code = inflate(zlib, Z_NO_FLUSH);
+    assert(code != Z_MEM_ERROR && code != Z_STREAM_ERROR);
+    *made = capacity - zlib->avail_out;
+    decompressor_consume(stream, stream->input.length - zlib->avail_in);
+    stream->is_complete = code == Z_STREAM_END;
+    if (code == Z_STREAM_END) {
+        inflateReset(zlib); /* another member may follow */
+    }
+    return code == Z_OK || code == Z_STREAM_END || code == Z_BUF_ERROR ? STATUS_OK : STATUS_INVALID;
+}
+
+static void read_free(void *context)
+{
+    inflateEnd(context);
+    free(context);
+}
+
+const struct compress_format compress_gzip = {
+    read_start, read_some, read_free, write_start, write_some, write_finish, write_free,
+};

@@ -1,64 +1,120 @@
 /* LZ4 frames. Written with independent 64 KiB blocks and no checksums, as the Java client does;
- * read with any parameters, and one frame after another. */
+ * read with any parameters, and one frame after another, unless the stream is strict. */
 #include "protocol/compress_formats.h"
 
 #include <assert.h>
 #include <lz4frame.h>
 #include <lz4hc.h>
+#include <string.h>
 
-#include "protocol/compress.h"
+enum {
+    KAFKA_FAST_LEVEL = 9,    /* Kafka's default level, which selects its fast compressor */
+    FLAGS_POSITION = 4,      /* behind the magic number */
+    FLAG_INDEPENDENT = 0x20, /* blocks do not refer to earlier ones */
+    FLAG_DICTIONARY = 0x01,
+};
+
+static const uint8_t frame_magic[FLAGS_POSITION] = {0x04, 0x22, 0x4d, 0x18};
 
 static int clamp_level(int32_t level)
 {
-    if (level == COMPRESS_LEVEL_DEFAULT || level < 1) {
+    if (level == COMPRESS_LEVEL_DEFAULT || level == KAFKA_FAST_LEVEL || level < 1) {
         return 0;
     }
     return level > LZ4HC_CLEVEL_MAX ? LZ4HC_CLEVEL_MAX : level;
 }
 
-void compress_lz4_pack(int32_t level, struct view input, struct buffer *output)
+/* Gives back the part of `room` bytes at the end of the output that the library did not write. */
+static void keep_written(struct buffer *output, size_t room, size_t written)
 {
+    assert(!LZ4F_isError(written) && written <= room);
+    output->length -= room - written;
+}
+
+static void write_start(struct compressor *stream, int32_t level, uint64_t total_bytes,
+    struct buffer *output)
+{
+    (void)total_bytes;
     LZ4F_preferences_t preferences = {
         .frameInfo = {.blockSizeID = LZ4F_max64KB, .blockMode = LZ4F_blockIndependent},
         .compressionLevel = clamp_level(level),
     };
-    size_t length = output->length;
-    size_t bound = LZ4F_compressFrameBound(input.length, &preferences);
-    uint8_t *at = buffer_extend(output, bound);
-    size_t packed = LZ4F_compressFrame(at, bound, input.data, input.length, &preferences);
-    assert(!LZ4F_isError(packed));
-    output->length = length + packed;
+    LZ4F_cctx *context = NULL;
+    LZ4F_errorCode_t code = LZ4F_createCompressionContext(&context, LZ4F_VERSION);
+    assert(!LZ4F_isError(code) && context != NULL);
+    stream->context = context;
+    size_t room = LZ4F_HEADER_SIZE_MAX;
+    uint8_t *at = buffer_extend(output, room);
+    keep_written(output, room, LZ4F_compressBegin(context, at, room, &preferences));
 }
 
-/* Frames until the input is used up; 0 from the library says that a frame is complete. A frame's
- * end mark is read after its last block was written, so no output can wait behind the input. */
-static enum status unpack_frames(LZ4F_dctx *context, struct view input, struct compress_sink *sink)
+static void write_some(struct compressor *stream, struct view input, struct buffer *output)
 {
-    size_t at = 0, wanted = 1;
-    while (at < input.length) {
-        size_t room = 0, taken = input.length - at;
-        uint8_t *out = compress_sink_room(sink, 4 * input.length, &room);
-        size_t made = room;
-        wanted = LZ4F_decompress(context, out, &made, input.data + at, &taken, NULL);
-        if (LZ4F_isError(wanted)) {
-            return STATUS_INVALID;
-        }
-        enum status status = compress_sink_take(sink, made);
-        if (status != STATUS_OK) {
-            return status;
-        }
-        at += taken;
-        assert(made > 0 || taken > 0 || wanted == 0);
+    size_t room = LZ4F_compressBound(input.length, NULL);
+    uint8_t *at = buffer_extend(output, room);
+    keep_written(output, room,
+        LZ4F_compressUpdate(stream->context, at, room, input.data, input.length, NULL));
+}
+
+static void write_finish(struct compressor *stream, struct buffer *output)
+{
+    size_t room = LZ4F_compressBound(0, NULL);
+    uint8_t *at = buffer_extend(output, room);
+    keep_written(output, room, LZ4F_compressEnd(stream->context, at, room, NULL));
+}
+
+static void write_free(void *context)
+{
+    LZ4F_freeCompressionContext(context);
+}
+
+/* Kafka's Java client reads a single frame of independent blocks without a dictionary. */
+static bool is_java_frame(struct view input)
+{
+    return input.length > FLAGS_POSITION && memcmp(input.data, frame_magic, FLAGS_POSITION) == 0 &&
+           (input.data[FLAGS_POSITION] & (FLAG_INDEPENDENT | FLAG_DICTIONARY)) == FLAG_INDEPENDENT;
+}
+
+static enum status read_start(struct decompressor *stream)
+{
+    LZ4F_dctx *context = stream->contexts[COMPRESSION_LZ4];
+    if (stream->is_strict && !is_java_frame(stream->input)) {
+        return STATUS_INVALID;
     }
-    return wanted == 0 ? STATUS_OK : STATUS_TRUNCATED;
-}
-
-enum status compress_lz4_unpack(struct view input, struct compress_sink *sink)
-{
-    LZ4F_dctx *context = NULL;
+    /* A new context each time: in liblz4 1.9 a reset keeps the content size of an abandoned frame,
+     * which would fail the next one. */
+    LZ4F_freeDecompressionContext(context);
     LZ4F_errorCode_t code = LZ4F_createDecompressionContext(&context, LZ4F_VERSION);
     assert(!LZ4F_isError(code) && context != NULL);
-    enum status status = unpack_frames(context, input, sink);
-    LZ4F_freeDecompressionContext(context);
-    return status;
+    stream->contexts[COMPRESSION_LZ4] = context;
+    return STATUS_OK;
 }
+
+static void read_free(void *context)
+{
+    LZ4F_freeDecompressionContext(context);
+}
+
+/* 0 from the library says that a frame is complete. */
+static enum status read_some(struct decompressor *stream, uint8_t *output, size_t capacity,
+    size_t *made)
+{
+    size_t taken = stream->input.length;
+    size_t written = capacity;
+    if (stream->is_complete && stream->is_strict) {
+        return STATUS_INVALID;
+    }
+    size_t wanted = LZ4F_decompress(stream->contexts[COMPRESSION_LZ4], output, &written,
+        stream->input.data, &taken, NULL);
+    if (LZ4F_isError(wanted)) {
+        return STATUS_INVALID;
+    }
+    *made = written;
+    decompressor_consume(stream, taken);
+    stream->is_complete = wanted == 0;
+    return STATUS_OK;
+}
+
+const struct compress_format compress_lz4 = {
+    read_start, read_some, read_free, write_start, write_some, write_finish, write_free,
+};

@@ -31,11 +31,20 @@ static void pack_block(struct view input, struct buffer *output)
     output->length = length + BLOCK_HEADER_BYTES + packed;
 }
 
-void compress_snappy_pack(struct view input, struct buffer *output)
+static void write_start(struct compressor *stream, int32_t level, uint64_t total_bytes,
+    struct buffer *output)
 {
+    (void)stream;
+    (void)level;
+    (void)total_bytes;
     buffer_append(output, frame_magic, sizeof frame_magic);
     buffer_append_be32(output, 1);  /* version */
     buffer_append_be32(output, 1);  /* lowest version that can read it */
+}
+
+static void write_some(struct compressor *stream, struct view input, struct buffer *output)
+{
+    (void)stream;
     for (size_t from = 0; from < input.length; from += BLOCK_INPUT_BYTES) {
         size_t left = input.length - from;
         pack_block(view_slice(input, from, left < BLOCK_INPUT_BYTES ? left : BLOCK_INPUT_BYTES),
@@ -44,7 +53,7 @@ void compress_snappy_pack(struct view input, struct buffer *output)
 }
 
 /* A raw block names its unpacked length; it is believed only as far as the block can carry it. */
-static enum status unpack_block(struct view block, struct compress_sink *sink)
+static enum status unpack_block(struct decompressor *stream, struct view block)
 {
     size_t length = 0;
     const char *data = (const char *)block.data;
@@ -52,46 +61,64 @@ static enum status unpack_block(struct view block, struct compress_sink *sink)
         length / EXPANSION_LIMIT > block.length) {
         return STATUS_INVALID;
     }
-    struct buffer *buffer = sink->buffer;
-    if (length > sink->limit_bytes - (buffer->length - sink->start)) {
+    if (length > stream->block_limit_bytes) {
         return STATUS_LIMIT;
     }
-    char *at = (char *)buffer_extend(buffer, length);
+    stream->block.length = 0;
+    stream->block_read_bytes = 0;
+    char *at = (char *)buffer_extend(&stream->block, length);
     size_t unpacked = length;
     snappy_status status = snappy_uncompress(data, block.length, at, &unpacked);
     assert(status != SNAPPY_OK || unpacked == length);
     return status == SNAPPY_OK ? STATUS_OK : STATUS_INVALID;
 }
 
-static enum status unpack_frame(struct view input, struct compress_sink *sink)
+static enum status next_block(struct decompressor *stream)
 {
-    if (input.length < FRAME_HEADER_BYTES) {
+    size_t length = stream->input.length;
+    if (stream->is_framed) {
+        if (length < BLOCK_HEADER_BYTES ||
+            load_be32(stream->input.data) > length - BLOCK_HEADER_BYTES) {
+            return STATUS_TRUNCATED;
+        }
+        length = load_be32(stream->input.data);
+        decompressor_consume(stream, BLOCK_HEADER_BYTES);
+    }
+    struct view block = view_slice(stream->input, 0, length);
+    decompressor_consume(stream, length);
+    return unpack_block(stream, block);
+}
+
+static enum status read_start(struct decompressor *stream)
+{
+    struct view input = stream->input;
+    stream->is_framed = input.length >= FRAME_MAGIC_BYTES &&
+        memcmp(input.data, frame_magic, FRAME_MAGIC_BYTES) == 0;
+    if (stream->is_framed && input.length < FRAME_HEADER_BYTES) {
         return STATUS_TRUNCATED;
     }
-    size_t at = FRAME_HEADER_BYTES;
-    while (at < input.length) {
-        if (input.length - at < BLOCK_HEADER_BYTES) {
-            return STATUS_TRUNCATED;
-        }
-        size_t length = load_be32(input.data + at);
-        at += BLOCK_HEADER_BYTES;
-        if (length > input.length - at) {
-            return STATUS_TRUNCATED;
-        }
-        enum status status = unpack_block(view_slice(input, at, length), sink);
-        if (status != STATUS_OK) {
-            return status;
-        }
-        at += length;
-    }
+    decompressor_consume(stream, stream->is_framed ? FRAME_HEADER_BYTES : 0);
+    stream->is_complete = true;
     return STATUS_OK;
 }
 
-enum status compress_snappy_unpack(struct view input, struct compress_sink *sink)
+/* The stream is complete whenever the current block has been read. */
+static enum status read_some(struct decompressor *stream, uint8_t *output, size_t capacity,
+    size_t *made)
 {
-    if (input.length >= FRAME_MAGIC_BYTES &&
-        memcmp(input.data, frame_magic, FRAME_MAGIC_BYTES) == 0) {
-        return unpack_frame(input, sink);
+    enum status status = stream->is_complete ? next_block(stream) : STATUS_OK;
+    if (status != STATUS_OK) {
+        return status;
     }
-    return input.length == 0 ? STATUS_TRUNCATED : unpack_block(input, sink);
+    size_t left = stream->block.length - stream->block_read_bytes;
+    *made = left < capacity ? left : capacity;
+    memcpy(output, stream->block.data + stream->block_read_bytes, *made);
+    stream->block_read_bytes += *made;
+    stream->is_complete = *made == left;
+    return STATUS_OK;
 }
+
+/* It has no contexts. */
+const struct compress_format compress_snappy = {
+    .read_start = read_start, .read = read_some, .write_start = write_start, .write = write_some,
+};

@@ -5,54 +5,96 @@
 #include <assert.h>
 #include <zstd.h>
 
-#include "protocol/compress.h"
+enum {
+    WINDOW_LOG_LIMIT = 27,     /* 128 MiB, what level 22 needs and the library's own default */
+    WRITE_WINDOW_LOG_MAX = 23, /* 8 MiB, that of level 19: bounds the compressor's tables too */
+    FIRST_ULTRA_LEVEL = 20,
+    OUTPUT_STEP_BYTES = 16 * 1024,
+};
 
-/* 128 MiB, what level 22 needs and the library's own default. */
-enum { WINDOW_LOG_LIMIT = 27 };
-
-void compress_zstd_pack(int32_t level, struct view input, struct buffer *output)
+static void write_start(struct compressor *stream, int32_t level, uint64_t total_bytes,
+    struct buffer *output)
 {
-    size_t length = output->length;
-    size_t bound = ZSTD_compressBound(input.length);
-    uint8_t *at = buffer_extend(output, bound);
+    (void)output;
+    ZSTD_CCtx *context = ZSTD_createCCtx();
+    assert(context != NULL);
     /* The library brings levels into its range by itself. */
     int chosen = level == COMPRESS_LEVEL_DEFAULT ? ZSTD_CLEVEL_DEFAULT : level;
-    size_t packed = ZSTD_compress(at, bound, input.data, input.length, chosen);
-    assert(!ZSTD_isError(packed));
-    output->length = length + packed;
+    ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, chosen);
+    if (chosen >= FIRST_ULTRA_LEVEL) {
+        ZSTD_CCtx_setParameter(context, ZSTD_c_windowLog, WRITE_WINDOW_LOG_MAX);
+    }
+    ZSTD_CCtx_setPledgedSrcSize(context, total_bytes);
+    stream->context = context;
 }
 
-/* Frames until the input is used up; 0 from the library says that a frame is complete. */
-static enum status unpack_frames(ZSTD_DCtx *context, struct view input,
-    struct compress_sink *sink)
+static void compress_all(ZSTD_CCtx *context, struct view input, ZSTD_EndDirective directive,
+    struct buffer *output)
 {
     ZSTD_inBuffer in = {input.data, input.length, 0};
-    size_t wanted = 1;
-    bool full = false;
-    while (in.pos < in.size || full) {
-        size_t room = 0;
-        uint8_t *at = compress_sink_room(sink, 4 * input.length, &room);
-        ZSTD_outBuffer out = {at, room, 0};
-        wanted = ZSTD_decompressStream(context, &out, &in);
-        if (ZSTD_isError(wanted)) {
-            return STATUS_INVALID;
-        }
-        enum status status = compress_sink_take(sink, out.pos);
-        if (status != STATUS_OK) {
-            return status;
-        }
-        full = out.pos == out.size && wanted != 0;
-    }
-    return wanted == 0 ? STATUS_OK : STATUS_TRUNCATED;
+    size_t pending;
+    do {
+        ZSTD_outBuffer out = {buffer_extend(output, OUTPUT_STEP_BYTES), OUTPUT_STEP_BYTES, 0};
+        pending = ZSTD_compressStream2(context, &out, &in, directive);
+        assert(!ZSTD_isError(pending));
+        output->length -= out.size - out.pos;
+    } while (in.pos < in.size || (directive == ZSTD_e_end && pending > 0));
 }
 
-enum status compress_zstd_unpack(struct view input, struct compress_sink *sink)
+static void write_some(struct compressor *stream, struct view input, struct buffer *output)
 {
-    ZSTD_DCtx *context = ZSTD_createDCtx();
-    assert(context != NULL);
-    size_t code = ZSTD_DCtx_setParameter(context, ZSTD_d_windowLogMax, WINDOW_LOG_LIMIT);
-    assert(!ZSTD_isError(code));
-    enum status status = unpack_frames(context, input, sink);
-    ZSTD_freeDCtx(context);
-    return status;
+    compress_all(stream->context, input, ZSTD_e_continue, output);
 }
+
+static void write_finish(struct compressor *stream, struct buffer *output)
+{
+    compress_all(stream->context, VIEW_EMPTY, ZSTD_e_end, output);
+}
+
+static void write_free(void *context)
+{
+    ZSTD_freeCCtx(context);
+}
+
+static enum status read_start(struct decompressor *stream)
+{
+    void **context = &stream->contexts[COMPRESSION_ZSTD];
+    if (*context == NULL) {
+        *context = ZSTD_createDCtx();
+        assert(*context != NULL);
+        size_t code = ZSTD_DCtx_setParameter(*context, ZSTD_d_windowLogMax, WINDOW_LOG_LIMIT);
+        assert(!ZSTD_isError(code));
+    }
+    ZSTD_DCtx_reset(*context, ZSTD_reset_session_only);
+    return STATUS_OK;
+}
+
+/* 0 from the library says that a frame is complete. */
+static enum status read_some(struct decompressor *stream, uint8_t *output, size_t capacity,
+    size_t *made)
+{
+    ZSTD_inBuffer in = {stream->input.data, stream->input.length, 0};
+    ZSTD_outBuffer out = {output, capacity, 0};
+    size_t wanted = ZSTD_decompressStream(stream->contexts[COMPRESSION_ZSTD], &out, &in);
+    if (ZSTD_isError(wanted)) {
+        return STATUS_INVALID;
+    }
+    *made = out.pos;
+    decompressor_consume(stream, in.pos);
+    stream->is_complete = wanted == 0;
+    return STATUS_OK;
+}
+
+static void read_free(void *context)
+{
+    ZSTD_freeDCtx(context);
+}
+
+size_t compress_zstd_context_bytes(const void *context)
+{
+    return ZSTD_sizeof_DCtx(context);
+}
+
+const struct compress_format compress_zstd = {
+    read_start, read_some, read_free, write_start, write_some, write_finish, write_free,
+};

@@ -241,6 +241,18 @@ static void store_fields(struct batch_layout *layout, const struct batch_header 
     store_be32(layout->record_count, (uint32_t)header->record_count);
 }
 
+void batch_seal(uint8_t *batch, size_t size_bytes, struct batch_header *header)
+{
+    assert(size_bytes >= BATCH_HEADER_BYTES && size_bytes <= INT32_MAX);
+    header->batch_length = (int32_t)(size_bytes - BATCH_PREFIX_BYTES);
+    struct batch_layout *layout = (void *)batch;
+    header->crc = 0;
+    store_fields(layout, header);
+    size_t checked = offsetof(struct batch_layout, attributes);
+    header->crc = crc32c((struct view){batch + checked, size_bytes - checked});
+    store_be32(layout->crc, header->crc);
+}
+
 void batch_builder_finish(struct batch_builder *builder, int32_t level, struct buffer *output)
 {
     struct batch_header *header = &builder->header;
@@ -248,14 +260,6 @@ void batch_builder_finish(struct batch_builder *builder, int32_t level, struct b
     size_t start = output->length;
     buffer_extend(output, BATCH_HEADER_BYTES);
     compress_pack(batch_compression(header), level, buffer_view(&builder->records), output);
-    size_t size = output->length - start;
-    assert(size <= INT32_MAX);
-    header->batch_length = (int32_t)(size - BATCH_PREFIX_BYTES);
-    struct batch_layout *layout = (void *)(output->data + start);
-    header->crc = 0;
-    store_fields(layout, header);
-    size_t checked = offsetof(struct batch_layout, attributes);
-    header->crc = crc32c((struct view){(uint8_t *)layout + checked, size - checked});
-    store_be32(layout->crc, header->crc);
+    batch_seal(output->data + start, output->length - start, header);
     buffer_free(&builder->records);
 }

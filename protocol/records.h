@@ -1,8 +1,8 @@
 /* Record batches of magic 2: Kafka's unit of producing, storing and fetching.
  *
  * A broker mostly looks at the 61 bytes in front: it checks length and checksum, writes offset
- * and leader epoch (outside the checksum) and passes the rest on. Records are unpacked only where
- * somebody asks for them: looking up timestamps, compaction, internal topics. Batches of magic 0
+ * and leader epoch (outside the checksum) and passes the rest on. Produce validates the records
+ * with record_stream.h; internal topics read them with record_next. Batches of magic 0
  * and 1 are STATUS_UNSUPPORTED; no 4.x client writes them. All views point into the batch.
  */
 #ifndef OTTLA_PROTOCOL_RECORDS_H
@@ -128,6 +128,10 @@ void batch_set_append_time(uint8_t *batch, struct batch_header *header, int64_t 
 /* Writes the header's largest time and attributes into the batch; both get its new
  * checksum. */
 void batch_set_times(uint8_t *batch, struct batch_header *header);
+
+/* Writes the header in front of records that are in place, with the length and checksum that
+ * `size_bytes` of batch give; `header` gets both too. */
+void batch_seal(uint8_t *batch, size_t size_bytes, struct batch_header *header);
 
 /* The records' bytes, unpacked into `scratch` when they are compressed, else inside the batch; at
  * most `limit_bytes`. `scratch` is emptied first. Errors are those of compress_unpack. */

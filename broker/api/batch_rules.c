@@ -1,5 +1,5 @@
-/* Unpacking a batch costs time, so it is done only where a topic's settings make it necessary; what
- * comes out is bounded by max.decompressed.message.bytes. */
+/* The first pass parses the records and learns their uncompressed size. A second pass recompresses
+ * them, and stops as soon as the output is too large. */
 #include "broker/api/batch_rules.h"
 
 #include <assert.h>
@@ -9,7 +9,11 @@
 #include "base/memory.h"
 #include "messages/errors.h"
 
-enum { NO_TIME = -1 };
+enum {
+    NO_TIME = -1,
+    CODEC_START_COST = 4096, /* credit for setting up a codec */
+    COMPRESS_COST = 8,       /* credit for each byte that is compressed */
+};
 
 #define WHY_KEY "A compacted topic takes no record without a key"
 #define WHY_TIME \
@@ -36,53 +40,12 @@ static void refuse(struct refusal *refusal, int32_t place)
     refusal->records[refusal->record_count++] = place;
 }
 
-/* Times are the producer's to choose, unless the topic gives its own. */
-static bool checks_times(const struct topic_settings *settings, const struct batch_header *header)
-{
-    return !settings->uses_append_time && header->max_timestamp >= 0;
-}
-
 /* Any number may come as a time: the distance is taken without a sign. */
 static bool is_out_of_time(const struct topic_settings *settings, int64_t time_ms, int64_t now_ms)
 {
     return time_ms > now_ms
                ? (uint64_t)time_ms - (uint64_t)now_ms > (uint64_t)settings->timestamp_after_max_ms
                : (uint64_t)now_ms - (uint64_t)time_ms > (uint64_t)settings->timestamp_before_max_ms;
-}
-
-/* Looks at all records. One whose time is wrong gives the whole batch that error, as in Kafka. */
-static int16_t check_records(const struct topic_settings *settings,
-                             const struct batch_header *header, struct view records,
-                             int64_t now_ms, struct refusal *refusal)
-{
-    struct record_iterator iterator = record_iterator_start(header, records);
-    struct record record;
-    enum status status;
-    bool with_times = checks_times(settings, header);
-    int16_t error = KAFKA_NONE;
-    for (int32_t place = 0; (status = record_next(&iterator, &record)) == STATUS_OK; place++) {
-        bool lacks_key = settings->compacts && record.key.data == NULL;
-        bool is_late = with_times && record.timestamp != NO_TIME &&
-                       is_out_of_time(settings, record.timestamp, now_ms);
-        if (lacks_key || is_late) {
-            refuse(refusal, place);
-            error = is_late || error == KAFKA_INVALID_TIMESTAMP ? KAFKA_INVALID_TIMESTAMP
-                                                                : KAFKA_INVALID_RECORD;
-        }
-    }
-    if (status != STATUS_NOT_FOUND) {
-        refusal_free(refusal);
-        refusal->why = "The records of the batch cannot be read";
-        return KAFKA_INVALID_RECORD;
-    }
-    if (error == KAFKA_NONE && with_times &&
-        is_out_of_time(settings, header->max_timestamp, now_ms)) {
-        error = KAFKA_INVALID_TIMESTAMP; /* no record has the time that the header claims */
-    }
-    if (error != KAFKA_NONE) {
-        refusal->why = error == KAFKA_INVALID_TIMESTAMP ? WHY_TIME : WHY_KEY;
-    }
-    return error;
 }
 
 static int32_t level_of(const struct topic_settings *settings)
@@ -99,77 +62,215 @@ static int32_t level_of(const struct topic_settings *settings)
     }
 }
 
-static struct block *pack(const struct topic_settings *settings, struct view records,
-                          const struct batch_header *header, size_t prefix_bytes)
+static bool recompresses(const struct batch_check *check)
 {
-    struct batch_builder builder = {.header = *header};
-    struct buffer bytes = {0};
-    builder.header.attributes =
-        (int16_t)((header->attributes & ~BATCH_COMPRESSION_MASK) | settings->compression);
-    buffer_append(&builder.records, records.data, records.length);
-    memset(buffer_extend(&bytes, prefix_bytes), 0, prefix_bytes);
-    batch_builder_finish(&builder, level_of(settings), &bytes);
-    struct block *block = block_copy(buffer_view(&bytes));
-    buffer_free(&bytes);
-    return block;
+    uint8_t wanted = check->settings->compression;
+    assert(wanted <= TOPIC_COMPRESSION_PRODUCER);
+    return wanted != TOPIC_COMPRESSION_PRODUCER &&
+           wanted != (uint8_t)batch_compression(&check->header);
 }
 
-/* Sarama before 1.45 leaves the largest time out, by which records are found and kept. */
-static bool lacks_time(const struct topic_settings *settings, const struct batch_header *header)
+/* Even without validation of compressed records, a topic's settings may need them. So does a batch
+ * from Sarama before 1.45, which leaves the max timestamp out. */
+static bool reads_records(const struct batch_check *check)
 {
-    return !settings->uses_append_time && header->max_timestamp < header->base_timestamp;
+    const struct topic_settings *settings = check->settings;
+    const struct batch_header *header = &check->header;
+    if (check->opens_compressed || batch_compression(header) == COMPRESSION_NONE ||
+        settings->compacts || recompresses(check)) {
+        return true;
+    }
+    return !settings->uses_append_time &&
+           (header->max_timestamp < header->base_timestamp ||
+            settings->timestamp_before_max_ms != INT64_MAX ||
+            is_out_of_time(settings, header->max_timestamp, check->now_ms));
 }
 
-static int64_t latest_time(const struct batch_header *header, struct view records)
+bool batch_check_uses_codec(const struct batch_check *check)
 {
-    struct record_iterator iterator = record_iterator_start(header, records);
-    struct record record;
-    int64_t latest_ms = header->max_timestamp;
-    while (record_next(&iterator, &record) == STATUS_OK) {
-        latest_ms = record.timestamp > latest_ms ? record.timestamp : latest_ms;
-    }
-    return latest_ms;
+    return recompresses(check) ||
+           (batch_compression(&check->header) != COMPRESSION_NONE && reads_records(check));
 }
 
-/* Whether the settings may be broken by one of the records. */
-static bool has_to_look(const struct topic_settings *settings, const struct batch_header *header,
-                        int64_t now_ms)
+/* An error of the whole batch replaces those of single records. */
+static void reject(struct batch_check *check, int16_t error, const char *why)
 {
-    return settings->compacts || batch_compression(header) == COMPRESSION_NONE ||
-           (checks_times(settings, header) &&
-            (settings->timestamp_before_max_ms != INT64_MAX ||
-             is_out_of_time(settings, header->max_timestamp, now_ms)));
+    refusal_free(&check->refusal);
+    check->error = error;
+    check->refusal.why = why;
 }
 
-int16_t batch_rules_apply(const struct topic_settings *settings, struct view batch,
-                          struct batch_header *header, int64_t now_ms, size_t prefix_bytes,
-                          struct block **repacked, struct refusal *refusal)
+static void reject_unreadable(struct batch_check *check, enum status status)
 {
-    bool repacks = settings->compression != TOPIC_COMPRESSION_PRODUCER &&
-                   settings->compression != (uint8_t)batch_compression(header);
-    assert(settings->compression <= TOPIC_COMPRESSION_PRODUCER);
-    *repacked = NULL;
-    header->attributes = (int16_t)(header->attributes & ~BATCH_LOG_APPEND_TIME);
-    if (!repacks && !lacks_time(settings, header) && !has_to_look(settings, header, now_ms)) {
-        return KAFKA_NONE;
+    assert(status != STATUS_OK && status != STATUS_BUSY);
+    if (status == STATUS_LIMIT) {
+        reject(check, KAFKA_MESSAGE_TOO_LARGE, "A snappy block expands to more than 128 MiB");
+    } else if (status == STATUS_CORRUPT) {
+        reject(check, KAFKA_INVALID_RECORD,
+               "The batch cannot be decompressed: its data or its codec framing is invalid");
+    } else {
+        reject(check, KAFKA_INVALID_RECORD,
+               "The records of the batch are malformed or do not match its record count");
     }
-    struct buffer scratch = {0};
-    struct view records;
-    if (batch_unpack(batch, header, (size_t)settings->max_decompressed_bytes, &scratch,
-                     &records) != STATUS_OK) {
-        refusal->why = "The records of the batch cannot be unpacked";
-        buffer_free(&scratch);
-        return KAFKA_INVALID_RECORD;
+}
+
+/* False if the batch is rejected as a whole. One invalid timestamp gives the batch that error, as
+ * in Kafka. */
+static bool check_record(struct batch_checker *checker, const struct record_summary *record)
+{
+    struct batch_check *check = checker->check;
+    const struct topic_settings *settings = check->settings;
+    int32_t index = checker->record_index++;
+    if (record->offset_delta != index) {
+        reject(check, KAFKA_INVALID_RECORD, "The offset deltas of the records do not count from 0");
+        return false;
     }
-    if (lacks_time(settings, header)) {
-        header->max_timestamp = latest_time(header, records);
+    if (record->size_bytes > settings->max_decompressed_bytes &&
+        batch_compression(&check->header) != COMPRESSION_NONE) {
+        reject(check, KAFKA_INVALID_RECORD, "A record exceeds max.decompressed.message.bytes");
+        return false;
     }
-    int16_t error = has_to_look(settings, header, now_ms)
-                        ? check_records(settings, header, records, now_ms, refusal)
-                        : KAFKA_NONE;
-    if (error == KAFKA_NONE && repacks) {
-        *repacked = pack(settings, records, header, prefix_bytes);
+    if (settings->compacts && !record->has_key) {
+        refuse(&check->refusal, index);
+        check->refusal.why = check->error == KAFKA_NONE ? WHY_KEY : check->refusal.why;
+        check->error = check->error == KAFKA_NONE ? KAFKA_INVALID_RECORD : check->error;
+    } else if (!settings->uses_append_time && record->timestamp != NO_TIME &&
+               is_out_of_time(settings, record->timestamp, check->now_ms)) {
+        refuse(&check->refusal, index);
+        check->refusal.why = WHY_TIME;
+        check->error = KAFKA_INVALID_TIMESTAMP;
     }
-    buffer_free(&scratch);
-    return error;
+    if (record->timestamp > checker->max_timestamp) {
+        checker->max_timestamp = record->timestamp;
+    }
+    return true;
+}
+
+/* The first pass. False if the credit is spent. */
+static bool check_records(struct batch_checker *checker, int64_t *credit)
+{
+    struct record_summary record;
+    enum status status;
+    while ((status = record_stream_next(&checker->stream, credit, &record)) == STATUS_OK) {
+        if (!check_record(checker, &record)) {
+            return true;
+        }
+    }
+    if (status == STATUS_NOT_FOUND) {
+        checker->check->header.max_timestamp = checker->max_timestamp;
+    } else if (status != STATUS_BUSY) {
+        reject_unreadable(checker->check, status);
+    }
+    return status != STATUS_BUSY;
+}
+
+static void start_recompression(struct batch_checker *checker)
+{
+    struct batch_check *check = checker->check;
+    uint64_t total_bytes = checker->stream.total_bytes;
+    enum status status = record_stream_start(&checker->stream, check->batch, &check->header);
+    assert(status == STATUS_OK); /* as in the first pass */
+    (void)status;
+    size_t head_bytes = check->prefix_bytes + BATCH_HEADER_BYTES;
+    memset(buffer_extend(&checker->output, head_bytes), 0, head_bytes);
+    compressor_start(&checker->compressor, (enum compression)check->settings->compression,
+                     level_of(check->settings), total_bytes, &checker->output);
+    checker->is_recompressing = true;
+}
+
+/* The second pass. False if the credit is spent. */
+static bool recompress(struct batch_checker *checker, int64_t *credit)
+{
+    struct batch_check *check = checker->check;
+    struct buffer *output = &checker->output;
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && output->length - check->prefix_bytes <= check->max_bytes) {
+        struct view bytes = VIEW_EMPTY;
+        if (*credit <= 0) {
+            return false;
+        }
+        status = record_stream_bytes(&checker->stream, &bytes);
+        assert(status == STATUS_OK || status == STATUS_NOT_FOUND); /* as in the first pass */
+        compressor_write(&checker->compressor, bytes, output);
+        *credit -= ((int64_t)bytes.length + 1) * COMPRESS_COST;
+    }
+    if (status == STATUS_NOT_FOUND) {
+        compressor_finish(&checker->compressor, output);
+    }
+    size_t size_bytes = output->length - check->prefix_bytes;
+    if (size_bytes > check->max_bytes) {
+        reject(check, KAFKA_MESSAGE_TOO_LARGE,
+               "The batch is too large after conversion to the topic's compression.type");
+        return true;
+    }
+    check->header.attributes = (int16_t)((check->header.attributes & ~BATCH_COMPRESSION_MASK) |
+                                         check->settings->compression);
+    batch_seal(output->data + check->prefix_bytes, size_bytes, &check->header);
+    check->repacked = block_copy(buffer_view(output));
+    return true;
+}
+
+/* False if the result is already complete. */
+static bool begin(struct batch_checker *checker, struct batch_check *check, int64_t *credit)
+{
+    assert(check->error == KAFKA_NONE && check->repacked == NULL);
+    check->header.attributes = (int16_t)(check->header.attributes & ~BATCH_LOG_APPEND_TIME);
+    if (!reads_records(check)) {
+        return false;
+    }
+    *credit -= batch_check_uses_codec(check) ? CODEC_START_COST : 0;
+    checker->stream.decompressor.is_strict = true;
+    enum status status = record_stream_start(&checker->stream, check->batch, &check->header);
+    if (status != STATUS_OK) {
+        reject_unreadable(check, status);
+        return false;
+    }
+    checker->check = check;
+    checker->record_index = 0;
+    checker->max_timestamp = NO_TIME;
+    return true;
+}
+
+static void end(struct batch_checker *checker)
+{
+    checker->check = NULL;
+    checker->is_recompressing = false;
+    compressor_free(&checker->compressor);
+    buffer_free(&checker->output);
+    decompressor_trim(&checker->stream.decompressor);
+}
+
+bool batch_checker_run(struct batch_checker *checker, struct batch_check *check, int64_t *credit)
+{
+    assert(checker->check == NULL || checker->check == check);
+    if (checker->check == NULL && !begin(checker, check, credit)) {
+        return true;
+    }
+    if (!checker->is_recompressing) {
+        if (!check_records(checker, credit)) {
+            return false;
+        }
+        if (check->error == KAFKA_NONE && recompresses(check)) {
+            start_recompression(checker);
+        }
+    }
+    if (checker->is_recompressing && !recompress(checker, credit)) {
+        return false;
+    }
+    end(checker);
+    return true;
+}
+
+void batch_checker_abandon(struct batch_checker *checker)
+{
+    if (checker->check != NULL) {
+        reject(checker->check, KAFKA_NONE, NULL);
+        end(checker);
+    }
+}
+
+void batch_checker_free(struct batch_checker *checker)
+{
+    batch_checker_abandon(checker);
+    record_stream_free(&checker->stream);
 }

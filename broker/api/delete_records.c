@@ -76,7 +76,8 @@ static int16_t check_topic(const struct topic_image *topic, int32_t partition)
         return KAFKA_INVALID_TOPIC_EXCEPTION;
     }
     /* A compacted topic alone keeps what its keys say (Kafka's rule). */
-    return topic_image_settings(topic)->deletes ? KAFKA_NONE : KAFKA_POLICY_VIOLATION;
+    const struct topic_settings *settings = topic_image_settings(topic);
+    return settings->compacts && !settings->deletes ? KAFKA_POLICY_VIOLATION : KAFKA_NONE;
 }
 
 void delete_records_handle(struct request *request)

@@ -8,13 +8,14 @@
 #include <assert.h>
 #include <inttypes.h>
 
-#include "broker/api/batch_rules.h"
 #include "broker/api/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
 #include "broker/api/produce_forward.h"
+#include "broker/api/validation.h"
 #include "broker/api/request.h"
 #include "broker/controller/topic_image.h"
+#include "broker/group/batch_limit.h"
 #include "broker/group/partition.h"
 #include "broker/group/replicas.h"
 #include "broker/server/broker.h"
@@ -30,17 +31,15 @@ struct produce_part {
     struct part part;
     struct append append;
     struct topic_image *topic;
-    struct batch_header header;
+    struct batch_check *check;   /* in the state's validation */
     struct produce_forward *forward; /* to who leads now; null: no need */
-    bool sets_time;              /* the header says something else of times than the batch */
-    struct block *repacked;      /* the batch in the topic's own compression; null: as it came */
     int64_t log_start_offset;
-    struct refusal refusal;
 };
 
 struct produce_state {
     struct fan_out *fan;
     struct produce_part *parts; /* in the order of the request */
+    struct validation validation; /* has a check for each part */
     int32_t part_count;
     int32_t timeout_ms;
     int32_t forwards_open;
@@ -50,9 +49,9 @@ struct produce_state {
 
 static int16_t check_header(const struct request *request, struct produce_part *part)
 {
-    const struct batch_header *header = &part->header;
+    const struct batch_header *header = &part->check->header;
     if (batch_has(header, BATCH_TRANSACTIONAL)) {
-        part->refusal.why = "Transactions are not offered by this broker";
+        part->check->refusal.why = "Transactions are not offered by this broker";
         return KAFKA_INVALID_TXN_STATE;
     }
     if (batch_compression(header) == COMPRESSION_ZSTD &&
@@ -66,20 +65,26 @@ static int16_t check_batch(const struct request *request, struct produce_part *p
                            struct view batch)
 {
     if (batch.length == 0) {
-        part->refusal.why = "A produce request needs one record batch for each partition";
+        part->check->refusal.why = "A produce request needs one record batch for each partition";
         return KAFKA_INVALID_RECORD;
     }
-    if (batch.length > (size_t)topic_image_settings(part->topic)->max_message_bytes) {
+    size_t topic_limit = (size_t)topic_image_settings(part->topic)->max_message_bytes;
+    size_t broker_limit =
+        batch_limit_bytes(request->home, topic_image_group(part->topic, part->part.partition));
+    part->check->max_bytes = topic_limit < broker_limit ? topic_limit : broker_limit;
+    if (batch.length > part->check->max_bytes) {
+        part->check->refusal.why = batch.length > topic_limit ? NULL : BATCH_LIMIT_REASON;
         return KAFKA_MESSAGE_TOO_LARGE;
     }
-    switch (batch_validate(batch, &part->header)) {
+    switch (batch_validate(batch, &part->check->header)) {
     case STATUS_OK:
         return check_header(request, part);
     case STATUS_UNSUPPORTED:
-        part->refusal.why = "Only record batches of magic 2 are taken";
+        part->check->refusal.why = "Only record batches of magic 2 are taken";
         return KAFKA_INVALID_RECORD;
     case STATUS_INVALID:
-        part->refusal.why = "A produce request takes exactly one record batch for each partition";
+        part->check->refusal.why =
+            "A produce request takes exactly one record batch for each partition";
         return KAFKA_INVALID_RECORD;
     default:
         return KAFKA_CORRUPT_MESSAGE;
@@ -117,9 +122,7 @@ static void produce_run(struct shard *shard, struct part *base)
     uint8_t *bytes = part->append.payload.block->bytes +
                      (part->append.payload.data - part->append.payload.block->bytes);
     if (topic_image_settings(part->topic)->uses_append_time) {
-        batch_set_append_time(bytes + GROUP_PAYLOAD_PREFIX, &part->header, clock_wall_ms());
-    } else if (part->sets_time) {
-        batch_set_times(bytes + GROUP_PAYLOAD_PREFIX, &part->header);
+        batch_set_append_time(bytes + GROUP_PAYLOAD_PREFIX, &part->check->header, clock_wall_ms());
     }
     assert(part->append.payload.length > GROUP_PAYLOAD_PREFIX + BATCH_HEADER_BYTES);
     partition_append(partition, &part->append);
@@ -133,21 +136,22 @@ static void fill_part(struct request *request, const struct produce_part *part,
     if (part->part.error == KAFKA_NONE) {
         bool stamped = topic_image_settings(part->topic)->uses_append_time;
         out->base_offset = part->append.base_offset;
-        out->log_append_time_ms = !stamped                          ? -1
-                                  : part->append.append_time_ms >= 0 ? part->append.append_time_ms
-                                                                     : part->header.max_timestamp;
+        int64_t first_ms = part->append.append_time_ms; /* of a duplicate's first copy */
+        out->log_append_time_ms = !stamped        ? -1
+                                  : first_ms >= 0 ? first_ms
+                                                  : part->check->header.max_timestamp;
         out->log_start_offset = part->log_start_offset;
         return;
     }
     out->base_offset = -1;
-    out->error_message = view_text(part->refusal.why);
-    out->record_errors_count = part->refusal.record_count;
+    out->error_message = view_text(part->check->refusal.why);
+    out->record_errors_count = part->check->refusal.record_count;
     out->record_errors =
-        request_elements(request, (size_t)part->refusal.record_count,
+        request_elements(request, (size_t)part->check->refusal.record_count,
                          &produce_response_batch_index_and_error_message_default,
                          sizeof *out->record_errors);
-    for (int32_t i = 0; i < part->refusal.record_count; i++) {
-        out->record_errors[i].batch_index = part->refusal.records[i];
+    for (int32_t i = 0; i < part->check->refusal.record_count; i++) {
+        out->record_errors[i].batch_index = part->check->refusal.records[i];
     }
     if (part->part.error == KAFKA_NOT_LEADER_OR_FOLLOWER && request->connection != NULL &&
         request->api_version >= FIRST_LEADER_VERSION) {
@@ -295,30 +299,32 @@ static void produce_done(struct request *request)
     request_answer(request, request->home, &response);
 }
 
-static void set_payload(struct request *request, struct produce_part *part, struct view batch)
+static void set_payload(struct request *request, struct produce_part *part)
 {
-    if (part->repacked != NULL) {
-        part->append.payload = slice_of(part->repacked, 0, part->repacked->capacity);
-        struct view stored = view_slice(slice_view(part->append.payload), GROUP_PAYLOAD_PREFIX,
-                                        part->append.payload.length - GROUP_PAYLOAD_PREFIX);
-        enum status status = batch_read_header(stored, &part->header);
-        assert(status == STATUS_OK);
-        (void)status;
+    struct batch_check *check = part->check;
+    if (check->repacked != NULL) {
+        part->append.payload = slice_of(check->repacked, 0, check->repacked->capacity);
         return;
     }
-    size_t position = (size_t)(batch.data - request->frame->bytes);
-    assert(position >= GROUP_PAYLOAD_PREFIX);
+    size_t position = (size_t)(check->batch.data - request->frame->bytes);
+    struct batch_header came;
+    enum status status = batch_read_header(check->batch, &came);
+    assert(status == STATUS_OK && position >= GROUP_PAYLOAD_PREFIX);
+    (void)status;
+    if (came.max_timestamp != check->header.max_timestamp ||
+        came.attributes != check->header.attributes) {
+        batch_set_times(request->frame->bytes + position, &check->header);
+    }
     part->append.payload = slice_of(request->frame, position - GROUP_PAYLOAD_PREFIX,
-                                    batch.length + GROUP_PAYLOAD_PREFIX);
+                                    check->batch.length + GROUP_PAYLOAD_PREFIX);
 }
 
-/* Checks one partition's batch; sends it on its way when it is good. */
+/* Checks the header of one partition's batch, and prepares the validation of its records. */
 static void begin_part(struct request *request, struct produce_part *part,
                        const struct produce_request_topic_produce_data *topic_data,
                        const struct produce_request_partition_produce_data *data)
 {
     const struct produce_request *message = request->message;
-    struct produce_state *state = request->state;
     part->part.partition = data->index;
     part->topic = find_topic(request, topic_data);
     if (part->topic == NULL) {
@@ -339,29 +345,51 @@ static void begin_part(struct request *request, struct produce_part *part,
         part->part.error = KAFKA_INVALID_TOPIC_EXCEPTION;
         return;
     }
-    struct view batch = data->records.bytes;
-    part->part.error = check_batch(request, part, batch);
-    const struct batch_header came = part->header;
-    if (part->part.error == KAFKA_NONE) {
-        part->part.error =
-            batch_rules_apply(topic_image_settings(part->topic), batch, &part->header,
-                              clock_wall_ms(), GROUP_PAYLOAD_PREFIX, &part->repacked,
-                              &part->refusal);
-        bool is_changed = part->header.max_timestamp != came.max_timestamp ||
-                          part->header.attributes != came.attributes;
-        part->sets_time = is_changed && part->repacked == NULL;
+    struct batch_check *check = part->check;
+    check->batch = data->records.bytes;
+    part->part.error = check_batch(request, part, check->batch);
+    /* A forwarded batch was validated by the broker that forwards it. */
+    if (part->part.error == KAFKA_NONE && request->connection != NULL) {
+        check->settings = topic_image_settings(part->topic);
+        check->now_ms = clock_wall_ms();
+        check->prefix_bytes = GROUP_PAYLOAD_PREFIX;
+        check->opens_compressed =
+            config_bool(request->home->broker->config, CONFIG_OTTLA_VALIDATE_COMPRESSED_RECORDS);
     }
-    if (part->part.error != KAFKA_NONE) {
-        return;
-    }
-    set_payload(request, part, batch);
+}
+
+static void add_part(struct request *request, struct produce_part *part)
+{
+    const struct produce_request *message = request->message;
+    struct produce_state *state = request->state;
+    set_payload(request, part);
     part->append.is_client = true;
     part->append.least_in_sync =
         message->acks == ACKS_ALL ? topic_image_settings(part->topic)->min_insync_replicas : 0;
     part->append.proposal.when_durable = message->acks != ACKS_ALL;
     part->append.proposal.deadline_ms = clock_monotonic_ms() + (uint64_t)state->timeout_ms;
     part->append.done = append_done;
-    fan_out_add(state->fan, &part->part, part->topic, data->index);
+    fan_out_add(state->fan, &part->part, part->topic, part->part.partition);
+}
+
+static void validated(struct validation *validation)
+{
+    struct request *request = validation->request;
+    struct produce_state *state = request->state;
+    for (int32_t i = 0; i < state->part_count; i++) {
+        struct produce_part *part = &state->parts[i];
+        if (part->part.error == KAFKA_NONE) {
+            part->part.error = part->check->error;
+        }
+        if (part->part.error == KAFKA_NONE) {
+            add_part(request, part);
+        }
+    }
+    if (state->part_count == 1 && state->parts[0].part.error == KAFKA_NONE &&
+        request->connection != NULL && !request->connection->closed) {
+        connection_works_for(request->connection, part_shard(&state->parts[0].part));
+    }
+    fan_out_go(state->fan);
 }
 
 static void produce_release(struct request *request)
@@ -369,8 +397,8 @@ static void produce_release(struct request *request)
     struct produce_state *state = request->state;
     for (int32_t i = 0; i < state->part_count; i++) {
         topic_image_unref(state->parts[i].topic);
-        block_unref(state->parts[i].repacked);
-        refusal_free(&state->parts[i].refusal);
+        block_unref(state->parts[i].check->repacked);
+        refusal_free(&state->parts[i].check->refusal);
     }
 }
 
@@ -387,16 +415,16 @@ void produce_handle(struct request *request)
     }
     state->parts = request_take(request, (size_t)state->part_count, sizeof *state->parts);
     state->fan = fan_out_begin(request, produce_run, produce_done);
+    struct batch_check *checks = request_take(request, (size_t)state->part_count, sizeof *checks);
     struct produce_part *part = state->parts;
     for (int32_t t = 0; t < message->topic_data_count; t++) {
         const struct produce_request_topic_produce_data *data = &message->topic_data[t];
         for (int32_t p = 0; p < data->partition_data_count; p++) {
+            part->check = &checks[part - state->parts];
             begin_part(request, part++, data, &data->partition_data[p]);
         }
     }
-    if (state->part_count == 1 && state->parts[0].part.error == KAFKA_NONE &&
-        request->connection != NULL) {
-        connection_works_for(request->connection, part_shard(&state->parts[0].part));
-    }
-    fan_out_go(state->fan);
+    state->validation = (struct validation){
+        .request = request, .checks = checks, .count = state->part_count, .done = validated};
+    validation_start(&state->validation);
 }

@@ -23,8 +23,16 @@ enum status controller_register_broker(const struct controller *controller,
     record.end_points = message_elements(arena, count,
                                          &register_broker_record_broker_endpoint_default,
                                          sizeof *record.end_points);
-    if (record.end_points == NULL) {
+    record.features_count = request->features_count < 0 ? 0 : request->features_count;
+    record.features = arena_take(arena, (size_t)record.features_count + 1, sizeof *record.features);
+    if (record.end_points == NULL || record.features == NULL) {
         return STATUS_LIMIT;
+    }
+    for (int32_t i = 0; i < record.features_count; i++) {
+        record.features[i] = (struct register_broker_record_broker_feature){
+            .name = request->features[i].name,
+            .min_supported_version = request->features[i].min_supported_version,
+            .max_supported_version = request->features[i].max_supported_version};
     }
     for (size_t i = 0; i < count; i++) {
         const struct broker_registration_request_listener *listener = &request->listeners[i];

@@ -83,6 +83,23 @@ static struct cluster_broker broker_of(struct cluster_image *image, const struct
                                    .endpoint_count = count};
 }
 
+/* Brokers of release 0.1.0 register no limit. */
+static size_t lowest_batch_limit(const struct image *metadata)
+{
+    size_t lowest = SIZE_MAX;
+    for (int i = 0; metadata != NULL && i < image_broker_count(metadata); i++) {
+        const struct register_broker_record *record = image_broker(metadata, i);
+        for (int32_t k = 0; k < record->features_count; k++) {
+            int16_t units = record->features[k].max_supported_version;
+            size_t bytes = (size_t)units * CLUSTER_BATCH_UNIT_BYTES;
+            if (view_is(record->features[k].name, CLUSTER_BATCH_FEATURE) && units > 0) {
+                lowest = bytes < lowest ? bytes : lowest;
+            }
+        }
+    }
+    return lowest;
+}
+
 /* A broker's id as the name of a resource. */
 static struct view id_text(struct cluster_image *image, int32_t id)
 {
@@ -157,6 +174,7 @@ struct cluster_image *cluster_image_new(const struct image *metadata,
     int registered = metadata == NULL ? 0 : image_broker_count(metadata);
     atomic_init(&image->references, 1);
     arena_init(&image->arena, SIZE_MAX / 2);
+    image->max_batch_bytes = lowest_batch_limit(metadata);
     struct cluster_broker *brokers = take(image, (size_t)registered + 1, sizeof *brokers);
     bool has_self = false;
     for (int i = 0; i < registered; i++) {

@@ -15,6 +15,11 @@
 #include "broker/config/config.h"
 #include "broker/controller/image.h"
 
+/* A broker registers this feature; its max version is the largest replicated batch that the
+ * broker's journal takes, in units of CLUSTER_BATCH_UNIT_BYTES. */
+#define CLUSTER_BATCH_FEATURE "ottla.batch.limit"
+enum { CLUSTER_BATCH_UNIT_BYTES = 64 * 1024 };
+
 /* One advertised listener of a broker. */
 struct cluster_endpoint {
     struct view name;            /* of the listener, upper case */
@@ -55,6 +60,7 @@ struct cluster_image {
     int setting_count;
     const struct quorum_voter *voters;    /* image_voters */
     int voter_count;
+    size_t max_batch_bytes;      /* the lowest CLUSTER_BATCH_FEATURE of the registered brokers */
 };
 
 /* A new picture with one reference: the brokers that the metadata has registered (null: none), and

@@ -305,7 +305,9 @@ static bool is_too_large(const struct committing *committing)
         size_t each = committing->group_id.length + found->topic.name.length;
         bytes += (size_t)found->in->partitions_count * each;
     }
-    return bytes > COORDINATOR_BATCH_MOST_BYTES;
+    const struct coordinator_host *host = &committing->request->coordinator->host;
+    return bytes > (host->max_batch_bytes != NULL ? host->max_batch_bytes(host->owner)
+                                                  : COORDINATOR_BATCH_MOST_BYTES);
 }
 
 /* Emits the records; the batch the answer waits for, or null when there is nothing to write. */

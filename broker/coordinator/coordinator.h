@@ -54,8 +54,8 @@ struct coordinator_record {
     struct view value;
 };
 
-/* A batch has at most so many bytes of keys and values, several times what a stock broker takes by
- * default. Each record repeats the group's id, so that a small request may ask for very many. */
+/* The limit of a batch unless max.message.bytes is higher: several times Kafka's default.
+ * Each record repeats the group's id, so that a small request may ask for very many. */
 enum { COORDINATOR_BATCH_MOST_BYTES = 8 * 1024 * 1024 };
 
 /* Records that are appended together. Inside a transaction (TxnOffsetCommit) the batch carries the
@@ -97,6 +97,9 @@ struct coordinator_host {
 
     /* A fresh random id, for member ids. */
     struct uuid (*new_uuid)(void *owner);
+
+    /* The size above which `append` fails a batch. Null: COORDINATOR_BATCH_MOST_BYTES. */
+    size_t (*max_batch_bytes)(void *owner);
 };
 
 /* Who asks, when, and where the answer's memory comes from. */

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/controller/topic_image.h"
+#include "broker/group/batch_limit.h"
 #include "broker/group/log_reader.h"
 #include "broker/group/partition.h"
 #include "broker/group/replicas.h"
@@ -19,6 +20,7 @@
 #include "protocol/api_table.h"
 #include "protocol/records.h"
 
+enum { RECORD_BYTES = 24 }; /* the max overhead of a record in a coordinator's batch */
 enum { LOAD_STEP_BYTES = 256 * 1024, LONGEST_WAIT_MS = 1000, CLOCK_JUMP_MS = 500 };
 enum {
     CUT_LEAST_BYTES = 4 * 1024 * 1024, /* a log below this is read fast enough */
@@ -266,13 +268,28 @@ static struct slice build_payload(const struct coordinator_batch *batch)
     return slice_of(block, 0, block->capacity);
 }
 
-static bool is_too_large(const struct coordinator_batch *batch)
+/* The limit follows max.message.bytes of __consumer_offsets, but is never below the default. */
+static size_t max_batch_bytes(const struct group *group)
 {
-    size_t bytes = 0;
+    size_t setting = (size_t)topic_image_settings(group->topic)->max_message_bytes;
+    size_t wanted = setting > COORDINATOR_BATCH_MOST_BYTES ? setting : COORDINATOR_BATCH_MOST_BYTES;
+    size_t limit = batch_limit_of_group_bytes(group);
+    return wanted < limit ? wanted : limit;
+}
+
+static size_t host_max_batch_bytes(void *context)
+{
+    const struct offsets_partition *owner = context;
+    return max_batch_bytes(owner->partition->group);
+}
+
+static bool is_too_large(const struct group *group, const struct coordinator_batch *batch)
+{
+    size_t bytes = BATCH_HEADER_BYTES;
     for (size_t i = 0; i < batch->count; i++) {
-        bytes += batch->records[i].key.length + batch->records[i].value.length;
+        bytes += batch->records[i].key.length + batch->records[i].value.length + RECORD_BYTES;
     }
-    return bytes > COORDINATOR_BATCH_MOST_BYTES;
+    return bytes > max_batch_bytes(group);
 }
 
 static void host_append(void *context, const struct coordinator_batch *batch)
@@ -284,7 +301,7 @@ static void host_append(void *context, const struct coordinator_batch *batch)
     owner->appends++;
     append->batch_id = batch->id;
     append->record_count = (int32_t)batch->count;
-    if (is_too_large(batch)) {
+    if (is_too_large(owner->partition->group, batch)) {
         append->append.error = KAFKA_MESSAGE_TOO_LARGE;
         append->mail.run = tell_later;
         shard_post(owner->shard, &append->mail);
@@ -414,6 +431,7 @@ static void begin(struct offsets_partition *owner)
         .answer = host_answer,
         .find_topic = host_find_topic,
         .new_uuid = host_new_uuid,
+        .max_batch_bytes = host_max_batch_bytes,
     };
     struct coordinator_config config = read_config(owner->shard->broker->config);
     owner->coordinator = coordinator_new(&config, &host);

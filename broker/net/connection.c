@@ -37,7 +37,6 @@ enum {
     FRAME_GROWTH = 4,                    /* how many times more when that is full */
     MAX_UNSENT_BYTES = 8 * 1024 * 1024,  /* answers waiting before reading stops */
     PEER_UNSENT_BYTES = 64 * 1024 * 1024,
-    PEER_FRAME_BYTES = 8 * 1024 * 1024,  /* a frame of entries around the largest request */
     PEER_UNACKNOWLEDGED_MS = 4000,       /* then the kernel gives up */
     PEER_SILENT_MS = 10000,              /* a node that is silent for so long has gone */
     STALLED_FRAME_MS = 30000,            /* no byte of a frame under way for so long */
@@ -453,8 +452,8 @@ static bool frame_begin(struct connection *connection)
     struct frame_reader *frame = &connection->frame;
     assert(frame->block == NULL && frame->head_have == sizeof frame->head);
     uint32_t length = load_be32(frame->head);
-    size_t most = limits_of(connection)->max_frame_bytes;
-    most += connection->peer != NULL ? PEER_FRAME_BYTES : 0;
+    size_t most = connection->peer != NULL ? CONNECTION_PEER_FRAME_MAX_BYTES
+                                           : limits_of(connection)->max_frame_bytes;
     if (length > most || length < 8) {
         char reason[160];
         snprintf(reason, sizeof reason,

@@ -30,6 +30,9 @@ enum {
     CONNECTION_ADDRESS_BYTES = 64,  /* "[IPv6]:port" and a final zero */
     CONNECTION_MAX_PIPELINED = 64,  /* requests under way before reading stops */
     CONNECTION_PEER_PIPELINED = 64 * 1024, /* the same for another node */
+    /* Frames between nodes, in both directions. It holds the largest batch, whatever the settings
+     * of either node (broker/group/batch_limit.h). */
+    CONNECTION_PEER_FRAME_MAX_BYTES = (1024 + 16) * 1024 * 1024,
 };
 
 /* A frame being read: a four-byte size, then that many bytes. */
@@ -72,6 +75,7 @@ struct connection {
     struct list requests;        /* struct request, oldest first */
     unsigned request_count;
     unsigned waiting_count;      /* of them, not begun (broker/api/request_order.h) */
+    struct validation *validating; /* its last Produce request that is not validated yet */
     uint64_t active_ms;          /* monotonic: last byte read or written */
     char address[CONNECTION_ADDRESS_BYTES];
     char software_name[64];      /* from ApiVersions, for logs */

@@ -48,6 +48,7 @@ struct shard {
     struct peers *peers;             /* broker/peer/peers.h: links to the other nodes */
     struct controller_calls *controller_calls; /* broker/api/controller_call.h */
     struct producer_ids *producer_ids; /* broker/api/producer_ids.h */
+    struct validator *validator;     /* broker/api/validation.h */
 };
 
 /* Something to be done once at the end of this turn of the loop, however often it is asked for:

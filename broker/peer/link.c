@@ -33,7 +33,7 @@ enum {
     UNACKNOWLEDGED_MS = 2000,    /* TCP_USER_TIMEOUT */
     UNSENT_BYTES = 32 * 1024 * 1024,
     FRAME_BYTES = 4 * 1024 * 1024, /* then Raft messages go on in another frame */
-    ANSWER_BYTES = 128 * 1024 * 1024,
+    HELLO_ANSWER_BYTES = 128 * 1024,
     SCRATCH_BYTES = 16 * 1024,
     READS_PER_TURN = 8,
     SAY_AGAIN_MS = 30000,
@@ -237,7 +237,9 @@ static bool take_bytes(struct peer_link *link, const uint8_t *bytes, size_t leng
                 continue;
             }
             answer->length = load_be32(answer->head);
-            if (answer->length < 4 || answer->length > ANSWER_BYTES) {
+            size_t max_bytes =
+                link->state == LINK_UP ? CONNECTION_PEER_FRAME_MAX_BYTES : HELLO_ANSWER_BYTES;
+            if (answer->length < 4 || answer->length > max_bytes) {
                 broken_for(link, "what answers there is no broker", BACKOFF_REFUSED_MS);
                 return false;
             }

@@ -21,6 +21,7 @@
 #include "broker/api/parking.h"
 #include "broker/api/fetch_session.h"
 #include "broker/api/producer_ids.h"
+#include "broker/api/validation.h"
 #include "broker/config/cordon.h"
 #include "broker/config/value.h"
 #include "broker/group/replicas.h"
@@ -66,6 +67,7 @@ static void begin_stop(struct shard *shard)
         close_acceptors(shard->broker);
     }
     connections_close_all(shard);
+    validator_cancel_all(shard);
     controller_calls_end(shard);
     if (shard->replicas != NULL) {
         replicas_checkpoint_all(shard->replicas);
@@ -373,6 +375,7 @@ static enum status open_shards(struct broker *broker)
         shard->producer_ids = memory_new_zero(1, sizeof *shard->producer_ids);
         producer_ids_init(shard->producer_ids);
         controller_calls_open(shard);
+        validator_open(shard);
         shard->sessions = memory_new_zero(1, sizeof *shard->sessions);
         fetch_sessions_init(shard->sessions,
                             session_slots / (unsigned)broker->shard_count + 1);
@@ -492,6 +495,7 @@ static void close_shards(struct broker *broker)
     for (int i = 0; i < broker->shard_count; i++) {
         if (broker->shards[i].controller_calls != NULL) {
             connections_close_all(&broker->shards[i]); /* requests that wait let go */
+            validator_cancel_all(&broker->shards[i]);
             controller_calls_end(&broker->shards[i]);
         }
     }
@@ -513,6 +517,7 @@ static void close_shards(struct broker *broker)
         }
         fetch_sessions_free(shard->sessions);
         controller_calls_close(shard);
+        validator_close(shard);
         producer_ids_free(shard->producer_ids);
         shard_close(shard);
         free(shard->replicas);

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/planted.h"
+#include "broker/group/batch_limit.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
@@ -134,6 +135,13 @@ static void run_current(struct metadata_log *log)
     log->append.proposal.when_durable = planted(PLANT_COMMAND_BEFORE_COMMIT);
     log->snapshot_bytes = is_snapshot ? payload.length : log->snapshot_bytes;
     record_list_free(&records);
+    if (payload.length > batch_limit_of_group_bytes(log->group)) {
+        log_warn("metadata", "Rejected a metadata %s of %zu bytes: it does not fit the journal. "
+                 "Raise journal.size.bytes.", is_snapshot ? "snapshot" : "change", payload.length);
+        block_unref(payload.block);
+        refuse_current(log, KAFKA_POLICY_VIOLATION);
+        return;
+    }
     partition_append(log->group->partitions[0], &log->append);
 }
 

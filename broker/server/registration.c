@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "broker/api/controller_call.h"
 #include "broker/controller/cluster_image.h"
+#include "broker/group/batch_limit.h"
 #include "broker/group/replicas.h"
 #include "broker/server/broker.h"
 #include "broker/server/metadata_log.h"
@@ -187,6 +188,12 @@ static void encode(struct registration *registration)
     request.incarnation_id = self->incarnation;
     request.listeners = listeners;
     request.listeners_count = self->endpoint_count;
+    struct broker_registration_request_feature batch_limit = {
+        .name = VIEW_LITERAL(CLUSTER_BATCH_FEATURE),
+        .max_supported_version =
+            (int16_t)(batch_limit_replicated_bytes(broker->journal) / CLUSTER_BATCH_UNIT_BYTES)};
+    request.features = &batch_limit;
+    request.features_count = 1;
     request.rack = self->rack;
     request.log_dirs = &directory;
     request.log_dirs_count = 1;

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "protocol/crc32c.h"
+#include "protocol/record_stream.h"
 #include "protocol/records.h"
 
 enum { UNPACK_LIMIT_BYTES = 1 << 20, CRC_AT = 17, CHECKED_AT = 21, HEADERS_LIMIT = 64 };
@@ -74,6 +75,32 @@ static void check_records(struct view batch, const struct batch_header *header)
     buffer_free(&scratch);
 }
 
+/* The streaming parser finds every record that the whole-buffer parser finds. */
+static void check_stream(struct view batch, const struct batch_header *header)
+{
+    struct buffer scratch = {0};
+    struct view records;
+    struct record_stream stream = {0};
+    if (header->record_count > 0 &&
+        batch_unpack(batch, header, UNPACK_LIMIT_BYTES, &scratch, &records) == STATUS_OK) {
+        struct record_iterator iterator = record_iterator_start(header, records);
+        struct record record;
+        struct record_summary summary;
+        int64_t credit = INT64_MAX;
+        enum status status = record_stream_start(&stream, batch, header);
+        assert(status == STATUS_OK);
+        while ((status = record_next(&iterator, &record)) == STATUS_OK) {
+            status = record_stream_next(&stream, &credit, &summary);
+            assert(status == STATUS_OK && summary.timestamp == record.timestamp);
+            assert(summary.has_key == (record.key.data != NULL));
+        }
+        enum status streamed = record_stream_next(&stream, &credit, &summary);
+        assert(status != STATUS_NOT_FOUND || streamed == STATUS_NOT_FOUND);
+    }
+    record_stream_free(&stream);
+    buffer_free(&scratch);
+}
+
 static void check_batch(struct view bytes)
 {
     struct batch_header header;
@@ -84,6 +111,7 @@ static void check_batch(struct view bytes)
         crc32c(view_slice(view, CHECKED_AT, bytes.length - CHECKED_AT)));
     if (batch_validate(view, &header) == STATUS_OK) {
         check_records(view, &header);
+        check_stream(view, &header);
         (void)batch_produced_error(&header);
         (void)batch_last_sequence(&header);
         batch_set_append_time(batch, &header, 77);

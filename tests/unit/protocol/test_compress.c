@@ -147,7 +147,7 @@ START_TEST(snappy_is_not_believed)
     /* Four gigabytes in six bytes. */
     ck_assert_int_eq(compress_unpack(COMPRESSION_SNAPPY, VIEW_LITERAL("\xff\xff\xff\xff\x0f\0"),
         PLENTY_BYTES, &unpacked), STATUS_INVALID);
-    ck_assert_uint_eq(unpacked.capacity, 0);
+    ck_assert_uint_le(unpacked.capacity, 1024);
     /* Ten bytes, copied from before the beginning. */
     ck_assert_int_eq(compress_unpack(COMPRESSION_SNAPPY, VIEW_LITERAL("\x0a\x19\x05"),
         PLENTY_BYTES, &unpacked), STATUS_INVALID);

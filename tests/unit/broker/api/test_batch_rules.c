@@ -18,6 +18,26 @@ static struct topic_settings settings_of(enum topic_compression compression, boo
                                    .zstd_level = 1};
 }
 
+/* Runs a check to its end, with a credit of one unit for each step. */
+static int16_t batch_rules_apply(const struct topic_settings *settings, struct view batch,
+                                 struct batch_header *header, int64_t now_ms, size_t prefix_bytes,
+                                 struct block **repacked, struct refusal *refusal)
+{
+    struct batch_checker checker = {0};
+    struct batch_check check = {.settings = settings, .batch = batch, .now_ms = now_ms,
+                                .max_bytes = 1 << 20, .prefix_bytes = prefix_bytes,
+                                .opens_compressed = true, .header = *header};
+    int64_t credit;
+    do {
+        credit = 1;
+    } while (!batch_checker_run(&checker, &check, &credit));
+    batch_checker_free(&checker);
+    *header = check.header;
+    *repacked = check.repacked;
+    *refusal = check.refusal;
+    return check.error;
+}
+
 static struct buffer make_batch(enum compression compression, struct view last_key)
 {
     struct batch_builder builder;
@@ -177,8 +197,8 @@ START_TEST(times_are_within_bounds)
     ck_assert_int_eq(apply_at(2500, 1500, 2000, &blamed), KAFKA_NONE);
     ck_assert_int_eq(apply_at(2501, 1500, 2000, &blamed), KAFKA_INVALID_TIMESTAMP);
     ck_assert_int_eq(blamed, 0);
-    ck_assert_int_eq(apply_at(2000, INT64_MAX, INT64_MAX, &blamed), KAFKA_INVALID_TIMESTAMP);
-    ck_assert_int_eq(blamed, -1); /* the header alone says so */
+    ck_assert_int_eq(apply_at(2000, INT64_MAX, INT64_MAX, &blamed), KAFKA_NONE); /* overwritten */
+    ck_assert_int_eq(apply_at(999, INT64_MAX, -1, &blamed), KAFKA_INVALID_TIMESTAMP);
 }
 END_TEST
 
