@@ -73,8 +73,18 @@ static enum status unpack_block(struct decompressor *stream, struct view block)
     return status == SNAPPY_OK ? STATUS_OK : STATUS_INVALID;
 }
 
+static bool starts_frame(struct view input)
+{
+    return input.length >= FRAME_MAGIC_BYTES &&
+           memcmp(input.data, frame_magic, FRAME_MAGIC_BYTES) == 0;
+}
+
 static enum status next_block(struct decompressor *stream)
 {
+    if (stream->is_framed && stream->input.length >= FRAME_HEADER_BYTES &&
+        starts_frame(stream->input)) {
+        decompressor_consume(stream, FRAME_HEADER_BYTES); /* frames may be concatenated */
+    }
     size_t length = stream->input.length;
     if (stream->is_framed) {
         if (length < BLOCK_HEADER_BYTES ||
@@ -92,8 +102,7 @@ static enum status next_block(struct decompressor *stream)
 static enum status read_start(struct decompressor *stream)
 {
     struct view input = stream->input;
-    stream->is_framed = input.length >= FRAME_MAGIC_BYTES &&
-        memcmp(input.data, frame_magic, FRAME_MAGIC_BYTES) == 0;
+    stream->is_framed = starts_frame(input);
     if (stream->is_framed && input.length < FRAME_HEADER_BYTES) {
         return STATUS_TRUNCATED;
     }

@@ -30,13 +30,13 @@ struct record_summary {
 struct record_stream {
     struct decompressor decompressor; /* the caller may set is_strict */
     struct batch_header header;
-    uint8_t *buffer;    /* RECORD_STREAM_BUFFER_BYTES; null until a batch is compressed */
-    struct view window; /* uncompressed bytes that are not parsed yet */
-    bool is_drained;    /* no bytes follow the window */
-    uint64_t total_bytes;  /* uncompressed so far */
-    int32_t records_left;  /* not begun */
-    int32_t headers_left;  /* of the current record */
-    int field;             /* the next one to parse */
+    uint8_t *buffer;      /* RECORD_STREAM_BUFFER_BYTES; null until a batch is compressed */
+    struct view window;   /* uncompressed bytes that are not parsed yet */
+    bool is_drained;      /* no bytes follow the window */
+    uint64_t total_bytes; /* uncompressed so far */
+    int32_t records_left; /* not begun */
+    int32_t headers_left; /* of the current record */
+    int field;            /* the next one to parse */
     size_t record_left_bytes;
     size_t skip_bytes;
     struct record_summary record;

@@ -139,13 +139,17 @@ void peer_auto_create_handle(struct request *request)
     metadata_submit(request->home, &creation->command);
 }
 
-int16_t auto_create_error(const struct auto_create *create, struct view name)
+int16_t auto_create_next_error(struct auto_create *create, struct view name, bool exists)
 {
-    for (int32_t i = 0; i < create->count; i++) {
-        if (view_equal(create->names[i], name)) {
-            return create->errors[i] != KAFKA_NONE ? create->errors[i]
-                                                   : KAFKA_LEADER_NOT_AVAILABLE;
+    if (create->next < create->count && view_equal(create->names[create->next], name)) {
+        int16_t error = create->errors[create->next++];
+        if (exists) {
+            return error == KAFKA_UNKNOWN_TOPIC_OR_PARTITION ? error : KAFKA_NONE;
         }
+        return error != KAFKA_NONE ? error : KAFKA_LEADER_NOT_AVAILABLE;
+    }
+    if (exists) {
+        return KAFKA_NONE;
     }
     struct view why;
     return topic_name_check(name, &create->request->arena, &why) == STATUS_OK

@@ -17,6 +17,7 @@ struct auto_create {
     int16_t *errors;              /* one for each name */
     int32_t count;
     int32_t capacity;
+    int32_t next;                 /* the first name whose error was not asked for */
     void (*done)(struct auto_create *create);
 };
 
@@ -29,8 +30,9 @@ void auto_create_add(struct auto_create *create, struct view name);
 /* Makes what was added; `done` runs on the request's home shard, at once when nothing was. */
 void auto_create_go(struct auto_create *create, void (*done)(struct auto_create *create));
 
-/* After that, for a name that is still not there: why. A name that was not added is
- * UNKNOWN_TOPIC_OR_PARTITION, or INVALID_TOPIC_EXCEPTION when no topic may have it. */
-int16_t auto_create_error(const struct auto_create *create, struct view name);
+/* After that, the error to report for a name; call it once for each name, and for the added ones in
+ * the order in which they were added. `exists`: the topic is there now. A missing name that was not
+ * added is UNKNOWN_TOPIC_OR_PARTITION, or INVALID_TOPIC_EXCEPTION when no topic may have it. */
+int16_t auto_create_next_error(struct auto_create *create, struct view name, bool exists);
 
 #endif

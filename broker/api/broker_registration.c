@@ -54,6 +54,12 @@ void broker_registration_handle(struct request *request)
         request_answer(request, request->home, &response);
         return;
     }
+    if (message->broker_id < 0) {
+        struct broker_registration_response response = broker_registration_response_default;
+        response.error_code = KAFKA_INVALID_REQUEST;
+        request_answer(request, request->home, &response);
+        return;
+    }
     struct registration_command *registration = request_take(request, 1, sizeof *registration);
     registration->request = request;
     registration->command.run = run;

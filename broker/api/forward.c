@@ -116,7 +116,8 @@ void peer_forward_handle(struct request *request)
                                           .body = message->body,
                                           .came_home = came_home,
                                           .asker = request};
-    if (message->api_key != API_PRODUCE && !controller_is_here(request->home->broker)) {
+    bool is_for_partition = message->api_key == API_PRODUCE || message->api_key == API_OFFSET_FETCH;
+    if (!is_for_partition && !controller_is_here(request->home->broker)) {
         answer_not_controller(request);
     } else if (!request_run_inside(request->home, &inside)) {
         struct peer_forward_response response = peer_forward_response_default;

@@ -34,7 +34,7 @@ struct group_request {
 /* "/127.0.0.1", as Kafka keeps it. */
 static struct view client_host(struct request *request)
 {
-    const char *address = request->connection->address;
+    const char *address = request->connection == NULL ? "" : request->connection->address;
     const char *colon = strrchr(address, ':');
     int length = colon == NULL ? (int)strlen(address) : (int)(colon - address);
     return arena_format(&request->arena, "/%.*s", length, address);
@@ -102,6 +102,10 @@ void group_call(struct request *request, struct view group_id)
     group->partition_group = topic_image_group(topic, group->partition)->id;
     group->shard = broker_shard_of(broker, group->partition_group);
     request->state = group;
+    if (request->api_key == API_SYNC_GROUP &&
+        directory_get(&broker->directory, group->partition_group).leader == broker->node_id) {
+        request->connection->synced_partition_group = group->partition_group;
+    }
     if (group->shard == request->home) {
         arrived(request->home, &request->mail);
     } else {

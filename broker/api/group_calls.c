@@ -7,6 +7,8 @@
 #include "broker/api/fan_out.h"
 #include "broker/api/group_call.h"
 #include "broker/api/handlers.h"
+#include "broker/api/name_set.h"
+#include "broker/api/offset_fetch_forward.h"
 #include "broker/controller/topic_image.h"
 #include "broker/group/offsets_group.h"
 #include "broker/group/replicas.h"
@@ -131,6 +133,10 @@ static int32_t partition_of(const struct request *request, struct view group_id)
 
 static void merge_fetched(struct request *request, struct calls *calls)
 {
+    if (calls->count == 1 && calls->parts[0].part.leg != NULL) {
+        offset_fetch_respond(request, calls->parts[0].response, calls->parts[0].part.group_id);
+        return;
+    }
     if (request->api_version < 8) {
         request_answer(request, request->home, calls->parts[0].response);
         return;
@@ -223,15 +229,25 @@ void delete_groups_handle(struct request *request)
     if (names_too_many(request, message->groups_names_count)) {
         return;
     }
-    struct calls *calls = calls_begin(request, message->groups_names_count, merge_deleted);
+    size_t count = (size_t)message->groups_names_count;
+    struct view *names = request_take(request, count, sizeof *names);
+    struct name_set seen;
+    int32_t distinct = 0;
+    name_set_init(&seen, count, &request->arena);
+    for (size_t i = 0; i < count; i++) {
+        if (name_set_add(&seen, message->groups_names[i])) {
+            names[distinct++] = message->groups_names[i];
+        }
+    }
+    struct calls *calls = calls_begin(request, distinct, merge_deleted);
     assert(request->message != NULL);
     for (int32_t i = 0; i < calls->count; i++) {
         struct delete_groups_request *one = request_take(request, 1, sizeof *one);
         *one = *message;
-        one->groups_names = &message->groups_names[i];
+        one->groups_names = &names[i];
         one->groups_names_count = 1;
         calls->parts[i].message = one;
-        calls_add(request, &calls->parts[i], partition_of(request, message->groups_names[i]));
+        calls_add(request, &calls->parts[i], partition_of(request, names[i]));
     }
     fan_out_go(calls->fan);
 }

@@ -115,7 +115,8 @@ void init_producer_id_handle(struct request *request)
 {
     const struct init_producer_id_request *message = request->message;
     assert(request->message != NULL);
-    if (message->transactional_id.data != NULL) {
+    bool is_half_given = (message->producer_id == -1) != (message->producer_epoch == -1);
+    if (message->transactional_id.data != NULL || is_half_given) {
         struct init_producer_id_response response = init_producer_id_response_default;
         response.error_code = KAFKA_INVALID_REQUEST; /* transactions are not offered */
         response.producer_epoch = -1;

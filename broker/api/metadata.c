@@ -2,7 +2,8 @@
  * there may be made (auto.create.topics.enable).
  *
  * An unknown topic that may be made is made first, and the answer given when it can be used, so
- * that a client's first produce finds it.
+ * that a client's first produce finds it. A topic that was deleted is reported as unknown once, as
+ * Kafka reports every topic that it auto-creates, so that the deletion can be seen.
  */
 #include <assert.h>
 #include <string.h>
@@ -39,6 +40,7 @@ struct metadata_state {
     struct leader_wait wait;
     struct metadata_response response;
     int32_t capacity;
+    bool is_by_id; /* one topic id makes the whole request one by id, as in Kafka */
 };
 
 enum standing { IN_SYNC, BEHIND, OFFLINE };
@@ -170,24 +172,22 @@ static void add_topic(void *context, struct topic_image *topic)
     out->name = topic->name;
     out->topic_id = topic->id;
     out->is_internal = topic->is_internal;
+    if (topic->partition_count == 0) {
+        out->error_code = KAFKA_LEADER_NOT_AVAILABLE; /* its metadata record was invalid */
+    }
     if (message->include_topic_authorized_operations) {
         out->topic_authorized_operations = AUTHORIZED_TOPIC;
     }
     fill_partitions(request, topic, out);
 }
 
-static void add_missing(struct request *request,
-                        const struct metadata_request_metadata_request_topic *asked,
-                        int16_t error)
+static void add_missing(struct request *request, struct view name, struct uuid id, int16_t error)
 {
     struct metadata_response_metadata_response_topic *out = next_topic(request);
     out->error_code = error;
-    out->name = asked->name;
-    out->topic_id = asked->topic_id;
-    if (asked->name.data == NULL && request->api_version < VERSION_IDS) {
-        out->name = VIEW_EMPTY;
-    }
-    out->is_internal = asked->name.data != NULL && topic_is_internal(asked->name);
+    out->name = name.data == NULL && request->api_version < VERSION_IDS ? VIEW_EMPTY : name;
+    out->topic_id = id;
+    out->is_internal = name.data != NULL && topic_is_internal(name);
 }
 
 static bool asks_for_all(const struct request *request)
@@ -197,34 +197,46 @@ static bool asks_for_all(const struct request *request)
                                                          : message->topics_count < 0;
 }
 
-/* What identifies a topic in the request: its name, else its id. */
-static struct view key_of(const struct metadata_request_metadata_request_topic *asked)
+static bool names_an_id(const struct metadata_request *message)
 {
-    return asked->name.data != NULL ? asked->name
-                                    : (struct view){asked->topic_id.bytes, UUID_BYTES};
+    for (int32_t i = 0; i < message->topics_count; i++) {
+        if (!uuid_is_zero(message->topics[i].topic_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct topic_image *find_asked(const struct request *request,
+                                      const struct metadata_request_metadata_request_topic *asked)
+{
+    const struct metadata_state *state = request->state;
+    const struct replicas *replicas = request->home->replicas;
+    return state->is_by_id ? replicas_topic_by_id(replicas, asked->topic_id)
+                           : replicas_topic(replicas, asked->name);
 }
 
 static void add_asked(struct request *request)
 {
     const struct metadata_request *message = request->message;
-    const struct metadata_state *state = request->state;
-    struct replicas *replicas = request->home->replicas;
+    struct metadata_state *state = request->state;
     struct name_set seen;
     name_set_init(&seen, (size_t)message->topics_count, &request->arena);
     for (int32_t i = 0; i < message->topics_count; i++) {
         const struct metadata_request_metadata_request_topic *asked = &message->topics[i];
-        if (!name_set_add(&seen, key_of(asked))) {
-            continue; /* asked twice, answered once */
+        bool by_name = !state->is_by_id && asked->name.data != NULL;
+        struct view key = by_name ? asked->name : (struct view){asked->topic_id.bytes, UUID_BYTES};
+        if ((state->is_by_id && uuid_is_zero(asked->topic_id)) || !name_set_add(&seen, key)) {
+            continue; /* a name among ids is ignored; a repeated topic is listed once */
         }
-        bool by_name = asked->name.data != NULL;
-        struct topic_image *topic = by_name ? replicas_topic(replicas, asked->name)
-                                            : replicas_topic_by_id(replicas, asked->topic_id);
-        if (topic != NULL) {
+        struct topic_image *topic = find_asked(request, asked);
+        int16_t error = by_name ? auto_create_next_error(&state->create, asked->name, topic != NULL)
+                        : topic != NULL ? KAFKA_NONE
+                                        : KAFKA_UNKNOWN_TOPIC_ID;
+        if (error == KAFKA_NONE) {
             add_topic(request, topic);
         } else {
-            int16_t error = by_name ? auto_create_error(&state->create, asked->name)
-                                    : KAFKA_UNKNOWN_TOPIC_ID;
-            add_missing(request, asked, error);
+            add_missing(request, by_name ? asked->name : VIEW_NULL, asked->topic_id, error);
         }
     }
 }
@@ -268,12 +280,8 @@ static void answer(struct request *request)
 static bool lacks_leader(struct request *request)
 {
     const struct metadata_request *message = request->message;
-    struct replicas *replicas = request->home->replicas;
     for (int32_t i = 0; i < message->topics_count; i++) {
-        const struct metadata_request_metadata_request_topic *asked = &message->topics[i];
-        struct topic_image *topic = asked->name.data != NULL
-                                        ? replicas_topic(replicas, asked->name)
-                                        : replicas_topic_by_id(replicas, asked->topic_id);
+        struct topic_image *topic = find_asked(request, &message->topics[i]);
         for (uint32_t g = 0; topic != NULL && g < topic->group_count; g++) {
             if (leader_is_coming(request, &topic->groups[g])) {
                 return true;
@@ -307,7 +315,8 @@ void metadata_handle(struct request *request)
     assert(request->message != NULL);
     request->state = state;
     auto_create_begin(&state->create, request);
-    if (!asks_for_all(request) && may_create(request)) {
+    state->is_by_id = names_an_id(message);
+    if (!asks_for_all(request) && !state->is_by_id && may_create(request)) {
         struct name_set seen;
         name_set_init(&seen, (size_t)message->topics_count, &request->arena);
         for (int32_t i = 0; i < message->topics_count; i++) {

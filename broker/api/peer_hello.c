@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "broker/api/handlers.h"
+#include "broker/api/peer_access.h"
 #include "broker/api/request.h"
 #include "broker/peer/hello.h"
 #include "broker/peer/peers.h"
@@ -55,6 +56,11 @@ static void judge(struct request *request, const struct peer_hello_request *hell
         response->error_message = arena_format(
             arena, "node %d stands alone: no controller.quorum.voters make it one of a cluster",
             broker->node_id);
+    } else if (!peer_access_allows_node(request->home, request->connection->listener,
+                                        hello->node_id)) {
+        response->error_code = KAFKA_BROKER_NOT_AVAILABLE; /* the metadata here may lag */
+        response->error_message = arena_format(
+            arena, "node %d is neither a voter nor a registered broker", hello->node_id);
     } else if (!only_voter_is_known(broker, hello->node_id, hello->controller_directory_id)) {
         response->error_code = KAFKA_INCONSISTENT_VOTER_SET;
         response->error_message = VIEW_LITERAL(ONLY_VOTER_LOST);
@@ -93,14 +99,15 @@ void peer_hello_handle(struct request *request)
     response.error_message = VIEW_NULL;
     response.cluster_id = view_text(broker->cluster_id);
     response.node_id = broker->node_id;
-    response.incarnation = broker->self.incarnation;
     response.controller_directory_id = broker->controller_directory;
     response.keeps_metadata = atomic_load(&broker->keeps_metadata);
     judge(request, hello, &response);
     if (response.error_code == KAFKA_NONE) {
         let_in(request, hello, &response);
     }
-    if (response.error_code != KAFKA_NONE) {
+    if (response.error_code == KAFKA_NONE) {
+        response.incarnation = broker->self.incarnation;
+    } else {
         bool is_wrong = hello->shard == 0 && hello->wanted_id == broker->node_id &&
                         response.error_code != KAFKA_BROKER_NOT_AVAILABLE;
         log_at(is_wrong ? LOG_WARN : LOG_DEBUG, "peer",

@@ -11,6 +11,7 @@
 #include "broker/server/broker.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
+#include "raft/members.h"
 
 enum { READ_BYTES_MAX = 8 * 1024 * 1024 };
 
@@ -46,6 +47,9 @@ static bool fill_order(struct install_state *state)
         members[i] = (struct raft_member){.id = wire->members[i].node_id,
                                           .flags = (uint8_t)wire->members[i].flags};
     }
+    if (!raft_members_valid(members, member_count)) {
+        return false;
+    }
     struct install_partition *partitions =
         request_take(request, partition_count, sizeof *partitions);
     for (size_t i = 0; i < partition_count; i++) {
@@ -79,6 +83,8 @@ static void install_arrived(struct shard *shard, struct mail *mail)
     state->shard = shard;
     if (group == NULL) {
         answer_install(state, KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
+    } else if (!replicas_knows_sender(shard->replicas, group, state->order.leader)) {
+        answer_install(state, KAFKA_CLUSTER_AUTHORIZATION_FAILED);
     } else {
         install_take(group, &state->order);
     }
@@ -124,9 +130,14 @@ static void read_arrived(struct shard *shard, struct mail *mail)
     struct buffer batches = {0};
     size_t most = wire->max_bytes < 1 ? 1 : (size_t)wire->max_bytes;
     most = most > READ_BYTES_MAX ? READ_BYTES_MAX : most;
-    response.error_code = group == NULL || wire->partition_index < 0
-                              ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION
-                              : read_held(group, wire, most, &response.wait_ms, &batches);
+    const int32_t *sender = request->state;
+    if (group == NULL || wire->partition_index < 0) {
+        response.error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    } else if (!replicas_knows_sender(shard->replicas, group, *sender)) {
+        response.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    } else {
+        response.error_code = read_held(group, wire, most, &response.wait_ms, &batches);
+    }
     response.batches = buffer_view(&batches);
     request_answer(request, shard, &response);
     buffer_free(&batches);
@@ -135,7 +146,10 @@ static void read_arrived(struct shard *shard, struct mail *mail)
 void peer_read_handle(struct request *request)
 {
     const struct peer_read_request *wire = request->message;
+    int32_t *sender = request_take(request, 1, sizeof *sender);
     assert(request->connection->peer != NULL);
+    *sender = liveness_id(request->connection->peer);
+    request->state = sender;
     request_send(request, broker_shard_of(request->home->broker, (uint64_t)wire->group),
                  read_arrived);
 }

@@ -58,6 +58,15 @@ static int16_t check_header(const struct request *request, struct produce_part *
         request->api_version < FIRST_ZSTD_VERSION) {
         return KAFKA_UNSUPPORTED_COMPRESSION_TYPE;
     }
+    if (header->base_offset != 0 && request->connection != NULL) { /* unless it is forwarded */
+        part->check->refusal.why = "The base offset of a produced batch must be 0";
+        return KAFKA_INVALID_RECORD;
+    }
+    if (batch_has(header, BATCH_LOG_APPEND_TIME) && request->connection != NULL &&
+        topic_image_settings(part->topic)->uses_append_time) {
+        part->check->refusal.why = "A producer must not set the timestamp type LogAppendTime";
+        return KAFKA_INVALID_TIMESTAMP;
+    }
     return (int16_t)batch_produced_error(header);
 }
 
@@ -85,6 +94,9 @@ static int16_t check_batch(const struct request *request, struct produce_part *p
     case STATUS_INVALID:
         part->check->refusal.why =
             "A produce request takes exactly one record batch for each partition";
+        return KAFKA_INVALID_RECORD;
+    case STATUS_TRUNCATED: /* CORRUPT_MESSAGE would be retried */
+        part->check->refusal.why = "The record batch is shorter than its length field says";
         return KAFKA_INVALID_RECORD;
     default:
         return KAFKA_CORRUPT_MESSAGE;
@@ -372,6 +384,12 @@ static void add_part(struct request *request, struct produce_part *part)
     fan_out_add(state->fan, &part->part, part->topic, part->part.partition);
 }
 
+static bool exceeds_segment(const struct produce_part *part)
+{
+    int32_t segment_bytes = topic_image_settings(part->topic)->segment_bytes;
+    return batch_size_bytes(&part->check->header) > (size_t)segment_bytes;
+}
+
 static void validated(struct validation *validation)
 {
     struct request *request = validation->request;
@@ -380,6 +398,9 @@ static void validated(struct validation *validation)
         struct produce_part *part = &state->parts[i];
         if (part->part.error == KAFKA_NONE) {
             part->part.error = part->check->error;
+        }
+        if (part->part.error == KAFKA_NONE && exceeds_segment(part)) {
+            part->part.error = KAFKA_RECORD_LIST_TOO_LARGE;
         }
         if (part->part.error == KAFKA_NONE) {
             add_part(request, part);

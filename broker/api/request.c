@@ -13,6 +13,7 @@
 #include "base/memory.h"
 #include "broker/api/forward.h"
 #include "broker/api/parking.h"
+#include "broker/api/peer_access.h"
 #include "broker/api/request_header.h"
 #include "broker/api/service.h"
 #include "broker/config/listeners.h"
@@ -70,6 +71,10 @@ void request_refuse(struct request *request, const char *what)
     snprintf(reason, sizeof reason, "%s (api key %d, version %d, client id \"%.*s\")", what,
              request->api_key, request->api_version, VIEW_PRINT(request->client_id));
     struct connection *connection = request->connection;
+    if (connection == NULL) {
+        request_finish_silently(request, request->home, false);
+        return;
+    }
     request->silent = true;
     request->answered = true;
     connection_close(connection, reason);
@@ -139,6 +144,11 @@ void request_start(struct request *request)
     }
     const struct api *api = request->api;
     bool is_private = api_is_private(api->key);
+    if (is_private &&
+        !peer_access_allows_listener(request->home->broker, request->connection->listener)) {
+        request_refuse(request, "this API key is for nodes, which do not use this listener");
+        return;
+    }
     if (is_private && api->key != API_PEER_HELLO && request->connection->peer == NULL) {
         request_refuse(request, "this api key is for nodes of the cluster, which say hello first");
         return;

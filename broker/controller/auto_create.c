@@ -94,7 +94,8 @@ static enum status wish_internal(const struct command *command,
     return STATUS_OK;
 }
 
-static enum status create(struct command *command, struct view name, struct refusal *refusal)
+static enum status create(struct command *command, struct view name, struct refusal *refusal,
+                          int64_t *partitions)
 {
     struct CREATABLE topic = create_topics_request_creatable_topic_default;
     topic.name = name;
@@ -114,6 +115,10 @@ static enum status create(struct command *command, struct view name, struct refu
     }
     if (status == STATUS_OK && refusal->error == KAFKA_NONE) {
         topic_plan_record(command, &plan);
+        *partitions += plan.partition_count;
+        if (image_may_have_deleted(command->controller->image, name)) {
+            refusal->error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+        }
     }
     return status;
 }
@@ -125,6 +130,7 @@ enum status controller_auto_create(const struct controller *controller, int brok
     assert(count == 0 || (names != NULL && refusals != NULL));
     struct command command;
     struct key_set set = {0};
+    int64_t partitions = 0;
     enum status status = command_start(&command, controller, arena, records);
     command.brokers_to_come = brokers_to_come;
     if (status == STATUS_OK) {
@@ -137,7 +143,11 @@ enum status controller_auto_create(const struct controller *controller, int brok
                                            VIEW_LITERAL("__cluster_metadata is the broker's own")};
         } else if (image_topic(controller->image, names[i]) == NULL &&
                    set.marks[i] != KEY_LATER) {
-            status = create(&command, names[i], &refusals[i]);
+            if (partitions < REQUEST_PARTITIONS_MOST) {
+                status = create(&command, names[i], &refusals[i], &partitions);
+            } else {
+                refusals[i].error = KAFKA_LEADER_NOT_AVAILABLE; /* the client's retry creates it */
+            }
         }
     }
     return status;

@@ -78,6 +78,10 @@ struct topic_image *image_topic_by_id(const struct image *image, struct uuid id)
  * what is found. */
 struct topic_image *image_topic_colliding(const struct image *image, struct view name);
 
+/* Whether this image has applied the deletion of a topic with this name. It may also be true for
+ * other names, more often the more topics were deleted. */
+bool image_may_have_deleted(const struct image *image, struct view name);
+
 /* One topic after the other, as topic_index_next. */
 struct topic_image *image_next_topic(const struct image *image, uint32_t *cursor);
 

@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/controller/replica_list.h"
+#include "protocol/crc32c.h"
 
 enum { DRAFT_ARENA_BYTES = 256 << 20 };
 
@@ -289,10 +290,23 @@ void image_draft_finish(struct image *image, struct image_changes *changes)
     draft->before = NULL;
 }
 
+static uint32_t deleted_name_bit(struct view name)
+{
+    return crc32c(name) % DELETED_NAME_BITS;
+}
+
+bool image_may_have_deleted(const struct image *image, struct view name)
+{
+    uint32_t bit = deleted_name_bit(name);
+    return (image->deleted_names[bit / 8] >> bit % 8 & 1) != 0;
+}
+
 void image_remove_topic(struct image *image, struct topic_image *topic,
                         struct image_changes *changes)
 {
     assert(!image->draft.is_active);
+    uint32_t bit = deleted_name_bit(topic->name);
+    image->deleted_names[bit / 8] |= (uint8_t)(1U << bit % 8);
     image_changes_add(changes, topic, NULL);
     take_from_indexes(image, topic);
 }

@@ -36,6 +36,8 @@ struct topic_draft {
     uint32_t override_count, override_capacity;
 };
 
+enum { DELETED_NAME_BITS = 1 << 16 };
+
 struct image {
     const struct config *own;        /* the node's configuration as it started */
     struct config *config;           /* with what was set while it runs */
@@ -56,6 +58,7 @@ struct image {
     uint64_t next_group_id;
     int64_t next_producer_id;
     int64_t partition_count;
+    uint8_t deleted_names[DELETED_NAME_BITS / 8]; /* a Bloom filter with one hash */
     bool is_trial; /* a scratch image that validates proposed records; it repairs nothing */
 };
 

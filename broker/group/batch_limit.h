@@ -14,7 +14,8 @@ struct shard;
 enum { BATCH_LIMIT_MAX_BYTES = 1024 * 1024 * 1024 };
 
 /* For the error message of MESSAGE_TOO_LARGE. */
-#define BATCH_LIMIT_REASON "The batch does not fit the journal: raise journal.size.bytes on all brokers"
+#define BATCH_LIMIT_REASON \
+    "The batch does not fit the journal: raise journal.size.bytes on all brokers"
 
 /* The limit of this journal for batches that are replicated. */
 size_t batch_limit_replicated_bytes(const struct journal *journal);

@@ -21,6 +21,44 @@
 
 enum { LOG_EVERY_MS = 1000, STALLED_MS = 1500, GONE_EVERY_MS = 1000 };
 
+bool replicas_knows_node(const struct replicas *replicas, int32_t node)
+{
+    const struct cluster_image *cluster = replicas->cluster;
+    const struct broker *broker = replicas->shard->broker;
+    const struct quorum_voter *voters = cluster->voter_count > 0 ? cluster->voters : broker->voters;
+    int count = cluster->voter_count > 0 ? cluster->voter_count : broker->voter_count;
+    for (int i = 0; i < count; i++) {
+        if (voters[i].node_id == node) {
+            return true;
+        }
+    }
+    return cluster_image_find(cluster, node) != NULL;
+}
+
+static bool is_replica(const struct group *group, int32_t node)
+{
+    for (uint32_t i = 0; i < group->topic->group_count; i++) {
+        if (group->topic->groups[i].id == group->id) {
+            return partition_group_has(&group->topic->groups[i], node);
+        }
+    }
+    return false;
+}
+
+bool replicas_knows_sender(const struct replicas *replicas, const struct group *group, int32_t node)
+{
+    const struct broker *broker = replicas->shard->broker;
+    if (group_has_member(group, node) || replicas_knows_node(replicas, node)) {
+        return true;
+    }
+    if (group->topic != NULL) {
+        return is_replica(group, node);
+    }
+    /* In a dynamic quorum, a node that has no leader learns of new voters from one of them. */
+    int32_t leader = raft_leader(group->raft);
+    return broker->changes_voters && (leader == node || !peers_is_alive(broker, leader));
+}
+
 void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
                            const struct raft_message *message)
 {
@@ -30,6 +68,10 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         return;
     }
     assert(group->raft != NULL && !group->closed);
+    if (!replicas_knows_sender(replicas, group, message->from)) {
+        replicas_log_invalid(replicas, group, message, "the sender is not a member of the cluster");
+        return;
+    }
     if (group->takes_no_part || !group_loss_lets_pass(group, message)) {
         return;
     }

@@ -140,6 +140,14 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms);
 void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
                            const struct raft_message *message);
 
+/* Whether the node is a registered broker or a voter of the metadata log. */
+bool replicas_knows_node(const struct replicas *replicas, int32_t node);
+
+/* Whether the partition group takes Raft messages and snapshots from the node: a member of the
+ * group, a voter or a registered broker. */
+bool replicas_knows_sender(const struct replicas *replicas, const struct group *group,
+                           int32_t node);
+
 /* The node was silent for too long, or its connections broke: the groups that it is a member of
  * are told. */
 void replicas_peer_lost(struct replicas *replicas, int32_t node);

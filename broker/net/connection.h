@@ -75,6 +75,7 @@ struct connection {
     struct list requests;        /* struct request, oldest first */
     unsigned request_count;
     unsigned waiting_count;      /* of them, not begun (broker/api/request_order.h) */
+    uint64_t synced_partition_group; /* the coordinator's, at its last SyncGroup here; 0: none */
     struct validation *validating; /* its last Produce request that is not validated yet */
     uint64_t active_ms;          /* monotonic: last byte read or written */
     char address[CONNECTION_ADDRESS_BYTES];

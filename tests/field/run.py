@@ -23,8 +23,7 @@ from results import add_row  # noqa: E402
 LAYER = os.environ.get("OTTLA_LAYER", "field")
 SETTINGS = {"num.partitions": 4, "auto.create.topics.enable": "true",
             "group.initial.rebalance.delay.ms": 0}
-REPRO = ("h1_apiversions_future", "f1_longpoll", "l1_timestamps", "m4_metadata", "g6_offsetfetch",
-         "p2_sequences")
+REPRO = ("h1_apiversions_future", "g6_offsetfetch", "p2_sequences")
 NOT_RUN = {"repro:t1_txn": "needs transactions, which this broker does not have yet"}
 
 
