@@ -484,6 +484,15 @@ size_t log_shard_jobs(const struct log_shard *shard)
     return shard->job_count;
 }
 
+bool log_shard_is_behind(const struct log_shard *shard)
+{
+    enum { BEHIND_MIN_BYTES = 4 * 1024 * 1024 };
+    size_t budget = shard->settings.tail_budget_bytes;
+    assert(shard->unwritten_bytes <= shard->tail_bytes);
+    return shard->unwritten_bytes > budget + budget / 2 &&
+        shard->unwritten_bytes > BEHIND_MIN_BYTES && log_shard_jobs(shard) > 0;
+}
+
 void log_shard_read_stats(const struct log_shard *shard, struct log_shard_stats *stats)
 {
     *stats = shard->stats;

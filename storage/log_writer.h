@@ -138,6 +138,10 @@ void log_shard_tick(struct log_shard *shard, int64_t now_ms);
 /* How many jobs of the shard are not done yet (not counting delayed ones). */
 size_t log_shard_jobs(const struct log_shard *shard);
 
+/* Whether unwritten batches exceed 1.5 times the tail budget, and at least 4 MiB, while writes are
+ * in flight. Appending more would grow the tails without bound. */
+bool log_shard_is_behind(const struct log_shard *shard);
+
 struct log_shard_stats {
     size_t tail_bytes;
     size_t open_files;

@@ -33,6 +33,7 @@ struct request {
     const struct api *api;
     struct block *frame;
     size_t frame_length;
+    struct frame_charge charge;   /* the connection releases it */
     struct arena arena;
     int16_t api_key;
     int16_t api_version;

@@ -23,6 +23,12 @@ static bool is_full(const struct group *group)
 {
     const struct broker *broker = group->shard->broker;
     const struct admissions *here = &group->shard->replicas->admissions;
+    if (log_shard_is_behind(group->shard->replicas->logs)) {
+        return true;
+    }
+    if (!group_is_replicated(group)) {
+        return false;
+    }
     uint64_t usual = broker->admission.usual_bytes;
     uint64_t all = atomic_load_explicit(&broker->admission.bytes, memory_order_relaxed);
     if (all <= usual || here->groups == 0) {
@@ -35,7 +41,7 @@ static bool is_full(const struct group *group)
 bool admission_holds(struct append *append)
 {
     struct group *group = append->partition->group;
-    if (!append->is_client || append->is_admitted || !group_is_replicated(group) ||
+    if (!append->is_client || append->is_admitted ||
         (list_is_empty(&group->held) && !is_full(group))) {
         return false;
     }
@@ -105,6 +111,13 @@ static void look(struct shard_task *task)
     admission_tick(container_of(task, struct replicas, admissions.task), clock_monotonic_ms());
 }
 
+void admission_wake(struct replicas *replicas)
+{
+    if (!list_is_empty(&replicas->admissions.waiting)) {
+        shard_defer(replicas->shard, &replicas->admissions.task);
+    }
+}
+
 void admission_count(struct group *group)
 {
     struct admissions *here = &group->shard->replicas->admissions;
@@ -119,8 +132,8 @@ void admission_count(struct group *group)
     here->groups += (now > 0) - (before > 0);
     atomic_fetch_add_explicit(&group->shard->broker->admission.bytes, now - before,
                               memory_order_relaxed);
-    if (now < before && !list_is_empty(&here->waiting)) {
-        shard_defer(group->shard, &here->task);
+    if (now < before) {
+        admission_wake(group->shard->replicas);
     }
 }
 

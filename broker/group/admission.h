@@ -8,7 +8,8 @@
  * requests (queued.max.request.bytes) covers; acks=0 and acks=1 wait like acks=all, as otherwise
  * they would be ahead of the majority without end.
  *
- * Only groups with peers: what a node commits alone it has written.
+ * Only groups with peers: what a node commits alone it has written. But appends of every group wait
+ * while the log writer is behind, because unwritten batches cannot leave memory.
  */
 #ifndef OTTLA_BROKER_GROUP_ADMISSION_H
 #define OTTLA_BROKER_GROUP_ADMISSION_H
@@ -47,6 +48,9 @@ bool admission_holds(struct append *append);
 
 /* Counts what the group has under way; after each step, and when it is closed. */
 void admission_count(struct group *group);
+
+/* Room may have been freed: looks at the waiting appends at the end of this turn. */
+void admission_wake(struct replicas *replicas);
 
 /* The group leads no more, or goes away: who waits is told so. */
 void admission_end(struct group *group);

@@ -16,7 +16,6 @@ enum {
     TAIL_ENTRIES = 4096,
     TAIL_BYTES = 1024 * 1024,
     LAG_BYTES = 64 * 1024 * 1024,    /* for a peer that answers and lacks it */
-    SHARD_BYTES = 256 * 1024 * 1024, /* of all groups; above it no tails are kept */
 };
 
 /* What the slowest peer that answers has; applied_index when nobody lacks anything. */
@@ -36,16 +35,26 @@ static uint64_t needed_from(const struct group *group)
     return needed;
 }
 
+/* How much the group may keep: the rest of the shard's budget. */
+static uint64_t room_bytes(const struct group *group)
+{
+    const struct replicas *replicas = group->shard->replicas;
+    assert(replicas->window_bytes >= group->window_bytes);
+    uint64_t others = replicas->window_bytes - group->window_bytes;
+    return others < replicas->window_max_bytes ? replicas->window_max_bytes - others : 0;
+}
+
 static bool is_tail(const struct group *group, uint64_t entries, uint64_t bytes)
 {
-    bool is_full = group->shard->replicas->window_bytes > SHARD_BYTES;
-    return !is_full && entries <= TAIL_ENTRIES && bytes <= TAIL_BYTES;
+    return entries <= TAIL_ENTRIES && bytes <= TAIL_BYTES && bytes <= room_bytes(group);
 }
 
 static uint64_t release_to(const struct group *group)
 {
     const struct raft *raft = group->raft;
-    bool is_full = group->shard->replicas->window_bytes > SHARD_BYTES;
+    uint64_t room = room_bytes(group);
+    /* A follower that is just behind the majority must not need a snapshot. */
+    uint64_t lag_max = room < TAIL_BYTES ? TAIL_BYTES : room < LAG_BYTES ? room : LAG_BYTES;
     uint64_t applied = group->applied_index;
     uint64_t beyond = raft_bytes_behind(raft, applied); /* not to be released anyway */
     uint64_t to = raft_start_index(raft);
@@ -57,7 +66,7 @@ static uint64_t release_to(const struct group *group)
     assert(needed <= applied);
     while (to < applied) {
         uint64_t bytes = raft_bytes_behind(raft, to) - beyond;
-        bool lacked = to >= needed && bytes <= (is_full ? TAIL_BYTES : LAG_BYTES);
+        bool lacked = to >= needed && bytes <= lag_max;
         if (lacked || is_tail(group, applied - to, bytes)) {
             break;
         }

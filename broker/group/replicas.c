@@ -40,6 +40,7 @@ static void drain_jobs(struct shard *shard, struct mail *mail)
 {
     free(container_of(mail, struct drain_mail, mail));
     log_shard_drain(shard->replicas->logs);
+    admission_wake(shard->replicas);
 }
 
 static void wake_for_jobs(void *context)
@@ -99,6 +100,8 @@ void replicas_open(struct replicas *replicas, struct shard *shard, struct log_wr
     topic_index_init(&replicas->topics_by_id, TOPIC_INDEX_ID);
     replicas->cluster = cluster_image_new(NULL, &shard->broker->self);
     replicas->raft_limits = group_limits(config);
+    replicas->window_max_bytes =
+        shard->broker->memory.raft_log_bytes / (unsigned)shard->broker->shard_count;
     replicas->metadata_limits = metadata_limits(config);
     list_init(&replicas->ticking);
     list_init(&replicas->moving);
@@ -116,8 +119,8 @@ void replicas_open(struct replicas *replicas, struct shard *shard, struct log_wr
         raft_actions_init(&replicas->actions[i]);
     }
     struct log_shard_settings settings = {
-        .tail_budget_bytes = (size_t)config_long(config, CONFIG_OTTLA_FETCH_TAIL_BYTES) /
-                             (size_t)shard->broker->shard_count,
+        .tail_budget_bytes = /* not 0, which would select the default */
+            shard->broker->memory.tail_bytes / (size_t)shard->broker->shard_count + 1,
         .open_file_limit = open_files(shard->broker) / (size_t)shard->broker->shard_count + 1,
         .wake = wake_for_jobs,
         .context = shard,

@@ -73,6 +73,7 @@ struct replicas {
     unsigned installs_sent;           /* replicas that groups led here bring up to date */
     struct admissions admissions;
     uint64_t window_bytes;            /* of entries that all groups keep for peers */
+    uint64_t window_max_bytes;        /* their share of the memory budget */
     uint64_t lag_ms;                  /* replica.lag.time.max.ms (in_sync.h) */
     uint64_t next_log_ms[REPLICAS_LOGS];
     uint64_t next_gone_ms;            /* when to look for nodes that groups can rest without */

@@ -31,7 +31,6 @@
 enum {
     SCRATCH_BYTES = 64 * 1024,
     SCRATCH_BEHIND_BYTES = 4 * 1024,     /* behind a large frame: the next has its own turn */
-    FIRST_BLOCK_BYTES = 64 * 1024,       /* a frame's first allocation */
     PEER_FIRST_BLOCK_BYTES = 1024 * 1024,
     PEER_PAGES_FROM_BYTES = 8 * 1024,    /* larger ones have pages of their own */
     FRAME_GROWTH = 4,                    /* how many times more when that is full */
@@ -40,6 +39,7 @@ enum {
     PEER_UNACKNOWLEDGED_MS = 4000,       /* then the kernel gives up */
     PEER_SILENT_MS = 10000,              /* a node that is silent for so long has gone */
     STALLED_FRAME_MS = 30000,            /* no byte of a frame under way for so long */
+    CONTENDED_FRAME_MS = 5000,           /* the same while other frames wait for memory */
     QUIET_MS = 100,                      /* at a stop: no answer to end with is waited for longer */
     READS_PER_TURN = 8,                  /* then others have their turn */
     WORKS_ELSEWHERE = 32,                /* requests in a row for another shard: there it belongs */
@@ -76,19 +76,6 @@ static void touch(struct connection *connection)
     list_push_back(&connection->shard->connections->all, &connection->link);
 }
 
-/* Small frames have as much again for themselves: large ones that never end, of however many
- * connections, must not keep everybody else from being read. */
-static bool out_of_memory_budget(struct connection *connection)
-{
-    if (connection->peer != NULL) {
-        return false; /* what waits for memory may wait for what the node sends */
-    }
-    struct connection_limits *limits = limits_of(connection);
-    size_t queued_bytes = atomic_load_explicit(&limits->queued_bytes, memory_order_relaxed);
-    bool is_large = connection->frame.block != NULL && connection->frame.length > FIRST_BLOCK_BYTES;
-    return queued_bytes / (is_large ? 1 : 2) > limits->max_queued_bytes;
-}
-
 /* Whether another request may be begun. */
 static bool may_take(struct connection *connection)
 {
@@ -96,18 +83,13 @@ static bool may_take(struct connection *connection)
     unsigned pipelined = is_peer ? CONNECTION_PEER_PIPELINED : CONNECTION_MAX_PIPELINED;
     size_t unsent_bytes = is_peer ? PEER_UNSENT_BYTES : MAX_UNSENT_BYTES;
     return !connection->closed && !connection->closing_after_answers &&
-           connection->request_count < pipelined &&
+           connection->request_count < pipelined && !list_contains(&connection->paused) &&
            evbuffer_get_length(connection->out) < unsent_bytes;
-}
-
-static bool may_read(struct connection *connection)
-{
-    return may_take(connection) && !list_contains(&connection->paused);
 }
 
 static void update_reading(struct connection *connection)
 {
-    bool wanted = may_read(connection);
+    bool wanted = may_take(connection);
     if (wanted == connection->reading || connection->closed) {
         return;
     }
@@ -132,23 +114,28 @@ static void release(struct connection *connection)
     free(connection);
 }
 
-static void count_queued(struct connection *connection, size_t bytes)
+static void resume_paused(struct shard_task *task);
+
+static void resume_later(struct shard *shard)
 {
-    atomic_fetch_add_explicit(&limits_of(connection)->queued_bytes, bytes, memory_order_relaxed);
+    struct connections *connections = shard->connections;
+    connections->resume.run = resume_paused;
+    if (!list_is_empty(&connections->paused)) {
+        shard_defer(shard, &connections->resume);
+    }
 }
 
-static void uncount_queued(struct connection *connection, size_t bytes)
+static void release_charge(struct connection *connection, struct frame_charge *charge)
 {
-    atomic_fetch_sub_explicit(&limits_of(connection)->queued_bytes, bytes, memory_order_relaxed);
+    frame_budget_release(&connection->shard->connections->budget, charge);
+    resume_later(connection->shard);
 }
 
 static void drop_frame(struct connection *connection)
 {
     struct frame_reader *frame = &connection->frame;
-    if (frame->block != NULL) {
-        uncount_queued(connection, frame->block->capacity);
-        block_unref(frame->block);
-    }
+    release_charge(connection, &frame->charge);
+    block_unref(frame->block);
     *frame = (struct frame_reader){0};
 }
 
@@ -412,7 +399,7 @@ void connection_answered(struct connection *connection)
             request_write_answer(request, connection->out);
             connection->closing_after_answers |= request->close_after;
         }
-        uncount_queued(connection, request->frame->capacity);
+        release_charge(connection, &request->charge);
         request_free(request);
         link = next;
     }
@@ -424,10 +411,10 @@ static void frame_complete(struct connection *connection)
 {
     struct frame_reader *frame = &connection->frame;
     assert(frame->have == frame->length);
-    struct block *block = frame->block;
-    size_t length = frame->length;
+    struct request *request = request_new(connection, frame->block, frame->length);
+    request->charge = frame->charge;
+    connection->shard->connections->received_bytes += frame->length;
     *frame = (struct frame_reader){0};
-    struct request *request = request_new(connection, block, length);
     if (connection->peer == NULL) {
         connection->shard->work++; /* beats of other nodes do not keep this one awake */
     }
@@ -464,24 +451,75 @@ static bool frame_begin(struct connection *connection)
         return false;
     }
     frame->length = length;
-    size_t first = connection->peer != NULL ? PEER_FIRST_BLOCK_BYTES : FIRST_BLOCK_BYTES;
-    first = length < first ? length : first;
-    frame->block = new_block(connection, first);
-    count_queued(connection, first);
     return true;
 }
 
-static void frame_grow(struct connection *connection)
+static struct frame_demand demand_of(struct connection *connection)
+{
+    return (struct frame_demand){.limit_bytes = limits_of(connection)->max_queued_bytes,
+                                 .frame_bytes = connection->frame.length,
+                                 .wanted_bytes = connection->frame.wanted_bytes,
+                                 .is_pipelined = connection->request_count > 0};
+}
+
+/* Grows the block to the wanted size, if the budget allows it. Frames of other nodes are not
+ * charged: the requests that hold the budget may be waiting for them. */
+static bool frame_allocate(struct connection *connection)
 {
     struct frame_reader *frame = &connection->frame;
-    if (frame->have < frame->block->capacity || frame->have == frame->length) {
-        return;
+    struct frame_demand demand = demand_of(connection);
+    size_t capacity = frame->wanted_bytes;
+    if (connection->peer == NULL) {
+        if (!frame_budget_charge(&connection->shard->connections->budget, &frame->charge,
+                                 &demand)) {
+            return false;
+        }
+        capacity = frame->charge.bytes;
     }
-    assert(frame->have <= frame->length);
-    size_t grown = frame->block->capacity * FRAME_GROWTH;
-    size_t capacity = grown < frame->length ? grown : frame->length;
-    count_queued(connection, capacity - frame->block->capacity);
-    frame->block = block_resize(frame->block, capacity);
+    assert(capacity > frame->have && capacity <= frame->length);
+    frame->block = frame->block == NULL ? new_block(connection, capacity)
+                                        : block_resize(frame->block, capacity);
+    return true;
+}
+
+/* Makes room in a full block for `arrived` bytes and more. False if the connection is paused until
+ * there is memory; it queues behind those that wait already. */
+static bool frame_make_room(struct connection *connection, size_t arrived)
+{
+    struct frame_reader *frame = &connection->frame;
+    struct connections *connections = connection->shard->connections;
+    assert(frame->have < frame->length && !list_contains(&connection->paused));
+    if (frame->block != NULL && frame->have < frame->block->capacity) {
+        return true;
+    }
+    size_t least = connection->peer != NULL ? PEER_FIRST_BLOCK_BYTES : FRAME_EXEMPT_BYTES;
+    size_t wanted = (frame->have + arrived) * FRAME_GROWTH;
+    wanted = wanted < least ? least : wanted;
+    frame->wanted_bytes = wanted < frame->length ? wanted : frame->length;
+    struct frame_demand demand = demand_of(connection);
+    bool is_next = list_is_empty(&connections->paused) || connection->peer != NULL ||
+                   frame_demand_is_exempt(&demand);
+    if (is_next && frame_allocate(connection)) {
+        return true;
+    }
+    list_push_back(&connections->paused, &connection->paused);
+    resume_later(connection->shard);
+    return false;
+}
+
+static void resume_paused(struct shard_task *task)
+{
+    struct connections *connections = container_of(task, struct connections, resume);
+    struct list_link *next;
+    for (struct list_link *link = list_first(&connections->paused); link != NULL; link = next) {
+        struct connection *connection = container_of(link, struct connection, paused);
+        next = list_next(&connections->paused, link);
+        if (frame_allocate(connection)) {
+            list_remove(link);
+            touch(connection);
+            update_reading(connection);
+        }
+    }
 }
 
 /* Moves bytes of the scratch area into frames, as many as may be begun. Returns what is left. */
@@ -489,16 +527,19 @@ static size_t take_bytes(struct connection *connection, const uint8_t *bytes, si
 {
     struct frame_reader *frame = &connection->frame;
     while (length > 0 && may_take(connection)) {
-        if (frame->block == NULL) {
+        if (frame->head_have < sizeof frame->head) {
             size_t want = sizeof frame->head - frame->head_have;
             size_t part = want < length ? want : length;
             memcpy(frame->head + frame->head_have, bytes, part);
             frame->head_have += part;
             bytes += part;
             length -= part;
-            if (frame->head_have < sizeof frame->head || !frame_begin(connection)) {
+            if (frame->head_have < sizeof frame->head || !frame_begin(connection) || length == 0) {
                 continue;
             }
+        }
+        if (!frame_make_room(connection, length)) {
+            break;
         }
         size_t room = frame->block->capacity - frame->have;
         size_t part = room < length ? room : length;
@@ -506,7 +547,6 @@ static size_t take_bytes(struct connection *connection, const uint8_t *bytes, si
         frame->have += part;
         bytes += part;
         length -= part;
-        frame_grow(connection);
         if (frame->have == frame->length) {
             frame_complete(connection);
         }
@@ -539,18 +579,21 @@ static bool read_once(struct connection *connection)
     if (connection->rest.length > 0 && !take_rest(connection)) {
         return false;
     }
-    if (!may_take(connection)) {
+    struct frame_reader *frame = &connection->frame;
+    if (!may_take(connection) || (frame->block != NULL && !frame_make_room(connection, 0))) {
         return false;
     }
     uint8_t scratch[SCRATCH_BYTES];
-    struct frame_reader *frame = &connection->frame;
     struct iovec parts[2];
     int count = 0;
     size_t direct = frame->block == NULL ? 0 : frame->block->capacity - frame->have;
     if (direct > 0) {
         parts[count++] = (struct iovec){frame->block->bytes + frame->have, direct};
     }
-    size_t behind = direct > SCRATCH_BYTES ? SCRATCH_BEHIND_BYTES : SCRATCH_BYTES;
+    /* What is read ahead of a paused frame is outside the budget. */
+    bool is_contended = !list_is_empty(&connection->shard->connections->paused) &&
+                        connection->peer == NULL;
+    size_t behind = direct > SCRATCH_BYTES || is_contended ? SCRATCH_BEHIND_BYTES : SCRATCH_BYTES;
     parts[count++] = (struct iovec){scratch, behind};
     ssize_t got = readv(connection->fd, parts, count);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
@@ -563,7 +606,6 @@ static bool read_once(struct connection *connection)
     size_t into_frame = (size_t)got < direct ? (size_t)got : direct;
     if (into_frame > 0) {
         frame->have += into_frame;
-        frame_grow(connection);
         if (frame->have == frame->length) {
             frame_complete(connection);
         }
@@ -581,13 +623,8 @@ static void readable(evutil_socket_t fd, short what, void *argument)
     (void)fd;
     (void)what;
     struct connection *connection = argument;
-    if (out_of_memory_budget(connection)) {
-        list_push_back(&connection->shard->connections->paused, &connection->paused);
-        update_reading(connection);
-        return;
-    }
     for (int i = 0; i < READS_PER_TURN; i++) {
-        if (!read_once(connection) || !may_read(connection)) {
+        if (!read_once(connection) || !may_take(connection)) {
             break;
         }
     }
@@ -659,10 +696,15 @@ static const char *why_stale(const struct connection *connection, uint64_t now_m
                              uint64_t max_idle_ms)
 {
     uint64_t quiet_ms = now_ms > connection->active_ms ? now_ms - connection->active_ms : 0;
-    bool waits_for_bytes = connection->reading || list_contains(&connection->paused);
-    if (connection->frame.block != NULL && waits_for_bytes && quiet_ms > STALLED_FRAME_MS) {
-        /* Also while paused: frames that never end must not keep the memory from the others. */
+    if (list_contains(&connection->paused)) {
+        return NULL; /* it waits for the broker */
+    }
+    if (connection->frame.length > 0 && connection->reading && quiet_ms > STALLED_FRAME_MS) {
         return "a frame was begun and not finished for 30 s";
+    }
+    if (connection->frame.charge.bytes > FRAME_EXEMPT_BYTES && connection->reading &&
+        quiet_ms > CONTENDED_FRAME_MS && !list_is_empty(&connection->shard->connections->paused)) {
+        return "its frame made no progress for 5 s while other requests wait for memory";
     }
     if (connection->peer != NULL) {
         bool has_gone = liveness_silent_ms(connection->peer, now_ms) > PEER_SILENT_MS;
@@ -680,20 +722,6 @@ static bool has_unread(const struct connection *connection)
            recv(connection->fd, &byte, sizeof byte, MSG_PEEK | MSG_DONTWAIT) > 0;
 }
 
-static void resume_paused(struct shard *shard)
-{
-    struct list_link *next;
-    struct list_link *link = list_first(&shard->connections->paused);
-    for (; link != NULL; link = next) {
-        struct connection *connection = container_of(link, struct connection, paused);
-        next = list_next(&shard->connections->paused, link);
-        if (!out_of_memory_budget(connection)) { /* small frames have room before large ones */
-            list_remove(link);
-            update_reading(connection);
-        }
-    }
-}
-
 void connections_tick(struct shard *shard, uint64_t now_ms)
 {
     struct connections *connections = shard->connections;
@@ -709,7 +737,6 @@ void connections_tick(struct shard *shard, uint64_t now_ms)
         }
         link = next;
     }
-    resume_paused(shard);
 }
 
 bool connections_drain(struct shard *shard, bool all)

@@ -19,6 +19,7 @@
 #include "base/buffer.h"
 #include "base/list.h"
 #include "base/view.h"
+#include "broker/net/frame_budget.h"
 #include "broker/net/shard.h"
 
 struct fetch_session;
@@ -42,6 +43,8 @@ struct frame_reader {
     struct block *block;         /* grows with what has arrived, not with what was announced */
     size_t length;               /* announced */
     size_t have;
+    size_t wanted_bytes;         /* the block's next size */
+    struct frame_charge charge;  /* none for another node's frame */
 };
 
 struct connection {
@@ -86,7 +89,10 @@ struct connection {
 /* The connections of one shard. */
 struct connections {
     struct list all;             /* least recently active first */
-    struct list paused;
+    struct list paused;          /* waiting for frame memory, oldest first */
+    struct frame_budget budget;
+    struct shard_task resume;    /* gives freed memory to the paused ones */
+    uint64_t received_bytes;     /* of complete frames, since the start */
     struct list parked;          /* struct request: broker/api/parking.h */
     struct list leaderless;      /* struct leader_wait: broker/api/leader_wait.h */
     struct shard_timer leader_timer;
@@ -99,9 +105,8 @@ struct connections {
 /* What connections of the whole process share; bounds are Kafka's keys. */
 struct connection_limits {
     size_t max_frame_bytes;          /* socket.request.max.bytes */
-    size_t max_queued_bytes;         /* queued.max.request.bytes */
+    size_t max_queued_bytes;         /* each shard's frame budget */
     uint64_t max_idle_ms;            /* connections.max.idle.ms */
-    atomic_size_t queued_bytes;      /* bytes of frames read and not yet answered */
     int receive_buffer_bytes; /* of sockets; 0: the system's own, which grow with what is needed */
     int send_buffer_bytes;
 };

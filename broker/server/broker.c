@@ -45,7 +45,6 @@ enum {
     STOP_DEADLINE_MS = 1500,
     CHECKPOINTS_MS = 800,        /* of it, at least */
     RETURN_MS = 100,             /* clients may come back once */
-    DEFAULT_QUEUED_BYTES = 512 * 1024 * 1024,
     HOST_NAME_BYTES = 256,
     ADMITTED_PART = 16,          /* of the journal (broker/group/admission.h) */
 };
@@ -176,6 +175,8 @@ static void shard_tick(struct shard *shard)
         return;
     }
     connections_tick(shard, now_ms);
+    memory_trimmer_tick(&shard->broker->trimmers[shard->number],
+                        shard->connections->received_bytes, now_ms);
     replicas_tick(shard->replicas, now_ms);
     group_moves_tell(shard, now_ms);
     peers_tick(shard, now_ms);
@@ -264,12 +265,15 @@ static int buffer_bytes(const struct config *config, enum config_key key)
 static void read_limits(struct broker *broker)
 {
     const struct config *config = broker->config;
-    int64_t queued = config_long(config, CONFIG_QUEUED_MAX_REQUEST_BYTES);
+    struct memory_budget *memory = &broker->memory;
+    *memory = memory_budget_divide(
+        config, broker->threaded ? machine_memory_limit_bytes() : UINT64_MAX, broker->shard_count);
+    uint64_t admitted = (uint64_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES) / ADMITTED_PART;
     broker->admission.usual_bytes =
-        (uint64_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES) / ADMITTED_PART;
+        admitted < memory->uncommitted_bytes ? admitted : memory->uncommitted_bytes;
     broker->connection_limits = (struct connection_limits){
         .max_frame_bytes = (size_t)config_int(config, CONFIG_SOCKET_REQUEST_MAX_BYTES),
-        .max_queued_bytes = queued > 0 ? (size_t)queued : DEFAULT_QUEUED_BYTES,
+        .max_queued_bytes = (size_t)memory->frame_bytes / (size_t)broker->shard_count,
         .max_idle_ms = (uint64_t)config_long(config, CONFIG_CONNECTIONS_MAX_IDLE_MS),
         .receive_buffer_bytes = buffer_bytes(config, CONFIG_SOCKET_RECEIVE_BUFFER_BYTES),
         .send_buffer_bytes = buffer_bytes(config, CONFIG_SOCKET_SEND_BUFFER_BYTES),

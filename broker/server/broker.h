@@ -25,6 +25,7 @@
 #include "broker/peer/only_voter.h"
 #include "broker/peer/places.h"
 #include "broker/peer/resolver.h"
+#include "broker/server/memory_budget.h"
 #include "storage/journal.h"
 #include "storage/log_dir.h"
 #include "storage/log_writer.h"
@@ -60,6 +61,8 @@ struct broker {
     bool accepting;
     struct shard *shards;
     int shard_count;
+    struct memory_budget memory;
+    struct memory_trimmer trimmers[SHARDS_MAX]; /* each belongs to its shard */
     struct connection_limits connection_limits;
     struct connection_register connection_register;
     struct connection_quota connection_quota;

@@ -34,6 +34,7 @@ static inline struct bench *bench_new(size_t count)
     bench->broker.node_id = 1;
     bench->shard.broker = &bench->broker;
     bench->shard.replicas = &bench->replicas;
+    bench->replicas.window_max_bytes = (uint64_t)256 << 20;
     bench->group.shard = &bench->shard;
     bench->group.raft = raft_create(&config);
     proposals_init(&bench->group);

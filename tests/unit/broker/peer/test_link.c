@@ -69,7 +69,8 @@ static struct node *open_node(int32_t id, const char *cluster_id)
         peers_open(shard);
     }
     node->listener = (struct listener){
-        .name = VIEW_LITERAL("PLAINTEXT"), .host = VIEW_LITERAL("127.0.0.1")};
+        .name = VIEW_LITERAL("PLAINTEXT"), .host = VIEW_LITERAL("127.0.0.1"),
+        .is_inter_broker = true};
     listen_again(node);
     return node;
 }
@@ -320,7 +321,7 @@ START_TEST(raft_messages_arrive)
     const struct peer_link *link = peers_link(&world.nodes[0]->broker.shards[0], 2);
     RUN_UNTIL(&world, evbuffer_get_length(link->out) == 0 && link->outbox.message_count == 0);
     RUN_UNTIL(&world, atomic_load(&block->references) == 1);
-    RUN_UNTIL(&world, atomic_load(&world.nodes[1]->broker.connection_limits.queued_bytes) == 0);
+    RUN_UNTIL(&world, world.nodes[1]->broker.shards[0].connections->received_bytes > 20L * 700000);
     ck_assert(is_up(world.nodes[0], 2));
     ck_assert_uint_eq(link->dropped, 0);
     block_unref(block);

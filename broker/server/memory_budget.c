@@ -1,0 +1,117 @@
+/* The default budget is half of the memory limit, which leaves the other half to the page cache. It
+ * is capped, because more buffering makes the broker no faster. */
+#include "broker/server/memory_budget.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <malloc.h>
+
+#include "base/log.h"
+
+#define MIB ((uint64_t)1024 * 1024)
+#define BUDGET_MIN_BYTES (32 * MIB)
+#define DEFAULT_MAX_BYTES (512 * MIB)
+#define DEFAULT_SHARD_BYTES (64 * MIB)
+#define QUIET_BYTES MIB        /* received in a second */
+#define HEAVY_BYTES (16 * MIB) /* received since the last trim */
+
+enum {
+    FRAME_PART = 4,
+    TAIL_PART = 6, /* a quarter, with the room for unwritten batches */
+    RAFT_LOG_PART = 8,
+    UNCOMMITTED_PART = 16,
+    FIRST_TRIM_SECONDS = 2,
+    LAST_TRIM_SECONDS = 12, /* idle tails are dropped after 10 s */
+};
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* 0 unless the key was set to a positive value. */
+static uint64_t explicit_bytes(const struct config *config, enum config_key key)
+{
+    int64_t bytes = config_long(config, key);
+    return config_origin(config, key) != CONFIG_ORIGIN_DEFAULT && bytes > 0 ? (uint64_t)bytes : 0;
+}
+
+static uint64_t total_bytes(const struct config *config, uint64_t limit_bytes, int shard_count)
+{
+    uint64_t total = explicit_bytes(config, CONFIG_OTTLA_MEMORY_BYTES);
+    if (total > limit_bytes || (total > 0 && total < BUDGET_MIN_BYTES)) {
+        log_warn("config",
+                 "ottla.memory.bytes=%" PRIu64 " is outside the range from %" PRIu64
+                 " to the memory limit, %" PRIu64 "; using the nearest value.",
+                 total, BUDGET_MIN_BYTES, limit_bytes);
+    }
+    if (total == 0) {
+        uint64_t half = limit_bytes / 2;
+        uint64_t frames = explicit_bytes(config, CONFIG_QUEUED_MAX_REQUEST_BYTES);
+        uint64_t tails = explicit_bytes(config, CONFIG_OTTLA_FETCH_TAIL_BYTES);
+        total = larger(DEFAULT_MAX_BYTES, DEFAULT_SHARD_BYTES * (uint64_t)shard_count);
+        total = larger(total, smaller(frames, half / FRAME_PART) * FRAME_PART);
+        total = larger(total, smaller(tails, half / TAIL_PART) * TAIL_PART);
+        total = smaller(total, half);
+    }
+    return larger(smaller(total, limit_bytes), BUDGET_MIN_BYTES);
+}
+
+/* The key's value, if it fits its share. */
+static uint64_t within_share(const struct config *config, enum config_key key, const char *name,
+                             uint64_t share_bytes)
+{
+    int64_t bytes = config_long(config, key);
+    assert(share_bytes > 0);
+    if (explicit_bytes(config, key) > share_bytes) {
+        log_warn("config",
+                 "%s=%" PRId64 " exceeds its share of the memory budget; using %" PRIu64
+                 ". Raise ottla.memory.bytes to allow more.",
+                 name, bytes, share_bytes);
+    }
+    return bytes > 0 ? smaller((uint64_t)bytes, share_bytes) : share_bytes;
+}
+
+struct memory_budget memory_budget_divide(const struct config *config, uint64_t limit_bytes,
+                                          int shard_count)
+{
+    assert(shard_count > 0 && limit_bytes > 0);
+    uint64_t total = total_bytes(config, limit_bytes, shard_count);
+    bool has_no_tails = config_long(config, CONFIG_OTTLA_FETCH_TAIL_BYTES) == 0;
+    return (struct memory_budget){
+        .total_bytes = total,
+        .frame_bytes = within_share(config, CONFIG_QUEUED_MAX_REQUEST_BYTES,
+                                    "queued.max.request.bytes", total / FRAME_PART),
+        .tail_bytes = has_no_tails ? 0
+                                   : within_share(config, CONFIG_OTTLA_FETCH_TAIL_BYTES,
+                                                  "ottla.fetch.tail.bytes", total / TAIL_PART),
+        .raft_log_bytes = total / RAFT_LOG_PART,
+        .uncommitted_bytes = total / UNCOMMITTED_PART,
+    };
+}
+
+void memory_trimmer_tick(struct memory_trimmer *trimmer, uint64_t received_bytes, uint64_t now_ms)
+{
+    if (now_ms < trimmer->next_ms) {
+        return;
+    }
+    assert(received_bytes >= trimmer->seen_bytes);
+    assert(trimmer->seen_bytes >= trimmer->trimmed_bytes);
+    bool is_quiet = received_bytes - trimmer->seen_bytes < QUIET_BYTES;
+    bool was_heavy = received_bytes - trimmer->trimmed_bytes >= HEAVY_BYTES;
+    trimmer->next_ms = now_ms + 1000;
+    trimmer->seen_bytes = received_bytes;
+    trimmer->quiet_seconds = is_quiet && was_heavy ? trimmer->quiet_seconds + 1 : 0;
+    if (trimmer->quiet_seconds == LAST_TRIM_SECONDS) {
+        trimmer->trimmed_bytes = received_bytes;
+    }
+    if (trimmer->quiet_seconds == FIRST_TRIM_SECONDS ||
+        trimmer->quiet_seconds == LAST_TRIM_SECONDS) {
+        malloc_trim(0);
+    }
+}

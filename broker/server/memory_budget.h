@@ -1,0 +1,39 @@
+/* The broker's memory budget (ottla.memory.bytes) and its division.
+ *
+ * Request frames, log tails and in-memory Raft logs get a quarter each. The last quarter is for the
+ * journal's buffers, responses, metadata and the allocator's overhead.
+ */
+#ifndef OTTLA_BROKER_SERVER_MEMORY_BUDGET_H
+#define OTTLA_BROKER_SERVER_MEMORY_BUDGET_H
+
+#include <stdint.h>
+
+#include "broker/config/config.h"
+
+/* Of the process; each shard gets an equal part. */
+struct memory_budget {
+    uint64_t total_bytes;
+    uint64_t frame_bytes;
+    uint64_t tail_bytes;        /* writers are held back at 1.5 times this */
+    uint64_t raft_log_bytes;    /* applied entries that are kept for followers */
+    uint64_t uncommitted_bytes; /* twice this may be proposed and not committed */
+};
+
+/* Divides the configured budget, or derives one from `limit_bytes`, the memory that the process may
+ * use. Logs a warning for a setting that the budget overrides. */
+struct memory_budget memory_budget_divide(const struct config *config, uint64_t limit_bytes,
+                                          int shard_count);
+
+/* Decides when freed memory goes back to the system. Starts zeroed; one for each shard. */
+struct memory_trimmer {
+    uint64_t next_ms;
+    uint64_t seen_bytes;    /* received, at the last look */
+    uint64_t trimmed_bytes; /* received, at the last trim of a quiet period */
+    unsigned quiet_seconds;
+};
+
+/* Trims the heap soon after heavy traffic has ended, and again when the idle log tails have been
+ * dropped. `received_bytes` counts the shard's frames since the start. */
+void memory_trimmer_tick(struct memory_trimmer *trimmer, uint64_t received_bytes, uint64_t now_ms);
+
+#endif
