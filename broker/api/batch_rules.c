@@ -157,6 +157,7 @@ static bool check_records(struct batch_checker *checker, int64_t *credit)
         }
     }
     if (status == STATUS_NOT_FOUND) {
+        assert(checker->record_index == checker->check->header.record_count);
         checker->check->header.max_timestamp = checker->max_timestamp;
     } else if (status != STATUS_BUSY) {
         reject_unreadable(checker->check, status);
@@ -168,6 +169,7 @@ static void start_recompression(struct batch_checker *checker)
 {
     struct batch_check *check = checker->check;
     uint64_t total_bytes = checker->stream.total_bytes;
+    assert(checker->stream.is_drained && checker->output.length == 0);
     enum status status = record_stream_start(&checker->stream, check->batch, &check->header);
     assert(status == STATUS_OK); /* as in the first pass */
     (void)status;

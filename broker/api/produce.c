@@ -314,7 +314,10 @@ static void produce_done(struct request *request)
 static void set_payload(struct request *request, struct produce_part *part)
 {
     struct batch_check *check = part->check;
+    assert(batch_size_bytes(&check->header) <= check->max_bytes);
     if (check->repacked != NULL) {
+        assert(check->repacked->capacity ==
+               GROUP_PAYLOAD_PREFIX + batch_size_bytes(&check->header));
         part->append.payload = slice_of(check->repacked, 0, check->repacked->capacity);
         return;
     }

@@ -116,6 +116,7 @@ void validation_start(struct validation *validation)
     assert(connection != NULL); /* forwarded batches are not checked again */
     connection->validating = validation;
     if (before != NULL) {
+        assert(before->successor == NULL);
         before->successor = validation;
         return;
     }

@@ -151,6 +151,7 @@ bool image_draft_add(struct image *image, const struct partition_group *groups,
         return false;
     }
     for (uint32_t i = 0; i < group_count; i++) {
+        assert(groups[i].id != METADATA_GROUP_ID);
         add_group(draft, &groups[i]);
         uint64_t next = planted(PLANT_GROUP_IDS_REUSED) ? 0 : groups[i].id + 1;
         image->next_group_id = next > image->next_group_id ? next : image->next_group_id;

@@ -10,6 +10,7 @@
 #include "base/planted.h"
 #include "broker/controller/topic_image.h"
 #include "broker/server/broker.h"
+#include "raft/members.h"
 
 void group_members_set(struct group *group, const struct raft_member *members, size_t count,
                        uint64_t index)
@@ -49,6 +50,7 @@ static void take_replicas(struct group *group, const struct partition_group *rep
     for (size_t i = 0; i < count; i++) {
         members[i] = (struct raft_member){.id = original[i], .flags = RAFT_VOTER};
     }
+    assert(raft_members_valid(members, count)); /* the image takes no other replica list */
     group_members_set(group, members, count, 0);
     free(members);
 }

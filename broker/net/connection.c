@@ -65,6 +65,9 @@ void connections_init(struct connections *connections)
 void connections_free(struct connections *connections)
 {
     assert(list_is_empty(&connections->all));
+    for (int pool = 0; pool < FRAME_POOL_COUNT; pool++) {
+        assert(connections->budget.used_bytes[pool] == 0);
+    }
     block_pool_free(connections->pool);
     free(connections);
 }
@@ -275,6 +278,7 @@ static void move(struct connection *connection)
     struct shard *home = connection->moves_to;
     assert(home != connection->shard && is_between(connection));
     assert(!list_contains(&connection->flush.link));
+    assert(connection->frame.charge.bytes == 0 && connection->validating == NULL);
     if (connection->session_id != FETCH_SESSION_NONE) {
         connection->session =
             fetch_session_take(connection->shard->sessions, connection->session_id);

@@ -10,8 +10,8 @@
  *
  * A whole buffer needs no more memory to finish, and `single` lets a waiting frame become whole, so
  * one of them always proceeds. A connection with requests in flight gets only half of a pool: a
- * producer whose partition stalls cannot lock out the others. A frame of up to 4 KiB on a connection
- * without requests in flight is always admitted; heartbeats and metadata requests are such frames.
+ * producer whose partition stalls cannot lock out the others. A frame of up to 4 KiB, such as a
+ * heartbeat, is always admitted on a connection without requests in flight.
  */
 #ifndef OTTLA_BROKER_NET_FRAME_BUDGET_H
 #define OTTLA_BROKER_NET_FRAME_BUDGET_H

@@ -451,6 +451,8 @@ void broker_ready(struct broker *broker)
                      listener->advertised_port != 0 ? listener->advertised_port : listener->port);
         }
     }
+    log_info("server", "Using %d shards and a memory budget of %" PRIu64 " MiB.",
+             broker->shard_count, broker->memory.total_bytes >> 20);
     log_info("server", "ready after %" PRIu64 " ms: node %d of cluster %s, data in %s",
              (clock_monotonic_ns() - broker->started_ns) / 1000000, broker->node_id,
              broker->cluster_id, log_dir_path(broker->log_dir));

@@ -6,8 +6,5 @@ foreach name : ['config', 'describe', 'environment', 'listeners', 'properties', 
 endforeach
 test('configuration_page_is_current', find_program('test_docs.sh'),
   args: [meson.project_source_root()], suite: ['unit', 'broker'])
-test('machine', executable('test_server_machine', '../server/test_machine.c',
-  '../../../../broker/server/machine.c', include_directories: root, dependencies: check),
-  suite: ['unit', 'broker'], protocol: 'tap')
 test('key_status_matches_the_code', python,
   args: ['-B', files('test_key_status.py'), meson.project_source_root()], suite: ['unit', 'broker'])
