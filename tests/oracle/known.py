@@ -36,6 +36,9 @@ KNOWN = [
            ("Metadata.*", "*", "*", "v1[01] metadata_by_name: *.name *= None")),
     *group("Kafka throws an exception for a topic with neither name nor id.",
            ("Metadata.*", "*", "*", "v1[23] metadata_by_name: *.name *= None")),
+    *group("Ottla creates a new topic before it responds, which saves the client a retry. After "
+           "DeleteTopics it responds as Kafka does; see deleted_topic.",
+           ("Metadata.topics[[]].errorCode", "3", "0", "v[0-3] metadata_*.name = 'unknown'")),
 
     # ---- Settings
     *group("Keys that only Ottla has.", *[
@@ -91,6 +94,7 @@ KNOWN = [
            ("Produce.*.errorCode", "87", "17"), ("AlterReplicaLogDirs.*.errorCode", "17", "57")),
     *group("Fields beside the same error code that no client reads.",
            ("Metadata.*.topicAuthorizedOperations", "3576", "-2147483648"),
+           ("Produce.*.recordErrors.length", "*", "[[]]", "append time to append"),
            ("DescribeCluster.endpointType", "1", "*", "*endpointType = *"),
            ("ElectLeaders.replicaElectionResults.length", "*", "[[]]", "*electionType = *")),
 
@@ -130,6 +134,15 @@ KNOWN = [
            *[("Produce.*.errorCode", "0", "87", note) for note in (
                "none content: offset deltas *", "* content: record length *",
                "* content: value length -2 to *")]),
+    *group("Kafka's reader stops at the last record and stores the rest unchecked, which a "
+           "stricter consumer may fail on.",
+           *[("Produce.*.errorCode", "0", "87", note) for note in (
+               "* framing: garbage after the stream to *", "lz4 framing: second stream *",
+               "lz4 framing: wrong content checksum to *")]),
+    *group("Kafka rebuilds the records that it recompresses. Ottla keeps their bytes, so a batch "
+           "is valid or not whatever the topic's codec.",
+           ("Produce.*.errorCode", "0", "87", "* content: offset deltas * to recompressed"),
+           ("Fetch.*.batches[[]].*", "*", "*", "* header key not UTF-8 to recompressed")),
     *group("Kafka fails to recompress negative timestamps, which it accepts otherwise.",
            ("Produce.*.errorCode", "-1", "0", "*right, negative to recompressed")),
 ]
