@@ -21,8 +21,6 @@ OTHER_FIELDS = {
     "TOPIC_CONFIG_PREALLOCATE": "preallocates",
 }
 PREFIXES = {"broker": "", "topic": "TOPIC_", "group": "GROUP_", "client": "CLIENT_METRICS_"}
-# Supported keys whose readers are being added.
-PENDING = {"ottla.memory.bytes", "ottla.validate.compressed.records"}
 
 
 def enum_name(row):
@@ -58,7 +56,7 @@ def main():
     errors = []
     for row in rows:
         is_read, is_supported = enum_name(row) in read, row["status"] == "supported"
-        if is_read != is_supported and row["name"] not in PENDING:
+        if is_read != is_supported:
             errors.append(f"{row['name']} is {row['status']} but {'' if is_read else 'not '}read")
         if is_supported and row["doc"] == "-" and row["internal"] != "internal":
             errors.append(f"{row['name']} is supported but has no description")
