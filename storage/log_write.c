@@ -571,6 +571,7 @@ static struct log_write *new_write(struct partition_log *log, struct log_segment
     write->job.run = run_write;
     write->job.done = write_done;
     write->job.fatal = true;
+    write->job.is_replayable = true;
     write->log = log;
     write->directory = memory_copy_text(directory);
     write->data_path = memory_copy_text(log->identity.data_path);

@@ -23,6 +23,7 @@ struct log_writer {
     struct list jobs;
     struct list delayed; /* by rising not_before_ms */
     bool stopping;
+    _Atomic uint64_t stop_deadline_ms; /* 0 until log_writer_stop */
     enum status status;
     struct log_writer_settings settings;
     pthread_t thread;
@@ -36,6 +37,7 @@ struct log_writer {
 };
 
 enum { DESCRIPTOR_RETRY_MS = 20, DESCRIPTOR_WARNING_MS = 10000, MIN_CACHED_FILES = 3 };
+enum { STOP_TIMEOUT_MS = 5000 };
 
 enum { DEFAULT_GROUP_MIN = 8, GROUP_LOOK = 64, DEFAULT_GROUP_MAX = 256 };
 
@@ -91,6 +93,10 @@ static void note_failure(struct log_writer *writer, const struct log_job *job, e
 /* The first part of a job; its sync, when it has one, is left. */
 static enum status start_job(struct log_writer *writer, struct log_job *job, bool grouped)
 {
+    uint64_t deadline_ms = atomic_load(&writer->stop_deadline_ms);
+    if (job->is_replayable && deadline_ms != 0 && clock_monotonic_ms() >= deadline_ms) {
+        return STATUS_CLOSED;
+    }
     enum status status = log_writer_status(writer);
     if (status == STATUS_OK || job->even_offline) {
         job->grouped = grouped;
@@ -272,6 +278,7 @@ struct log_writer *log_writer_new(const struct log_writer_settings *settings)
 
 void log_writer_stop(struct log_writer *writer)
 {
+    atomic_store(&writer->stop_deadline_ms, clock_monotonic_ms() + STOP_TIMEOUT_MS);
     if (writer->readers != NULL) {
         log_read_pool_stop(writer->readers);
     }

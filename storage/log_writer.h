@@ -45,6 +45,7 @@ struct log_job {
      * job. */
     void (*done)(struct log_job *job, enum status status);
     bool fatal;      /* a failure of run takes the writer offline */
+    bool is_replayable; /* the journal has its data, so a slow stop may skip it */
     bool even_offline; /* run also when the writer is offline (probing, cleaning up) */
     int64_t not_before_ms; /* waits in the writer until then; 0 means now (delayed deletion) */
 };
@@ -63,7 +64,8 @@ struct log_writer_settings {
 struct log_writer *log_writer_new(const struct log_writer_settings *settings);
 
 /* Runs what is queued (delayed jobs are dropped: a restart finds the files again), then ends the
- * thread. All shards must drain afterwards and before they are freed. */
+ * thread. Replayable jobs that have not started after five seconds end with STATUS_CLOSED. All
+ * shards must drain afterwards and before they are freed. */
 void log_writer_stop(struct log_writer *writer);
 
 /* Releases a stopped writer. */

@@ -40,8 +40,9 @@ static void run_ended(struct checkpoint_run *run)
         journal_mark(replicas->journal, group->id, run->checkpoint.index);
         group->marked_index = run->checkpoint.index;
         group_loss_checkpointed(group);
-    } else if (run->status != STATUS_OK) {
-        group_fail(group, run->status);
+    } else if (run->status != STATUS_OK &&
+               (run->status != STATUS_CLOSED || replicas->journal != NULL)) {
+        group_fail(group, run->status); /* a checkpoint cut short by shutdown is no failure */
     }
     bool again = group->checkpoint_again && run->status == STATUS_OK;
     assert(group->checkpointing);

@@ -65,6 +65,25 @@ def test_more_partitions_than_descriptors():
         assert not errors and "Out of file descriptors" not in log_of(broker), errors[:3]
 
 
+def test_a_slow_stop_leaves_queued_writes_to_the_journal():
+    """Writing all 300 logs would take minutes, far longer than the test waits for the stop."""
+    with Faulty({"checkpoint.interval.ms": 3600000}) as broker:
+        with Client(broker.port) as client:
+            client.create_topic("t", 300)
+            broker.fault("DELAY 200")
+            parts = [{"index": partition, "records": batch([b"x"])} for partition in range(300)]
+            topics = [{"name": "t", "partitionData": parts}]
+            client.call("Produce", 7, acks=-1, timeoutMs=30000, topicData=topics)
+        broker.stop_timeout_s = 60
+        broker.stop()
+        broker.heal()
+        broker.start()
+        with Client(broker.port) as client:
+            fetched = client.fetch_many([("t", partition, 0) for partition in range(300)])
+            assert {part.high_watermark for part in fetched.values()} == {1}
+        assert " ERROR " not in log_of(broker), log_of(broker)
+
+
 def test_writes_wait_for_a_descriptor():
     with Faulty({"checkpoint.interval.ms": 1000}) as broker, Client(broker.port) as client:
         client.create_topic("t")
