@@ -478,17 +478,24 @@ static void drain_shards(struct broker *broker)
     }
 }
 
-void broker_stop(struct broker *broker)
+void broker_begin_shutdown(struct broker *broker)
 {
-    struct mail stops[SHARDS_MAX];
     assert(broker->shard_count <= SHARDS_MAX);
+    if (atomic_load(&broker->stopping)) {
+        return;
+    }
     atomic_store(&broker->stop_deadline_ms, clock_monotonic_ms() + STOP_DEADLINE_MS);
     atomic_store(&broker->handing_over, broker->shard_count + 1); /* and the departure */
     atomic_store(&broker->stopping, true);
     for (int i = 0; i < broker->shard_count; i++) {
-        stops[i].run = stop_asked;
-        shard_post(&broker->shards[i], &stops[i]);
+        broker->shards[i].stop_mail.run = stop_asked;
+        shard_post(&broker->shards[i], &broker->shards[i].stop_mail);
     }
+}
+
+void broker_stop(struct broker *broker)
+{
+    broker_begin_shutdown(broker);
     for (int i = 0; i < broker->shard_count; i++) {
         shard_join(&broker->shards[i]);
     }

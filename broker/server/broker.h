@@ -112,6 +112,9 @@ struct broker *broker_new(const struct config *config, bool threaded);
  * says why; stop and free it all the same. */
 MUST_USE enum status broker_open(struct broker *broker);
 
+/* Starts a controlled shutdown and returns; each shard ends its loop when it is done. */
+void broker_begin_shutdown(struct broker *broker);
+
 /* Ends connections, writes checkpoints for a bounded time, ends the shards. */
 void broker_stop(struct broker *broker);
 

@@ -13,6 +13,20 @@
 enum { CREATE_VERSION = 5, DELETE_VERSION = 5, TIMEOUT_MS = 2000, TOPICS = 6, PACE_MS = 900,
        NAME = 32 };
 
+enum { HURRIED_PACE_MS = 10 };
+
+static uint64_t hurry_until_ns;
+
+void admin_hurry(uint64_t for_ms)
+{
+    hurry_until_ns = world.now_ns + for_ms * MS_NS;
+}
+
+static void later(struct client *client, uint64_t most_ms)
+{
+    client_later(client, world.now_ns < hurry_until_ns ? HURRIED_PACE_MS : most_ms);
+}
+
 static struct view topic_name(const struct client *client, char text[NAME])
 {
     if (client->topic < 0) {
@@ -38,7 +52,7 @@ static void begin_next(struct client *client)
     client->topic = (int)world_random(TOPICS);
     client->deletes = (client->existing & (uint64_t)1 << client->topic) != 0;
     client->done = clients_are_stopping();
-    client_later(client, PACE_MS);
+    later(client, PACE_MS);
 }
 
 static void ended(struct client *client, bool exists)
@@ -62,7 +76,7 @@ static bool is_unsure(const struct client *client)
 static void again(struct client *client)
 {
     client->unsure |= client->topic < 0 ? 0 : (uint64_t)1 << client->topic;
-    client_later(client, 300);
+    later(client, 300);
 }
 
 static void created(void *owner, const void *message)

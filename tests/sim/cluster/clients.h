@@ -156,6 +156,9 @@ void producer_next(struct client *client);
 void consumer_next(struct client *client);
 void committer_next(struct client *client);
 void admin_next(struct client *client);
+
+/* For so long, admin clients barely pause between their requests. */
+void admin_hurry(uint64_t for_ms);
 void witness_next(struct client *client);
 void member_next(struct client *client);
 void mover_next(struct client *client);

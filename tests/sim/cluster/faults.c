@@ -19,11 +19,12 @@ enum fault_kind {
     FAULT_KILL, FAULT_POWER, FAULT_PAUSE, FAULT_CUT, FAULT_ONE_WAY, FAULT_ISOLATE, FAULT_SLOW_WAY,
     FAULT_SLOW_DISK, FAULT_STALL, FAULT_CLOCK, FAULT_ALL_POWER, FAULT_LOSE_DISK, FAULT_TORN,
     FAULT_HALVES, FAULT_FULL_DISK, FAULT_BAD_DISK, FAULT_WITNESS, FAULT_ROT, FAULT_RETURN,
-    FAULT_UNREAD,
+    FAULT_UNREAD, FAULT_ALL_STOP,
     FAULT_KINDS
 };
 
 enum { PRESSES_ALONE = 6, PRESSES = 10 };
+enum { ALL_STOP_AFTER_MS = 900, ALL_STOP_TAKES_MS = 300 }; /* first, admin clients wake up */
 
 static bool active;
 static unsigned weights[FAULT_KINDS];
@@ -252,6 +253,16 @@ static void all_lose_power(void)
     }
 }
 
+/* SIGTERM to all nodes, while the admin clients send one request after the other. */
+static void stop_all(void *context, uint64_t tag)
+{
+    (void)context;
+    (void)tag;
+    for (int i = 0; i < cluster.count && active; i++) {
+        node_terminate(&cluster.nodes[i]);
+    }
+}
+
 /* What was on one disk may be lost, as long as the others have theirs: no other node may still be
  * on its way back from such a loss. */
 static bool may_lose_disk(void)
@@ -449,6 +460,10 @@ static void one_fault(enum fault_kind kind)
     case FAULT_UNREAD:
         break_reads(node);
         break;
+    case FAULT_ALL_STOP:
+        admin_hurry(ALL_STOP_AFTER_MS + ALL_STOP_TAKES_MS);
+        world_after((uint64_t)ALL_STOP_AFTER_MS * MS_NS, stop_all, NULL, 0);
+        break;
     case FAULT_KINDS:
         break;
     }
@@ -478,7 +493,7 @@ void faults_start(void)
         [FAULT_STALL] = 3, [FAULT_CLOCK] = 2, [FAULT_ALL_POWER] = 1, [FAULT_LOSE_DISK] = 2,
         [FAULT_TORN] = 5, [FAULT_HALVES] = 4, [FAULT_FULL_DISK] = 3,
         [FAULT_BAD_DISK] = 3, [FAULT_WITNESS] = 2, [FAULT_ROT] = 3,
-        [FAULT_RETURN] = 4, [FAULT_UNREAD] = 3,
+        [FAULT_RETURN] = 4, [FAULT_UNREAD] = 3, [FAULT_ALL_STOP] = 2,
     };
     active = true;
     weight_sum = 0;

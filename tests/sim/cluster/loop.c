@@ -184,6 +184,9 @@ static bool run_due(struct sim_loop *loop)
 bool loop_run(struct sim_loop *loop)
 {
     struct shard *shard = loop->shard;
+    if (shard->stopping) {
+        return false;
+    }
     bool any = run_due(loop);
     any |= atomic_load_explicit(&shard->mailbox.newest, memory_order_relaxed) != NULL &&
            run_mail(shard);
@@ -199,6 +202,9 @@ bool loop_run(struct sim_loop *loop)
 
 uint64_t loop_next_ns(struct sim_loop *loop)
 {
+    if (loop->shard->stopping) {
+        return UINT64_MAX;
+    }
     if (loop->next_ns > 0) {
         return loop->next_ns;
     }

@@ -176,6 +176,7 @@ static struct outcome run(uint64_t seed, bool tell)
     crowd.members = world_chance(3) ? 0 : 2 + (int)world_random(2);
     crowd.movers = world_chance(2) ? 0 : 1;
     crowd.voters = changes_voters ? 1 : 0;
+    admin_hurry(0);
     clients_start(&crowd);
     run_for(CALM_MS);
     if (!world_chance(10)) {

@@ -27,6 +27,7 @@
 #include "tests/sim/sim_file.h"
 
 enum { PRESSED_MOST = 1000, TURNS_MOST = 100000, WATCH_MS = 1000, SUPERVISOR_MS = 500 };
+enum { EXIT_POLL_MS = 10 };
 
 struct cluster cluster;
 static struct sim_node *current;
@@ -406,6 +407,39 @@ void node_kill(struct sim_node *node, bool power)
 {
     world_say("node %d is killed%s", node->id, power ? ", with its power" : "");
     end_process(node, power, power);
+}
+
+/* The process exits when all its loops have ended. */
+static void watch_shutdown(void *context, uint64_t life)
+{
+    struct sim_node *node = context;
+    if (node->life != life || node->broker == NULL) {
+        return;
+    }
+    bool has_ended = !node->is_paused;
+    for (int i = 0; i < node->broker->shard_count; i++) {
+        has_ended &= node->broker->shards[i].stopping;
+    }
+    if (!has_ended) {
+        world_after((uint64_t)EXIT_POLL_MS * MS_NS, watch_shutdown, node, life);
+        return;
+    }
+    world_say("node %d exits", node->id);
+    end_process(node, false, false);
+    world_after((uint64_t)SUPERVISOR_MS * MS_NS, supervisor_starts, node, node->life);
+}
+
+void node_terminate(struct sim_node *node)
+{
+    if (node->broker == NULL || node->broker->stopping) {
+        return;
+    }
+    world_say("node %d gets SIGTERM", node->id);
+    enter(node);
+    broker_begin_shutdown(node->broker);
+    leave();
+    node_wake(node, 0);
+    world_after((uint64_t)EXIT_POLL_MS * MS_NS, watch_shutdown, node, node->life);
 }
 
 void node_fill_disk(struct sim_node *node, uint64_t room_bytes)

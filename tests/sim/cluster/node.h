@@ -85,6 +85,9 @@ void node_start(struct sim_node *node);
 /* The process is killed; with `power`, what was not synced may be lost. */
 void node_kill(struct sim_node *node, bool power);
 
+/* Controlled shutdown, as after SIGTERM; its supervisor starts it again when it has exited. */
+void node_terminate(struct sim_node *node);
+
 /* Its power goes in the middle of the disk's operation after so many more; `torn` runs then. */
 void node_tear(struct sim_node *node, uint64_t operations,
                void (*torn)(void *context, uint64_t life));
