@@ -30,6 +30,19 @@ static bool has_controller_listener(const struct listeners *listeners)
     return false;
 }
 
+/* Without inter.broker.listener.name, nodes of release 0.1.0 dial the first broker listener. A
+ * rolling upgrade needs their links. */
+static bool is_former_default(const struct broker *broker, const struct listener *listener)
+{
+    const struct listener *first = broker->listeners.items;
+    assert(!listener->is_controller);
+    while (first->is_controller) {
+        first++;
+    }
+    return first == listener &&
+           config_text(broker->config, CONFIG_INTER_BROKER_LISTENER_NAME).length == 0;
+}
+
 bool peer_access_allows_listener(const struct broker *broker, const struct listener *listener)
 {
     assert(listener != NULL);
@@ -37,7 +50,7 @@ bool peer_access_allows_listener(const struct broker *broker, const struct liste
     if (listener->is_controller || (voter != NULL && voter->port == listener->port)) {
         return true;
     }
-    return listener->is_inter_broker &&
+    return (listener->is_inter_broker || is_former_default(broker, listener)) &&
            (voter == NULL || !has_controller_listener(&broker->listeners));
 }
 

@@ -56,6 +56,7 @@ def test_the_inter_broker_listener_takes_only_known_nodes():
     cluster[3].overrides["listener.security.protocol.map"] = (
         "OUTSIDE:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"
     )
+    cluster[3].overrides["inter.broker.listener.name"] = "PLAINTEXT"
     with cluster:
         cluster.create_topic("t", 3, 3)
         assert hello_on(outside, cluster, 3) is None

@@ -56,6 +56,7 @@ static struct node *open_node(int32_t id, const char *cluster_id)
     liveness_init(&broker->liveness, SILENT_MS);
     broker->self.incarnation = random_uuid();
     connection_register_init(&broker->connection_register, 1000, 1000);
+    broker->connection_quota.rate = INT32_MAX;
     broker->resolver = resolver_new();
     for (int i = 0; i < SHARDS; i++) {
         struct shard *shard = &broker->shards[i];
