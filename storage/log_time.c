@@ -3,6 +3,7 @@
  * memory are looked at there. What cannot be unpacked is damage. */
 #include <assert.h>
 
+#include "protocol/record_stream.h"
 #include "storage/log_content.h"
 
 enum { UNPACK_LIMIT_BYTES = 256 * 1024 * 1024 };
@@ -12,21 +13,22 @@ enum { UNPACK_LIMIT_BYTES = 256 * 1024 * 1024 };
 static enum status find_record(struct partition_log *log, struct view batch,
     const struct batch_header *header, int64_t timestamp_ms, struct log_time_offset *found)
 {
-    struct buffer scratch = {0};
-    struct view records;
-    enum status status = batch_unpack(batch, header, UNPACK_LIMIT_BYTES, &scratch, &records);
-    if (status == STATUS_OK) {
-        struct record_iterator iterator = record_iterator_start(header, records);
-        struct record record;
-        while ((status = record_next(&iterator, &record)) == STATUS_OK) {
-            if (record.timestamp >= timestamp_ms && record.offset >= log->start_offset) {
-                *found = (struct log_time_offset){record.offset, record.timestamp,
-                    header->leader_epoch};
-                break;
-            }
+    struct record_stream stream = {0};
+    struct record_summary record;
+    int64_t credit = UNPACK_LIMIT_BYTES;
+    enum status status = record_stream_start(&stream, batch, header);
+    while (status == STATUS_OK
+        && (status = record_stream_next(&stream, &credit, &record)) == STATUS_OK) {
+        if (record.offset_delta < 0 || record.offset_delta > header->last_offset_delta) {
+            status = STATUS_INVALID;
+        } else if (record.timestamp >= timestamp_ms
+            && header->base_offset + record.offset_delta >= log->start_offset) {
+            *found = (struct log_time_offset){header->base_offset + record.offset_delta,
+                record.timestamp, header->leader_epoch};
+            break;
         }
     }
-    buffer_free(&scratch);
+    record_stream_free(&stream);
     return status == STATUS_OK || status == STATUS_NOT_FOUND ? status : STATUS_CORRUPT;
 }
 

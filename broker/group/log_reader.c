@@ -4,7 +4,9 @@
 
 #include <assert.h>
 
-enum { UNPACKED_BATCH_BYTES = 256 * 1024 * 1024 };
+#include "broker/group/batch_limit.h"
+
+enum { UNPACKED_BATCH_BYTES = BATCH_LIMIT_MAX_BYTES };
 
 void log_reader_start(struct log_reader *reader, struct partition_log *log,
                       void (*each)(void *context, const struct batch_header *header,
