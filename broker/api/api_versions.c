@@ -101,7 +101,7 @@ static bool is_other_node(const struct request *request, const struct api_versio
     if (message->cluster_id.data != NULL && !view_is(message->cluster_id, broker->cluster_id)) {
         return true;
     }
-    return message->node_id >= 0 && message->node_id != broker->node_id;
+    return message->node_id != -1 && message->node_id != broker->node_id;
 }
 
 void api_versions_handle(struct request *request)
@@ -116,6 +116,8 @@ void api_versions_handle(struct request *request)
     if (request->api_version >= 3 && (!is_software_name(message->client_software_name) ||
                                       !is_software_name(message->client_software_version))) {
         response.error_code = KAFKA_INVALID_REQUEST;
+    } else if ((message->cluster_id.data == NULL) != (message->node_id == -1)) {
+        response.error_code = KAFKA_INVALID_REQUEST; /* both or neither are given */
     } else if (is_other_node(request, message)) {
         response.error_code = KAFKA_REBOOTSTRAP_REQUIRED;
     } else {

@@ -2,6 +2,7 @@
  * on its group's shard. Searches by time may wait for the disk, so they run in a second round,
  * after the first has confirmed leadership. */
 #include <assert.h>
+#include <stdlib.h>
 
 #include "broker/api/confirmed_part.h"
 #include "broker/api/fan_out.h"
@@ -27,8 +28,10 @@ enum { FIRST_EPOCH_VERSION = 4 };
 
 struct list_part {
     struct confirmed_part confirmed;
+    struct view topic_name;
     const struct list_offsets_request_list_offsets_partition *asked;
     struct list_offsets_response_list_offsets_partition_response *out;
+    bool is_repeated;
     bool needs_search;
     struct log_prefetch prefetch;
 };
@@ -162,14 +165,43 @@ static int16_t check_asked(const struct request *request, int64_t timestamp)
     return known ? KAFKA_NONE : KAFKA_UNSUPPORTED_VERSION;
 }
 
-static void begin_part(struct request *request, struct fan_out *fan, struct list_part *part,
-                       struct topic_image *topic)
+static int by_partition(const void *left, const void *right)
 {
+    const struct list_part *a = *(struct list_part *const *)left;
+    const struct list_part *b = *(struct list_part *const *)right;
+    int32_t first = a->asked->partition_index;
+    int32_t second = b->asked->partition_index;
+    return first != second ? (first > second) - (first < second)
+                           : view_compare(a->topic_name, b->topic_name);
+}
+
+/* Kafka rejects every mention of a partition that a request names twice. */
+static void mark_repeated(struct request *request)
+{
+    struct list_state *state = request->state;
+    size_t count = (size_t)state->count;
+    struct list_part **sorted = request_take(request, count, sizeof(struct list_part *));
+    for (size_t i = 0; i < count; i++) {
+        sorted[i] = &state->parts[i];
+    }
+    qsort(sorted, count, sizeof(struct list_part *), by_partition);
+    for (size_t i = 1; i < count; i++) {
+        if (by_partition(&sorted[i - 1], &sorted[i]) == 0) {
+            sorted[i - 1]->is_repeated = true;
+            sorted[i]->is_repeated = true;
+        }
+    }
+}
+
+static void begin_part(struct request *request, struct fan_out *fan, struct list_part *part)
+{
+    struct topic_image *topic = replicas_topic(request->home->replicas, part->topic_name);
     int32_t partition = part->asked->partition_index;
     part->out->partition_index = partition;
     part->confirmed.leader_epoch = part->asked->current_leader_epoch;
     part->confirmed.look_up = look_up;
-    part->confirmed.part.error = check_asked(request, part->asked->timestamp);
+    part->confirmed.part.error =
+        part->is_repeated ? KAFKA_INVALID_REQUEST : check_asked(request, part->asked->timestamp);
     if (part->confirmed.part.error == KAFKA_NONE) {
         confirmed_part_add(fan, &part->confirmed, topic, partition);
     }
@@ -193,7 +225,6 @@ void list_offsets_handle(struct request *request)
     for (int32_t t = 0; t < message->topics_count; t++) {
         const struct list_offsets_request_list_offsets_topic *asked = &message->topics[t];
         struct list_offsets_response_list_offsets_topic_response *out = &state->response.topics[t];
-        struct topic_image *topic = replicas_topic(request->home->replicas, asked->name);
         out->name = asked->name;
         out->partitions_count = asked->partitions_count;
         out->partitions = request_elements(
@@ -203,8 +234,12 @@ void list_offsets_handle(struct request *request)
         for (int32_t p = 0; p < asked->partitions_count; p++, part++) {
             part->asked = &asked->partitions[p];
             part->out = &out->partitions[p];
-            begin_part(request, fan, part, topic);
+            part->topic_name = asked->name;
         }
+    }
+    mark_repeated(request);
+    for (int32_t i = 0; i < state->count; i++) {
+        begin_part(request, fan, &state->parts[i]);
     }
     fan_out_go(fan);
 }

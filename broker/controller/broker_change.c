@@ -112,6 +112,11 @@ static enum status take_wish(const struct command *command, struct view broker,
     if (refusal->error != KAFKA_NONE) {
         return STATUS_OK;
     }
+    if (wanted->is_named[key]) {
+        *refusal = refuse(KAFKA_INVALID_REQUEST,
+                          arena_format(arena, "%s is named more than once", config_keys[key].name));
+        return STATUS_OK;
+    }
     enum status status = text_of(command, broker, key, wish, &text, &why);
     if (status == STATUS_OK) {
         status = config_value_parse(key, text, arena, &value, &why);
@@ -127,7 +132,7 @@ static enum status take_wish(const struct command *command, struct view broker,
         status = STATUS_INVALID;
     }
     if (status == STATUS_INVALID) {
-        *refusal = refuse(KAFKA_INVALID_CONFIG, why);
+        *refusal = refuse(KAFKA_INVALID_REQUEST, why); /* as Kafka does for brokers */
         return STATUS_OK;
     }
     wanted->is_named[key] = true;

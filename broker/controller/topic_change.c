@@ -172,6 +172,11 @@ static enum status start(struct changer *changer, struct view name, bool replace
 {
     struct arena *arena = changer->command->arena;
     struct view why = VIEW_NULL;
+    if (name.length == 0) {
+        *refusal = refuse(KAFKA_INVALID_REQUEST,
+                          VIEW_LITERAL("Topics have no default resource: name a topic"));
+        return STATUS_OK;
+    }
     if (topic_name_check(name, arena, &why) != STATUS_OK) {
         *refusal = refuse(KAFKA_INVALID_TOPIC_EXCEPTION, why);
         return STATUS_OK;

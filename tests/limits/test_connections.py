@@ -17,7 +17,7 @@ from client import (FETCH, LOST, NONE, PRODUCE, Client, batch, fetch_body,  # no
 from hostile import MIB, Watched, framed, header, open_files_suffice, received_exactly  # noqa: E402
 from ottla import Broker, free_port  # noqa: E402
 
-INVALID_CONFIG = 40
+INVALID_REQUEST = 42
 API_VERSIONS_0 = framed(header(18, 0))
 
 
@@ -128,7 +128,7 @@ def test_overrides_replace_the_limit_of_an_address():
             assert key + " is reached" in broker.log_tail()
     with Broker(settings) as broker, Client(broker.port) as admin:
         for wrong in ("127.0.0.3", "127.0.0.3:-1", "gateway:5"):
-            assert set_dynamic(admin, key, wrong) == INVALID_CONFIG, wrong
+            assert set_dynamic(admin, key, wrong) == INVALID_REQUEST, wrong
         assert set_dynamic(admin, key, "127.0.0.3:5") == NONE
         wait_for("the dynamic limit", lambda: count_served("127.0.0.3", broker.port) == 5)
         assert count_served("127.0.0.2", broker.port) == 2
@@ -165,7 +165,7 @@ def test_max_connections_changes_while_the_broker_runs():
 
         socks = [watched.raw(timeout_s=5) for _ in range(30)]
         assert all(served(sock) for sock in socks)
-        assert bound(SET, "9") == INVALID_CONFIG, "with so few nobody could take it back"
+        assert bound(SET, "9") == INVALID_REQUEST, "with so few nobody could take it back"
         assert bound(SET, "20") == NONE
         assert not served(watched.raw(timeout_s=5)), "a connection beyond the bound is served"
         assert all(served(sock) for sock in socks), "who was connected is cut off"

@@ -213,7 +213,7 @@ START_TEST(rates_of_brokers_are_set_and_taken_back)
     want_of_broker("nine", rate, CONFIG_OPERATION_SET, "1");
     refused(KAFKA_INVALID_REQUEST, "There is no broker 'nine'");
     want_of_broker("1", rate, CONFIG_OPERATION_APPEND, "1");
-    refused(KAFKA_INVALID_CONFIG, "follower.replication.throttled.rate is no list that could be "
+    refused(KAFKA_INVALID_REQUEST, "follower.replication.throttled.rate is no list that could be "
             "added to or taken from");
     want_of_broker("1", "log.dirs", CONFIG_OPERATION_SET, "1");
     refused(KAFKA_INVALID_REQUEST, "log.dirs cannot be changed while the broker runs");
@@ -264,18 +264,18 @@ START_TEST(what_cannot_be_set_for_brokers)
     refused_of_broker("", "cordoned.log.dirs", "*", KAFKA_INVALID_REQUEST,
                       "Cannot update these configs at default cluster level, broker id must be "
                       "specified: [cordoned.log.dirs]");
-    refused_of_broker("", "max.connections", "9", KAFKA_INVALID_CONFIG,
+    refused_of_broker("", "max.connections", "9", KAFKA_INVALID_REQUEST,
                       "max.connections must be at least 10 while the broker runs: fewer "
                       "connections may not suffice to set it back");
     refused_of_broker("1", "log.retention.hours", "9", KAFKA_INVALID_REQUEST,
                       "log.retention.hours cannot be changed while the broker runs");
-    refused_of_broker("", "message.max.bytes", "-1", KAFKA_INVALID_CONFIG,
+    refused_of_broker("", "message.max.bytes", "-1", KAFKA_INVALID_REQUEST,
                       "Invalid value -1 for configuration message.max.bytes: must be a whole "
                       "number of 32 bits, at least 0");
     want_of_broker("", "log.cleanup.policy", CONFIG_OPERATION_APPEND, NULL);
-    refused(KAFKA_INVALID_CONFIG, "log.cleanup.policy needs a value");
+    refused(KAFKA_INVALID_REQUEST, "log.cleanup.policy needs a value");
     want_of_broker("", "log.cleanup.policy", 4, "compact");
-    refused(KAFKA_INVALID_CONFIG, "There is no operation 4");
+    refused(KAFKA_INVALID_REQUEST, "There is no operation 4");
 }
 END_TEST
 
