@@ -100,6 +100,9 @@ void image_difference(const struct image *before, const struct image *after,
                                 (before != NULL && image_broker_count(before) > 0) ||
                                 after->voter_count > 0 ||
                                 (before != NULL && before->voter_count > 0);
+    /* Dynamic broker settings travel in the cluster image, also where no broker is registered. */
+    changes->brokers_changed |=
+        after->config_count > 0 || (before != NULL && before->config_count > 0);
 }
 
 void image_changes_apply(const struct image_changes *changes, struct topic_index *index)

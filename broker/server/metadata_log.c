@@ -282,11 +282,12 @@ void metadata_log_start(struct broker *broker)
 }
 
 /* That this node stood alone is to be told soon after its first start (history.h). */
-static void keep_history(const struct metadata_log *log)
+static void keep_history(struct metadata_log *log)
 {
     struct group *group = log->group;
     if (!log->broker->in_cluster && log->announced && group->marked_index == 0 &&
-        !group->checkpointing) {
+        !group->checkpointing && !log->is_history_kept) {
+        log->is_history_kept = true; /* the index of an empty log stays 0 */
         group_checkpoint(group);
     }
 }

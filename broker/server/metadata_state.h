@@ -72,6 +72,7 @@ struct metadata_log {
     bool is_loss_told;                   /* that most voters lost their disks */
     bool has_skipped_records;            /* invalid ones, since this process started */
     bool clearing;                       /* leftovers go first: no round begins (leftovers.h) */
+    bool is_history_kept;                /* single-node mode: the first checkpoint was started */
     bool announced;                      /* the first round is over */
     bool closed;                         /* the broker ends: nothing is taken any more */
 

@@ -7,6 +7,7 @@ import socket
 import struct
 import sys
 import tempfile
+import time
 from contextlib import closing
 from datetime import datetime
 from pathlib import Path
@@ -121,6 +122,23 @@ def test_ignored_dynamic_and_topic_keys_are_logged():
         assert alter(client, TOPIC, "t", "retention.ms", "9") == NONE
         logged = [line.split(": ")[-1] for line in lines(broker, "ignored")]
         assert logged == ["preallocate", "num.io.threads"], logged
+
+
+def test_dynamic_settings_are_described_after_a_restart():
+    for entity in ("", "1"):
+        with Broker() as broker:
+            with Client(broker.port) as client:
+                assert alter(client, BROKER, entity, "message.max.bytes", "2000000") == NONE
+            broker.restart()
+            assert described(broker, "message.max.bytes") == ["2000000"], entity
+
+
+def test_a_broker_without_topics_writes_its_checkpoint_once():
+    with Broker() as broker:
+        checkpoint = Path(broker.data_dir, "groups", "0", "checkpoint")
+        written = wait_for("a checkpoint", lambda: checkpoint.exists() and checkpoint.stat())
+        time.sleep(0.6)  # the property is that nothing happens for several ticks
+        assert checkpoint.stat().st_mtime_ns == written.st_mtime_ns
 
 
 def test_a_compacted_topic_logs_one_warning():
