@@ -64,6 +64,10 @@ KNOWN = [
            ("DescribeConfigs.*.configs.nope", "*", "'ABSENT'")),
     *group("CreateTopics reports the parsed value, as DescribeConfigs does on both brokers.",
            ("CreateTopics.echoed value",)),
+    *group("Harmless values that release 0.1.0 accepts, and may have stored: appending nothing to "
+           "a list, and a throttled replica that matches no partition.",
+           ("IncrementalAlterConfigs.*.errorCode", "40", "0", "cleanup.policy=, operation 2"),
+           ("CreateTopics.errorCode", "40", "0", "*.throttled.replicas=-1:1")),
     *group("Accidents of Java's parsers: a type suffix, NaN within a range, a list of nothing.",
            ("CreateTopics.errorCode", "0", "40", "min.cleanable.dirty.ratio=0.5d"),
            ("CreateTopics.errorCode", "0", "40", "min.cleanable.dirty.ratio=NaN"),
