@@ -1,21 +1,21 @@
-/* A FIFO queue under one mutex. A thread is added when more jobs wait than threads are idle. */
+/* A FIFO queue under one mutex. */
 #include "storage/log_read_pool.h"
 
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 
 struct log_read_pool {
     pthread_mutex_t lock;
     pthread_cond_t wake;
     struct list queue;
-    size_t job_count; /* queued or running */
     size_t thread_count;
     bool is_stopping;
     void (*finish)(struct log_job *job, enum status status);
-    pthread_t threads[LOG_READ_POOL_MAX_THREADS];
+    pthread_t threads[LOG_READ_POOL_THREADS];
 };
 
 static void *reader_main(void *context)
@@ -31,12 +31,7 @@ static void *reader_main(void *context)
         }
         pthread_mutex_unlock(&pool->lock);
         struct log_job *job = container_of(link, struct log_job, link);
-        enum status status = job->run(job);
-        pthread_mutex_lock(&pool->lock);
-        assert(pool->job_count > 0);
-        pool->job_count--;
-        pthread_mutex_unlock(&pool->lock);
-        pool->finish(job, status);
+        pool->finish(job, job->run(job));
         pthread_mutex_lock(&pool->lock);
     }
     pthread_mutex_unlock(&pool->lock);
@@ -51,6 +46,13 @@ struct log_read_pool *log_read_pool_new(void (*finish)(struct log_job *job, enum
     pthread_cond_init(&pool->wake, NULL);
     list_init(&pool->queue);
     pool->finish = finish;
+    while (pool->thread_count < LOG_READ_POOL_THREADS &&
+           pthread_create(&pool->threads[pool->thread_count], NULL, reader_main, pool) == 0) {
+        pool->thread_count++;
+    }
+    if (pool->thread_count == 0) {
+        log_warn("log", "Cannot start a reader thread; disk reads will block the event loops.");
+    }
     return pool;
 }
 
@@ -58,15 +60,10 @@ bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job)
 {
     assert(job->run != NULL && !list_contains(&job->link));
     pthread_mutex_lock(&pool->lock);
-    size_t count = pool->thread_count;
-    if (!pool->is_stopping && pool->job_count >= count && count < LOG_READ_POOL_MAX_THREADS &&
-        pthread_create(&pool->threads[count], NULL, reader_main, pool) == 0) {
-        pool->thread_count++;
-    }
-    bool is_accepted = !pool->is_stopping && pool->thread_count > 0;
+    assert(!pool->is_stopping || pool->thread_count == 0);
+    bool is_accepted = pool->thread_count > 0;
     if (is_accepted) {
         list_push_back(&pool->queue, &job->link);
-        pool->job_count++;
         pthread_cond_signal(&pool->wake);
     }
     pthread_mutex_unlock(&pool->lock);
@@ -86,14 +83,13 @@ void log_read_pool_stop(struct log_read_pool *pool)
     }
     struct list_link *link;
     while ((link = list_pop_front(&pool->queue)) != NULL) {
-        pool->job_count--;
         pool->finish(container_of(link, struct log_job, link), STATUS_CLOSED);
     }
 }
 
 void log_read_pool_free(struct log_read_pool *pool)
 {
-    assert(pool->thread_count == 0 && pool->job_count == 0);
+    assert(pool->thread_count == 0 && list_is_empty(&pool->queue));
     pthread_cond_destroy(&pool->wake);
     pthread_mutex_destroy(&pool->lock);
     free(pool);

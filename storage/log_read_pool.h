@@ -1,5 +1,5 @@
 /* The reader threads of a data directory: run jobs that wait for disk reads, so that these delay
- * neither an event loop nor the log writer. Threads start on demand. */
+ * neither an event loop nor the log writer. */
 #ifndef OTTLA_STORAGE_LOG_READ_POOL_H
 #define OTTLA_STORAGE_LOG_READ_POOL_H
 
@@ -9,12 +9,12 @@
 
 struct log_read_pool;
 
-enum { LOG_READ_POOL_MAX_THREADS = 8 };
+enum { LOG_READ_POOL_THREADS = 8 };
 
-/* A pool without threads. `finish` gets each job after it has run, on the reader thread. */
+/* Starts the threads. `finish` gets each job after it has run, on the reader thread. */
 struct log_read_pool *log_read_pool_new(void (*finish)(struct log_job *job, enum status status));
 
-/* Queues a job. False if the pool has stopped or cannot start a thread. From any thread. */
+/* Queues a job. False if the pool has stopped or has no thread. From any thread. */
 bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job);
 
 /* Waits for running jobs, finishes queued ones with STATUS_CLOSED and ends the threads. */
