@@ -47,7 +47,6 @@ struct acceptor {
     unsigned next_shard;
     bool is_rate_limited;        /* max.connection.creation.rate applies */
     uint64_t throttle_logged_ms;
-    bool is_deaf;                /* it was told that it cannot listen again */
 };
 
 struct arrival {
@@ -260,24 +259,6 @@ static void resume_accepting(evutil_socket_t fd, short what, void *argument)
     }
 }
 
-/* While this process was stopped its guard took the listener away (server/guard.h), and another
- * process may have taken the port since. */
-static void listen_again(struct acceptor *acceptor, int fd)
-{
-    if (listen(fd, BACKLOG) != 0) {
-        if (!acceptor->is_deaf) {
-            log_error("net", "listener %.*s cannot listen again: %s. Trying until it can",
-                      VIEW_PRINT(acceptor->listener->name), strerror(errno));
-        }
-        acceptor->is_deaf = true;
-        pause_accepting(acceptor, PAUSE_MS);
-        return;
-    }
-    acceptor->is_deaf = false;
-    log_info("net", "listener %.*s listens again, after the process was stopped",
-             VIEW_PRINT(acceptor->listener->name));
-}
-
 /* Whether the connection rate is used up. If a connection is known to wait, the listener pauses
  * until the rate allows it. */
 static bool throttle(struct acceptor *acceptor, bool is_waited_for)
@@ -316,9 +297,6 @@ static void acceptable(evutil_socket_t fd, short what, void *argument)
             log_warn("net", "cannot accept a connection: %s. Trying again in %d ms; raise the "
                      "limit of open files (ulimit -n)", strerror(errno), PAUSE_MS);
             pause_accepting(acceptor, PAUSE_MS);
-            return;
-        } else if (errno == EINVAL) {
-            listen_again(acceptor, fd);
             return;
         } else if (errno == EAGAIN) {
             return;

@@ -31,7 +31,6 @@
 #include "broker/server/data_directory.h"
 #include "broker/server/departure.h"
 #include "broker/server/first_start.h"
-#include "broker/server/guard.h"
 #include "broker/server/history.h"
 #include "broker/server/machine.h"
 #include "broker/server/metadata_log.h"
@@ -543,7 +542,6 @@ static void close_shards(struct broker *broker)
 
 void broker_free(struct broker *broker)
 {
-    guard_end(broker->guard);
     close_acceptors(broker);
     if (broker->journal != NULL && journal_status(broker->journal) == STATUS_OK) {
         journal_close(broker->journal);
@@ -583,7 +581,6 @@ struct broker *broker_new(const struct config *config, bool threaded)
     broker->started_ns = clock_monotonic_ns();
     broker->config = config;
     broker->threaded = threaded;
-    broker->guard = -1;
     broker->node_id = config_int(config, CONFIG_NODE_ID);
     broker->rack = config_string(config, CONFIG_BROKER_RACK);
     arena_init(&broker->arena, ARENA_BYTES);
@@ -624,15 +621,6 @@ static enum status open_storage(struct broker *broker)
     return status;
 }
 
-/* Others can lead while this process is stopped. */
-static void start_guard(struct broker *broker)
-{
-    int32_t patience_ms = config_int(broker->config, CONFIG_OTTLA_STOPPED_DISCONNECT_MS);
-    if (broker->threaded && broker->in_cluster && patience_ms > 0) {
-        broker->guard = guard_start((uint32_t)patience_ms);
-    }
-}
-
 enum status broker_open(struct broker *broker)
 {
     enum status status = resolve_listeners(broker);
@@ -650,7 +638,6 @@ enum status broker_open(struct broker *broker)
     if (status != STATUS_OK) {
         return status;
     }
-    start_guard(broker);
     read_limits(broker);
     status = open_shards(broker);
     if (status == STATUS_OK) {

@@ -86,7 +86,6 @@ struct broker {
     _Atomic uint64_t stop_deadline_ms;   /* monotonic */
     _Atomic int storage_failure;         /* enum status of the first failure; 0: none */
     atomic_bool metadata_is_unread;      /* that failure was a read of the metadata */
-    int guard;                           /* broker/server/guard.h; negative: none */
     uint64_t started_ns;
 };
 

@@ -34,12 +34,6 @@ def pause(chaos, node):
     chaos.cluster.resume(node)
 
 
-def freeze(chaos, node):
-    chaos.cluster.freeze(node)
-    yield chaos.hold()
-    chaos.cluster.resume(node)
-
-
 def freeze_all(chaos, _):
     """The machine stands still, its clients too, as a virtual one does that is moved."""
     nodes = list(chaos.members)
@@ -250,7 +244,7 @@ class Kind:
         return self.run.__name__
 
 
-KINDS = [Kind(kill), Kind(pause), Kind(freeze), Kind(freeze_all, alone=True), Kind(restart),
+KINDS = [Kind(kill), Kind(pause), Kind(freeze_all, alone=True), Kind(restart),
          Kind(kill_all, alone=True), Kind(stop_all_during_admin, alone=True),
          Kind(kill_all_during_admin, alone=True),
          Kind(rolling_restart, alone=True), Kind(lose_directory, alone=True, loses=True),

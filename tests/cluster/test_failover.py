@@ -13,7 +13,6 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases  # noqa: E402
 from client import FETCH, LOST, NONE, batch, fetch_body, wait_for  # noqa: E402
 from cluster import Cluster, children  # noqa: E402
-from ottla import Broker  # noqa: E402
 
 NOT_ENOUGH_REPLICAS, OUT_OF_ORDER = 19, 45
 QUIET_S, HAND_OVER_S = 0.099, 0.699  # of a stop (docs/replication.md), less its clock's last digit
@@ -192,40 +191,9 @@ def test_a_new_leader_expects_what_is_missing():
         cluster.wait_brokers(3)
 
 
-def refuses(broker):
-    """Whether nobody listens at its port."""
-    try:
-        socket.create_connection((broker.host, broker.port), 5).close()
-        return False
-    except ConnectionRefusedError:
-        return True
-
-
-def test_a_leader_that_is_stopped_lets_its_clients_go():
-    """The kernel would keep their connections, and they wait for their own timeouts."""
-    with Cluster(3) as cluster:
-        cluster.create_topic("t", 1, 3)
-        leader = cluster.wait_leader("t")
-        with cluster.connect(leader) as client:
-            assert client.produce("t", 0, batch([b"before"]))[0] == NONE
-            cluster.pause(leader)
-            begun = time.monotonic()
-            assert client.socket.recv(1) == b"", "a connection that ends"
-            seconds = time.monotonic() - begun
-        assert seconds < 3, "after %.2f s" % seconds
-        wait_for("nobody to listen", lambda: refuses(cluster[leader]))
-        cluster.wait_leader("t", other_than=leader)
-        cluster.produce("t", 0, batch([b"meanwhile"]))
-        cluster.resume(leader)
-        cluster.wait_brokers(3)
-        with cluster.connect(leader):
-            cluster.produce("t", 0, batch([b"after"]))
-        print("its connections ended after %.2f s" % seconds)
-
-
 def test_who_is_silent_for_less_than_told_goes_on_leading():
     """ottla.node.silent.ms, for machines that stand still now and then."""
-    with Cluster(3, {"ottla.node.silent.ms": 8000, "ottla.stopped.disconnect.ms": 0}) as cluster:
+    with Cluster(3, {"ottla.node.silent.ms": 8000}) as cluster:
         cluster.create_topic("t", 1, 3)
         leader = cluster.wait_leader("t")
         epoch = cluster.partition(leader, "t", 0)["leaderEpoch"]
@@ -237,27 +205,11 @@ def test_who_is_silent_for_less_than_told_goes_on_leading():
         assert (found["leaderId"], found["leaderEpoch"]) == (leader, epoch), found
 
 
-def test_a_guard_ends_with_its_broker():
-    with Cluster(3) as cluster:
-        guards = {node: children(cluster[node].pid) for node in cluster}
-        assert all(len(found) == 1 for found in guards.values()), guards
-        for found in guards.values():
-            with open("/proc/%d/cmdline" % found[0], "rb") as words:
-                assert words.read().strip(b"\0") == b"ottla-guard", "pgrep finds it for a broker"
-        cluster.kill(1)
-        cluster.freeze(2)
-        cluster.kill(2)
-        cluster.stop(3)
-        for found in guards.values():
-            wait_for("its end", lambda: not os.path.exists("/proc/%d" % found[0]))
-        cluster.start_all()
-
-
-def test_no_guard_where_nobody_wants_one():
-    with Broker() as alone:
-        assert children(alone.pid) == [], "who would be there for its clients?"
-    with Cluster(3, {"ottla.stopped.disconnect.ms": 0}) as cluster:
+def test_a_paused_leader_is_replaced_and_keeps_its_connections():
+    """A broker is one process, and ottla.stopped.disconnect.ms is accepted and ignored."""
+    with Cluster(3, {"ottla.stopped.disconnect.ms": 100}) as cluster:
         assert [children(cluster[node].pid) for node in cluster] == [[], [], []]
+        assert "ottla.stopped.disconnect.ms" in cluster[1].log_tail(100)
         cluster.create_topic("t", 1, 3)
         leader = cluster.wait_leader("t")
         with cluster.connect(leader) as client:

@@ -497,6 +497,7 @@ class Stranger:
     def __init__(self, cluster_id, controller):
         self.itself = {"clusterId": cluster_id, "nodeId": 2, "incarnation": os.urandom(16)}
         self.heard = 0
+        self.accepted = []
         self.listener = socket.create_server(("127.0.0.1", 0))
         threading.Thread(target=self.take, daemon=True).start()
         self.link = wire.Conn(controller)
@@ -512,12 +513,20 @@ class Stranger:
                 self.link.send("PeerRaft", 0, messages=[])
                 time.sleep(0.05)
 
+    def disconnect(self):
+        """Resets the node's links to it."""
+        for link in self.accepted:
+            link.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            link.shutdown(socket.SHUT_RD)  # ends the thread that reads it
+            link.close()
+
     def take(self):
         while True:
             threading.Thread(target=self.serve, args=self.listener.accept()[:1], daemon=True).start()
 
     def serve(self, link):
         """Answers the hello, and counts what comes then."""
+        self.accepted.append(link)
         correlation = link.recv(4096)[8:12]
         answer = correlation + wire.encode_fields(
             {**self.itself, "errorCode": NONE, "errorMessage": None, "keepsMetadata": True},
@@ -529,16 +538,15 @@ class Stranger:
 
 
 def test_a_link_to_a_node_that_is_not_recorded_breaks():
-    """As this one was stopped and its guard ended its connections. Before sockets have their turn
-    again timers have theirs."""
+    """The link breaks while this node is paused. When it resumes, timers run before sockets."""
     cluster = growing_cluster(1)
     try:
         cluster.start(1)
         stranger = Stranger(cluster.cluster_id, "%s:%d" % controller_of(cluster, 1))
         wait_for("beats", lambda: stranger.heard > 4)
         cluster.pause(1)
-        wait_for("its guard", lambda: "ended its" in cluster[1].log_tail(5))
-        time.sleep(0.5)  # nothing came from the other one for long
+        stranger.disconnect()
+        time.sleep(1)  # nothing came from the other one for long
         cluster.resume(1)
         wait_for("an answer", lambda: answers(cluster[1].port))
     finally:

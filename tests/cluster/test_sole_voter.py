@@ -12,7 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases  # noqa: E402
 from client import NONE, batch, read_batches, wait_for  # noqa: E402
-from cluster import Cluster, children  # noqa: E402
+from cluster import Cluster  # noqa: E402
 from test_quorum import guarded, members  # noqa: E402
 from test_voters import let_voters_change  # noqa: E402
 
@@ -154,7 +154,6 @@ def test_others_come_late():
         cluster.create_topic("early", replication=1)
         goes_on(cluster, reader)
         assert not os.path.exists(os.path.join(cluster[1].data_dir, KEPT))
-        assert not children(cluster[1].process.pid), "a node that stands alone has no guard"
 
     def together(cluster):
         goes_on(cluster, reader)

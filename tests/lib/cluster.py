@@ -48,7 +48,7 @@ def log_bytes(data_dir, topic, partition):
 
 
 def children(pid):
-    """The processes that this one started: a broker's guard."""
+    """The processes that this one started."""
     with open("/proc/%d/task/%d/children" % (pid, pid)) as listed:
         return [int(child) for child in listed.read().split()]
 
@@ -128,23 +128,15 @@ class Cluster:
         return self.start(node)
 
     def pause(self, node):
-        """SIGSTOP: it says nothing more, and its guard ends its connections after a while."""
+        """SIGSTOP, as when its machine or container is paused: its connections stay open."""
         self.nodes[node].process.send_signal(signal.SIGSTOP)
         self.paused.add(node)
 
-    def freeze(self, node):
-        """As when its machine or container stands still: the guard too, and connections stay."""
-        for guard in children(self.nodes[node].process.pid):
-            os.kill(guard, signal.SIGSTOP)
-        self.pause(node)
+    freeze = pause
 
     def resume(self, node):
-        """From either; the guard goes on last, so that it finds no stopped process."""
         if node in self.paused:
-            process = self.nodes[node].process
-            process.send_signal(signal.SIGCONT)
-            for guard in children(process.pid):
-                os.kill(guard, signal.SIGCONT)
+            self.nodes[node].process.send_signal(signal.SIGCONT)
             self.paused.discard(node)
 
     def running(self):

@@ -54,7 +54,6 @@ CLUSTER_KEYS = (
     "ottla.elections.max",
     "ottla.node.silent.ms",
     "ottla.replica.linger.ms",
-    "ottla.stopped.disconnect.ms",
     "replica.lag.time.max.ms",
 )
 
