@@ -45,13 +45,10 @@ check = dependency('check', required: get_option('tests'))
 subdir('base')
 subdir('io')
 foreach part : ['protocol', 'raft', 'storage', 'broker']
-  if import('fs').exists(part / 'meson.build')
-    subdir(part)
-  endif
+  subdir(part)
 endforeach
-if import('fs').exists('storage/log_dir.c')
-  executable('ottla', 'broker/main.c', version_header, dependencies: broker_dep, install: true)
-endif
+executable('ottla', 'cli/format.c', 'cli/format_voters.c', 'cli/main.c', 'cli/recover.c',
+  version_header, dependencies: broker_dep, install: true)
 if get_option('tests')
   subdir('tests')
 endif

@@ -12,7 +12,7 @@
  * a reassignment replaces whole replica sets in one step, and no intermediate set can lose the
  * quorum that a sequence of single steps would need. Changes of learners alone take one entry.
  *
- * docs/raft.md is the caller's page: events, actions, rules.
+ * docs/internals/raft.md is the caller's page: events, actions, rules.
  */
 #ifndef OTTLA_RAFT_RAFT_H
 #define OTTLA_RAFT_RAFT_H

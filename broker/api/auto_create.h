@@ -7,8 +7,8 @@
 
 #include <stdint.h>
 
-#include "broker/api/controller_call.h"
-#include "broker/api/request.h"
+#include "broker/quorum/controller_call.h"
+#include "broker/request/request.h"
 
 struct auto_create {
     struct controller_call call;

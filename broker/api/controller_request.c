@@ -5,7 +5,7 @@
 
 #include "broker/api/forward.h"
 #include "broker/server/broker.h"
-#include "broker/server/metadata_log.h"
+#include "broker/quorum/metadata_log.h"
 #include "messages/errors.h"
 
 struct controller_request {

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "base/status.h"
-#include "broker/api/request.h"
+#include "broker/request/request.h"
 #include "broker/controller/controller.h"
 
 /* How one API does it. */

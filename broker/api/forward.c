@@ -1,18 +1,19 @@
 /* Both ends of passing a request on. At the asker's it is a controller_call with the body as the
- * client sent it; at the leader's it is a request inside (broker/api/request.h), whose answer goes
+ * client sent it; at the leader's it is a request inside (broker/request/request.h), whose answer
+ * goes
  * back as it would have gone to the client. */
 #include "broker/api/forward.h"
 
 #include <assert.h>
 
-#include "broker/api/controller_call.h"
+#include "broker/quorum/controller_call.h"
 #include "broker/api/handlers.h"
-#include "broker/api/service.h"
-#include "broker/controller/image.h"
-#include "broker/group/directory.h"
+#include "broker/api/dispatch.h"
+#include "broker/metadata/image.h"
+#include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
 #include "broker/server/broker.h"
-#include "broker/server/metadata_log.h"
+#include "broker/quorum/metadata_log.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer_controller.h"

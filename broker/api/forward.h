@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "broker/api/request.h"
+#include "broker/request/request.h"
 
 /* Whether the request has to be passed on: others lead, or nobody does. */
 bool forward_is_needed(const struct request *request);

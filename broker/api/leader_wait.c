@@ -5,7 +5,7 @@
 
 #include <assert.h>
 
-#include "broker/group/directory.h"
+#include "broker/peer/directory.h"
 #include "broker/net/connection.h"
 #include "broker/peer/peers.h"
 #include "broker/server/broker.h"

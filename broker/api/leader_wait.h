@@ -13,8 +13,8 @@
 #include <stdint.h>
 
 #include "base/list.h"
-#include "broker/api/request.h"
-#include "broker/controller/image.h"
+#include "broker/request/request.h"
+#include "broker/metadata/image.h"
 
 enum { LEADER_WAIT_MS = 400 };
 

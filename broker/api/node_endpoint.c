@@ -5,10 +5,10 @@
 #include <assert.h>
 
 #include "broker/config/listeners.h"
-#include "broker/controller/cluster_image.h"
-#include "broker/controller/image.h"
-#include "broker/group/directory.h"
-#include "broker/group/replicas.h"
+#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/image.h"
+#include "broker/peer/directory.h"
+#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/server/broker.h"
 #include "messages/errors.h"

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "base/view.h"
-#include "broker/api/request.h"
+#include "broker/request/request.h"
 
 struct node_endpoint {
     int32_t node_id;

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/planted.h"
-#include "broker/controller/move_record.h"
+#include "broker/metadata/move_record.h"
 #include "broker/controller/placement.h"
 #include "io/random.h"
 

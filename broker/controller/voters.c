@@ -1,6 +1,6 @@
 /* The voters on metadata change, one at a time. Owns nothing: each command looks at the voters in
  * the image and records the one that comes or goes; Raft's members follow
- * (server/metadata_members.h). */
+ * (quorum/metadata_members.h). */
 #include "broker/controller/controller.h"
 
 #include <assert.h>

@@ -1,7 +1,8 @@
 /* A client's connection: frames come in, answers go out in the order of their requests.
  *
  * Happy path: bytes are read straight into the frame's block, the frame becomes a request
- * (broker/api/request.h), its answer is queued and written at the end of the loop's turn. Several
+ * (broker/request/request.h), its answer is queued and written at the end of the loop's turn.
+ * Several
  * requests of a connection may be under way; answers keep the order, as Kafka clients expect.
  * A bad frame closes this connection with a logged reason and touches nobody else.
  */
@@ -32,7 +33,7 @@ enum {
     CONNECTION_MAX_PIPELINED = 64,  /* requests under way before reading stops */
     CONNECTION_PEER_PIPELINED = 64 * 1024, /* the same for another node */
     /* Frames between nodes, in both directions. It holds the largest batch, whatever the settings
-     * of either node (broker/group/batch_limit.h). */
+     * of either node (broker/replica/batch_limit.h). */
     CONNECTION_PEER_FRAME_MAX_BYTES = (1024 + 16) * 1024 * 1024,
 };
 
@@ -77,7 +78,7 @@ struct connection {
     uint64_t sent_bytes;         /* since the connection was opened */
     struct list requests;        /* struct request, oldest first */
     unsigned request_count;
-    unsigned waiting_count;      /* of them, not begun (broker/api/request_order.h) */
+    unsigned waiting_count;      /* of them, not begun (broker/request/request_order.h) */
     uint64_t synced_partition_group; /* the coordinator's, at its last SyncGroup here; 0: none */
     struct validation *validating; /* its last Produce request that is not validated yet */
     uint64_t active_ms;          /* monotonic: last byte read or written */
@@ -93,10 +94,10 @@ struct connections {
     struct frame_budget budget;
     struct shard_task resume;    /* gives freed memory to the paused ones */
     uint64_t received_bytes;     /* of complete frames, since the start */
-    struct list parked;          /* struct request: broker/api/parking.h */
+    struct list parked;          /* struct request: broker/request/parking.h */
     struct list leaderless;      /* struct leader_wait: broker/api/leader_wait.h */
     struct shard_timer leader_timer;
-    struct list forwards;        /* struct produce_forward: broker/api/produce_forward.h */
+    struct list forwards;        /* struct produce_forward: broker/api/records/produce_forward.h */
     struct shard_timer forward_timer;
     struct block_pool *pool;     /* for frames of other nodes; null before the first */
     atomic_uint count;           /* changed by the shard alone */

@@ -12,8 +12,8 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/group/replicas.h"
-#include "broker/group/unread.h"
+#include "broker/replica/replicas.h"
+#include "broker/replica/recovery/unread.h"
 #include "broker/net/connection.h"
 #include "io/file.h"
 

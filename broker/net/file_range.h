@@ -2,7 +2,7 @@
  *
  * The kernel reads a range only when it sends it (sendfile), in the middle of an answer: the
  * connection has to end then. The file is named in the log, and whoever serves its partition is
- * told, as after every other read that fails (broker/group/unread.h).
+ * told, as after every other read that fails (broker/replica/recovery/unread.h).
  */
 #ifndef OTTLA_BROKER_NET_FILE_RANGE_H
 #define OTTLA_BROKER_NET_FILE_RANGE_H

@@ -44,12 +44,13 @@ struct shard {
     struct list background;      /* struct shard_task: long work, a step at each turn */
     void (*tick)(struct shard *shard);
     struct connections *connections; /* broker/net/connection.h */
-    struct replicas *replicas;       /* broker/group/replicas.h: groups and topics of this shard */
-    struct fetch_sessions *sessions; /* broker/api/fetch_session.h */
+    struct replicas *replicas;       /* broker/replica/replicas.h: groups and topics of this
+                                      * shard */
+    struct fetch_sessions *sessions; /* broker/api/records/fetch_session.h */
     struct peers *peers;             /* broker/peer/peers.h: links to the other nodes */
-    struct controller_calls *controller_calls; /* broker/api/controller_call.h */
-    struct producer_ids *producer_ids; /* broker/api/producer_ids.h */
-    struct validator *validator;     /* broker/api/validation.h */
+    struct controller_calls *controller_calls; /* broker/quorum/controller_call.h */
+    struct producer_ids *producer_ids; /* broker/api/records/producer_ids.h */
+    struct validator *validator;     /* broker/api/records/validation.h */
 };
 
 /* Something to be done once at the end of this turn of the loop, however often it is asked for:

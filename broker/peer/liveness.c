@@ -9,7 +9,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/group/replicas.h"
+#include "broker/replica/replicas.h"
 #include "broker/net/shard.h"
 #include "broker/server/broker.h"
 #include "io/clock.h"

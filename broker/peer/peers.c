@@ -8,8 +8,8 @@
 #include <sys/socket.h>
 
 #include "base/memory.h"
-#include "broker/group/directory.h"
-#include "broker/group/replicas.h"
+#include "broker/peer/directory.h"
+#include "broker/replica/replicas.h"
 #include "broker/peer/peer_table.h"
 #include "broker/server/broker.h"
 #include "io/clock.h"

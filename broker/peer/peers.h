@@ -1,4 +1,4 @@
-/* The other nodes of the cluster, as one shard reaches them (docs/replication.md).
+/* The other nodes of the cluster, as one shard reaches them (docs/internals/replication.md).
  *
  * Each shard has a link of its own to each other node, so that what a turn of the loop wants to
  * send leaves together and nobody takes a lock. A link is a connection like a client's: requests
@@ -81,7 +81,7 @@ void peers_call(struct shard *shard, struct peer_call *call, struct view body);
 /* Forgets a call; `done` does not run. */
 void peers_cancel(struct shard *shard, struct peer_call *call);
 
-/* This shard's group is led by this node, in this epoch, and these replicas lag (group/lag.h):
+/* This shard's group is led by this node, in this epoch, and these replicas lag (peer/lag.h):
  * every other node is told, and told again when a link to it is made (replicas_each_led). */
 void peers_tell_leader(struct shard *shard, uint64_t group, int32_t epoch, uint64_t lag);
 

@@ -16,25 +16,25 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/api/controller_call.h"
-#include "broker/api/group_moves.h"
-#include "broker/api/parking.h"
-#include "broker/api/fetch_session.h"
-#include "broker/api/producer_ids.h"
-#include "broker/api/validation.h"
+#include "broker/quorum/controller_call.h"
+#include "broker/api/admin/group_moves.h"
+#include "broker/request/parking.h"
+#include "broker/api/records/fetch_session.h"
+#include "broker/api/records/producer_ids.h"
+#include "broker/api/records/validation.h"
 #include "broker/config/cordon.h"
 #include "broker/config/value.h"
-#include "broker/group/replicas.h"
+#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/cluster.h"
+#include "broker/quorum/cluster.h"
 #include "broker/server/cluster_id.h"
 #include "broker/server/data_directory.h"
-#include "broker/server/departure.h"
-#include "broker/server/first_start.h"
-#include "broker/server/history.h"
+#include "broker/quorum/departure.h"
+#include "broker/quorum/first_start.h"
+#include "broker/quorum/history.h"
 #include "broker/server/machine.h"
-#include "broker/server/metadata_log.h"
-#include "broker/server/registration.h"
+#include "broker/quorum/metadata_log.h"
+#include "broker/quorum/registration.h"
 #include "broker/server/storage_watch.h"
 #include "io/clock.h"
 #include "io/random.h"
@@ -45,7 +45,7 @@ enum {
     CHECKPOINTS_MS = 800,        /* of it, at least */
     RETURN_MS = 100,             /* clients may come back once */
     HOST_NAME_BYTES = 256,
-    ADMITTED_PART = 16,          /* of the journal (broker/group/admission.h) */
+    ADMITTED_PART = 16,          /* of the journal (broker/replica/admission.h) */
 };
 
 /* On shard 0, or after it has ended. */

@@ -12,11 +12,11 @@
 #include "base/arena.h"
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
-#include "broker/controller/cluster_image.h"
-#include "broker/group/admission.h"
-#include "broker/group/boot.h"
-#include "broker/group/directory.h"
-#include "broker/group/throttle.h"
+#include "broker/metadata/cluster_image.h"
+#include "broker/replica/admission.h"
+#include "broker/replica/recovery/boot.h"
+#include "broker/peer/directory.h"
+#include "broker/replica/reassignment/throttle.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
 #include "broker/net/connection_quota.h"
@@ -72,13 +72,13 @@ struct broker {
     struct log_writer *writer;
     struct journal *journal;
     struct boot boot;
-    struct metadata_log *metadata;       /* broker/server/metadata_log.h; lives on shard 0 */
-    struct registration *registration;   /* broker/server/registration.h; null: stands alone */
+    struct metadata_log *metadata;       /* broker/quorum/metadata_log.h; lives on shard 0 */
+    struct registration *registration;   /* broker/quorum/registration.h; null: stands alone */
     atomic_bool keeps_metadata;          /* the metadata log has something here (PeerHello) */
-    atomic_int groups_catching_up;       /* broker/group/group_loss.h */
+    atomic_int groups_catching_up;       /* broker/replica/recovery/group_loss.h */
     struct admission admission;          /* of what clients write */
     struct throttle throttle;            /* of the reads of logs for replicas */
-    struct departure *departure;         /* broker/server/departure.h; null: no stop, or alone */
+    struct departure *departure;         /* broker/quorum/departure.h; null: no stop, or alone */
     atomic_bool serving;                 /* clients' requests are run, and do not wait */
     atomic_bool stopping;
     atomic_bool closing;                 /* all is handed over: no group is opened or ended now */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "broker/server/quorum_file.h"
+#include "broker/quorum/quorum_file.h"
 #include "storage/log_dir.h"
 
 /* The more there is in a directory, the higher. */

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "broker/config/key_status.h"
 #include "broker/server/broker.h"
-#include "broker/server/cluster.h"
+#include "broker/quorum/cluster.h"
 #include "broker/server/storage_watch.h"
 #include "broker/version.h"
 

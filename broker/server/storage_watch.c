@@ -8,8 +8,8 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/group/boot.h"
-#include "broker/group/replicas.h"
+#include "broker/replica/recovery/boot.h"
+#include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
 #include "storage/log_dir.h"
 

@@ -15,7 +15,7 @@ from client import FETCH, LOST, NONE, batch, fetch_body, wait_for  # noqa: E402
 from cluster import Cluster, children  # noqa: E402
 
 NOT_ENOUGH_REPLICAS, OUT_OF_ORDER = 19, 45
-QUIET_S, HAND_OVER_S = 0.099, 0.699  # of a stop (docs/replication.md), less its clock's last digit
+QUIET_S, HAND_OVER_S = 0.099, 0.699  # of a stop (docs/internals/replication.md), less its clock's last digit
 
 
 def test_who_asks_at_once_is_told_the_new_leader():

@@ -3,11 +3,11 @@
  * functions). What is held back, and since when, is seen in what the journals are given. */
 #include <inttypes.h>
 
-#include "broker/controller/topic_image.h"
-#include "broker/group/confirm.h"
-#include "broker/group/group_loss.h"
-#include "broker/group/group_move.h"
-#include "broker/group/replicas.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/replica/confirm.h"
+#include "broker/replica/recovery/group_loss.h"
+#include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/replicas.h"
 #include "tests/sim/cluster/check.h"
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"

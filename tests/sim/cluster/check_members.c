@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/group/group.h"
-#include "broker/group/group_members.h"
+#include "broker/replica/group.h"
+#include "broker/replica/group_members.h"
 #include "tests/sim/cluster/check.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"

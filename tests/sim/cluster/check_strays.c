@@ -4,8 +4,8 @@
 #include <assert.h>
 #include <inttypes.h>
 
-#include "broker/controller/topic_image.h"
-#include "broker/server/metadata_state.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/quorum/metadata_state.h"
 #include "storage/journal.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/check.h"

@@ -5,10 +5,10 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "broker/controller/topic_image.h"
-#include "broker/group/group.h"
-#include "broker/group/replicas.h"
-#include "broker/server/metadata_state.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/replica/group.h"
+#include "broker/replica/replicas.h"
+#include "broker/quorum/metadata_state.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/node.h"

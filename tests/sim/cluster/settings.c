@@ -7,10 +7,10 @@
 #include <stdio.h>
 
 #include "broker/config/config.h"
-#include "broker/group/replicas.h"
-#include "broker/server/cluster.h"
-#include "broker/server/quorum_file.h"
-#include "broker/server/quorum_search.h"
+#include "broker/replica/replicas.h"
+#include "broker/quorum/cluster.h"
+#include "broker/quorum/quorum_file.h"
+#include "broker/quorum/quorum_search.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/group/group.h"
-#include "broker/group/replicas.h"
-#include "broker/server/cluster.h"
-#include "broker/server/metadata_state.h"
+#include "broker/replica/group.h"
+#include "broker/replica/replicas.h"
+#include "broker/quorum/cluster.h"
+#include "broker/quorum/metadata_state.h"
 #include "messages/add_raft_voter.h"
 #include "messages/errors.h"
 #include "messages/remove_raft_voter.h"

@@ -1,6 +1,31 @@
-# One folder for each part of the broker; one executable for each source file under test.
-foreach part : ['config', 'controller', 'coordinator', 'net', 'peer', 'group', 'api', 'server']
-  if fs.exists(part / 'meson.build')
-    subdir(part)
-  endif
+# The folders mirror broker/; one executable for each source file under test.
+foreach part : ['config', 'controller', 'metadata', 'coordinator/group']
+  subdir(part)
+endforeach
+
+# Functions that a test replaces with its own.
+wrapped = {
+  'replica/test_in_sync': ['clock_monotonic_ms'],
+  'replica/test_confirm': ['group_step'],
+  'replica/test_group_journal': ['group_step', 'journal_submit'],
+  'replica/recovery/test_unread': ['group_close'],
+}
+foreach path : [
+  'api/records/test_batch_rules', 'api/records/test_fetch_session', 'api/test_dispatch',
+  'coordinator/test_offsets_group', 'net/test_frame_budget', 'net/test_mailbox',
+  'peer/test_directory', 'peer/test_frames', 'peer/test_link', 'peer/test_liveness',
+  'peer/test_places', 'replica/reassignment/test_throttle', 'replica/recovery/test_boot',
+  'replica/recovery/test_unread', 'replica/test_confirm', 'replica/test_early',
+  'replica/test_elections', 'replica/test_group_journal', 'replica/test_group_role',
+  'replica/test_group_window', 'replica/test_in_sync', 'replica/test_proposals',
+  'replica/test_refused', 'request/test_name_set', 'request/test_request_header',
+  'server/test_machine', 'server/test_memory_budget',
+]
+  wraps = []
+  foreach symbol : wrapped.get(path, [])
+    wraps += '-Wl,--wrap=' + symbol
+  endforeach
+  name = path.replace('/test_', '/').replace('/', '_')
+  test(name, executable('test_' + name, path + '.c', link_args: wraps,
+    dependencies: [broker_dep, check]), suite: ['unit', 'broker'], protocol: 'tap')
 endforeach

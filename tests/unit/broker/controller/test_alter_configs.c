@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "broker/config/describe.h"
-#include "broker/controller/cluster_image.h"
+#include "broker/metadata/cluster_image.h"
 #include "broker/controller/topic_change.h"
 #include "protocol/codec.h"
 #include "tests/unit/broker/controller/world.h"

@@ -5,7 +5,7 @@
 
 #include "broker/config/describe.h"
 #include "broker/controller/broker_change.h"
-#include "broker/controller/cluster_image.h"
+#include "broker/metadata/cluster_image.h"
 #include "broker/controller/placement.h"
 #include "tests/unit/broker/controller/world.h"
 #include "tests/unit/runner.h"

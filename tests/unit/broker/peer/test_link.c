@@ -10,8 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "broker/api/fetch_session.h"
-#include "broker/group/replicas.h"
+#include "broker/api/records/fetch_session.h"
+#include "broker/replica/replicas.h"
 #include "broker/peer/peer_table.h"
 #include "broker/server/broker.h"
 #include "io/clock.h"

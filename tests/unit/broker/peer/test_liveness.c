@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#include "broker/group/replicas.h"
+#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/server/broker.h"
 #include "tests/unit/runner.h"

@@ -1,0 +1,71 @@
+/* DescribeConfigs: broker/config/describe.c makes the answer; here is what the metadata says. */
+#include <assert.h>
+#include <string.h>
+
+#include "broker/api/handlers.h"
+#include "broker/request/name_set.h"
+#include "broker/request/request.h"
+#include "broker/config/describe.h"
+#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/replica/replicas.h"
+#include "broker/server/broker.h"
+
+static bool find_topic(void *context, struct view name, const struct topic_override **overrides,
+                       uint32_t *count)
+{
+    struct topic_image *topic = replicas_topic(context, name);
+    if (topic == NULL) {
+        return false;
+    }
+    *overrides = topic->overrides;
+    *count = topic->override_count;
+    return true;
+}
+
+static struct view find_setting(void *context, struct view broker, enum config_key key)
+{
+    const struct replicas *replicas = context;
+    return cluster_image_setting(replicas->cluster, broker, key);
+}
+
+/* Type and name as one key. */
+static struct view key_of(struct request *request,
+                          const struct describe_configs_request_describe_configs_resource *resource)
+{
+    struct view name = resource->resource_name;
+    uint8_t *bytes = request_take(request, name.length + 1, 1);
+    bytes[0] = (uint8_t)resource->resource_type;
+    memcpy(bytes + 1, name.data, name.length);
+    return (struct view){bytes, name.length + 1};
+}
+
+/* What is named again is answered once: each time would be tens of kB for a few bytes. */
+static void drop_repeated(struct request *request)
+{
+    struct describe_configs_request *message = request->message;
+    size_t count = message->resources_count < 0 ? 0 : (size_t)message->resources_count;
+    struct name_set seen;
+    name_set_init(&seen, count, &request->arena);
+    message->resources_count = message->resources_count < 0 ? -1 : 0;
+    for (size_t i = 0; i < count; i++) {
+        if (name_set_add(&seen, key_of(request, &message->resources[i]))) {
+            message->resources[message->resources_count++] = message->resources[i];
+        }
+    }
+}
+
+void describe_configs_handle(struct request *request)
+{
+    drop_repeated(request);
+    struct describe_configs_response response = describe_configs_response_default;
+    struct describe_sources sources = {.find_topic = find_topic,
+                                       .find_setting = find_setting,
+                                       .context = request->home->replicas};
+    assert(request->message != NULL);
+    enum status status = describe_configs(request->home->broker->config, &sources, request->message,
+                                          &request->arena, &response);
+    assert(status == STATUS_OK);
+    (void)status;
+    request_answer(request, request->home, &response);
+}

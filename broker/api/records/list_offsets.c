@@ -1,0 +1,245 @@
+/* ListOffsets: the first, the next, or the first offset at or after a time (KIP-79), each partition
+ * on its group's shard. Searches by time may wait for the disk, so they run in a second round,
+ * after the first has confirmed leadership. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "broker/request/confirmed_part.h"
+#include "broker/request/fan_out.h"
+#include "broker/api/handlers.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/replica/partition.h"
+#include "broker/replica/replicas.h"
+#include "messages/errors.h"
+#include "messages/list_offsets.h"
+#include "storage/log_prefetch.h"
+
+/* Timestamps that mean something else (ListOffsetsRequest). */
+enum special_time {
+    TIME_LATEST = -1,
+    TIME_EARLIEST = -2,
+    TIME_MAX = -3,
+    TIME_EARLIEST_LOCAL = -4,
+    TIME_LATEST_TIERED = -5,
+    TIME_EARLIEST_PENDING_UPLOAD = -6,
+};
+
+enum { FIRST_EPOCH_VERSION = 4 };
+
+struct list_part {
+    struct confirmed_part confirmed;
+    struct view topic_name;
+    const struct list_offsets_request_list_offsets_partition *asked;
+    struct list_offsets_response_list_offsets_partition_response *out;
+    bool is_repeated;
+    bool needs_search;
+    struct log_prefetch prefetch;
+};
+
+struct list_state {
+    struct list_part *parts;
+    int32_t count;
+    struct fan_out *fan;
+    struct list_offsets_response response;
+};
+
+static void set_time(struct list_part *part, enum status status,
+                     const struct log_time_offset *found)
+{
+    if (status != STATUS_OK) {
+        part->confirmed.part.error = KAFKA_KAFKA_STORAGE_ERROR;
+        return;
+    }
+    part->out->offset = found->offset;
+    part->out->timestamp = found->offset < 0 ? -1 : found->timestamp_ms;
+    part->out->leader_epoch = found->offset < 0 ? -1 : found->leader_epoch;
+}
+
+static void look_up(struct confirmed_part *confirmed, struct partition *partition)
+{
+    struct list_part *part = container_of(confirmed, struct list_part, confirmed);
+    struct partition_log *log = partition->log;
+    switch (part->asked->timestamp) {
+    case TIME_EARLIEST:
+    case TIME_EARLIEST_LOCAL:
+        part->out->offset = partition_log_start(log);
+        part->out->leader_epoch = part->out->offset == partition_log_end(log)
+                                      ? partition_epoch(partition)
+                                      : partition_log_epoch_at(log, part->out->offset);
+        break;
+    case TIME_LATEST:
+        part->out->offset = partition_log_end(log);
+        part->out->leader_epoch = partition_epoch(partition);
+        break;
+    case TIME_LATEST_TIERED:
+    case TIME_EARLIEST_PENDING_UPLOAD:
+        break; /* there is no second tier: -1 */
+    default:
+        part->needs_search = true;
+        break;
+    }
+}
+
+static void search(struct shard *shard, struct part *base);
+
+static void range_loaded(struct log_prefetch *prefetch)
+{
+    struct part *base = &container_of(prefetch, struct list_part, prefetch)->confirmed.part;
+    search(part_shard(base), base);
+}
+
+static void search(struct shard *shard, struct part *base)
+{
+    struct list_part *part = container_of(base, struct list_part, confirmed.part);
+    struct partition *partition = part_partition(shard, base);
+    assert(part->needs_search);
+    if (partition != NULL) {
+        base->error = partition_error(partition);
+    }
+    if (base->error != KAFKA_NONE) {
+        log_prefetch_cancel(&part->prefetch);
+        part_done(shard, base);
+        return;
+    }
+    struct log_time_offset found;
+    int64_t timestamp = part->asked->timestamp;
+    log_prefetch_begin(&part->prefetch, shard->replicas->logs, range_loaded);
+    enum status status = timestamp == TIME_MAX
+                             ? partition_log_find_max_time(partition->log, &found)
+                             : partition_log_find_time(partition->log, timestamp, &found);
+    if (!log_prefetch_submit(&part->prefetch)) {
+        set_time(part, status, &found);
+        part_done(shard, base);
+    }
+}
+
+static void list_done(struct request *request)
+{
+    struct list_state *state = request->state;
+    for (int32_t i = 0; i < state->count; i++) {
+        struct list_part *part = &state->parts[i];
+        part->out->error_code = part->confirmed.part.error;
+        if (request->api_version < FIRST_EPOCH_VERSION) {
+            part->out->leader_epoch = -1;
+        }
+    }
+    request_answer(request, request->home, &state->response);
+}
+
+static void start_searches(struct request *request)
+{
+    struct list_state *state = request->state;
+    fan_out_reset(state->fan, search, list_done);
+    for (int32_t i = 0; i < state->count; i++) {
+        struct part *part = &state->parts[i].confirmed.part;
+        if (state->parts[i].needs_search) {
+            assert(part->error == KAFKA_NONE);
+            fan_out_add_group(state->fan, part, part->group_id);
+        }
+    }
+    fan_out_go(state->fan);
+}
+
+static int32_t count_parts(const struct list_offsets_request *message)
+{
+    int32_t count = 0;
+    for (int32_t t = 0; t < message->topics_count; t++) {
+        count += message->topics[t].partitions_count;
+    }
+    return count;
+}
+
+/* Whether the request's version has this special timestamp; else it is an unknown version of the
+ * question (UNSUPPORTED_VERSION, as the stock broker answers). */
+static int16_t check_asked(const struct request *request, int64_t timestamp)
+{
+    static const int16_t first_version[] = {
+        [-TIME_LATEST] = 1,         [-TIME_EARLIEST] = 1,      [-TIME_MAX] = 7,
+        [-TIME_EARLIEST_LOCAL] = 8, [-TIME_LATEST_TIERED] = 9, [-TIME_EARLIEST_PENDING_UPLOAD] = 11,
+    };
+    if (timestamp >= 0) {
+        return KAFKA_NONE;
+    }
+    bool known = timestamp >= TIME_EARLIEST_PENDING_UPLOAD &&
+                 request->api_version >= first_version[-timestamp];
+    return known ? KAFKA_NONE : KAFKA_UNSUPPORTED_VERSION;
+}
+
+static int by_partition(const void *left, const void *right)
+{
+    const struct list_part *a = *(struct list_part *const *)left;
+    const struct list_part *b = *(struct list_part *const *)right;
+    int32_t first = a->asked->partition_index;
+    int32_t second = b->asked->partition_index;
+    return first != second ? (first > second) - (first < second)
+                           : view_compare(a->topic_name, b->topic_name);
+}
+
+/* Kafka rejects every mention of a partition that a request names twice. */
+static void mark_repeated(struct request *request)
+{
+    struct list_state *state = request->state;
+    size_t count = (size_t)state->count;
+    struct list_part **sorted = request_take(request, count, sizeof(struct list_part *));
+    for (size_t i = 0; i < count; i++) {
+        sorted[i] = &state->parts[i];
+    }
+    qsort(sorted, count, sizeof(struct list_part *), by_partition);
+    for (size_t i = 1; i < count; i++) {
+        if (by_partition(&sorted[i - 1], &sorted[i]) == 0) {
+            sorted[i - 1]->is_repeated = true;
+            sorted[i]->is_repeated = true;
+        }
+    }
+}
+
+static void begin_part(struct request *request, struct fan_out *fan, struct list_part *part)
+{
+    struct topic_image *topic = replicas_topic(request->home->replicas, part->topic_name);
+    int32_t partition = part->asked->partition_index;
+    part->out->partition_index = partition;
+    part->confirmed.leader_epoch = part->asked->current_leader_epoch;
+    part->confirmed.look_up = look_up;
+    part->confirmed.part.error =
+        part->is_repeated ? KAFKA_INVALID_REQUEST : check_asked(request, part->asked->timestamp);
+    if (part->confirmed.part.error == KAFKA_NONE) {
+        confirmed_part_add(fan, &part->confirmed, topic, partition);
+    }
+}
+
+void list_offsets_handle(struct request *request)
+{
+    const struct list_offsets_request *message = request->message;
+    struct list_state *state = request_take(request, 1, sizeof *state);
+    size_t topic_count = message->topics_count > 0 ? (size_t)message->topics_count : 0;
+    assert(request->message != NULL);
+    state->count = count_parts(message);
+    state->parts = request_take(request, (size_t)state->count, sizeof *state->parts);
+    state->response = list_offsets_response_default;
+    state->response.topics = request_take(request, topic_count, sizeof *state->response.topics);
+    state->response.topics_count = (int32_t)topic_count;
+    request->state = state;
+    struct fan_out *fan = fan_out_begin(request, confirmed_part_run, start_searches);
+    state->fan = fan;
+    struct list_part *part = state->parts;
+    for (int32_t t = 0; t < message->topics_count; t++) {
+        const struct list_offsets_request_list_offsets_topic *asked = &message->topics[t];
+        struct list_offsets_response_list_offsets_topic_response *out = &state->response.topics[t];
+        out->name = asked->name;
+        out->partitions_count = asked->partitions_count;
+        out->partitions = request_elements(
+            request, (size_t)asked->partitions_count,
+            &list_offsets_response_list_offsets_partition_response_default,
+            sizeof *out->partitions);
+        for (int32_t p = 0; p < asked->partitions_count; p++, part++) {
+            part->asked = &asked->partitions[p];
+            part->out = &out->partitions[p];
+            part->topic_name = asked->name;
+        }
+    }
+    mark_repeated(request);
+    for (int32_t i = 0; i < state->count; i++) {
+        begin_part(request, fan, &state->parts[i]);
+    }
+    fan_out_go(fan);
+}

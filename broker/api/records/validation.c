@@ -1,0 +1,171 @@
+/* Two FIFO queues, each with one checker. Only the head of a queue has state in its checker. */
+#include "broker/api/records/validation.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "messages/errors.h"
+
+enum {
+    TURN_CREDIT = 1024 * 1024,      /* of each queue: a few milliseconds with gzip */
+    LARGE_CREDIT = 16 * 1024 * 1024 /* a request that needs more moves to the second queue */
+};
+
+struct validation_queue {
+    struct list requests;
+    struct batch_checker checker;
+};
+
+struct validator {
+    struct shard *shard;
+    struct shard_task task;
+    struct validation_queue usual;
+    struct validation_queue large;
+    int64_t credit; /* left for the usual queue until the task runs */
+};
+
+static struct validation *head_of(const struct validation_queue *queue)
+{
+    struct list_link *link = list_first(&queue->requests);
+    return link == NULL ? NULL : container_of(link, struct validation, link);
+}
+
+static bool uses_codec(const struct validation *validation)
+{
+    for (int32_t i = 0; i < validation->count; i++) {
+        const struct batch_check *check = &validation->checks[i];
+        if (check->settings != NULL && batch_check_uses_codec(check)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True when all checks are complete. */
+static bool run_checks(struct validation *validation, struct batch_checker *checker,
+                       int64_t *credit)
+{
+    int64_t before = *credit;
+    while (validation->next<validation->count && * credit> 0) {
+        struct batch_check *check = &validation->checks[validation->next];
+        if (check->settings == NULL || batch_checker_run(checker, check, credit)) {
+            validation->next++;
+        }
+    }
+    validation->spent += before - *credit;
+    return validation->next == validation->count;
+}
+
+/* The request may be freed when this returns. */
+static void finish(struct validator *validator, struct validation *validation)
+{
+    struct connection *connection = validation->request->connection;
+    assert(connection != NULL && validation->next == validation->count);
+    list_remove(&validation->link);
+    if (validation->successor != NULL) {
+        list_push_back(&validator->usual.requests, &validation->successor->link);
+    } else {
+        assert(connection->validating == validation);
+        connection->validating = NULL;
+    }
+    validation->done(validation);
+}
+
+static void run_queue(struct validator *validator, struct validation_queue *queue, int64_t *credit)
+{
+    struct validation *head;
+    while (*credit > 0 && (head = head_of(queue)) != NULL) {
+        if (run_checks(head, &queue->checker, credit)) {
+            finish(validator, head);
+        } else if (queue == &validator->usual && head->spent > LARGE_CREDIT) {
+            batch_checker_abandon(&queue->checker); /* its current batch starts again */
+            list_remove(&head->link);
+            list_push_back(&validator->large.requests, &head->link);
+        }
+    }
+    if (head_of(&validator->usual) != NULL || head_of(&validator->large) != NULL) {
+        shard_background(validator->shard, &validator->task);
+    }
+}
+
+static void run_turn(struct shard_task *task)
+{
+    struct validator *validator = container_of(task, struct validator, task);
+    int64_t large_credit = TURN_CREDIT;
+    validator->credit = TURN_CREDIT;
+    run_queue(validator, &validator->usual, &validator->credit);
+    run_queue(validator, &validator->large, &large_credit);
+}
+
+void validation_start(struct validation *validation)
+{
+    struct connection *connection = validation->request->connection;
+    struct validator *validator = validation->request->home->validator;
+    struct validation *before = connection == NULL ? NULL : connection->validating;
+    assert(validation->done != NULL && validation->next == 0);
+    if (before == NULL && !uses_codec(validation)) {
+        struct batch_checker checker = {0}; /* allocates nothing without a codec */
+        int64_t credit = INT64_MAX;
+        bool is_complete = run_checks(validation, &checker, &credit);
+        assert(is_complete);
+        (void)is_complete;
+        validation->done(validation);
+        return;
+    }
+    assert(connection != NULL); /* forwarded batches are not checked again */
+    connection->validating = validation;
+    if (before != NULL) {
+        assert(before->successor == NULL);
+        before->successor = validation;
+        return;
+    }
+    bool is_first = head_of(&validator->usual) == NULL;
+    list_push_back(&validator->usual.requests, &validation->link);
+    if (is_first) {
+        run_queue(validator, &validator->usual, &validator->credit);
+    }
+}
+
+static void cancel_queue(struct validator *validator, struct validation_queue *queue)
+{
+    struct validation *head;
+    batch_checker_abandon(&queue->checker);
+    while ((head = head_of(queue)) != NULL) {
+        for (; head->next < head->count; head->next++) {
+            head->checks[head->next].error = KAFKA_NOT_LEADER_OR_FOLLOWER;
+        }
+        finish(validator, head);
+    }
+}
+
+void validator_cancel_all(struct shard *shard)
+{
+    struct validator *validator = shard->validator;
+    cancel_queue(validator, &validator->large); /* first: successors join the usual queue */
+    cancel_queue(validator, &validator->usual);
+    if (list_contains(&validator->task.link)) {
+        list_remove(&validator->task.link);
+    }
+}
+
+void validator_open(struct shard *shard)
+{
+    struct validator *validator = memory_new_zero(1, sizeof *validator);
+    validator->shard = shard;
+    validator->task.run = run_turn;
+    validator->credit = TURN_CREDIT;
+    list_init(&validator->usual.requests);
+    list_init(&validator->large.requests);
+    shard->validator = validator;
+}
+
+void validator_close(struct shard *shard)
+{
+    struct validator *validator = shard->validator;
+    assert(head_of(&validator->usual) == NULL && head_of(&validator->large) == NULL);
+    batch_checker_free(&validator->usual.checker);
+    batch_checker_free(&validator->large.checker);
+    free(validator);
+    shard->validator = NULL;
+}

@@ -1,0 +1,155 @@
+/* A three-level array of atomics. A table or page, once published, stays until the end. */
+#include "broker/peer/directory.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "broker/metadata/topic_image.h"
+
+#define TABLE_GROUPS ((uint64_t)DIRECTORY_PAGE_GROUPS * DIRECTORY_TABLE_PAGES)
+
+_Static_assert(TABLE_GROUPS * DIRECTORY_TABLES == PARTITION_GROUP_ID_END, "every id has an entry");
+
+static struct directory_table *table_of(const struct directory *directory, uint64_t group_id)
+{
+    return group_id >= PARTITION_GROUP_ID_END
+               ? NULL
+               : atomic_load_explicit(&directory->tables[group_id / TABLE_GROUPS],
+                                      memory_order_acquire);
+}
+
+static size_t page_number(uint64_t group_id)
+{
+    return group_id % TABLE_GROUPS / DIRECTORY_PAGE_GROUPS;
+}
+
+static struct directory_page *page_of(const struct directory *directory, uint64_t group_id)
+{
+    struct directory_table *table = table_of(directory, group_id);
+    return table == NULL
+               ? NULL
+               : atomic_load_explicit(&table->pages[page_number(group_id)], memory_order_acquire);
+}
+
+static struct directory_table *add_table(struct directory *directory, uint64_t group_id)
+{
+    struct directory_table *found = table_of(directory, group_id);
+    if (found != NULL) {
+        return found;
+    }
+    struct directory_table *table = memory_new_zero(1, sizeof *table);
+    if (atomic_compare_exchange_strong(&directory->tables[group_id / TABLE_GROUPS], &found,
+                                       table)) {
+        return table;
+    }
+    free(table); /* another thread was first */
+    return found;
+}
+
+void directory_add(struct directory *directory, uint64_t group_id)
+{
+    assert(group_id < PARTITION_GROUP_ID_END);
+    if (page_of(directory, group_id) != NULL) {
+        return;
+    }
+    struct directory_page *page = memory_new_zero(1, sizeof *page);
+    for (int i = 0; i < DIRECTORY_PAGE_GROUPS; i++) {
+        atomic_init(&page->entries[i].leader, -1);
+        atomic_init(&page->entries[i].epoch, -1);
+        atomic_init(&page->entries[i].lag, 0);
+    }
+    struct directory_page *expected = NULL;
+    struct directory_table *table = add_table(directory, group_id);
+    if (!atomic_compare_exchange_strong(&table->pages[page_number(group_id)], &expected, page)) {
+        free(page); /* another thread was first */
+    }
+}
+
+void directory_set(struct directory *directory, uint64_t group_id, int32_t leader, int32_t epoch)
+{
+    struct directory_page *page = page_of(directory, group_id);
+    assert(page != NULL);
+    struct directory_entry *entry = &page->entries[group_id % DIRECTORY_PAGE_GROUPS];
+    atomic_store_explicit(&entry->epoch, epoch, memory_order_relaxed);
+    atomic_store_explicit(&entry->leader, leader, memory_order_release);
+}
+
+void directory_set_lag(struct directory *directory, uint64_t group_id, uint64_t lag)
+{
+    struct directory_page *page = page_of(directory, group_id);
+    assert(page != NULL);
+    struct directory_entry *entry = &page->entries[group_id % DIRECTORY_PAGE_GROUPS];
+    atomic_store_explicit(&entry->lag, lag, memory_order_relaxed);
+}
+
+void directory_set_told(struct directory *directory, uint64_t group_id, int32_t leader,
+                        int32_t epoch, uint64_t lag)
+{
+    assert(leader >= 0 && epoch >= 0);
+    directory_add(directory, group_id);
+    if (epoch >= directory_get(directory, group_id).epoch) {
+        directory_set_lag(directory, group_id, lag);
+        directory_set(directory, group_id, leader, epoch);
+    }
+}
+
+void directory_set_ended(struct directory *directory, uint64_t group_id, int32_t leader,
+                         int32_t epoch)
+{
+    struct group_leader known = directory_get(directory, group_id);
+    assert(leader >= 0);
+    if (known.leader == leader && known.epoch == epoch) {
+        directory_set(directory, group_id, -1, epoch);
+    }
+}
+
+struct group_leader directory_get(const struct directory *directory, uint64_t group_id)
+{
+    struct directory_page *page = page_of(directory, group_id);
+    if (page == NULL) {
+        return (struct group_leader){-1, -1};
+    }
+    struct directory_entry *entry = &page->entries[group_id % DIRECTORY_PAGE_GROUPS];
+    int32_t leader = atomic_load_explicit(&entry->leader, memory_order_acquire);
+    return (struct group_leader){leader,
+                                 atomic_load_explicit(&entry->epoch, memory_order_relaxed)};
+}
+
+uint64_t directory_next_led(const struct directory *directory, uint64_t from, int32_t leader)
+{
+    uint64_t group = from;
+    assert(leader >= 0);
+    while (group < PARTITION_GROUP_ID_END) {
+        if (table_of(directory, group) == NULL) {
+            group = (group / TABLE_GROUPS + 1) * TABLE_GROUPS;
+        } else if (page_of(directory, group) == NULL) {
+            group = (group / DIRECTORY_PAGE_GROUPS + 1) * DIRECTORY_PAGE_GROUPS;
+        } else if (directory_get(directory, group).leader == leader) {
+            return group;
+        } else {
+            group++;
+        }
+    }
+    return DIRECTORY_NO_GROUP;
+}
+
+uint64_t directory_lag(const struct directory *directory, uint64_t group_id)
+{
+    struct directory_page *page = page_of(directory, group_id);
+    return page == NULL ? 0
+                        : atomic_load_explicit(
+                              &page->entries[group_id % DIRECTORY_PAGE_GROUPS].lag,
+                              memory_order_relaxed);
+}
+
+void directory_free(struct directory *directory)
+{
+    for (int i = 0; i < DIRECTORY_TABLES; i++) {
+        struct directory_table *table = atomic_load(&directory->tables[i]);
+        for (int k = 0; table != NULL && k < DIRECTORY_TABLE_PAGES; k++) {
+            free(atomic_load(&table->pages[k]));
+        }
+        free(table);
+    }
+}

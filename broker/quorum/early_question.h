@@ -1,0 +1,32 @@
+/* A question to another node from one that does not run yet, and has no links: who votes on
+ * metadata, or to which cluster they belong. Blocking harms nobody then.
+ */
+#ifndef OTTLA_BROKER_QUORUM_EARLY_QUESTION_H
+#define OTTLA_BROKER_QUORUM_EARLY_QUESTION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/buffer.h"
+#include "base/view.h"
+#include "protocol/codec.h"
+
+struct early_question {
+    int16_t api_key;
+    int16_t version;             /* a flexible one */
+    const struct message_type *type;
+    const void *request;
+};
+
+/* Asks whoever is reached there. True with an answer: *body is the message, in the bytes of
+ * *answer, which was empty and is to be freed in any case. Blocks, some seconds at most. */
+MUST_USE bool early_question_ask(const struct early_question *question, struct view host,
+                                 uint16_t port, struct buffer *answer, struct view *body);
+
+enum { EARLY_CLUSTER_VERSION = 1 };
+
+/* Likewise, with DescribeCluster of that version: for the controllers, and for the cluster's id. */
+MUST_USE bool early_question_cluster(struct view host, uint16_t port, struct buffer *answer,
+                                     struct view *body);
+
+#endif

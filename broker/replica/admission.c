@@ -1,0 +1,147 @@
+/* Groups with appends that wait are on a list of their shard, which looks at them whenever
+ * something is committed there, and with each tick. */
+#include "broker/replica/admission.h"
+
+#include <assert.h>
+
+#include "broker/replica/group_members.h"
+#include "broker/replica/partition.h"
+#include "broker/replica/replicas.h"
+#include "broker/server/broker.h"
+#include "io/clock.h"
+#include "messages/errors.h"
+
+static void look(struct shard_task *task);
+
+void admission_init(struct replicas *replicas)
+{
+    replicas->admissions = (struct admissions){.task = {.run = look}};
+    list_init(&replicas->admissions.waiting);
+}
+
+static bool is_full(const struct group *group)
+{
+    const struct broker *broker = group->shard->broker;
+    const struct admissions *here = &group->shard->replicas->admissions;
+    if (log_shard_is_behind(group->shard->replicas->logs)) {
+        return true;
+    }
+    if (!group_is_replicated(group)) {
+        return false;
+    }
+    uint64_t usual = broker->admission.usual_bytes;
+    uint64_t all = atomic_load_explicit(&broker->admission.bytes, memory_order_relaxed);
+    if (all <= usual || here->groups == 0) {
+        return false;
+    }
+    uint64_t share = usual / (unsigned)broker->shard_count / here->groups;
+    return all > 2 * usual || group->under_way_bytes > share;
+}
+
+bool admission_holds(struct append *append)
+{
+    struct group *group = append->partition->group;
+    if (!append->is_client || append->is_admitted ||
+        (list_is_empty(&group->held) && !is_full(group))) {
+        return false;
+    }
+    assert(!group->closed);
+    if (list_is_empty(&group->held)) {
+        list_push_back(&group->shard->replicas->admissions.waiting, &group->waiting);
+    }
+    list_push_back(&group->held, &append->proposal.link);
+    return true;
+}
+
+static struct append *first_held(const struct group *group)
+{
+    struct list_link *link = list_first(&group->held);
+    return link == NULL ? NULL : container_of(link, struct append, proposal.link);
+}
+
+static void take(struct group *group, struct append *append)
+{
+    list_remove(&append->proposal.link);
+    if (list_is_empty(&group->held)) {
+        list_remove(&group->waiting);
+    }
+}
+
+static void admit(struct group *group, struct append *append)
+{
+    take(group, append);
+    append->is_admitted = true;
+    partition_append(append->partition, append);
+}
+
+static void end_late(struct group *group, uint64_t now_ms)
+{
+    struct list_link *link = list_first(&group->held);
+    while (link != NULL) {
+        struct append *append = container_of(link, struct append, proposal.link);
+        link = list_next(&group->held, link);
+        if (append->proposal.deadline_ms != 0 && append->proposal.deadline_ms <= now_ms) {
+            take(group, append);
+            partition_refuse(append, KAFKA_REQUEST_TIMED_OUT);
+        }
+    }
+}
+
+void admission_tick(struct replicas *replicas, uint64_t now_ms)
+{
+    struct list *waiting = &replicas->admissions.waiting;
+    struct list visited; /* whoever leaves a list while others are looked at is in neither */
+    struct list_link *link;
+    list_init(&visited);
+    while ((link = list_pop_front(waiting)) != NULL) {
+        struct group *group = container_of(link, struct group, waiting);
+        list_push_back(&visited, link);
+        end_late(group, now_ms);
+        while (!list_is_empty(&group->held) && !is_full(group)) {
+            admit(group, first_held(group));
+        }
+    }
+    while ((link = list_pop_front(&visited)) != NULL) {
+        list_push_back(waiting, link);
+    }
+}
+
+static void look(struct shard_task *task)
+{
+    admission_tick(container_of(task, struct replicas, admissions.task), clock_monotonic_ms());
+}
+
+void admission_wake(struct replicas *replicas)
+{
+    if (!list_is_empty(&replicas->admissions.waiting)) {
+        shard_defer(replicas->shard, &replicas->admissions.task);
+    }
+}
+
+void admission_count(struct group *group)
+{
+    struct admissions *here = &group->shard->replicas->admissions;
+    bool counts = raft_role(group->raft) == RAFT_LEADER && group_is_replicated(group) &&
+                  !group->closed;
+    uint64_t before = group->under_way_bytes;
+    uint64_t now = counts ? raft_bytes_behind(group->raft, group->applied_index) : 0;
+    if (now == before) {
+        return;
+    }
+    group->under_way_bytes = now;
+    here->groups += (now > 0) - (before > 0);
+    atomic_fetch_add_explicit(&group->shard->broker->admission.bytes, now - before,
+                              memory_order_relaxed);
+    if (now < before) {
+        admission_wake(group->shard->replicas);
+    }
+}
+
+void admission_end(struct group *group)
+{
+    struct append *append;
+    assert(!group->leads);
+    while ((append = first_held(group)) != NULL) {
+        admit(group, append); /* which refuses it */
+    }
+}

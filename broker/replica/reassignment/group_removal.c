@@ -1,0 +1,174 @@
+/* The order in which a group's files go. Each step is durable before the next one begins, so that a
+ * power cut at any point leaves something that the group can come back to:
+ * - The journal forgets it. What is left is a group that was stopped at its checkpoint.
+ * - The checkpoint goes. What is left are logs that hold a beginning of what was committed.
+ * - The logs go. Nothing claims any more to have what they held.
+ * A step that fails is the last one: what is left goes at the next start (leftovers.h). When the
+ * directory takes no writes then, it is offline as after every other write that fails, and that
+ * start comes by itself. When it does, these files alone are bad: to try again and again would hold
+ * up the rounds, or let the group that comes back lose what it has by then. */
+#include "broker/replica/reassignment/group_removal.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/replica/group_journal.h"
+#include "broker/replica/partition.h"
+#include "broker/replica/replicas.h"
+#include "broker/server/broker.h"
+#include "storage/checkpoint.h"
+#include "storage/pending_deletions.h"
+
+struct steps {
+    struct log_job job;
+    struct replicas *replicas;
+    struct log_dir *dir;
+    void (*ended)(void *context, enum status status);
+    void *context;
+    size_t count;
+    uint64_t ids[];
+};
+
+static void steps_ended(struct steps *steps, enum status status)
+{
+    if (status != STATUS_OK && status != STATUS_CLOSED) {
+        log_warn("group", "the files of group %" PRIu64 " and perhaps others, which are gone, were "
+                 "not removed: %s. They go at the next start", steps->ids[0], status_text(status));
+    }
+    steps->ended(steps->context, status);
+    free(steps);
+}
+
+/* On the log writer's thread. */
+static enum status remove_checkpoints(struct log_job *job)
+{
+    struct steps *steps = container_of(job, struct steps, job);
+    const char *groups_path = log_dir_groups_path(steps->dir);
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < steps->count && status == STATUS_OK; i++) {
+        status = checkpoint_remove(groups_path, steps->ids[i]);
+    }
+    job->fatal = status != STATUS_OK && log_dir_probe(steps->dir, 0) != STATUS_OK;
+    return status;
+}
+
+static void checkpoints_removed(struct log_job *job, enum status status)
+{
+    steps_ended(container_of(job, struct steps, job), status);
+}
+
+static void forgotten(void *context, enum status status)
+{
+    struct steps *steps = context;
+    struct replicas *replicas = steps->replicas;
+    if (status != STATUS_OK) {
+        steps_ended(steps, status);
+        return;
+    }
+    steps->job = (struct log_job){.run = remove_checkpoints, .done = checkpoints_removed};
+    log_writer_submit(replicas->writer, replicas->logs, &steps->job);
+}
+
+void group_removal_steps(struct group *carrier, const uint64_t *ids, size_t count,
+                         void (*ended)(void *context, enum status status), void *context)
+{
+    assert(count > 0 && ended != NULL);
+    struct steps *steps = memory_new_zero(1, sizeof *steps + count * sizeof steps->ids[0]);
+    steps->replicas = carrier->shard->replicas;
+    steps->dir = carrier->shard->broker->log_dir;
+    steps->ended = ended;
+    steps->context = context;
+    steps->count = count;
+    memcpy(steps->ids, ids, count * sizeof ids[0]);
+    group_journal_forget(carrier, steps->ids, count, forgotten, steps);
+}
+
+/* A group renames one batch of directories at a time, so that the log writer's other jobs run in
+ * between. A deleted topic with more partitions than one batch is removed in the background. */
+enum { RENAME_BATCH = 128 };
+
+struct removal {
+    struct replicas *replicas;
+    char *background_topic; /* null: the metadata update waits for the removal */
+    size_t begun;
+    size_t renamed;
+    size_t log_count;
+    struct log_deletion *logs[];
+};
+
+static void end_removal(struct removal *removal)
+{
+    struct replicas *replicas = removal->replicas;
+    assert(removal->renamed == removal->log_count);
+    if (removal->background_topic != NULL) {
+        pending_deletions_remove(log_writer_deletions(replicas->writer),
+                                 view_text(removal->background_topic));
+    } else {
+        replicas_group_started(replicas);
+    }
+    free(removal->background_topic);
+    free(removal);
+}
+
+static void begin_next_batch(struct removal *removal)
+{
+    size_t first = removal->begun;
+    size_t left = removal->log_count - first;
+    assert(removal->renamed == first);
+    if (left == 0) {
+        end_removal(removal);
+        return;
+    }
+    removal->begun += left < RENAME_BATCH ? left : RENAME_BATCH;
+    log_deletion_begin_batch(&removal->logs[first], removal->begun - first);
+}
+
+static void log_renamed(void *context, enum status status)
+{
+    struct removal *removal = context;
+    (void)status; /* logged by the storage; a later topic of the name meets it again */
+    if (++removal->renamed == removal->begun) {
+        begin_next_batch(removal);
+    }
+}
+
+static void remove_logs(void *context, enum status status)
+{
+    struct removal *removal = context;
+    size_t count = removal->log_count;
+    if (status == STATUS_OK || count == 0) {
+        begin_next_batch(removal);
+        return;
+    }
+    removal->begun = count;
+    for (size_t i = 0; i < count; i++) {
+        log_deletion_begin(removal->logs[i], status); /* the last one frees `removal` */
+    }
+}
+
+void group_removal_begin(struct group *group)
+{
+    struct replicas *replicas = group->shard->replicas;
+    const struct topic_image *topic = group->topic;
+    size_t count = (size_t)group->partition_count;
+    assert(group->closed && replicas_group(replicas, group->id) != group);
+    struct removal *removal =
+        memory_new_zero(1, sizeof *removal + count * sizeof removal->logs[0]);
+    removal->replicas = replicas;
+    if (topic->partition_count > RENAME_BATCH && !replicas_topic_by_id(replicas, topic->id)) {
+        removal->background_topic = view_copy_text(topic->name);
+        pending_deletions_add(log_writer_deletions(replicas->writer), topic->name);
+    } else {
+        replicas->groups_starting++;
+    }
+    for (; removal->log_count < count; removal->log_count++) {
+        removal->logs[removal->log_count] =
+            partition_remove(group->partitions[removal->log_count], log_renamed, removal);
+    }
+    group_removal_steps(group, &group->id, 1, remove_logs, removal);
+}

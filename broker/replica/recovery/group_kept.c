@@ -1,0 +1,196 @@
+/* Each step is durable before the next one begins: the file, then the journal's mark that lets the
+ * ring go on; and on the way back the records with the higher turn behind them, then the end of the
+ * file. A write that fails is tried again when the journal asks again. */
+#include "broker/replica/recovery/group_kept.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/planted.h"
+#include "broker/replica/recovery/boot.h"
+#include "broker/replica/group_journal.h"
+#include "broker/replica/replicas.h"
+#include "broker/replica/topic_logs.h"
+#include "broker/server/broker.h"
+#include "storage/kept_records.h"
+
+enum { RECORD_BYTES = 64 }; /* without its payload, in the ring */
+
+static const char *groups_path_of(const struct group *group)
+{
+    return log_dir_groups_path(group->shard->broker->log_dir);
+}
+
+/* What the records take in the ring at most, together, leaves room for what comes behind them and
+ * for the other groups: the journal must not be full before this one can write a checkpoint. */
+static bool has_room(const struct group *group, const struct journal_boot *boot)
+{
+    uint64_t bytes = 0;
+    struct journal_stats stats;
+    journal_read_stats(group->shard->replicas->journal, &stats);
+    for (size_t i = 0; i < boot->count; i++) {
+        bytes += RECORD_BYTES + boot->records[i].payload.length;
+    }
+    if (bytes <= stats.limit_bytes / 2) {
+        return true;
+    }
+    log_error("group", "group %" PRIu64 " of %s has %" PRIu64 " bytes that were set aside from the "
+              "journal and have to go back: journal.size.bytes must be at least twice as much",
+              group->id, topic_log_name(group), bytes);
+    return false;
+}
+
+enum status group_kept_read(struct group *group, const struct group_start *start)
+{
+    enum status status = STATUS_OK;
+    if (group->topic == NULL) {
+        return STATUS_OK; /* without its metadata a node does nothing that would fill the journal */
+    }
+    if (start->boot == NULL || !start->existed) {
+        return kept_records_remove(groups_path_of(group), group->id); /* of an earlier stay */
+    }
+    status = boot_read_kept(start->boot, groups_path_of(group));
+    bool is_kept = status == STATUS_OK && start->boot->is_kept;
+    return is_kept && !has_room(group, start->boot) ? STATUS_LIMIT : status;
+}
+
+/* ---- Back to the journal ------------------------------------------------------------------- */
+
+struct removal {
+    struct log_job job;
+    struct group *group;
+};
+
+static enum status remove_file(struct log_job *job)
+{
+    struct removal *removal = container_of(job, struct removal, job);
+    return kept_records_remove(groups_path_of(removal->group), removal->group->id);
+}
+
+static void removed(struct log_job *job, enum status status)
+{
+    struct removal *removal = container_of(job, struct removal, job);
+    if (status != STATUS_OK && status != STATUS_CLOSED) {
+        log_warn("group", "group %" PRIu64 ": the records that were set aside could not be "
+                 "removed: %s. They go at the next start", removal->group->id, status_text(status));
+    }
+    group_io_done(removal->group);
+    free(removal);
+}
+
+/* The journal has everything back, on the disk. */
+static void returned(void *context, enum status status)
+{
+    struct group *group = context;
+    struct replicas *replicas = group->shard->replicas;
+    if (status != STATUS_OK || group->closed) {
+        return; /* with the group's folder, or at the next start */
+    }
+    struct removal *removal = memory_new_zero(1, sizeof *removal);
+    removal->group = group;
+    removal->job = (struct log_job){.run = remove_file, .done = removed};
+    group->io_pending++;
+    log_writer_submit(replicas->writer, replicas->logs, &removal->job);
+}
+
+void group_kept_return(struct group *group, struct journal_boot *boot, bool is_void)
+{
+    if (boot == NULL) {
+        return;
+    }
+    group->turn = boot->turn + (boot->is_kept && is_void ? 1 : 0);
+    if (group->takes_no_part) {
+        return;
+    }
+    if (boot->is_kept && !is_void) {
+        log_info("group", "group %" PRIu64 " of %s goes on with %zu records that were set aside",
+                 group->id, topic_log_name(group), boot->count);
+        group_journal_return(group, boot->records, boot->count, returned, group);
+    }
+    boot->is_kept = false;
+}
+
+/* ---- Aside --------------------------------------------------------------------------------- */
+
+struct aside {
+    struct log_job job;
+    struct group *group;
+    struct kept_records kept;
+};
+
+/* On the log writer's thread. */
+static enum status write_file(struct log_job *job)
+{
+    struct aside *aside = container_of(job, struct aside, job);
+    struct log_dir *dir = aside->group->shard->broker->log_dir;
+    enum status status = kept_records_write(log_dir_groups_path(dir), &aside->kept);
+    job->fatal = status != STATUS_OK && log_dir_probe(dir, 0) != STATUS_OK;
+    return status;
+}
+
+/* Also of a group that is closed meanwhile: what makes the journal forget it may wait for room. But
+ * not when it is here again, as another one. */
+static void let_go(struct group *group)
+{
+    struct replicas *replicas = group->shard->replicas;
+    const struct group *here = replicas_group(replicas, group->id);
+    if (replicas->journal != NULL && (here == NULL || here == group)) {
+        journal_mark(replicas->journal, group->id, BOOT_ALL_KEPT);
+    }
+}
+
+static void file_written(struct log_job *job, enum status status)
+{
+    struct aside *aside = container_of(job, struct aside, job);
+    struct group *group = aside->group;
+    assert(group->checkpointing && group->takes_no_part);
+    group->checkpointing = false;
+    if (status == STATUS_OK) {
+        log_info("group", "group %" PRIu64 " of %s is offline: what the journal had of it was set "
+                 "aside, %zu records", group->id, topic_log_name(group), aside->kept.count);
+        group->boot->is_kept = true;
+        let_go(group);
+    } else if (status != STATUS_CLOSED) {
+        log_warn("group", "group %" PRIu64 " is offline, and what the journal has of it could not "
+                 "be set aside: %s", group->id, status_text(status));
+    }
+    kept_records_free(&aside->kept);
+    free(aside);
+    group_io_done(group);
+}
+
+void group_kept_write(struct group *group)
+{
+    const struct journal_boot *boot = group->boot;
+    struct replicas *replicas = group->shard->replicas;
+    assert(group->takes_no_part && !group->closed);
+    if (boot == NULL || boot->is_unread || group->checkpointing) {
+        return;
+    }
+    if (boot->is_kept || planted(PLANT_LET_GO_UNKEPT)) {
+        let_go(group);
+        return;
+    }
+    struct aside *aside = memory_new_zero(1, sizeof *aside);
+    aside->group = group;
+    aside->kept = (struct kept_records){.group = group->id,
+                                        .mark = boot->mark,
+                                        .turn = boot->turn,
+                                        .damaged = boot->damaged,
+                                        .count = boot->count};
+    aside->kept.records = memory_new_zero(boot->count, sizeof *boot->records);
+    for (size_t i = 0; i < boot->count; i++) {
+        aside->kept.records[i] = boot->records[i];
+        if (boot->records[i].payload.block != NULL) {
+            block_ref(boot->records[i].payload.block);
+        }
+    }
+    aside->job = (struct log_job){.run = write_file, .done = file_written};
+    group->checkpointing = true;
+    group->io_pending++;
+    log_writer_submit(replicas->writer, replicas->logs, &aside->job);
+}

@@ -1,0 +1,84 @@
+/* A pass over the connection's requests, of which there are few (CONNECTION_MAX_PIPELINED), and
+ * mostly one. Owns nothing; nothing can fail. */
+#include "broker/request/request_order.h"
+
+#include <assert.h>
+
+#include "broker/request/request.h"
+#include "broker/api/dispatch.h"
+#include "broker/net/connection.h"
+#include "messages/api_keys.h"
+
+/* Whether what comes behind it waits until it is answered; of batches only what is none, unless one
+ * is parked and could be overtaken. */
+static bool holds_up(const struct request *before, const struct request *request)
+{
+    const struct service *service = service_find(before->api_key);
+    bool are_batches = before->api_key == API_PRODUCE && request->api_key == API_PRODUCE;
+    return !before->answered && service != NULL && service->changes &&
+           (!are_batches || list_contains(&before->parked));
+}
+
+/* The oldest one that was not begun; null: there is none, or it has to wait. */
+static struct request *next_one(const struct connection *connection)
+{
+    struct request *found = NULL;
+    struct list_link *link = list_first(&connection->requests);
+    while (link != NULL && found == NULL) {
+        struct request *request = container_of(link, struct request, link);
+        found = request->begun ? NULL : request;
+        link = list_next(&connection->requests, link);
+    }
+    assert(found != NULL);
+    link = list_first(&connection->requests);
+    while (link != &found->link) {
+        if (holds_up(container_of(link, struct request, link), found)) {
+            return NULL;
+        }
+        link = list_next(&connection->requests, link);
+    }
+    return found;
+}
+
+void requests_begin(struct connection *connection)
+{
+    assert(connection->waiting_count <= connection->request_count);
+    while (connection->waiting_count > 0) {
+        struct request *request = next_one(connection);
+        if (request == NULL) {
+            break;
+        }
+        connection->waiting_count--;
+        request->begun = true;
+        request_start(request);
+    }
+}
+
+void requests_add(struct connection *connection, struct request *request)
+{
+    assert(!connection->closed && !request->begun);
+    list_push_back(&connection->requests, &request->link);
+    connection->request_count++;
+    if (connection->peer != NULL) {
+        request->begun = true;
+        request_start(request);
+        return;
+    }
+    connection->waiting_count++;
+    requests_begin(connection);
+}
+
+void requests_forget(struct connection *connection)
+{
+    assert(connection->closed);
+    struct list_link *link = list_first(&connection->requests);
+    for (; link != NULL; link = list_next(&connection->requests, link)) {
+        struct request *request = container_of(link, struct request, link);
+        if (!request->begun) {
+            request->begun = true;
+            request->silent = true;
+            request->answered = true;
+        }
+    }
+    connection->waiting_count = 0;
+}

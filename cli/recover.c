@@ -1,0 +1,320 @@
+/* Each group's journal gets an entry as a leader of a later term would have written it, which makes
+ * this node the only member, and that leader's vote. At the next start the group leads by itself
+ * with all that is here, committed or not, and goes on as any other one. */
+#include "cli/recover.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/metadata/image.h"
+#include "broker/replica/recovery/boot.h"
+#include "broker/server/broker.h"
+#include "broker/server/data_directory.h"
+#include "cli/format_voters.h"
+#include "io/clock.h"
+#include "storage/checkpoint.h"
+
+enum { ARENA_BYTES = 1024 * 1024, OWN_RECORDS = 3 };
+
+struct recovery {
+    const struct config *config;
+    const struct recover_settings *settings;
+    struct quorum_list self;     /* this node, at its listener of controllers */
+    struct log_dir *dir;
+    struct journal *journal;
+    struct boot boot;
+    struct slice members;        /* the entry's payload: this node alone */
+    int taken;                   /* groups */
+    int incomplete;              /* of these: they had not caught up with the others */
+    int damaged;                 /* groups that cannot be taken */
+    uint64_t metadata_index;     /* of the last entry of the metadata, and its term */
+    uint64_t metadata_term;
+    enum status status;          /* of the journal */
+};
+
+/* What is to be written for one group. */
+struct takeover {
+    struct journal_op op;
+    struct recovery *recovery;
+    struct journal_record records[];
+};
+
+static bool refuse(const char *why)
+{
+    assert(why[0] != '\0');
+    fprintf(stderr, "ottla: %s\n", why);
+    return false;
+}
+
+/* ---- The journal --------------------------------------------------------------------------- */
+
+static void replay(void *context, const struct journal_record *record)
+{
+    struct recovery *recovery = context;
+    boot_replay(&recovery->boot, record);
+}
+
+static void damaged(void *context, const struct journal_damage *damage)
+{
+    struct recovery *recovery = context;
+    boot_damage(&recovery->boot, damage);
+}
+
+/* The broker would write checkpoints now; here the journal only has to take a little more. */
+static void pressed(void *context, const uint64_t *groups, size_t count, bool stalled)
+{
+    (void)context;
+    (void)groups;
+    (void)count;
+    (void)stalled;
+}
+
+static void failed(void *context, enum status status)
+{
+    struct recovery *recovery = context;
+    recovery->status = status;
+}
+
+static bool open_journal(struct recovery *recovery)
+{
+    const struct journal_handler handler = {.context = recovery,
+                                            .replay = replay,
+                                            .damage = damaged,
+                                            .pressure = pressed,
+                                            .failed = failed};
+    const struct journal_settings settings = broker_journal_settings(
+        recovery->config, log_dir_journal_path(recovery->dir), false);
+    enum status status = journal_open(&settings, &handler, &recovery->journal);
+    if (status != STATUS_OK) {
+        fprintf(stderr, "ottla: the journal cannot be opened: %s\n", status_text(status));
+        return false;
+    }
+    boot_replayed(&recovery->boot);
+    const struct journal_boot *metadata = boot_find(&recovery->boot, METADATA_GROUP_ID);
+    return (metadata != NULL && (metadata->count > 0 || metadata->mark > 0)) ||
+           refuse("this node has nothing of the metadata; another one may have");
+}
+
+/* ---- Groups -------------------------------------------------------------------------------- */
+
+/* Where the group's log ends here, and in which term; false when nobody can tell. */
+static bool find_end(struct recovery *recovery, struct journal_boot *part,
+                     uint64_t *index, uint64_t *term)
+{
+    struct checkpoint checkpoint;
+    const struct raft_member self = {.id = recovery->self.voters[0].node_id, .flags = RAFT_VOTER};
+    struct raft_config config = {
+        .id = self.id, .voted_for = RAFT_NO_NODE, .members = &self, .member_count = 1};
+    const char *groups_path = log_dir_groups_path(recovery->dir);
+    enum status kept = boot_read_kept(part, groups_path);
+    enum status status = checkpoint_read(groups_path, part->group, &checkpoint);
+    bool is_usable = status == STATUS_OK || boot_is_whole(part) ||
+                     (status == STATUS_NOT_FOUND && !boot_lacks_entries(part));
+    if (kept != STATUS_OK || part->damaged || !is_usable) {
+        checkpoint_free(&checkpoint);
+        return false;
+    }
+    boot_start_window(part, &checkpoint, &config);
+    checkpoint_free(&checkpoint);
+    struct raft *raft = raft_create(&config);
+    bool fits = boot_restore(part, raft) == STATUS_OK;
+    *index = raft_last_index(raft);
+    *term = raft_term(raft) > config.start_term ? raft_term(raft) : config.start_term;
+    if (part->group == METADATA_GROUP_ID) {
+        recovery->metadata_index = *index;
+        recovery->metadata_term = raft_last_term(raft);
+    }
+    raft_free(raft);
+    return fits;
+}
+
+static void written(struct journal_op *op, enum status status)
+{
+    struct takeover *takeover = container_of(op, struct takeover, op);
+    struct recovery *recovery = takeover->recovery;
+    recovery->status = recovery->status == STATUS_OK ? status : recovery->status;
+    recovery->taken += status == STATUS_OK;
+    free(takeover);
+}
+
+/* What may still lie behind the end is void. The journal gets back what was set aside
+ * (group_kept.h). */
+static void take(struct recovery *recovery, const struct journal_boot *part, uint64_t index,
+                 uint64_t term)
+{
+    size_t kept = part->is_kept ? part->count + 1 : 0;
+    struct takeover *takeover =
+        memory_new_zero(1, sizeof *takeover + (kept + OWN_RECORDS) * sizeof(struct journal_record));
+    struct journal_record *own = takeover->records + kept;
+    uint64_t group = part->group;
+    assert(index > 0 || term > 0);
+    takeover->recovery = recovery;
+    if (part->is_kept) {
+        takeover->records[0] = (struct journal_record){.kind = JOURNAL_ANEW,
+                                                       .group = group,
+                                                       .term = part->vote_term,
+                                                       .voted_for = part->voted_for,
+                                                       .tag = part->turn << BOOT_TURN_SHIFT};
+        memcpy(takeover->records + 1, part->records, part->count * sizeof *part->records);
+    }
+    own[0] = (struct journal_record){.kind = JOURNAL_TRUNCATE, .group = group, .index = index + 1};
+    own[1] = (struct journal_record){.kind = JOURNAL_ENTRY,
+                                     .entry_kind = RAFT_ENTRY_CONFIGURATION,
+                                     .group = group,
+                                     .term = term + 1,
+                                     .index = index + 1,
+                                     .payload = recovery->members};
+    own[2] = (struct journal_record){.kind = JOURNAL_VOTE,
+                                     .group = group,
+                                     .term = term + 1,
+                                     .voted_for = recovery->self.voters[0].node_id,
+                                     .tag = (part->turn + part->is_kept) << BOOT_TURN_SHIFT};
+    takeover->op = (struct journal_op){
+        .records = takeover->records, .record_count = kept + OWN_RECORDS, .done = written};
+    journal_submit(recovery->journal, &takeover->op);
+}
+
+/* Looks at all groups, and takes them when that is wanted. */
+static void take_groups(struct recovery *recovery, bool is_real)
+{
+    int wanted = 0;
+    assert(recovery->taken == 0);
+    for (struct journal_boot *part = recovery->boot.groups; part != NULL; part = part->hh.next) {
+        uint64_t index;
+        uint64_t term;
+        if (!find_end(recovery, part, &index, &term)) {
+            recovery->damaged++;
+            continue;
+        }
+        wanted++;
+        recovery->incomplete += part->loss != BOOT_NOTHING_LOST;
+        if (is_real) {
+            take(recovery, part, index, term);
+        }
+    }
+    while (is_real && journal_run_once(recovery->journal, clock_monotonic_ms())) {
+    }
+    bool is_short = is_real && recovery->taken < wanted && recovery->status == STATUS_OK;
+    recovery->status = is_short ? STATUS_NO_SPACE : recovery->status;
+    recovery->taken = is_real ? recovery->taken : wanted;
+}
+
+/* ---- The command --------------------------------------------------------------------------- */
+
+static bool open_directory(struct recovery *recovery)
+{
+    uint32_t count;
+    uint32_t used;
+    const struct view *paths = config_data_directories(recovery->config, &count);
+    if (data_directory_choose(recovery->config, NULL, &used) != STATUS_OK) {
+        return false;
+    }
+    char *path = view_copy_text(paths[used]);
+    const struct log_dir_settings settings = {
+        .path = path, .node_id = config_int(recovery->config, CONFIG_NODE_ID), .has_peers = true};
+    assert(recovery->dir == NULL && used < count);
+    bool is_there = log_dir_has_data(path);
+    if (!is_there) {
+        fprintf(stderr, "ottla: %s has no data of a broker\n", path);
+    }
+    is_there = is_there && log_dir_open(&settings, &recovery->dir) == STATUS_OK;
+    free(path);
+    return is_there &&
+           (strcmp(log_dir_identity(recovery->dir)->cluster_id, recovery->settings->cluster_id) ||
+            refuse("the new cluster needs an id of its own (ottla random-uuid prints one)"));
+}
+
+static void explain(const struct recovery *recovery)
+{
+    printf("Node %d can go on alone, as cluster %s, with the %d partition groups that it has in "
+           "%s; %d of them had not caught up with the others, %d are damaged.\n"
+           "Its metadata end in term %" PRIu64 " with entry %" PRIu64 ". Of several nodes that "
+           "still have their disks take the one with the highest term, then entry.\n"
+           "What others acknowledged without this node may be lost, and partitions without a "
+           "replica here are. All other nodes have to begin with empty directories.\n"
+           "Nothing was done. To do it, add --accept-loss.\n",
+           recovery->self.voters[0].node_id, recovery->settings->cluster_id, recovery->taken,
+           log_dir_path(recovery->dir), recovery->incomplete, recovery->damaged,
+           recovery->metadata_term, recovery->metadata_index);
+}
+
+/* The id comes last: with the old one the command can be run again. */
+static bool leave_cluster(struct recovery *recovery)
+{
+    enum status status = recovery->status;
+    if (status == STATUS_OK) {
+        status = log_dir_complete(recovery->dir);
+    }
+    if (status == STATUS_OK) {
+        status =
+            quorum_file_write(log_dir_path(recovery->dir), recovery->self, recovery->self);
+    }
+    if (status == STATUS_OK) {
+        status = log_dir_change_cluster(recovery->dir, recovery->settings->cluster_id);
+    }
+    if (status != STATUS_OK) {
+        fprintf(stderr, "ottla: %s cannot be written: %s. Run it again before the broker starts\n",
+                log_dir_path(recovery->dir), status_text(status));
+        return false;
+    }
+    printf("Node %d goes on in cluster %s, with %d partition groups; %d are damaged.\n",
+           recovery->self.voters[0].node_id, recovery->settings->cluster_id, recovery->taken,
+           recovery->damaged);
+    return true;
+}
+
+static bool find_self(struct recovery *recovery, struct arena *arena)
+{
+    const struct format_settings alone = {.voters = FORMAT_VOTERS_SELF};
+    uint32_t fixed;
+    config_list(recovery->config, CONFIG_CONTROLLER_QUORUM_VOTERS, &fixed);
+    if (fixed > 0) {
+        return refuse("the voters on metadata will change: set controller.quorum.bootstrap.servers "
+                      "in the properties, and not controller.quorum.voters");
+    }
+    return format_find_voters(recovery->config, &alone, arena, &recovery->self) &&
+           (recovery->self.count == 1 ||
+            refuse("controller.quorum.bootstrap.servers is not set in the properties"));
+}
+
+static bool recover(struct recovery *recovery)
+{
+    const struct raft_member self = {.id = recovery->self.voters[0].node_id, .flags = RAFT_VOTER};
+    bool is_real = recovery->settings->accepts_loss;
+    if (!open_directory(recovery) || !open_journal(recovery)) {
+        return false;
+    }
+    recovery->members = raft_members_encode(&self, 1);
+    take_groups(recovery, is_real);
+    block_unref(recovery->members.block);
+    if (!is_real) {
+        explain(recovery);
+        return false;
+    }
+    return leave_cluster(recovery);
+}
+
+int recover_run(const struct config *config, const struct recover_settings *settings)
+{
+    struct recovery recovery = {.config = config, .settings = settings};
+    struct arena arena;
+    assert(settings->cluster_id != NULL && settings->cluster_id[0] != '\0');
+    arena_init(&arena, ARENA_BYTES);
+    bool is_done = find_self(&recovery, &arena) && recover(&recovery);
+    if (recovery.journal != NULL && recovery.status == STATUS_OK) {
+        journal_close(recovery.journal);
+    } else if (recovery.journal != NULL) {
+        journal_abandon(recovery.journal);
+    }
+    boot_free(&recovery.boot);
+    if (recovery.dir != NULL) {
+        log_dir_close(recovery.dir);
+    }
+    arena_free(&arena);
+    return is_done ? 0 : 1;
+}

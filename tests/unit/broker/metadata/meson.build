@@ -1,0 +1,7 @@
+foreach name : [
+  'change_set', 'cluster_image', 'image', 'metadata_record', 'topic_index',
+]
+  test(name, executable('test_metadata_' + name, 'test_' + name + '.c',
+    link_with: controller_world, dependencies: [controller_dep, io_dep, check]),
+    suite: ['unit', 'broker'], protocol: 'tap')
+endforeach

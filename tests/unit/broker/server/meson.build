@@ -1,4 +1,0 @@
-foreach name : ['machine', 'memory_budget']
-  test(name, executable('test_server_' + name, 'test_' + name + '.c',
-    dependencies: [broker_dep, check]), suite: ['unit', 'broker'], protocol: 'tap')
-endforeach
