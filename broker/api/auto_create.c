@@ -9,7 +9,7 @@
 #include "broker/api/handlers.h"
 #include "broker/config/topic_name.h"
 #include "broker/controller/controller.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "broker/quorum/brokers_to_come.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/api_keys.h"

@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "broker/api/forward.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/errors.h"
 

@@ -1,81 +1,91 @@
-/* The table of served APIs, in order of keys. */
+/* The API table, in order of keys, and the one point at which requests reach their handlers. */
 #include "broker/api/dispatch.h"
 
 #include <assert.h>
+#include <stdio.h>
 
+#include "broker/api/forward.h"
 #include "broker/api/handlers.h"
+#include "broker/api/peer/peer_access.h"
+#include "broker/config/listeners.h"
+#include "broker/request/parking.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
 
-static const struct service services[] = {
-    {API_PRODUCE, produce_handle, .changes = true},
-    {API_FETCH, fetch_handle},
-    {API_LIST_OFFSETS, list_offsets_handle},
-    {API_METADATA, metadata_handle},
-    {API_OFFSET_COMMIT, offset_commit_handle, .changes = true},
-    {API_OFFSET_FETCH, offset_fetch_handle},
-    {API_FIND_COORDINATOR, find_coordinator_handle},
-    {API_JOIN_GROUP, join_group_handle},
-    {API_HEARTBEAT, heartbeat_handle},
-    {API_LEAVE_GROUP, leave_group_handle, .changes = true},
-    {API_SYNC_GROUP, sync_group_handle},
-    {API_DESCRIBE_GROUPS, describe_groups_handle},
-    {API_LIST_GROUPS, list_groups_handle},
-    {API_API_VERSIONS, api_versions_handle},
-    {API_CREATE_TOPICS, create_topics_handle, create_topics_refuse, .changes = true},
-    {API_DELETE_TOPICS, delete_topics_handle, delete_topics_refuse, .changes = true},
-    {API_DELETE_RECORDS, delete_records_handle, .changes = true},
-    {API_INIT_PRODUCER_ID, init_producer_id_handle},
-    {API_OFFSET_FOR_LEADER_EPOCH, offset_for_leader_epoch_handle},
-    {API_DESCRIBE_CONFIGS, describe_configs_handle},
-    {API_ALTER_CONFIGS, alter_configs_handle, alter_configs_refuse, alter_configs_check,
-     .changes = true},
-    {API_ALTER_REPLICA_LOG_DIRS, alter_replica_log_dirs_handle, .changes = true},
-    {API_DESCRIBE_LOG_DIRS, describe_log_dirs_handle},
-    {API_CREATE_PARTITIONS, create_partitions_handle, create_partitions_refuse, .changes = true},
-    {API_DELETE_GROUPS, delete_groups_handle, .changes = true},
-    {API_ELECT_LEADERS, elect_leaders_handle, .changes = true},
-    {API_INCREMENTAL_ALTER_CONFIGS, incremental_alter_configs_handle,
-     incremental_alter_configs_refuse, incremental_alter_configs_check, .changes = true},
-    {API_ALTER_PARTITION_REASSIGNMENTS, alter_partition_reassignments_handle,
-     alter_partition_reassignments_refuse, .changes = true},
-    {API_LIST_PARTITION_REASSIGNMENTS, list_partition_reassignments_handle,
-     list_partition_reassignments_refuse},
-    {API_OFFSET_DELETE, offset_delete_handle, .changes = true},
-    {API_DESCRIBE_QUORUM, describe_quorum_handle, describe_quorum_refuse},
-    {API_UPDATE_FEATURES, update_features_handle, .changes = true},
-    {API_DESCRIBE_CLUSTER, describe_cluster_handle},
-    {API_UNREGISTER_BROKER, unregister_broker_handle, unregister_broker_refuse, .changes = true},
-    {API_LIST_CONFIG_RESOURCES, list_config_resources_handle},
-    {API_ADD_RAFT_VOTER, add_raft_voter_handle, add_raft_voter_refuse, .changes = true},
-    {API_REMOVE_RAFT_VOTER, remove_raft_voter_handle, remove_raft_voter_refuse, .changes = true},
-    {API_UPDATE_RAFT_VOTER, update_raft_voter_handle, .changes = true},
-    {API_PEER_HELLO, peer_hello_handle},
-    {API_PEER_RAFT, peer_raft_handle},
-    {API_PEER_LEADERS, peer_leaders_handle},
-    {API_PEER_CONFIRM, peer_confirm_handle},
-    {API_PEER_INSTALL, peer_install_handle},
-    {API_PEER_READ, peer_read_handle},
-    {API_PEER_FORWARD, peer_forward_handle},
-    {API_PEER_TRANSFER, peer_transfer_handle},
+enum {
+    ON_BROKER = 1,     /* served on broker listeners */
+    ON_CONTROLLER = 2, /* served on controller listeners */
+    ON_BOTH = ON_BROKER | ON_CONTROLLER,
+    INSIDE = 4,        /* served without a connection: forwarded by a node, or made by this one */
 };
 
-/* Asked by nodes alone, through PeerForward or of themselves. */
-static const struct service inside[] = {
-    {API_PRODUCE, produce_handle},
-    {API_OFFSET_FETCH, offset_fetch_handle},
-    {API_BROKER_REGISTRATION, broker_registration_handle},
-    {API_BROKER_HEARTBEAT, broker_heartbeat_handle},
-    {API_ALLOCATE_PRODUCER_IDS, allocate_producer_ids_handle},
-    {API_UPDATE_RAFT_VOTER, update_raft_voter_handle},
-    {API_PEER_AUTO_CREATE, peer_auto_create_handle},
-    {API_PEER_MOVED, peer_moved_handle},
-    {API_PEER_TRANSFER, peer_transfer_handle},
+static const struct service services[] = {
+    {API_PRODUCE, ON_BROKER | INSIDE, produce_handle, .changes = true},
+    {API_FETCH, ON_BROKER, fetch_handle},
+    {API_LIST_OFFSETS, ON_BROKER, list_offsets_handle},
+    {API_METADATA, ON_BROKER, metadata_handle},
+    {API_OFFSET_COMMIT, ON_BROKER, offset_commit_handle, .changes = true},
+    {API_OFFSET_FETCH, ON_BROKER | INSIDE, offset_fetch_handle},
+    {API_FIND_COORDINATOR, ON_BROKER, find_coordinator_handle},
+    {API_JOIN_GROUP, ON_BROKER, join_group_handle},
+    {API_HEARTBEAT, ON_BROKER, heartbeat_handle},
+    {API_LEAVE_GROUP, ON_BROKER, leave_group_handle, .changes = true},
+    {API_SYNC_GROUP, ON_BROKER, sync_group_handle},
+    {API_DESCRIBE_GROUPS, ON_BROKER, describe_groups_handle},
+    {API_LIST_GROUPS, ON_BROKER, list_groups_handle},
+    {API_API_VERSIONS, ON_BOTH, api_versions_handle},
+    {API_CREATE_TOPICS, ON_BROKER | INSIDE, create_topics_handle, create_topics_refuse,
+     .changes = true},
+    {API_DELETE_TOPICS, ON_BROKER | INSIDE, delete_topics_handle, delete_topics_refuse,
+     .changes = true},
+    {API_DELETE_RECORDS, ON_BROKER, delete_records_handle, .changes = true},
+    {API_INIT_PRODUCER_ID, ON_BROKER, init_producer_id_handle},
+    {API_OFFSET_FOR_LEADER_EPOCH, ON_BROKER, offset_for_leader_epoch_handle},
+    {API_DESCRIBE_CONFIGS, ON_BOTH, describe_configs_handle},
+    {API_ALTER_CONFIGS, ON_BOTH | INSIDE, alter_configs_handle, alter_configs_refuse,
+     alter_configs_check, .changes = true},
+    {API_ALTER_REPLICA_LOG_DIRS, ON_BROKER, alter_replica_log_dirs_handle, .changes = true},
+    {API_DESCRIBE_LOG_DIRS, ON_BROKER, describe_log_dirs_handle},
+    {API_CREATE_PARTITIONS, ON_BROKER | INSIDE, create_partitions_handle, create_partitions_refuse,
+     .changes = true},
+    {API_DELETE_GROUPS, ON_BROKER, delete_groups_handle, .changes = true},
+    {API_ELECT_LEADERS, ON_BOTH, elect_leaders_handle, .changes = true},
+    {API_INCREMENTAL_ALTER_CONFIGS, ON_BOTH | INSIDE, incremental_alter_configs_handle,
+     incremental_alter_configs_refuse, incremental_alter_configs_check, .changes = true},
+    {API_ALTER_PARTITION_REASSIGNMENTS, ON_BOTH | INSIDE, alter_partition_reassignments_handle,
+     alter_partition_reassignments_refuse, .changes = true},
+    {API_LIST_PARTITION_REASSIGNMENTS, ON_BOTH | INSIDE, list_partition_reassignments_handle,
+     list_partition_reassignments_refuse},
+    {API_OFFSET_DELETE, ON_BROKER, offset_delete_handle, .changes = true},
+    {API_DESCRIBE_QUORUM, ON_BOTH | INSIDE, describe_quorum_handle, describe_quorum_refuse},
+    {API_UPDATE_FEATURES, ON_BOTH, update_features_handle, .changes = true},
+    {API_DESCRIBE_CLUSTER, ON_BOTH, describe_cluster_handle},
+    {API_BROKER_REGISTRATION, INSIDE, broker_registration_handle},
+    {API_BROKER_HEARTBEAT, INSIDE, broker_heartbeat_handle},
+    {API_UNREGISTER_BROKER, ON_BOTH | INSIDE, unregister_broker_handle, unregister_broker_refuse,
+     .changes = true},
+    {API_ALLOCATE_PRODUCER_IDS, INSIDE, allocate_producer_ids_handle},
+    {API_LIST_CONFIG_RESOURCES, ON_BROKER, list_config_resources_handle},
+    {API_ADD_RAFT_VOTER, ON_BOTH | INSIDE, add_raft_voter_handle, add_raft_voter_refuse,
+     .changes = true},
+    {API_REMOVE_RAFT_VOTER, ON_BOTH | INSIDE, remove_raft_voter_handle, remove_raft_voter_refuse,
+     .changes = true},
+    {API_UPDATE_RAFT_VOTER, ON_CONTROLLER | INSIDE, update_raft_voter_handle, .changes = true},
+    {API_PEER_HELLO, ON_BOTH, peer_hello_handle},
+    {API_PEER_RAFT, ON_BOTH, peer_raft_handle},
+    {API_PEER_LEADERS, ON_BOTH, peer_leaders_handle},
+    {API_PEER_CONFIRM, ON_BOTH, peer_confirm_handle},
+    {API_PEER_INSTALL, ON_BOTH, peer_install_handle},
+    {API_PEER_READ, ON_BOTH, peer_read_handle},
+    {API_PEER_FORWARD, ON_BOTH, peer_forward_handle},
+    {API_PEER_AUTO_CREATE, INSIDE, peer_auto_create_handle},
+    {API_PEER_MOVED, INSIDE, peer_moved_handle},
+    {API_PEER_TRANSFER, ON_BOTH | INSIDE, peer_transfer_handle},
 };
 
 enum { SERVICE_COUNT = sizeof services / sizeof services[0] };
 
-const struct service *service_find(int16_t key)
+static const struct service *find_row(int16_t key)
 {
     size_t low = 0;
     size_t high = SERVICE_COUNT;
@@ -90,33 +100,31 @@ const struct service *service_find(int16_t key)
     return low < SERVICE_COUNT && services[low].key == key ? &services[low] : NULL;
 }
 
+static const struct service *find_in_scope(int16_t key, unsigned scope)
+{
+    const struct service *service = find_row(key);
+    assert(service == NULL || service->handle != NULL);
+    return service != NULL && (service->scope & scope) != 0 ? service : NULL;
+}
+
+const struct service *service_find(int16_t key)
+{
+    return find_in_scope(key, ON_BOTH);
+}
+
 bool service_for_controllers(int16_t key)
 {
-    switch (key) {
-    case API_API_VERSIONS:
-    case API_DESCRIBE_CONFIGS:
-    case API_ALTER_CONFIGS:
-    case API_ELECT_LEADERS:
-    case API_INCREMENTAL_ALTER_CONFIGS:
-    case API_ALTER_PARTITION_REASSIGNMENTS:
-    case API_LIST_PARTITION_REASSIGNMENTS:
-    case API_DESCRIBE_QUORUM:
-    case API_DESCRIBE_CLUSTER:
-    case API_UPDATE_FEATURES:
-    case API_UNREGISTER_BROKER:
-    case API_ADD_RAFT_VOTER:
-    case API_REMOVE_RAFT_VOTER:
-    case API_UPDATE_RAFT_VOTER:
-        return true;
-    default:
-        return api_is_private(key);
-    }
+    return find_in_scope(key, ON_CONTROLLER) != NULL;
 }
 
 bool service_for_brokers(int16_t key)
 {
-    const struct api *api = api_find(key);
-    return api_is_private(key) || (api != NULL && (api->flags & API_ON_BROKER) != 0);
+    return find_in_scope(key, ON_BROKER) != NULL;
+}
+
+const struct service *service_find_inside(int16_t key)
+{
+    return find_in_scope(key, INSIDE);
 }
 
 int16_t service_last_version(const struct api *api)
@@ -126,20 +134,94 @@ int16_t service_last_version(const struct api *api)
     return is_listed ? api->last_advertised_version : api->last_version;
 }
 
-const struct service *service_find_inside(int16_t key)
-{
-    for (size_t i = 0; i < sizeof inside / sizeof inside[0]; i++) {
-        if (inside[i].key == key) {
-            return &inside[i];
-        }
-    }
-    const struct service *service = service_find(key);
-    return service != NULL && service->refuse != NULL ? service : NULL;
-}
-
 const struct service *service_table(size_t *count)
 {
     assert(count != NULL);
     *count = SERVICE_COUNT;
     return services;
 }
+
+static void dispatch(struct request *request)
+{
+    assert(request->frame_length >= 8);
+    struct view input = {request->frame->bytes, request->frame_length};
+    if (!request_decode_header(request, &input)) {
+        request_refuse(request, "the request header cannot be read");
+        return;
+    }
+    if (parking_takes(request)) {
+        return;
+    }
+    const struct service *service = service_find(request->api_key);
+    if (service == NULL || request->api == NULL) {
+        request_refuse(request, "this api key is not served");
+        return;
+    }
+    bool for_controllers = request->connection->listener->is_controller;
+    if (for_controllers ? !service_for_controllers(request->api_key)
+                        : !service_for_brokers(request->api_key)) {
+        request_refuse(request, for_controllers
+                                    ? "this api key is not served on a listener of controllers"
+                                    : "this api key is served on listeners of controllers");
+        return;
+    }
+    if (request_is_future_api_versions(request)) {
+        service->handle(request);
+        return;
+    }
+    const struct api *api = request->api;
+    bool is_private = api_is_private(api->key);
+    if (is_private &&
+        !peer_access_allows_listener(request->home->broker, request->connection->listener)) {
+        request_refuse(request, "this API key is for nodes, which do not use this listener");
+        return;
+    }
+    if (is_private && api->key != API_PEER_HELLO && request->connection->peer == NULL) {
+        request_refuse(request, "this api key is for nodes of the cluster, which say hello first");
+        return;
+    }
+    if (request->api_version < api->first_version ||
+        request->api_version > service_last_version(api)) {
+        request_refuse(request, "this version is not served");
+        return;
+    }
+    enum status status = request_decode_message(request, input);
+    if (status != STATUS_OK) {
+        char what[80];
+        snprintf(what, sizeof what, "the body of the request cannot be read: %s",
+                 status_text(status));
+        request_refuse(request, what);
+        return;
+    }
+    if (service->check != NULL && !service->check(request)) {
+        return;
+    }
+    if (service->refuse != NULL && forward_is_needed(request)) {
+        forward_to_controller(request);
+    } else {
+        service->handle(request);
+    }
+}
+
+static bool dispatch_inside(struct shard *shard, const struct inside_request *inside)
+{
+    const struct service *service = service_find_inside(inside->api_key);
+    const struct api *api = api_find(inside->api_key);
+    if (service == NULL || api == NULL || inside->api_version < api->first_version ||
+        inside->api_version > api->last_version) {
+        return false;
+    }
+    struct request *request = request_new_inside(shard, api, inside);
+    if (request != NULL) {
+        service->handle(request);
+    }
+    return request != NULL;
+}
+
+static bool changes_state(int16_t key)
+{
+    const struct service *service = service_find(key);
+    return service != NULL && service->changes;
+}
+
+const struct request_dispatcher api_dispatcher = {dispatch, dispatch_inside, changes_state};

@@ -10,11 +10,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "broker/request/request.h"
+
 struct api;
-struct request;
 
 struct service {
     int16_t key;
+    /* Where it is served: a set of the flags in dispatch.c. */
+    uint8_t scope;
     /* Takes the request on its connection's shard, with its message decoded; ends in
      * request_answer, perhaps much later and on another shard. */
     void (*handle)(struct request *request);
@@ -29,7 +32,9 @@ struct service {
     bool changes;
 };
 
-/* Null when the key is not served. */
+extern const struct request_dispatcher api_dispatcher;
+
+/* Null when the key is not served on any listener. */
 const struct service *service_find(int16_t key);
 
 /* Whether the key is served on a listener of controllers: besides what nodes say to each other,

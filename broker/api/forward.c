@@ -6,13 +6,13 @@
 
 #include <assert.h>
 
+#include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/handlers.h"
 #include "broker/api/dispatch.h"
 #include "broker/metadata/image.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -85,7 +85,7 @@ static void answer_not_controller(struct request *request)
 {
     struct peer_forward_response response = peer_forward_response_default;
     const struct broker *broker = request->home->broker;
-    int32_t leader = directory_get(&broker->directory, METADATA_GROUP_ID).leader;
+    int32_t leader = directory_get(broker->directory, METADATA_GROUP_ID).leader;
     response.error_code = KAFKA_NOT_CONTROLLER;
     bool is_elsewhere = leader != broker->node_id && peers_is_alive(broker, leader);
     response.leader_id = is_elsewhere ? leader : -1;

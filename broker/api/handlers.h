@@ -1,5 +1,5 @@
-/* The handlers named in the table of broker/api/api.c; each lives in the file of its name. Each
- * takes over a decoded request on its connection's shard and ends in request_answer. */
+/* The handlers named in the table of broker/api/dispatch.c; each lives in the file of its name.
+ * Each takes over a decoded request on its connection's shard and ends in request_answer. */
 #ifndef OTTLA_BROKER_API_HANDLERS_H
 #define OTTLA_BROKER_API_HANDLERS_H
 

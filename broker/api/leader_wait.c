@@ -5,10 +5,10 @@
 
 #include <assert.h>
 
+#include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/net/connection.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 
 enum { LOOK_EVERY_MS = 4 };
@@ -21,7 +21,7 @@ static bool is_there(const struct request *request, int32_t node)
 
 bool leader_is_coming(const struct request *request, const struct partition_group *group)
 {
-    struct group_leader leader = directory_get(&request->home->broker->directory, group->id);
+    struct group_leader leader = directory_get(request->home->broker->directory, group->id);
     if (leader.leader >= 0 && is_there(request, leader.leader)) {
         return false;
     }

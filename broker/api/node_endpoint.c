@@ -7,10 +7,10 @@
 #include "broker/config/listeners.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/image.h"
+#include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "messages/errors.h"
 
 enum { FIRST_LISTENER_ERROR_VERSION = 6 };
@@ -135,7 +135,7 @@ static int16_t error_of(const struct request *request, int32_t leader)
 struct told_leader told_leader_of(const struct request *request, uint64_t group_id)
 {
     const struct broker *broker = request->home->broker;
-    struct group_leader leader = directory_get(&broker->directory, group_id);
+    struct group_leader leader = directory_get(broker->directory, group_id);
     struct told_leader told = {-1, leader.epoch, KAFKA_LEADER_NOT_AVAILABLE};
     struct node_endpoint endpoint;
     if (leader.leader < 0) {

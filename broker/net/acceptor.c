@@ -19,7 +19,7 @@
 #include "base/memory.h"
 #include "broker/net/connection.h"
 #include "broker/net/connection_quota.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "io/clock.h"
 
 enum {
@@ -124,9 +124,9 @@ static uint32_t files_for_connections(void)
 static const char *admit(struct broker *broker, const struct sockaddr_storage *peer,
                          const char *address, bool bounded)
 {
-    struct connection_register *reg = &broker->connection_register;
+    struct connection_register *reg = broker->connection_register;
     uint32_t override = 0;
-    bool has_override = connection_quota_override(&broker->connection_quota,
+    bool has_override = connection_quota_override(broker->connection_quota,
                                                   (const struct sockaddr *)peer, &override);
     char host[CONNECTION_ADDRESS_BYTES];
     host_of(address, host);
@@ -165,7 +165,7 @@ static const char *admit(struct broker *broker, const struct sockaddr_storage *p
 
 void acceptor_connection_gone(struct broker *broker, const char *address)
 {
-    struct connection_register *reg = &broker->connection_register;
+    struct connection_register *reg = broker->connection_register;
     char host[CONNECTION_ADDRESS_BYTES];
     host_of(address, host);
     pthread_mutex_lock(&reg->lock);
@@ -229,8 +229,8 @@ static void hand_over(struct acceptor *acceptor, int fd, const struct sockaddr_s
     int on = 1;
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-    set_buffer(fd, SO_RCVBUF, broker->connection_limits.receive_buffer_bytes);
-    set_buffer(fd, SO_SNDBUF, broker->connection_limits.send_buffer_bytes);
+    set_buffer(fd, SO_RCVBUF, broker->connection_limits->receive_buffer_bytes);
+    set_buffer(fd, SO_SNDBUF, broker->connection_limits->send_buffer_bytes);
     arrival->fd = fd;
     arrival->listener = acceptor->listener;
     arrival->mail.run = arrived;
@@ -263,7 +263,7 @@ static void resume_accepting(evutil_socket_t fd, short what, void *argument)
  * until the rate allows it. */
 static bool throttle(struct acceptor *acceptor, bool is_waited_for)
 {
-    const struct connection_quota *quota = &acceptor->broker->connection_quota;
+    const struct connection_quota *quota = acceptor->broker->connection_quota;
     uint32_t delay_ms =
         acceptor->is_rate_limited ? connection_quota_delay_ms(quota, clock_monotonic_ns()) : 0;
     if (delay_ms == 0 || !is_waited_for) {
@@ -290,7 +290,7 @@ static void acceptable(evutil_socket_t fd, short what, void *argument)
         int accepted = accept4(fd, (struct sockaddr *)&peer, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (accepted >= 0) {
             if (acceptor->is_rate_limited) {
-                connection_quota_charge(&acceptor->broker->connection_quota, clock_monotonic_ns());
+                connection_quota_charge(acceptor->broker->connection_quota, clock_monotonic_ns());
             }
             hand_over(acceptor, accepted, &peer);
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM) {

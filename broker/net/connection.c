@@ -19,13 +19,9 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/api/records/fetch_session.h"
-#include "broker/request/request.h"
-#include "broker/request/request_order.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/file_range.h"
-#include "broker/peer/liveness.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "io/clock.h"
 
 enum {
@@ -49,7 +45,12 @@ static void moved_in(struct shard *shard, struct mail *mail);
 
 static struct connection_limits *limits_of(struct connection *connection)
 {
-    return &connection->shard->broker->connection_limits;
+    return connection->shard->broker->connection_limits;
+}
+
+static const struct connection_handler *handler_of(const struct connection *connection)
+{
+    return connection->shard->broker->connection_handler;
 }
 
 void connections_init(struct connections *connections)
@@ -128,7 +129,7 @@ static void resume_later(struct shard *shard)
     }
 }
 
-static void release_charge(struct connection *connection, struct frame_charge *charge)
+void connection_release_frame(struct connection *connection, struct frame_charge *charge)
 {
     frame_budget_release(&connection->shard->connections->budget, charge);
     resume_later(connection->shard);
@@ -137,27 +138,9 @@ static void release_charge(struct connection *connection, struct frame_charge *c
 static void drop_frame(struct connection *connection)
 {
     struct frame_reader *frame = &connection->frame;
-    release_charge(connection, &frame->charge);
+    connection_release_frame(connection, &frame->charge);
     block_unref(frame->block);
     *frame = (struct frame_reader){0};
-}
-
-/* Whoever waits for this client stops waiting. A cancelled request may be answered at once, and
- * with it others leave the list: each time the search begins anew. */
-static void cancel_requests(struct connection *connection)
-{
-    struct list_link *link = list_first(&connection->requests);
-    while (link != NULL) {
-        struct request *request = container_of(link, struct request, link);
-        void (*cancel)(struct request *request) = request->cancel;
-        request->cancel = NULL;
-        if (cancel != NULL && !request->answered) {
-            cancel(request);
-            link = list_first(&connection->requests);
-        } else {
-            link = list_next(&connection->requests, link);
-        }
-    }
 }
 
 static void uncount(struct connection *connection)
@@ -247,11 +230,7 @@ void connection_close(struct connection *connection, const char *reason)
     drop_frame(connection);
     close(connection->fd);
     uncount(connection);
-    if (connection->peer != NULL) {
-        liveness_left(connection->shard->broker, connection->peer);
-    }
-    requests_forget(connection);
-    cancel_requests(connection);
+    handler_of(connection)->closed(connection);
     /* The caller may be in the middle of this connection: it is freed at the end of the turn, or
      * after its last request. */
     connection_answered(connection);
@@ -279,10 +258,7 @@ static void move(struct connection *connection)
     assert(home != connection->shard && is_between(connection));
     assert(!list_contains(&connection->flush.link));
     assert(connection->frame.charge.bytes == 0 && connection->validating == NULL);
-    if (connection->session_id != FETCH_SESSION_NONE) {
-        connection->session =
-            fetch_session_take(connection->shard->sessions, connection->session_id);
-    }
+    handler_of(connection)->leaving(connection);
     leave_shard(connection);
     connection->moves_to = NULL;
     connection->move.run = moved_in;
@@ -368,7 +344,7 @@ static void write_out(struct connection *connection)
 static void flush_due(struct shard_task *task)
 {
     struct connection *connection = container_of(task, struct connection, flush);
-    requests_begin(connection);
+    handler_of(connection)->begin_requests(connection);
     if (!connection->closed) {
         write_out(connection);
     } else if (connection->request_count == 0) {
@@ -385,28 +361,7 @@ static void writable(evutil_socket_t fd, short what, void *argument)
 
 void connection_answered(struct connection *connection)
 {
-    struct list_link *link = list_first(&connection->requests);
-    while (link != NULL) {
-        struct request *request = container_of(link, struct request, link);
-        struct list_link *next = list_next(&connection->requests, link);
-        if (!request->answered && connection->peer == NULL) {
-            break;
-        }
-        if (!request->answered) {
-            link = next;
-            continue;
-        }
-        list_remove(link);
-        assert(connection->request_count > 0);
-        connection->request_count--;
-        if (!connection->closed) {
-            request_write_answer(request, connection->out);
-            connection->closing_after_answers |= request->close_after;
-        }
-        release_charge(connection, &request->charge);
-        request_free(request);
-        link = next;
-    }
+    handler_of(connection)->write_responses(connection);
     /* Also when closed: the flush then frees the connection after its last request. */
     shard_defer(connection->shard, &connection->flush);
 }
@@ -415,14 +370,13 @@ static void frame_complete(struct connection *connection)
 {
     struct frame_reader *frame = &connection->frame;
     assert(frame->have == frame->length);
-    struct request *request = request_new(connection, frame->block, frame->length);
-    request->charge = frame->charge;
-    connection->shard->connections->received_bytes += frame->length;
+    struct frame_reader whole = *frame;
+    connection->shard->connections->received_bytes += whole.length;
     *frame = (struct frame_reader){0};
     if (connection->peer == NULL) {
         connection->shard->work++; /* beats of other nodes do not keep this one awake */
     }
-    requests_add(connection, request);
+    handler_of(connection)->frame_received(connection, whole.block, whole.length, whole.charge);
 }
 
 /* What other nodes send goes from there to the disk. */
@@ -640,7 +594,7 @@ static void readable(evutil_socket_t fd, short what, void *argument)
         acknowledge_now(connection);
     }
     if (!connection->closed && connection->peer != NULL) {
-        liveness_heard(connection->peer, connection->active_ms);
+        handler_of(connection)->peer_heard(connection->peer, connection->active_ms);
     }
 }
 
@@ -666,10 +620,7 @@ static void moved_in(struct shard *shard, struct mail *mail)
     struct connection *connection = container_of(mail, struct connection, move);
     assert(!connection->closed && connection->shard != shard);
     enter_shard(connection, shard);
-    if (connection->session != NULL) {
-        fetch_session_put(shard->sessions, connection->session);
-        connection->session = NULL;
-    }
+    handler_of(connection)->arrived(connection);
     if (atomic_load(&shard->broker->closing)) {
         connection_close(connection, NULL);
     }
@@ -711,7 +662,8 @@ static const char *why_stale(const struct connection *connection, uint64_t now_m
         return "its frame made no progress for 5 s while other requests wait for memory";
     }
     if (connection->peer != NULL) {
-        bool has_gone = liveness_silent_ms(connection->peer, now_ms) > PEER_SILENT_MS;
+        bool has_gone =
+            handler_of(connection)->peer_silent_ms(connection->peer, now_ms) > PEER_SILENT_MS;
         return has_gone ? "nothing came from its node for 10 s" : NULL;
     }
     bool is_idle = connection->request_count == 0 && max_idle_ms > 0 && quiet_ms > max_idle_ms;
@@ -760,7 +712,7 @@ bool connections_drain(struct shard *shard, bool all)
             connection_close(connection, NULL);
         }
     }
-    return connection_register_is_empty(&shard->broker->connection_register);
+    return connection_register_is_empty(shard->broker->connection_register);
 }
 
 void connections_close_all(struct shard *shard)

@@ -26,7 +26,6 @@
 struct fetch_session;
 struct listener;
 struct liveness_node;
-struct request;
 
 enum {
     CONNECTION_ADDRESS_BYTES = 64,  /* "[IPv6]:port" and a final zero */
@@ -87,6 +86,25 @@ struct connection {
     char software_version[64];
 };
 
+/* The user of the connections. All functions run on the connection's shard. */
+struct connection_handler {
+    /* Takes over the frame's reference and its charge, and adds one to request_count. */
+    void (*frame_received)(struct connection *connection, struct block *frame, size_t length,
+                           struct frame_charge charge);
+    /* Begins the requests that had to wait for earlier ones. */
+    void (*begin_requests)(struct connection *connection);
+    /* Appends the responses that are due to `out`, unless it is closed, and ends their requests. */
+    void (*write_responses)(struct connection *connection);
+    /* The socket was closed; the requests in flight are to end. */
+    void (*closed)(struct connection *connection);
+    /* The connection migrates: on the old shard, then on the new one. */
+    void (*leaving)(struct connection *connection);
+    void (*arrived)(struct connection *connection);
+    /* For a connection of another node: bytes came; for how long none came on any connection. */
+    void (*peer_heard)(struct liveness_node *node, uint64_t now_ms);
+    uint64_t (*peer_silent_ms)(const struct liveness_node *node, uint64_t now_ms);
+};
+
 /* The connections of one shard. */
 struct connections {
     struct list all;             /* least recently active first */
@@ -142,6 +160,9 @@ void connection_works_for(struct connection *connection, struct shard *shard);
 /* Called when a request at any place of the queue has its answer: writes what is due in order; to
  * another node whatever has its answer. */
 void connection_answered(struct connection *connection);
+
+/* Returns a frame's charge to the shard's budget. */
+void connection_release_frame(struct connection *connection, struct frame_charge *charge);
 
 /* Closes idle connections, resumes paused ones; called at each tick of the shard. */
 void connections_tick(struct shard *shard, uint64_t now_ms);

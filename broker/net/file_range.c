@@ -5,15 +5,10 @@
 #include <assert.h>
 #include <errno.h>
 #include <event2/buffer.h>
-#include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/list.h"
-#include "base/log.h"
 #include "base/memory.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/recovery/unread.h"
 #include "broker/net/connection.h"
 #include "io/file.h"
 
@@ -23,7 +18,8 @@ struct file_range {
     uint64_t position;
     size_t length;
     uint64_t over_at;            /* bytes that the connection has sent then */
-    uint64_t group;
+    void (*on_read_error)(const struct file_range_error *failure);
+    uint64_t tag;
 };
 
 static void range_over(struct evbuffer_file_segment const *segment, int flags, void *argument)
@@ -37,7 +33,8 @@ static void range_over(struct evbuffer_file_segment const *segment, int flags, v
 }
 
 void file_range_add(struct connection *connection, struct file *file, uint64_t position,
-                    size_t length, uint64_t group)
+                    size_t length, void (*on_read_error)(const struct file_range_error *failure),
+                    uint64_t tag)
 {
     assert(file_descriptor(file) >= 0 && length > 0);
     struct file_range *range = memory_new_zero(1, sizeof *range);
@@ -47,7 +44,8 @@ void file_range_add(struct connection *connection, struct file *file, uint64_t p
     range->file = file_ref(file);
     range->position = position;
     range->length = length;
-    range->group = group;
+    range->on_read_error = on_read_error;
+    range->tag = tag;
     list_push_back(&connection->ranges, &range->link);
     evbuffer_file_segment_add_cleanup_cb(segment, range_over, range);
     evbuffer_add_file_segment(connection->out, segment, 0, (ev_off_t)length);
@@ -73,11 +71,7 @@ bool file_range_failed(struct connection *connection, int error)
     if (left > range->length) {
         return false; /* something else is before it */
     }
-    if (replicas_may_log(connection->shard->replicas, REPLICAS_LOG_UNREAD)) {
-        log_error("net", "%s cannot be read at byte %" PRIu64 " for %s: %s; the connection ends",
-                  file_path(range->file), range->position + range->length - left,
-                  connection->address, error == 0 ? "it ends there" : strerror(error));
-    }
-    unread_tell(connection->shard, range->group, error == 0 ? STATUS_CORRUPT : STATUS_IO);
+    range->on_read_error(&(struct file_range_error){
+        connection, range->file, range->position + range->length - left, error, range->tag});
     return true;
 }

@@ -16,8 +16,7 @@
 #include "base/list.h"
 #include "base/status.h"
 #include "broker/net/mailbox.h"
-
-struct broker;
+#include "broker/node.h"
 
 struct shard {
     int number;
@@ -109,6 +108,12 @@ bool shard_run_pending(struct shard *shard);
 
 /* Releases the loop. Its connections and groups must be gone. */
 void shard_close(struct shard *shard);
+
+/* Where the partition group lives. */
+static inline struct shard *broker_shard_of(const struct broker *broker, uint64_t group)
+{
+    return &broker->shards[group % (unsigned)broker->shard_count];
+}
 
 enum { SHARD_TICK_MS = 50, SHARD_IDLE_MS = 250 };
 

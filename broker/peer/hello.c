@@ -6,8 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "broker/node.h"
 #include "broker/peer/link.h"
-#include "broker/server/broker.h"
+#include "broker/peer/only_voter.h"
 #include "messages/errors.h"
 
 void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *body)
@@ -22,8 +23,8 @@ void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *bo
         .shard = shard->number,
         .shard_count = broker->shard_count,
         .wanted_id = wanted_id,
-        .host = view_text(broker->own_place.host),
-        .port = broker->own_place.port,
+        .host = view_text(broker->own_place->host),
+        .port = broker->own_place->port,
         .controller_directory_id = broker->controller_directory,
     };
     enum status status = message_encode_to(&peer_hello_request_type, 0, &hello, body);

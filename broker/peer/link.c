@@ -17,9 +17,11 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/net/connection.h"
+#include "broker/node.h"
 #include "broker/peer/hello.h"
+#include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "io/random.h"
 #include "messages/api_keys.h"
@@ -215,7 +217,7 @@ static void answer_complete(struct peer_link *link)
     if (link->state == LINK_GREETING) {
         hello_answered(link, frame);
     } else {
-        struct liveness_node *node = liveness_add(&link->shard->broker->liveness, link->node);
+        struct liveness_node *node = liveness_add(link->shard->broker->liveness, link->node);
         if (node != NULL) {
             liveness_heard(node, clock_monotonic_ms());
         }

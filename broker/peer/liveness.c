@@ -9,9 +9,8 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/replica/replicas.h"
 #include "broker/net/shard.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "io/clock.h"
 
 struct node_mail {
@@ -79,9 +78,7 @@ static void tell_lost(struct shard *shard, struct mail *mail)
 {
     struct node_mail *lost = container_of(mail, struct node_mail, mail);
     assert(lost->node != shard->broker->node_id);
-    if (shard->replicas != NULL) {
-        replicas_peer_lost(shard->replicas, lost->node);
-    }
+    shard->broker->peer_listener->node_lost(shard, lost->node);
     free(lost);
 }
 
@@ -89,9 +86,7 @@ static void tell_back(struct shard *shard, struct mail *mail)
 {
     struct node_mail *back = container_of(mail, struct node_mail, mail);
     assert(back->node != shard->broker->node_id);
-    if (shard->replicas != NULL) {
-        replicas_peer_back(shard->replicas, back->node);
-    }
+    shard->broker->peer_listener->node_back(shard, back->node);
     free(back);
 }
 
@@ -140,14 +135,14 @@ static void process_replaced(struct broker *broker, struct liveness_node *node)
 void liveness_told(struct broker *broker, int32_t node, struct uuid incarnation,
                    bool keeps_metadata)
 {
-    struct liveness_node *place = liveness_add(&broker->liveness, node);
+    struct liveness_node *place = liveness_add(broker->liveness, node);
     if (place == NULL) {
         return;
     }
     atomic_store(&place->metadata, keeps_metadata ? LIVENESS_KEPT : LIVENESS_EMPTY);
-    pthread_mutex_lock(&broker->liveness.lock);
+    pthread_mutex_lock(&broker->liveness->lock);
     bool is_other = take_over(place, incarnation, clock_monotonic_ms());
-    pthread_mutex_unlock(&broker->liveness.lock);
+    pthread_mutex_unlock(&broker->liveness->lock);
     if (is_other) {
         process_replaced(broker, place);
     }
@@ -156,7 +151,7 @@ void liveness_told(struct broker *broker, int32_t node, struct uuid incarnation,
 bool liveness_join(struct broker *broker, struct liveness_node *node, struct uuid incarnation,
                    uint64_t now_ms)
 {
-    struct liveness *liveness = &broker->liveness;
+    struct liveness *liveness = broker->liveness;
     pthread_mutex_lock(&liveness->lock);
     bool may_join = atomic_load(&node->incoming) == 0 ||
                     uuid_equal(node->incarnation, incarnation) ||
@@ -268,7 +263,7 @@ int liveness_controllers(struct liveness *liveness, uint64_t now_ms,
 void liveness_check(struct broker *broker, uint64_t now_ms)
 {
     for (int i = 0; i < LIVENESS_NODES; i++) {
-        struct liveness_node *node = &broker->liveness.nodes[i];
+        struct liveness_node *node = &broker->liveness->nodes[i];
         if (liveness_id(node) < 0) {
             break;
         }

@@ -17,6 +17,17 @@
 #include "base/uuid.h"
 
 struct broker;
+struct shard;
+
+/* The layer above the links. All functions run on the shard. */
+struct peer_listener {
+    void (*node_lost)(struct shard *shard, int32_t node);
+    void (*node_back)(struct shard *shard, int32_t node);
+    /* Calls `each` for every partition group that the shard leads, to announce it on a new link. */
+    void (*each_led)(struct shard *shard,
+                     void (*each)(void *context, uint64_t group_id, int32_t epoch, uint64_t lag),
+                     void *context);
+};
 
 enum {
     LIVENESS_NODES = 128,

@@ -6,8 +6,9 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "io/file_whole.h"
+#include "storage/log_dir.h"
 
 #define ONLY_VOTER_FILE "voter.directory"
 
@@ -51,13 +52,13 @@ static void keep(const struct broker *broker, struct uuid directory)
 void only_voter_open(struct broker *broker)
 {
     assert(broker->log_dir != NULL);
-    pthread_mutex_init(&broker->only_voter.lock, NULL);
-    broker->only_voter.directory = read_known(broker);
+    pthread_mutex_init(&broker->only_voter->lock, NULL);
+    broker->only_voter->directory = read_known(broker);
 }
 
 bool only_voter_is_known(struct broker *broker, int32_t node, struct uuid directory)
 {
-    struct only_voter *known = &broker->only_voter;
+    struct only_voter *known = broker->only_voter;
     if (broker->changes_voters || broker->voter_count != 1 || broker->voters[0].node_id != node ||
         uuid_is_zero(directory)) {
         return true;

@@ -8,10 +8,10 @@
 #include <sys/socket.h>
 
 #include "base/memory.h"
+#include "broker/node.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/replicas.h"
+#include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/peer.h"
@@ -103,8 +103,8 @@ static void add_link(struct shard *shard, int32_t node, const struct places *pla
 {
     struct broker *broker = shard->broker;
     assert(node >= 0 && node != broker->node_id);
-    atomic_store(&broker->liveness.any, true);
-    liveness_add(&broker->liveness, node);
+    atomic_store(&broker->liveness->any, true);
+    liveness_add(broker->liveness, node);
     list_push_back(&shard->peers->links, &link_new(shard, node, places)->link);
     start_beat(shard->peers);
 }
@@ -130,8 +130,8 @@ void peers_meet(struct shard *shard)
 {
     struct places places = {0};
     assert(shard->number == 0);
-    if (shard->broker->meeting_places.count > 0) {
-        places_next(&places, &shard->broker->meeting_places);
+    if (shard->broker->meeting_places->count > 0) {
+        places_next(&places, shard->broker->meeting_places);
         list_push_back(&shard->peers->links, &link_new(shard, LINK_ANYBODY, &places)->link);
     }
 }
@@ -140,7 +140,7 @@ bool peers_rests(const struct peer_link *link)
 {
     const struct broker *broker = link->shard->broker;
     return link->node == LINK_ANYBODY &&
-           directory_get(&broker->directory, METADATA_GROUP_ID).leader >= 0;
+           directory_get(broker->directory, METADATA_GROUP_ID).leader >= 0;
 }
 
 static void leave(struct peers *peers, struct peer_link *link)
@@ -231,7 +231,7 @@ void peers_tell_end(struct shard *shard, uint64_t group, int32_t epoch)
 const struct meeting_places *peers_meeting(const struct peer_link *link)
 {
     assert(link->shard->broker != NULL);
-    return link->shard->number == 0 ? &link->shard->broker->meeting_places : NULL;
+    return link->shard->number == 0 ? link->shard->broker->meeting_places : NULL;
 }
 
 void peers_link_broken(struct peer_link *link)
@@ -312,7 +312,7 @@ static void tell_led(void *context, uint64_t group, int32_t epoch, uint64_t lag)
 void peers_link_up(struct peer_link *link)
 {
     assert(link->state == LINK_UP);
-    replicas_each_led(link->shard->replicas, tell_led, link);
+    link->shard->broker->peer_listener->each_led(link->shard, tell_led, link);
     link->leaders_are_all = true;
     peers_due(link);
 }
@@ -342,7 +342,7 @@ void peers_write_leaders(struct peer_link *link)
 bool peers_is_alive(const struct broker *broker, int32_t node)
 {
     return node == broker->node_id ||
-           (node >= 0 && liveness_is_alive(liveness_find(&broker->liveness, node),
+           (node >= 0 && liveness_is_alive(liveness_find(broker->liveness, node),
                                            clock_monotonic_ms()));
 }
 
@@ -355,7 +355,7 @@ bool peers_is_doubtful(const struct shard *shard, int32_t node)
     }
     if (link->state != LINK_UP) {
         return link->down_ms != 0 &&
-               clock_monotonic_ms() - link->down_ms < shard->broker->liveness.silent_ms;
+               clock_monotonic_ms() - link->down_ms < shard->broker->liveness->silent_ms;
     }
     ssize_t got = recv(link->fd, &byte, sizeof byte, MSG_PEEK | MSG_DONTWAIT);
     return got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
@@ -363,7 +363,7 @@ bool peers_is_doubtful(const struct shard *shard, int32_t node)
 
 bool peers_any(const struct broker *broker)
 {
-    return atomic_load_explicit(&broker->liveness.any, memory_order_relaxed);
+    return atomic_load_explicit(&broker->liveness->any, memory_order_relaxed);
 }
 
 void peers_tick(struct shard *shard, uint64_t now_ms)

@@ -3,15 +3,15 @@
 
 #include <assert.h>
 
+#include "broker/node.h"
 #include "broker/peer/liveness.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 
 /* Whoever was not heard yet, or was not for long, may be a broker. */
 static bool is_no_broker(const struct broker *broker, int32_t node, uint64_t now_ms)
 {
     return node != broker->node_id &&
-           liveness_known_ms(liveness_find(&broker->liveness, node), now_ms) >= BROKERS_TO_COME_MS;
+           liveness_known_ms(liveness_find(broker->liveness, node), now_ms) >= BROKERS_TO_COME_MS;
 }
 
 int brokers_to_come(const struct broker *broker, const struct image *image)

@@ -8,9 +8,10 @@
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
+#include "broker/node.h"
+#include "broker/peer/only_voter.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/quorum_file.h"
 #include "broker/quorum/history.h"
 #include "broker/quorum/quorum_search.h"
@@ -312,8 +313,8 @@ void cluster_open_links(struct broker *broker)
 {
     assert(broker->resolver == NULL);
     assert(broker->cluster_id != NULL);
-    broker->own_place = own_place(broker);
-    broker->meeting_places = meeting_places(broker);
+    *broker->own_place = own_place(broker);
+    *broker->meeting_places = meeting_places(broker);
     only_voter_open(broker);
     if (config_has_role(broker->config, "controller")) {
         broker->controller_directory = log_dir_identity(broker->log_dir)->directory_id;

@@ -9,8 +9,8 @@
 #include "base/memory.h"
 #include "broker/config/listeners.h"
 #include "broker/metadata/image.h"
+#include "broker/node.h"
 #include "broker/peer/directory.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
@@ -21,7 +21,7 @@ enum { TRY_AGAIN_MS = 50 };
 
 bool controller_is_here(const struct broker *broker)
 {
-    return directory_get(&broker->directory, METADATA_GROUP_ID).leader == broker->node_id;
+    return directory_get(broker->directory, METADATA_GROUP_ID).leader == broker->node_id;
 }
 
 static void end(struct controller_call *call, int16_t error)
@@ -170,7 +170,7 @@ static int32_t whom_to_ask(struct controller_call *call)
     if (!broker->in_cluster) {
         return broker->node_id;
     }
-    int32_t leader = directory_get(&broker->directory, METADATA_GROUP_ID).leader;
+    int32_t leader = directory_get(broker->directory, METADATA_GROUP_ID).leader;
     if (leader >= 0 && peers_is_alive(broker, leader)) {
         return leader;
     }

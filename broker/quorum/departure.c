@@ -6,9 +6,9 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/registration.h"
 #include "messages/api_keys.h"

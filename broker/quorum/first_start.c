@@ -6,8 +6,10 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "broker/replica/recovery/boot.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/quorum/metadata_state.h"
+#include "storage/log_dir.h"
 
 enum { WAIT_FOR_ALL_MS = 2000, WAIT_FOR_LEADER_MS = 5000 };
 
@@ -23,7 +25,7 @@ static struct answers count_answers(const struct broker *broker)
     for (int i = 0; i < broker->voter_count; i++) {
         int32_t id = broker->voters[i].node_id;
         const struct liveness_node *node =
-            id == broker->node_id ? NULL : liveness_find(&broker->liveness, id);
+            id == broker->node_id ? NULL : liveness_find(broker->liveness, id);
         int said = node == NULL ? LIVENESS_NOT_ASKED : atomic_load(&node->metadata);
         answers.empty += id == broker->node_id || said == LIVENESS_EMPTY;
         answers.kept += said == LIVENESS_KEPT;
@@ -46,7 +48,7 @@ static bool is_voter(const struct broker *broker)
 static bool any_keeps(const struct broker *broker)
 {
     for (int i = 0; i < LIVENESS_NODES && broker->changes_voters; i++) {
-        if (atomic_load(&broker->liveness.nodes[i].metadata) == LIVENESS_KEPT) {
+        if (atomic_load(&broker->liveness->nodes[i].metadata) == LIVENESS_KEPT) {
             return true;
         }
     }
@@ -97,7 +99,7 @@ static void judge(struct metadata_log *log, uint64_t now_ms)
 
 void first_start_open(struct broker *broker)
 {
-    const struct journal_boot *part = boot_find(&broker->boot, METADATA_GROUP_ID);
+    const struct journal_boot *part = boot_find(broker->boot, METADATA_GROUP_ID);
     assert(!atomic_load(&broker->keeps_metadata));
     /* A vote alone is nothing: nobody leads a group without entries. */
     if (part != NULL && (part->count > 0 || part->mark > 0)) {

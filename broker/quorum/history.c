@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "broker/metadata/image.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "broker/quorum/quorum_file.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"

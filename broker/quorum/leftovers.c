@@ -9,10 +9,11 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/config/topic_name.h"
+#include "broker/node.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/reassignment/group_removal.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
+#include "storage/log_dir.h"
 
 /* A partition that lives elsewhere now. */
 struct stray {
@@ -112,7 +113,7 @@ static void discard_strays(void *context, enum status status)
     assert(discard->count > 0 && discard->image == NULL);
     for (size_t i = 0; i < discard->count && status == STATUS_OK; i++) {
         if (!planted(PLANT_STRAYS_FIRST)) {
-            boot_forget(&broker->boot, discard->groups[i]);
+            boot_forget(broker->boot, discard->groups[i]);
         }
         discard_partition(discard, discard->strays[i].topic, discard->strays[i].partition);
     }
@@ -164,7 +165,7 @@ static void removed(struct log_job *job, enum status status)
 
 void leftovers_forget_groups(struct broker *broker)
 {
-    for (struct journal_boot *part = broker->boot.groups; part != NULL; part = part->hh.next) {
+    for (struct journal_boot *part = broker->boot->groups; part != NULL; part = part->hh.next) {
         if (!part->used) {
             journal_forget(broker->journal, part->group);
         }

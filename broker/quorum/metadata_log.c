@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/net/acceptor.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/recovery/unread.h"
@@ -76,7 +77,7 @@ static void finish(struct metadata_log *log)
 {
     image_finish(log->image, &log->changes);
     const struct config *config = image_broker_config(log->image);
-    connection_register_bound(&log->broker->connection_register,
+    connection_register_bound(log->broker->connection_register,
                               (uint32_t)config_int(config, CONFIG_MAX_CONNECTIONS),
                               (uint32_t)config_int(config, CONFIG_MAX_CONNECTIONS_PER_IP));
 }
@@ -246,7 +247,7 @@ static void open_group(struct shard *shard, struct mail *mail)
         .id = METADATA_GROUP_ID,
         .machine = &metadata_machine,
         .machine_state = log,
-        .boot = boot_find(&log->broker->boot, METADATA_GROUP_ID),
+        .boot = boot_find(log->broker->boot, METADATA_GROUP_ID),
         .members = members,
         .member_count = member_count,
         .latest = latest,

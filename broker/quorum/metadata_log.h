@@ -59,7 +59,7 @@ void metadata_await(struct shard *from, struct metadata_wait *wait);
 /* What is below this offset is in force here; 0 before the log is opened. Any thread. */
 int64_t metadata_delivered(const struct broker *broker);
 
-/* Opens the metadata group when shard 0 runs; ends in broker_opened. */
+/* Opens the metadata group when shard 0 runs; ends in broker->opened. */
 void metadata_log_start(struct broker *broker);
 
 /* On its own shard: no group of the shard is starting any more. */

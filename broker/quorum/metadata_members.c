@@ -17,6 +17,7 @@
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/ottla_records.h"
+#include "storage/log_dir.h"
 
 struct voters {
     const struct quorum_voter *items;
@@ -162,7 +163,7 @@ static bool can_go_on(const struct group *group, const struct raft_member *wante
 static size_t add_controllers(struct metadata_log *log, struct raft_member *wanted, size_t count)
 {
     int32_t nodes[LIVENESS_NODES];
-    int there = liveness_controllers(&log->broker->liveness, clock_monotonic_ms(), nodes);
+    int there = liveness_controllers(log->broker->liveness, clock_monotonic_ms(), nodes);
     size_t known = count;
     for (int i = 0; i < there; i++) {
         bool is_new = true;
@@ -251,7 +252,7 @@ struct uuid metadata_members_directory(const struct broker *broker, int32_t node
     }
     return known != NULL && known->log_dirs_count > 0
                ? known->log_dirs[0]
-               : liveness_controller(&log->broker->liveness, node);
+               : liveness_controller(log->broker->liveness, node);
 }
 
 static struct voters voters_in(const struct broker *broker, const struct cluster_image *image)
@@ -265,11 +266,11 @@ static struct voters voters_in(const struct broker *broker, const struct cluster
 static void unlink_node(struct shard *shard, int32_t node)
 {
     struct broker *broker = shard->broker;
-    bool is_controller = !uuid_is_zero(liveness_controller(&broker->liveness, node));
+    bool is_controller = !uuid_is_zero(liveness_controller(broker->liveness, node));
     if (is_controller && peers_is_alive(broker, node)) {
         peers_forget(shard, node);
     } else {
-        liveness_forget_controller(&broker->liveness, node);
+        liveness_forget_controller(broker->liveness, node);
         peers_drop(shard, node);
     }
 }

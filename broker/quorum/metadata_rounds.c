@@ -132,7 +132,7 @@ static void update_home(struct shard *shard, struct mail *mail)
     if (!log->announced && !log->closed) {
         log->announced = true;
         leftovers_forget_groups(log->broker);
-        broker_opened(log->broker);
+        log->broker->opened(log->broker);
     }
     metadata_commands_go(log);
     metadata_rounds_go(log);

@@ -8,10 +8,10 @@
 
 #include <stdatomic.h>
 
+#include "broker/node.h"
 #include "broker/replica/log_reader.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/replica/partition.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/quorum/quorum_times.h"
 

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "broker/config/endpoint.h"
 #include "broker/config/topic_name.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/early_question.h"
 #include "messages/api_keys.h"

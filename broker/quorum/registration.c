@@ -10,11 +10,11 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/replica/batch_limit.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/broker_heartbeat.h"
 #include "messages/broker_registration.h"
@@ -65,7 +65,7 @@ static void in_force(struct metadata_wait *wait, int16_t error)
         return;
     }
     if (is_known(registration->broker)) {
-        broker_ready(registration->broker);
+        registration->broker->ready(registration->broker);
     } else {
         tell_cordon(registration);
     }
@@ -108,7 +108,7 @@ static void told_cordon(struct controller_call *call, int16_t error, struct view
     log_warn("cluster", "cordoned.log.dirs has no effect (error %d): this registration of broker "
              "%d was struck off, or another process has made a later one", error,
              registration->broker->node_id);
-    broker_ready(registration->broker);
+    registration->broker->ready(registration->broker);
 }
 
 static void tell_cordon(struct registration *registration)

@@ -8,7 +8,7 @@
 struct broker;
 struct registration;
 
-/* Begins to register, on shard 0 of a broker in a cluster; ends in broker_ready. */
+/* Begins to register, on shard 0 of a broker in a cluster; ends in broker->ready. */
 void registration_start(struct broker *broker);
 
 /* The epoch of this process's registration; -1 before it is registered. On shard 0. */

@@ -4,10 +4,10 @@
 
 #include <assert.h>
 
+#include "broker/node.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 
@@ -29,8 +29,8 @@ static bool is_full(const struct group *group)
     if (!group_is_replicated(group)) {
         return false;
     }
-    uint64_t usual = broker->admission.usual_bytes;
-    uint64_t all = atomic_load_explicit(&broker->admission.bytes, memory_order_relaxed);
+    uint64_t usual = broker->admission->usual_bytes;
+    uint64_t all = atomic_load_explicit(&broker->admission->bytes, memory_order_relaxed);
     if (all <= usual || here->groups == 0) {
         return false;
     }
@@ -130,7 +130,7 @@ void admission_count(struct group *group)
     }
     group->under_way_bytes = now;
     here->groups += (now > 0) - (before > 0);
-    atomic_fetch_add_explicit(&group->shard->broker->admission.bytes, now - before,
+    atomic_fetch_add_explicit(&group->shard->broker->admission->bytes, now - before,
                               memory_order_relaxed);
     if (now < before) {
         admission_wake(group->shard->replicas);

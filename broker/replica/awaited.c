@@ -6,9 +6,9 @@
 #include <uthash.h>
 
 #include "base/memory.h"
+#include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 
 enum { AWAITED_MS = 1000 };
@@ -34,7 +34,7 @@ void awaited_add(struct replicas *replicas, const struct partition_group *group)
     struct broker *broker = replicas->shard->broker;
     struct awaited *awaited = NULL;
     HASH_FIND(hh, replicas->awaited, &group->id, sizeof group->id, awaited);
-    if (awaited != NULL || directory_get(&broker->directory, group->id).leader >= 0 ||
+    if (awaited != NULL || directory_get(broker->directory, group->id).leader >= 0 ||
         !has_living_replica(broker, group)) {
         return;
     }

@@ -5,10 +5,10 @@
 #include <assert.h>
 
 #include "base/planted.h"
+#include "broker/node.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 
 static struct elections *elections_of(const struct group *group)
 {

@@ -15,6 +15,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/node.h"
 #include "broker/replica/admission.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/confirm.h"
@@ -37,9 +38,9 @@
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "messages/errors.h"
+#include "storage/log_dir.h"
 
 static struct replicas *replicas_of(const struct group *group)
 {
@@ -528,7 +529,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
     list_init(&group->writes);
     list_init(&group->installs);
     topic_log_adopt(group, start->topic);
-    directory_add(&shard->broker->directory, group->id);
+    directory_add(shard->broker->directory, group->id);
     struct checkpoint checkpoint;
     struct journal_boot *boot = start->boot;
     enum status status = read_checkpoint(group, start, &checkpoint);

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/node.h"
 #include "broker/replica/group.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/recovery/group_kept.h"
@@ -20,8 +21,8 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"
-#include "broker/server/broker.h"
 #include "storage/checkpoint.h"
+#include "storage/log_dir.h"
 
 struct checkpoint_run {
     struct log_job job;

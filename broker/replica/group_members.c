@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "raft/members.h"
 
 void group_members_set(struct group *group, const struct raft_member *members, size_t count,

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/planted.h"
+#include "broker/node.h"
 #include "broker/replica/admission.h"
 #include "broker/replica/confirm.h"
 #include "broker/peer/directory.h"
@@ -18,7 +19,6 @@
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 
 void group_tell_role(struct group *group)
 {
@@ -28,7 +28,7 @@ void group_tell_role(struct group *group)
         leader = -1; /* elected, but not ready to serve */
     }
     int32_t epoch = (int32_t)raft_term(group->raft);
-    struct group_leader known = directory_get(&broker->directory, group->id);
+    struct group_leader known = directory_get(broker->directory, group->id);
     if (known.epoch > epoch) {
         return; /* a later leader has told itself, and this node is no member any more */
     }
@@ -36,7 +36,7 @@ void group_tell_role(struct group *group)
     if (leader < 0 && known.epoch == epoch && is_other) {
         return; /* that this replica does not hear it, as one that has left, changes nothing */
     }
-    directory_set(&broker->directory, group->id, leader, epoch);
+    directory_set(broker->directory, group->id, leader, epoch);
 }
 
 void group_started(struct group *group)
@@ -89,7 +89,7 @@ void group_lead_when_ready(struct group *group)
 static void tell_end(const struct group *group)
 {
     int32_t epoch = (int32_t)raft_term(group->raft);
-    struct group_leader known = directory_get(&group->shard->broker->directory, group->id);
+    struct group_leader known = directory_get(group->shard->broker->directory, group->id);
     if (group->leads && known.leader == group->shard->broker->node_id && known.epoch == epoch) {
         peers_tell_end(group->shard, group->id, epoch);
     }

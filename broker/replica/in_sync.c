@@ -9,12 +9,12 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/metadata/cluster_image.h"
+#include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/peer/lag.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 
 struct replica_sync {
@@ -69,7 +69,7 @@ static void make(struct group *group, const struct partition_group *place)
     size_t count = (size_t)place->replica_count;
     struct in_sync *made =
         memory_new_zero(1, sizeof *made + count * sizeof made->replicas[0]);
-    uint64_t told = lag_of(directory_lag(&broker->directory, group->id), place);
+    uint64_t told = lag_of(directory_lag(broker->directory, group->id), place);
     uint64_t now_ms = clock_monotonic_ms();
     made->count = place->replica_count;
     made->began_ms = before != NULL ? before->began_ms : now_ms;
@@ -91,7 +91,7 @@ static void make(struct group *group, const struct partition_group *place)
     free(before);
     group->in_sync = made;
     made->lag = lag_now(group, place);
-    directory_set_lag(&broker->directory, group->id, made->lag);
+    directory_set_lag(broker->directory, group->id, made->lag);
 }
 
 static void tell(const struct group *group)
@@ -181,7 +181,7 @@ static void changed(struct group *group)
     uint64_t lag = lag_now(group, group_place(group));
     if (lag != in_sync->lag) {
         in_sync->lag = lag;
-        directory_set_lag(&group->shard->broker->directory, group->id, lag);
+        directory_set_lag(group->shard->broker->directory, group->id, lag);
         tell(group);
     }
 }

@@ -6,6 +6,8 @@
 #include <inttypes.h>
 
 #include "base/log.h"
+#include "broker/node.h"
+#include "broker/peer/liveness.h"
 #include "broker/replica/elections.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/recovery/group_loss.h"
@@ -16,7 +18,6 @@
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 
 enum { LOG_EVERY_MS = 1000, STALLED_MS = 1500, GONE_EVERY_MS = 1000 };
@@ -221,7 +222,7 @@ static void tell_gone(struct replicas *replicas, uint64_t now_ms)
         return;
     }
     replicas->next_gone_ms = now_ms + GONE_EVERY_MS;
-    int count = liveness_gone(&replicas->shard->broker->liveness, now_ms, nodes);
+    int count = liveness_gone(replicas->shard->broker->liveness, now_ms, nodes);
     for (struct list_link *at = list_first(&replicas->ticking); at != NULL && count > 0;
          at = list_next(&replicas->ticking, at)) {
         struct group *group = container_of(at, struct group, ticking);

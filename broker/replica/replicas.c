@@ -12,7 +12,7 @@
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/coordinator/offsets_group.h"
+#include "broker/node.h"
 #include "broker/replica/awaited.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
@@ -21,8 +21,6 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/unread.h"
-#include "broker/server/broker.h"
-#include "broker/quorum/metadata_log.h"
 #include "io/clock.h"
 #include "storage/pending_deletions.h"
 
@@ -91,17 +89,19 @@ size_t replicas_max_open_files(const struct broker *broker)
     return open_files(broker) + (are_few ? (size_t)allowed / 8 : MAX_UNCACHED_FILES);
 }
 
-void replicas_open(struct replicas *replicas, struct shard *shard, struct log_writer *writer,
-                   struct journal *journal)
+void replicas_open(struct replicas *replicas, struct shard *shard,
+                   const struct replicas_parts *parts)
 {
     const struct config *config = shard->broker->config;
-    *replicas = (struct replicas){.shard = shard, .writer = writer, .journal = journal};
+    *replicas = (struct replicas){.shard = shard,
+                                  .listener = parts->listener,
+                                  .writer = parts->writer,
+                                  .journal = parts->journal};
     topic_index_init(&replicas->topics_by_name, TOPIC_INDEX_NAME);
     topic_index_init(&replicas->topics_by_id, TOPIC_INDEX_ID);
     replicas->cluster = cluster_image_new(NULL, &shard->broker->self);
     replicas->raft_limits = group_limits(config);
-    replicas->window_max_bytes =
-        shard->broker->memory.raft_log_bytes / (unsigned)shard->broker->shard_count;
+    replicas->window_max_bytes = parts->raft_log_bytes;
     replicas->metadata_limits = metadata_limits(config);
     list_init(&replicas->ticking);
     list_init(&replicas->moving);
@@ -119,14 +119,15 @@ void replicas_open(struct replicas *replicas, struct shard *shard, struct log_wr
         raft_actions_init(&replicas->actions[i]);
     }
     struct log_shard_settings settings = {
-        .tail_budget_bytes = /* not 0, which would select the default */
-            shard->broker->memory.tail_bytes / (size_t)shard->broker->shard_count + 1,
+        .tail_budget_bytes = parts->tail_bytes + 1, /* 0 would select the default */
         .open_file_limit = open_files(shard->broker) / (size_t)shard->broker->shard_count + 1,
         .wake = wake_for_jobs,
         .context = shard,
     };
-    replicas->logs = log_shard_new(writer, &settings);
-    offsets_groups_open(shard);
+    replicas->logs = log_shard_new(parts->writer, &settings);
+    for (size_t i = 0; i < replicas->listener->machine_count; i++) {
+        replicas->listener->machines[i].open(shard);
+    }
     replicas->next_retention_ms =
         clock_monotonic_ms() + (uint64_t)config_long(config, CONFIG_LOG_INITIAL_TASK_DELAY_MS);
     replicas->lag_ms = (uint64_t)config_long(config, CONFIG_REPLICA_LAG_TIME_MAX_MS);
@@ -152,7 +153,9 @@ void replicas_close_groups(struct replicas *replicas)
 void replicas_close(struct replicas *replicas)
 {
     assert(replicas->groups == NULL);
-    offsets_groups_close(replicas->shard);
+    for (size_t i = 0; i < replicas->listener->machine_count; i++) {
+        replicas->listener->machines[i].close(replicas->shard);
+    }
     topic_index_free(&replicas->topics_by_name);
     topic_index_free(&replicas->topics_by_id);
     cluster_image_unref(replicas->cluster);
@@ -248,7 +251,7 @@ void replicas_group_started(struct replicas *replicas)
     assert(replicas->groups_starting > 0);
     replicas->groups_starting--;
     if (replicas->groups_starting == 0) {
-        metadata_log_groups_started(replicas->shard);
+        replicas->listener->groups_started(replicas->shard);
     }
 }
 
@@ -262,8 +265,11 @@ static void open_from(struct replicas *replicas, struct topic_image *topic,
                       const struct group_start *from)
 {
     struct group_start start = *from;
-    if (view_is(topic->name, TOPIC_CONSUMER_OFFSETS)) {
-        offsets_group_prepare(replicas->shard, &start);
+    for (size_t i = 0; i < replicas->listener->machine_count; i++) {
+        const struct topic_machine *machine = &replicas->listener->machines[i];
+        if (view_is(topic->name, machine->topic)) {
+            machine->prepare(replicas->shard, &start);
+        }
     }
     struct group *group;
     enum status status = group_open(replicas->shard, &start, &group);
@@ -277,7 +283,7 @@ static void open_group(struct replicas *replicas, struct topic_image *topic, uin
         .id = id,
         .topic = topic,
         /* What comes later comes anew: the journal has at most something of an earlier stay. */
-        .boot = replicas->has_image ? NULL : boot_find(&replicas->shard->broker->boot, id),
+        .boot = replicas->has_image ? NULL : boot_find(replicas->shard->broker->boot, id),
         .existed = !replicas->has_image && id < replicas->shard->broker->groups_before,
     };
     open_from(replicas, topic, &start);
@@ -308,7 +314,7 @@ static void put_topic(struct replicas *replicas, struct topic_image *topic)
         } else if (is_here) {
             open_group(replicas, topic, id);
         } else {
-            directory_add(&replicas->shard->broker->directory, id);
+            directory_add(replicas->shard->broker->directory, id);
             awaited_add(replicas, &topic->groups[i]);
         }
     }
@@ -323,7 +329,9 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
             group_close(group, true);
         }
     }
-    offsets_groups_topic_deleted(replicas->shard, topic);
+    for (size_t i = 0; i < replicas->listener->machine_count; i++) {
+        replicas->listener->machines[i].topic_deleted(replicas->shard, topic);
+    }
 }
 
 /* Whether the changes create a topic whose predecessor of the same name still has directories. */

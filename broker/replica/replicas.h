@@ -42,8 +42,37 @@ enum replicas_log {
     REPLICAS_LOGS
 };
 
+/* The state machine of an internal topic. All functions run on the shard. */
+struct topic_machine {
+    const char *topic;
+    void (*open)(struct shard *shard);
+    void (*close)(struct shard *shard);
+    /* Gives a partition group of the topic its group_machine, before the group opens. */
+    void (*prepare)(struct shard *shard, struct group_start *start);
+    /* Any topic was deleted. */
+    void (*topic_deleted)(struct shard *shard, const struct topic_image *topic);
+};
+
+/* The layers above the replicas. */
+struct replicas_listener {
+    const struct topic_machine *machines;
+    size_t machine_count;
+    /* No partition group of the shard is starting any more. */
+    void (*groups_started)(struct shard *shard);
+};
+
+/* What the replicas of a shard are given; they own none of it. */
+struct replicas_parts {
+    struct log_writer *writer;
+    struct journal *journal;
+    const struct replicas_listener *listener;
+    uint64_t tail_bytes;              /* the shard's shares of the memory budget */
+    uint64_t raft_log_bytes;
+};
+
 struct replicas {
     struct shard *shard;
+    const struct replicas_listener *listener;
     struct group *groups;             /* uthash by id */
     struct topic_index topics_by_name;
     struct topic_index topics_by_id;
@@ -95,8 +124,8 @@ struct replicas {
 size_t replicas_max_open_files(const struct broker *broker);
 
 /* Starts empty; of the cluster it knows this node (broker->self). */
-void replicas_open(struct replicas *replicas, struct shard *shard, struct log_writer *writer,
-                   struct journal *journal);
+void replicas_open(struct replicas *replicas, struct shard *shard,
+                   const struct replicas_parts *parts);
 
 /* There is a new picture of the brokers; takes a reference of its own. */
 void replicas_set_cluster(struct replicas *replicas, struct cluster_image *cluster);

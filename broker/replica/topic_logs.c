@@ -7,8 +7,8 @@
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/node.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "protocol/records.h"
 #include "storage/log_dir.h"
 

@@ -4,8 +4,8 @@
 #include <assert.h>
 
 #include "broker/metadata/topic_image.h"
+#include "broker/node.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "messages/errors.h"
 
 struct fan_leg {

@@ -5,7 +5,7 @@
 #include <stdatomic.h>
 
 #include "broker/net/connection.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
 

@@ -11,12 +11,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/api/forward.h"
-#include "broker/request/parking.h"
-#include "broker/api/peer/peer_access.h"
 #include "broker/request/request_header.h"
-#include "broker/api/dispatch.h"
-#include "broker/config/listeners.h"
 #include "io/clock.h"
 #include "messages/header.h"
 #include "protocol/api_table.h"
@@ -83,24 +78,24 @@ void request_refuse(struct request *request, const char *what)
 
 /* ApiVersions in a version that is not known gets an answer in version 0 (KIP-511); for that only
  * the header up to the client id may be read, which is alike in both header versions. */
-static bool is_future_api_versions(const struct request *request)
+bool request_is_future_api_versions(const struct request *request)
 {
     return request->api_key == API_API_VERSIONS &&
            (request->api_version > request->api->last_version || request->api_version < 0);
 }
 
-static bool decode_header(struct request *request, struct view *input)
+bool request_decode_header(struct request *request, struct view *input)
 {
     request->api_key = (int16_t)load_be16(input->data);
     request->api_version = (int16_t)load_be16(input->data + 2);
     request->correlation_id = (int32_t)load_be32(input->data + 4);
     request->api = api_find(request->api_key);
-    bool plain = request->api == NULL || is_future_api_versions(request);
+    bool plain = request->api == NULL || request_is_future_api_versions(request);
     int16_t version = plain ? 1 : api_request_header_version(request->api, request->api_version);
     return request_header_read(version, input, &request->arena, &request->client_id) == STATUS_OK;
 }
 
-static enum status decode_message(struct request *request, struct view body)
+enum status request_decode_message(struct request *request, struct view body)
 {
     const struct message_type *type = request->api->request;
     request->body = body;
@@ -116,74 +111,17 @@ static enum status decode_message(struct request *request, struct view body)
 
 void request_start(struct request *request)
 {
-    assert(request->frame_length >= 8);
-    struct view input = {request->frame->bytes, request->frame_length};
-    if (!decode_header(request, &input)) {
-        request_refuse(request, "the request header cannot be read");
-        return;
-    }
-    if (parking_takes(request)) {
-        return;
-    }
-    const struct service *service = service_find(request->api_key);
-    if (service == NULL || request->api == NULL) {
-        request_refuse(request, "this api key is not served");
-        return;
-    }
-    bool for_controllers = request->connection->listener->is_controller;
-    if (for_controllers ? !service_for_controllers(request->api_key)
-                        : !service_for_brokers(request->api_key)) {
-        request_refuse(request, for_controllers
-                                    ? "this api key is not served on a listener of controllers"
-                                    : "this api key is served on listeners of controllers");
-        return;
-    }
-    if (is_future_api_versions(request)) {
-        service->handle(request);
-        return;
-    }
-    const struct api *api = request->api;
-    bool is_private = api_is_private(api->key);
-    if (is_private &&
-        !peer_access_allows_listener(request->home->broker, request->connection->listener)) {
-        request_refuse(request, "this API key is for nodes, which do not use this listener");
-        return;
-    }
-    if (is_private && api->key != API_PEER_HELLO && request->connection->peer == NULL) {
-        request_refuse(request, "this api key is for nodes of the cluster, which say hello first");
-        return;
-    }
-    if (request->api_version < api->first_version ||
-        request->api_version > service_last_version(api)) {
-        request_refuse(request, "this version is not served");
-        return;
-    }
-    enum status status = decode_message(request, input);
-    if (status != STATUS_OK) {
-        char what[80];
-        snprintf(what, sizeof what, "the body of the request cannot be read: %s",
-                 status_text(status));
-        request_refuse(request, what);
-        return;
-    }
-    if (service->check != NULL && !service->check(request)) {
-        return;
-    }
-    if (service->refuse != NULL && forward_is_needed(request)) {
-        forward_to_controller(request);
-    } else {
-        service->handle(request);
-    }
+    request->home->broker->dispatcher->dispatch(request);
 }
 
 bool request_run_inside(struct shard *shard, const struct inside_request *inside)
 {
-    const struct service *service = service_find_inside(inside->api_key);
-    const struct api *api = api_find(inside->api_key);
-    if (service == NULL || api == NULL || inside->api_version < api->first_version ||
-        inside->api_version > api->last_version) {
-        return false;
-    }
+    return shard->broker->dispatcher->dispatch_inside(shard, inside);
+}
+
+struct request *request_new_inside(struct shard *shard, const struct api *api,
+                                   const struct inside_request *inside)
+{
     size_t length = inside->body.length + inside->client_id.length;
     struct block *frame = block_new(length);
     struct request *request = new_request(shard, frame, length);
@@ -199,12 +137,12 @@ bool request_run_inside(struct shard *shard, const struct inside_request *inside
     request->api_version = inside->api_version;
     request->came_home = inside->came_home;
     request->asker = inside->asker;
-    if (decode_message(request, (struct view){frame->bytes, inside->body.length}) != STATUS_OK) {
+    struct view body = {frame->bytes, inside->body.length};
+    if (request_decode_message(request, body) != STATUS_OK) {
         request_free(request);
-        return false;
+        return NULL;
     }
-    service->handle(request);
-    return true;
+    return request;
 }
 
 static bool append_message(struct request *request, const struct message_type *type,
@@ -238,7 +176,7 @@ static bool set_size(struct request *request, const struct message_output *outpu
 void request_encode(struct request *request, const void *response)
 {
     /* What is not known is answered in version 0. */
-    int16_t version = is_future_api_versions(request) ? 0 : request->api_version;
+    int16_t version = request_is_future_api_versions(request) ? 0 : request->api_version;
     struct buffer *answer = &request->answer;
     struct message_output output = {.buffer = answer};
     struct response_header header = {.correlation_id = request->correlation_id};

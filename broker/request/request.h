@@ -81,6 +81,25 @@ struct inside_request {
  * served inside, or the body cannot be read; then came_home does not run. */
 MUST_USE bool request_run_inside(struct shard *shard, const struct inside_request *inside);
 
+/* The layer that has the API table. */
+struct request_dispatcher {
+    void (*dispatch)(struct request *request);
+    bool (*dispatch_inside)(struct shard *shard, const struct inside_request *inside);
+    /* Whether later requests of a connection must see the effect of one with this key. */
+    bool (*changes_state)(int16_t api_key);
+};
+
+/* For the dispatcher: decodes the header off the front of `input`, then the body. */
+MUST_USE bool request_decode_header(struct request *request, struct view *input);
+MUST_USE enum status request_decode_message(struct request *request, struct view body);
+
+/* Whether it is an ApiVersions request of an unknown version, whose body is not decoded. */
+bool request_is_future_api_versions(const struct request *request);
+
+/* For the dispatcher: a decoded request without a connection; null if its body cannot be read. */
+struct request *request_new_inside(struct shard *shard, const struct api *api,
+                                   const struct inside_request *inside);
+
 /* What is encoded of the answer, without its header; alive as long as the request. */
 struct view request_answer_body(const struct request *request);
 

@@ -5,7 +5,6 @@
 #include <assert.h>
 
 #include "broker/request/request.h"
-#include "broker/api/dispatch.h"
 #include "broker/net/connection.h"
 #include "messages/api_keys.h"
 
@@ -13,9 +12,9 @@
  * is parked and could be overtaken. */
 static bool holds_up(const struct request *before, const struct request *request)
 {
-    const struct service *service = service_find(before->api_key);
+    const struct request_dispatcher *dispatcher = before->home->broker->dispatcher;
     bool are_batches = before->api_key == API_PRODUCE && request->api_key == API_PRODUCE;
-    return !before->answered && service != NULL && service->changes &&
+    return !before->answered && dispatcher->changes_state(before->api_key) &&
            (!are_batches || list_contains(&before->parked));
 }
 
@@ -81,4 +80,48 @@ void requests_forget(struct connection *connection)
         }
     }
     connection->waiting_count = 0;
+}
+
+/* Whoever waits for this client stops waiting. A cancelled request may be answered at once, and
+ * with it others leave the list: each time the search begins anew. */
+void requests_cancel(struct connection *connection)
+{
+    struct list_link *link = list_first(&connection->requests);
+    while (link != NULL) {
+        struct request *request = container_of(link, struct request, link);
+        void (*cancel)(struct request *request) = request->cancel;
+        request->cancel = NULL;
+        if (cancel != NULL && !request->answered) {
+            cancel(request);
+            link = list_first(&connection->requests);
+        } else {
+            link = list_next(&connection->requests, link);
+        }
+    }
+}
+
+void requests_write_responses(struct connection *connection)
+{
+    struct list_link *link = list_first(&connection->requests);
+    while (link != NULL) {
+        struct request *request = container_of(link, struct request, link);
+        struct list_link *next = list_next(&connection->requests, link);
+        if (!request->answered && connection->peer == NULL) {
+            break;
+        }
+        if (!request->answered) {
+            link = next;
+            continue;
+        }
+        list_remove(link);
+        assert(connection->request_count > 0);
+        connection->request_count--;
+        if (!connection->closed) {
+            request_write_answer(request, connection->out);
+            connection->closing_after_answers |= request->close_after;
+        }
+        connection_release_frame(connection, &request->charge);
+        request_free(request);
+        link = next;
+    }
 }

@@ -22,4 +22,11 @@ void requests_begin(struct connection *connection);
 /* The client has gone: those that were not begun are over. */
 void requests_forget(struct connection *connection);
 
+/* The connection is closed: cancels the requests that wait for something on its behalf. */
+void requests_cancel(struct connection *connection);
+
+/* Writes the responses that are due, in the order of the requests (to another node: as they come),
+ * and frees their requests. */
+void requests_write_responses(struct connection *connection);
+
 #endif

@@ -51,10 +51,10 @@ enum {
 /* On shard 0, or after it has ended. */
 static void close_acceptors(struct broker *broker)
 {
-    for (int i = 0; i < broker->acceptor_count; i++) {
-        acceptor_close(broker->acceptors[i]);
+    for (int i = 0; i < server_of(broker)->acceptor_count; i++) {
+        acceptor_close(server_of(broker)->acceptors[i]);
     }
-    broker->acceptor_count = 0;
+    server_of(broker)->acceptor_count = 0;
 }
 
 static void begin_stop(struct shard *shard)
@@ -110,7 +110,7 @@ static bool send_away(struct shard *shard, uint64_t now_ms)
 static void hand_over_tick(struct shard *shard, uint64_t now_ms)
 {
     struct broker *broker = shard->broker;
-    bool is_late = now_ms + CHECKPOINTS_MS >= atomic_load(&broker->stop_deadline_ms);
+    bool is_late = now_ms + CHECKPOINTS_MS >= atomic_load(&server_of(broker)->stop_deadline_ms);
     if (shard->handing_over && !replicas_may_hand_over(shard->replicas)) {
         shard->handing_over = false;
         atomic_fetch_sub(&broker->handing_over, 1);
@@ -128,8 +128,9 @@ static void hand_over_tick(struct shard *shard, uint64_t now_ms)
 
 static bool may_stop(const struct shard *shard, uint64_t now_ms)
 {
+    struct server *server = server_of(shard->broker);
     return shard->stop_begun && (shard->replicas->checkpoints_pending == 0 ||
-                                 now_ms >= atomic_load(&shard->broker->stop_deadline_ms));
+                                 now_ms >= atomic_load(&server->stop_deadline_ms));
 }
 
 /* A stop under way takes its next step. */
@@ -162,7 +163,7 @@ static void update_connection_quota(struct broker *broker)
         rate < 0 || rate > INT32_MAX) {
         rate = config_int(broker->config, CONFIG_MAX_CONNECTION_CREATION_RATE);
     }
-    connection_quota_update(&broker->connection_quota, (uint32_t)rate,
+    connection_quota_update(broker->connection_quota, (uint32_t)rate,
                             dynamic_setting(broker, CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES));
 }
 
@@ -174,7 +175,7 @@ static void shard_tick(struct shard *shard)
         return;
     }
     connections_tick(shard, now_ms);
-    memory_trimmer_tick(&shard->broker->trimmers[shard->number],
+    memory_trimmer_tick(&server_of(shard->broker)->trimmers[shard->number],
                         shard->connections->received_bytes, now_ms);
     replicas_tick(shard->replicas, now_ms);
     group_moves_tell(shard, now_ms);
@@ -201,17 +202,18 @@ static enum status resolve_listeners(struct broker *broker)
 
 static enum status open_acceptors(struct broker *broker)
 {
+    struct server *server = server_of(broker);
     for (int i = 0; i < broker->listeners.count; i++) {
         struct listener *listener = &broker->listeners.items[i];
         if (listener->is_controller && !broker->in_cluster && !cluster_may_be_joined(broker)) {
             continue; /* a node that stands alone has nobody to meet there */
         }
         enum status status =
-            acceptor_open(broker, listener, &broker->acceptors[broker->acceptor_count]);
+            acceptor_open(broker, listener, &server->acceptors[server->acceptor_count]);
         if (status != STATUS_OK) {
             return status;
         }
-        broker->acceptor_count++;
+        server->acceptor_count++;
     }
     return STATUS_OK;
 }
@@ -264,20 +266,20 @@ static int buffer_bytes(const struct config *config, enum config_key key)
 static void read_limits(struct broker *broker)
 {
     const struct config *config = broker->config;
-    struct memory_budget *memory = &broker->memory;
+    struct memory_budget *memory = &server_of(broker)->memory;
     *memory = memory_budget_divide(
         config, broker->threaded ? machine_memory_limit_bytes() : UINT64_MAX, broker->shard_count);
     uint64_t admitted = (uint64_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES) / ADMITTED_PART;
-    broker->admission.usual_bytes =
+    broker->admission->usual_bytes =
         admitted < memory->uncommitted_bytes ? admitted : memory->uncommitted_bytes;
-    broker->connection_limits = (struct connection_limits){
+    *broker->connection_limits = (struct connection_limits){
         .max_frame_bytes = (size_t)config_int(config, CONFIG_SOCKET_REQUEST_MAX_BYTES),
         .max_queued_bytes = (size_t)memory->frame_bytes / (size_t)broker->shard_count,
         .max_idle_ms = (uint64_t)config_long(config, CONFIG_CONNECTIONS_MAX_IDLE_MS),
         .receive_buffer_bytes = buffer_bytes(config, CONFIG_SOCKET_RECEIVE_BUFFER_BYTES),
         .send_buffer_bytes = buffer_bytes(config, CONFIG_SOCKET_SEND_BUFFER_BYTES),
     };
-    connection_register_init(&broker->connection_register,
+    connection_register_init(broker->connection_register,
                              (uint32_t)config_int(config, CONFIG_MAX_CONNECTIONS),
                              (uint32_t)config_int(config, CONFIG_MAX_CONNECTIONS_PER_IP));
 }
@@ -344,7 +346,7 @@ static enum status open_journal(struct broker *broker)
     }
     const struct journal_handler handler = storage_watch_handler(broker);
     enum status status = journal_open(&settings, &handler, &broker->journal);
-    boot_replayed(&broker->boot);
+    boot_replayed(broker->boot);
     return status;
 }
 
@@ -390,11 +392,19 @@ static void open_replicas(struct broker *broker)
 {
     struct log_writer_settings settings = storage_watch_writer(broker);
     settings.threaded = broker->threaded;
-    broker->writer = log_writer_new(&settings);
+    struct server *server = server_of(broker);
+    server->writer = log_writer_new(&settings);
+    const struct replicas_parts parts = {
+        .writer = server->writer,
+        .journal = broker->journal,
+        .listener = &server_replicas_listener,
+        .tail_bytes = server->memory.tail_bytes / (unsigned)broker->shard_count,
+        .raft_log_bytes = server->memory.raft_log_bytes / (unsigned)broker->shard_count,
+    };
     for (int i = 0; i < broker->shard_count; i++) {
         struct shard *shard = &broker->shards[i];
         shard->replicas = memory_new_zero(1, sizeof *shard->replicas);
-        replicas_open(shard->replicas, shard, broker->writer, broker->journal);
+        replicas_open(shard->replicas, shard, &parts);
     }
 }
 
@@ -414,10 +424,10 @@ static enum status start_shards(struct broker *broker)
 static void start_accepting(struct broker *broker)
 {
     update_connection_quota(broker);
-    for (int i = 0; i < broker->acceptor_count && !broker->accepting; i++) {
-        acceptor_start(broker->acceptors[i]);
+    for (int i = 0; i < server_of(broker)->acceptor_count && !server_of(broker)->accepting; i++) {
+        acceptor_start(server_of(broker)->acceptors[i]);
     }
-    broker->accepting = true;
+    server_of(broker)->accepting = true;
 }
 
 static void serve_parked(struct shard *shard, struct mail *mail)
@@ -427,7 +437,7 @@ static void serve_parked(struct shard *shard, struct mail *mail)
 }
 
 /* On shard 0: clients may come, and those that came are served. */
-void broker_ready(struct broker *broker)
+static void broker_ready(struct broker *broker)
 {
     assert(!atomic_load(&broker->serving));
     atomic_store(&broker->serving, true);
@@ -451,13 +461,13 @@ void broker_ready(struct broker *broker)
         }
     }
     log_info("server", "Using %d shards and a memory budget of %" PRIu64 " MiB.",
-             broker->shard_count, broker->memory.total_bytes >> 20);
+             broker->shard_count, server_of(broker)->memory.total_bytes >> 20);
     log_info("server", "ready after %" PRIu64 " ms: node %d of cluster %s, data in %s",
-             (clock_monotonic_ns() - broker->started_ns) / 1000000, broker->node_id,
+             (clock_monotonic_ns() - server_of(broker)->started_ns) / 1000000, broker->node_id,
              broker->cluster_id, log_dir_path(broker->log_dir));
 }
 
-void broker_opened(struct broker *broker)
+static void broker_opened(struct broker *broker)
 {
     journal_running(broker->journal);
     if (broker->registration == NULL) {
@@ -483,7 +493,7 @@ void broker_begin_shutdown(struct broker *broker)
     if (atomic_load(&broker->stopping)) {
         return;
     }
-    atomic_store(&broker->stop_deadline_ms, clock_monotonic_ms() + STOP_DEADLINE_MS);
+    atomic_store(&server_of(broker)->stop_deadline_ms, clock_monotonic_ms() + STOP_DEADLINE_MS);
     atomic_store(&broker->handing_over, broker->shard_count + 1); /* and the departure */
     atomic_store(&broker->stopping, true);
     for (int i = 0; i < broker->shard_count; i++) {
@@ -553,38 +563,42 @@ void broker_free(struct broker *broker)
             broker->shards[i].replicas->journal = NULL;
         }
     }
-    if (broker->writer != NULL) {
-        log_writer_stop(broker->writer);
+    if (server_of(broker)->writer != NULL) {
+        log_writer_stop(server_of(broker)->writer);
     }
     close_shards(broker);
     metadata_log_free(broker->metadata);
     registration_free(broker->registration);
     departure_free(broker->departure);
-    if (broker->writer != NULL) {
-        log_writer_free(broker->writer);
+    if (server_of(broker)->writer != NULL) {
+        log_writer_free(server_of(broker)->writer);
     }
     if (broker->log_dir != NULL) {
         log_dir_close(broker->log_dir);
     }
-    boot_free(&broker->boot);
-    connection_register_free(&broker->connection_register);
-    connection_quota_free(&broker->connection_quota);
-    directory_free(&broker->directory);
+    boot_free(broker->boot);
+    connection_register_free(broker->connection_register);
+    connection_quota_free(broker->connection_quota);
+    directory_free(broker->directory);
     free(broker->data_path);
     arena_free(&broker->arena);
-    free(broker);
+    free(server_of(broker));
 }
 
 struct broker *broker_new(const struct config *config, bool threaded)
 {
-    struct broker *broker = memory_new_zero(1, sizeof *broker);
-    broker->started_ns = clock_monotonic_ns();
+    struct server *server = memory_new_zero(1, sizeof *server);
+    struct broker *broker = &server->node;
+    server_wire(server);
+    broker->opened = broker_opened;
+    broker->ready = broker_ready;
+    server_of(broker)->started_ns = clock_monotonic_ns();
     broker->config = config;
     broker->threaded = threaded;
     broker->node_id = config_int(config, CONFIG_NODE_ID);
     broker->rack = config_string(config, CONFIG_BROKER_RACK);
     arena_init(&broker->arena, ARENA_BYTES);
-    liveness_init(&broker->liveness,
+    liveness_init(broker->liveness,
                   (uint32_t)config_int(config, CONFIG_OTTLA_NODE_SILENT_MS));
     broker->shard_count = count_shards(config);
     broker->shards = memory_new_zero((size_t)broker->shard_count, sizeof *broker->shards);
@@ -632,7 +646,7 @@ enum status broker_open(struct broker *broker)
     }
     if (status == STATUS_OK) {
         status = connection_quota_configure(
-            &broker->connection_quota,
+            broker->connection_quota,
             config_text(broker->config, CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES));
     }
     if (status != STATUS_OK) {

@@ -100,13 +100,13 @@ static void journal_pressed(void *context, const uint64_t *groups, size_t count,
 static void replay(void *context, const struct journal_record *record)
 {
     struct broker *broker = context;
-    boot_replay(&broker->boot, record);
+    boot_replay(broker->boot, record);
 }
 
 static void damaged(void *context, const struct journal_damage *damage)
 {
     struct broker *broker = context;
-    boot_damage(&broker->boot, damage);
+    boot_damage(broker->boot, damage);
 }
 
 struct journal_handler storage_watch_handler(struct broker *broker)

@@ -1,6 +1,8 @@
 """The rules of style. Each takes the tree ({path: Source}) and yields (path, line, message)."""
 import re
 
+from layers import folder_sizes, layer_order, planted_bugs
+
 LONGEST_FILE = 800
 LONGEST_LINE = 100
 LONGEST_FUNCTION = 80
@@ -293,4 +295,5 @@ RULES = [file_lengths, line_shape, function_lengths, function_length_spread, ope
          header_guards, own_header_first, include_paths, include_direction, pure_rooms,
          include_cycles, banned_calls, conditions_inside_functions, hiding_typedefs,
          mutable_statics, marked_layouts, packed_structs, documented_headers, half_done,
-         machine_paths, assertion_density, settings_that_count]
+         machine_paths, assertion_density, settings_that_count, layer_order, folder_sizes,
+         planted_bugs]

@@ -2,6 +2,7 @@
 """Shows each rule of tidy one tree that keeps it and some that break it; prints TAP."""
 import sys
 
+import layers
 import rules
 from tree import Source
 
@@ -98,6 +99,23 @@ CASES = {
           "broker/config/keys.tsv": setting("a.b")},
          {"broker/x.c": body("    a();\n"), "broker/config/keys.tsv": setting("b.t") +
           setting("t", "Text.", "topic", "b.t")}]),
+    "layer_order": (
+        {"broker/peer/x.c": '#include "broker/net/y.h"\n#include "broker/node.h"\n',
+         "broker/replica/x.c": '#include "broker/replica/recovery/y.h"\n',
+         "broker/node.h": '#include "broker/coordinator/group/y.h"\n',
+         "cli/x.c": '#include "broker/server/broker.h"\n#include "broker/version.h"\n',
+         "tests/x.c": '#include "broker/server/broker.h"\n'},
+        [{"broker/net/x.c": '#include "broker/peer/y.h"\n'},
+         {"broker/net/x.h": '#include "broker/request/y.h"\n'},
+         {"broker/api/records/x.c": '#include "broker/server/broker.h"\n'},
+         {"broker/coordinator/group/x.c": '#include "broker/coordinator/y.h"\n'},
+         {"broker/config/x.c": '#include "broker/node.h"\n'},
+         {"broker/server/x.c": '#include "cli/y.h"\n'}, {"broker/unlisted/x.c": HEAD}]),
+    "folder_sizes": ({f"broker/net/{n}.c": HEAD for n in range(40)},
+                     [{f"broker/net/{n}.c": HEAD for n in range(41)}]),
+    "planted_bugs": ({"raft/x.c": "planted(A);\n" * layers.MOST_PLANTED_USES},
+                     [{"raft/x.c": "planted(A);\n" * layers.MOST_PLANTED_USES,
+                       "broker/x.c": "if (planted(B)) {\n"}]),
 }
 
 

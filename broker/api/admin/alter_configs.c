@@ -9,7 +9,7 @@
 #include "broker/config/cordon.h"
 #include "broker/config/describe.h"
 #include "broker/config/value.h"
-#include "broker/server/broker.h"
+#include "broker/node.h"
 #include "messages/errors.h"
 
 #define PLAIN alter_configs_request_alter_configs_resource

@@ -5,10 +5,10 @@
 #include <assert.h>
 
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "messages/alter_replica_log_dirs.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"

@@ -3,13 +3,13 @@
 #include <string.h>
 
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/name_set.h"
 #include "broker/request/request.h"
 #include "broker/config/describe.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 
 static bool find_topic(void *context, struct view name, const struct topic_override **overrides,
                        uint32_t *count)

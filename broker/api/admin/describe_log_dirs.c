@@ -3,13 +3,13 @@
  * the groups. Nothing lags: what is not committed is in no log. */
 #include <assert.h>
 
+#include "broker/node.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "messages/describe_log_dirs.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"

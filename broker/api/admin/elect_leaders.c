@@ -9,13 +9,13 @@
 #include <assert.h>
 
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "messages/elect_leaders.h"
 #include "messages/errors.h"
@@ -78,7 +78,7 @@ static void refuse_unclean(struct RESULT *result)
 
 static bool is_open(const struct elect_state *state)
 {
-    const struct directory *directory = &state->request->home->broker->directory;
+    const struct directory *directory = state->request->home->broker->directory;
     bool any = false;
     for (size_t i = 0; i < state->count; i++) {
         struct election *election = &state->elections[i];
@@ -299,7 +299,7 @@ static void add_partition(struct elect_state *state, struct view topic_name,
         return;
     }
     const struct partition_group *group = topic_image_group(topic, partition);
-    struct group_leader now = directory_get(&request->home->broker->directory, group->id);
+    struct group_leader now = directory_get(request->home->broker->directory, group->id);
     bool is_led = now.leader >= 0 && is_there(request, now.leader);
     bool is_unclean = request->api_version >= 1 && message->election_type == ELECTION_UNCLEAN;
     if (is_unclean && !is_led) {

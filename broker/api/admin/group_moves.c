@@ -8,12 +8,12 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/controller/controller.h"
 #include "broker/replica/reassignment/group_move.h"
-#include "broker/server/broker.h"
 #include "messages/errors.h"
 #include "messages/peer_placement.h"
 #include "protocol/api_table.h"

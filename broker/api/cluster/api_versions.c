@@ -9,10 +9,10 @@
 
 #include "broker/metadata/feature_levels.h"
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/api/dispatch.h"
 #include "broker/config/listeners.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/api_versions.h"
 #include "messages/errors.h"

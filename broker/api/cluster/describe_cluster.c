@@ -6,10 +6,10 @@
 #include "broker/api/authorized.h"
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/metadata/image.h"
 #include "broker/peer/directory.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "messages/describe_cluster.h"
 #include "messages/errors.h"
@@ -47,7 +47,7 @@ static void add_controllers(struct request *request, struct describe_cluster_res
         response->brokers[i] = (struct NODE){
             .broker_id = voters[i].node_id, .host = voters[i].host, .port = voters[i].port};
     }
-    response->controller_id = directory_get(&broker->directory, METADATA_GROUP_ID).leader;
+    response->controller_id = directory_get(broker->directory, METADATA_GROUP_ID).leader;
 }
 
 /* Refuses a question for the other kind of nodes, or for one that there is not. */

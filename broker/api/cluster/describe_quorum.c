@@ -5,6 +5,7 @@
 
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/config/listeners.h"
 #include "broker/config/topic_name.h"
@@ -12,7 +13,6 @@
 #include "broker/replica/group.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/liveness.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/quorum/metadata_members.h"
@@ -36,7 +36,7 @@ static int64_t on_wall(uint64_t monotonic_ms)
 /* When anything last came from the node. */
 static int64_t heard(const struct broker *broker, int32_t node)
 {
-    const struct liveness_node *found = liveness_find(&broker->liveness, node);
+    const struct liveness_node *found = liveness_find(broker->liveness, node);
     return found == NULL ? -1 : on_wall(atomic_load(&found->heard_ms));
 }
 

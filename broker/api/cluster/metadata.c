@@ -12,6 +12,7 @@
 #include "broker/api/auto_create.h"
 #include "broker/api/handlers.h"
 #include "broker/api/leader_wait.h"
+#include "broker/node.h"
 #include "broker/request/name_set.h"
 #include "broker/api/node_endpoint.h"
 #include "broker/request/request.h"
@@ -21,7 +22,6 @@
 #include "broker/replica/in_sync.h"
 #include "broker/peer/lag.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/errors.h"
 #include "messages/metadata.h"
@@ -50,7 +50,7 @@ static enum standing standing_of(const struct request *request,
                                  const struct partition_group *group, int32_t place,
                                  int32_t leader)
 {
-    const struct directory *directory = &request->home->broker->directory;
+    const struct directory *directory = request->home->broker->directory;
     int32_t replica = group->replicas[place];
     if (replica == leader) {
         return IN_SYNC;

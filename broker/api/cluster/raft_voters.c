@@ -7,9 +7,9 @@
 
 #include "broker/api/controller_request.h"
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/metadata_members.h"
 #include "broker/quorum/voters/voter_address.h"
 #include "broker/quorum/voters/voter_wait.h"
@@ -96,14 +96,14 @@ static bool is_the_same(const struct controller *controller,
  * other change. One that is away for now is waited for. */
 static bool is_unheard(const struct broker *broker, int32_t node)
 {
-    const struct liveness_node *found = liveness_find(&broker->liveness, node);
+    const struct liveness_node *found = liveness_find(broker->liveness, node);
     return node != broker->node_id && (found == NULL || atomic_load(&found->heard_ms) == 0);
 }
 
 /* Zero: it did not say, or is away, and may come back with another one. */
 static struct uuid directory_of(struct broker *broker, int32_t node)
 {
-    return peers_is_alive(broker, node) ? liveness_controller(&broker->liveness, node)
+    return peers_is_alive(broker, node) ? liveness_controller(broker->liveness, node)
                                         : (struct uuid){0};
 }
 

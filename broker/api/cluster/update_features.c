@@ -4,8 +4,8 @@
 
 #include "broker/metadata/feature_levels.h"
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
-#include "broker/server/broker.h"
 #include "messages/errors.h"
 #include "messages/update_features.h"
 

@@ -7,10 +7,10 @@
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/image.h"
+#include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/group.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/voters/voter_address.h"
 #include "messages/errors.h"
@@ -21,7 +21,7 @@
 /* Who leads, as this shard knows. */
 static void fill_leader(const struct shard *shard, struct RESPONSE *response)
 {
-    struct group_leader leader = directory_get(&shard->broker->directory, METADATA_GROUP_ID);
+    struct group_leader leader = directory_get(shard->broker->directory, METADATA_GROUP_ID);
     int count;
     const struct quorum_voter *voters = cluster_voters(shard, &count);
     response->current_leader.leader_id = leader.leader;

@@ -11,8 +11,9 @@
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/coordinator/offsets_group.h"
+#include "broker/node.h"
+#include "broker/peer/directory.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "messages/heartbeat.h"
 #include "messages/join_group.h"
@@ -103,7 +104,7 @@ void group_call(struct request *request, struct view group_id)
     group->shard = broker_shard_of(broker, group->partition_group);
     request->state = group;
     if (request->api_key == API_SYNC_GROUP &&
-        directory_get(&broker->directory, group->partition_group).leader == broker->node_id) {
+        directory_get(broker->directory, group->partition_group).leader == broker->node_id) {
         request->connection->synced_partition_group = group->partition_group;
     }
     if (group->shard == request->home) {

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "broker/api/authorized.h"
+#include "broker/node.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/groups/group_call.h"
 #include "broker/api/handlers.h"
@@ -12,7 +13,6 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/coordinator/offsets_group.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "messages/delete_groups.h"
 #include "messages/describe_groups.h"

@@ -4,8 +4,9 @@
 #include <assert.h>
 
 #include "broker/coordinator/group/coordinator.h"
+#include "broker/node.h"
+#include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "messages/peer_controller.h"
 
 enum { FORWARD_TIMEOUT_MS = 2000 };
@@ -79,7 +80,7 @@ void offset_fetch_respond(struct request *request, const struct offset_fetch_res
         request_answer(request, request->home, local);
         return;
     }
-    int32_t leader = directory_get(&broker->directory, partition_group).leader;
+    int32_t leader = directory_get(broker->directory, partition_group).leader;
     if (leader != broker->node_id && peers_is_alive(broker, leader)) {
         forward(request, leader);
     } else {

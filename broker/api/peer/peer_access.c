@@ -5,9 +5,10 @@
 #include <assert.h>
 
 #include "broker/config/listeners.h"
+#include "broker/node.h"
+#include "broker/peer/directory.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 
 /* This node's entry in controller.quorum.voters, or null. */
 static const struct quorum_voter *static_voter(const struct broker *broker)
@@ -72,7 +73,7 @@ static bool holds_replica(const struct replicas *replicas, int32_t node)
 /* The metadata is not loaded yet, or a new voter may be the only one who can bring it. */
 static bool lacks_metadata(const struct broker *broker)
 {
-    int32_t controller = directory_get(&broker->directory, METADATA_GROUP_ID).leader;
+    int32_t controller = directory_get(broker->directory, METADATA_GROUP_ID).leader;
     return !atomic_load(&broker->serving) ||
            (broker->changes_voters && !peers_is_alive(broker, controller));
 }

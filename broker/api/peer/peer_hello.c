@@ -5,10 +5,12 @@
 #include "base/log.h"
 #include "broker/api/handlers.h"
 #include "broker/api/peer/peer_access.h"
+#include "broker/node.h"
+#include "broker/peer/liveness.h"
+#include "broker/peer/only_voter.h"
 #include "broker/request/request.h"
 #include "broker/peer/hello.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -71,7 +73,7 @@ static void let_in(struct request *request, const struct peer_hello_request *hel
                    struct peer_hello_response *response)
 {
     struct broker *broker = request->home->broker;
-    struct liveness_node *node = liveness_add(&broker->liveness, hello->node_id);
+    struct liveness_node *node = liveness_add(broker->liveness, hello->node_id);
     if (node == NULL) {
         response->error_code = KAFKA_POLICY_VIOLATION;
         response->error_message = VIEW_LITERAL("the cluster has too many nodes");
@@ -83,7 +85,7 @@ static void let_in(struct request *request, const struct peer_hello_request *hel
             &request->arena, "another process with node.id %d is connected", hello->node_id);
         return;
     }
-    liveness_is_controller(&broker->liveness, node, hello->controller_directory_id);
+    liveness_is_controller(broker->liveness, node, hello->controller_directory_id);
     uint32_t home = (uint32_t)hello->shard % (uint32_t)broker->shard_count;
     connection_becomes_peer(request->connection, node, &broker->shards[home]);
     const struct place place = place_of(hello->host, hello->port);

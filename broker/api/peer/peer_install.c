@@ -3,12 +3,12 @@
 #include <assert.h>
 
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/replica/reassignment/install.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/peer/liveness.h"
-#include "broker/server/broker.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "raft/members.h"

@@ -7,12 +7,12 @@
 
 #include "base/memory.h"
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/awaited.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
-#include "broker/server/broker.h"
 #include "messages/peer.h"
 
 struct told_leader {
@@ -48,7 +48,7 @@ static bool is_named(const struct leaders_leg *leg, uint64_t group)
 /* The others of its shard, as far as they are of this shard, are not led by it any more. */
 static void end_others(const struct shard *shard, struct leaders_leg *leg)
 {
-    struct directory *directory = &shard->broker->directory;
+    struct directory *directory = shard->broker->directory;
     if (leg->count > 0) {
         qsort(leg->told, leg->count, sizeof leg->told[0], by_group);
     }
@@ -67,7 +67,7 @@ static void arrived(struct shard *shard, struct mail *mail)
 {
     struct leaders_leg *leg = container_of(mail, struct leaders_leg, mail);
     assert(leg->leader != shard->broker->node_id);
-    struct directory *directory = &shard->broker->directory;
+    struct directory *directory = shard->broker->directory;
     for (size_t i = 0; i < leg->count; i++) {
         const struct told_leader *told = &leg->told[i];
         if (told->leads) {

@@ -8,11 +8,11 @@
 
 #include "base/memory.h"
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/frames.h"
 #include "broker/peer/liveness.h"
-#include "broker/server/broker.h"
 
 struct raft_item {
     uint64_t group;

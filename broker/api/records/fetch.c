@@ -14,12 +14,12 @@
 #include "base/planted.h"
 #include "broker/api/records/fetch_state.h"
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/recovery/unread.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 

@@ -1,14 +1,20 @@
 /* The answer to a Fetch: the response's fields from the structs, the batches spliced in behind them
  * from memory and files without being copied. */
 #include <assert.h>
+#include <inttypes.h>
+#include <string.h>
 #include <event2/buffer.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/api/records/fetch_state.h"
+#include "broker/replica/recovery/unread.h"
+#include "broker/replica/replicas.h"
 #include "broker/request/request.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/file_range.h"
+#include "io/file.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
 
@@ -41,12 +47,25 @@ static void add_file_bytes(struct evbuffer *out, const struct log_part *part)
     evbuffer_add_reference(out, copy, part->length_bytes, free_copy, copy);
 }
 
+/* The tag is the partition group, which handles it like any other failed read. */
+static void range_unreadable(const struct file_range_error *failure)
+{
+    struct shard *shard = failure->connection->shard;
+    if (replicas_may_log(shard->replicas, REPLICAS_LOG_UNREAD)) {
+        log_error("net", "%s cannot be read at byte %" PRIu64 " for %s: %s; the connection ends",
+                  file_path(failure->file), failure->position, failure->connection->address,
+                  failure->error == 0 ? "it ends there" : strerror(failure->error));
+    }
+    unread_tell(shard, failure->tag, failure->error == 0 ? STATUS_CORRUPT : STATUS_IO);
+}
+
 static void add_file_range(struct request *request, const struct log_part *part, uint64_t group)
 {
     if (file_descriptor(part->file) < 0) {
         add_file_bytes(request->connection->out, part);
     } else {
-        file_range_add(request->connection, part->file, part->position, part->length_bytes, group);
+        file_range_add(request->connection, part->file, part->position, part->length_bytes,
+                       range_unreadable, group);
     }
 }
 

@@ -4,12 +4,12 @@
 
 #include <assert.h>
 
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "messages/errors.h"
 
 #define RACK_AWARE_SELECTOR "org.apache.kafka.common.replica.RackAwareReplicaSelector"

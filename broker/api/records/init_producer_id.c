@@ -6,9 +6,9 @@
 
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
+#include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/controller/controller.h"
-#include "broker/server/broker.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/allocate_producer_ids.h"
 #include "messages/api_keys.h"

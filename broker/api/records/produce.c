@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "broker/node.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
@@ -18,7 +19,6 @@
 #include "broker/replica/batch_limit.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/produce.h"

@@ -7,9 +7,9 @@
 
 #include "base/arena.h"
 #include "base/buffer.h"
+#include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/net/connection.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -139,7 +139,7 @@ static void encode(const struct produce_forward *forward, struct buffer *out)
 static int32_t leader_of(const struct produce_forward *forward)
 {
     const struct broker *broker = forward->shard->broker;
-    int32_t leader = directory_get(&broker->directory, forward->group_id).leader;
+    int32_t leader = directory_get(broker->directory, forward->group_id).leader;
     return leader != broker->node_id && peers_is_alive(broker, leader) ? leader : -1;
 }
 

@@ -11,6 +11,7 @@
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/update_raft_voter.h"
+#include "storage/log_dir.h"
 
 enum { UPDATE_VERSION = 0, PATIENCE_MS = 1000, TRY_AGAIN_MS = 3000 };
 

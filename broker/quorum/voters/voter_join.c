@@ -13,6 +13,7 @@
 #include "messages/add_raft_voter.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
+#include "storage/log_dir.h"
 
 enum { ADD_VERSION = 1, ADD_MS = 5000, TRY_AGAIN_MS = 1000, HOST_NAME_BYTES = 256 };
 

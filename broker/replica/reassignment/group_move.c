@@ -9,10 +9,10 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "broker/metadata/cluster_image.h"
+#include "broker/node.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/group_members.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "messages/errors.h"
 
 enum {

@@ -17,11 +17,12 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/node.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "storage/checkpoint.h"
+#include "storage/log_dir.h"
 #include "storage/pending_deletions.h"
 
 struct steps {

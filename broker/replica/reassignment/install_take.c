@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/node.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/group_members.h"
@@ -19,12 +20,12 @@
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
 #include "protocol/records.h"
+#include "storage/log_dir.h"
 
 enum {
     READ_BYTES = 1024 * 1024,

@@ -8,8 +8,8 @@
 #include "broker/config/value.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/node.h"
 #include "broker/replica/replicas.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 
 enum {
@@ -74,7 +74,7 @@ static uint64_t rate_of(const struct group *group, int32_t partition, enum throt
 static _Atomic uint64_t *next_of(const struct group *group, enum throttle_side side)
 {
     assert(side < THROTTLE_SIDES);
-    return &group->shard->broker->throttle.next_ns[side];
+    return &group->shard->broker->throttle->next_ns[side];
 }
 
 uint64_t throttle_wait_ms(const struct group *group, int32_t partition, enum throttle_side side)

@@ -11,12 +11,13 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/node.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"
-#include "broker/server/broker.h"
 #include "storage/kept_records.h"
+#include "storage/log_dir.h"
 
 enum { RECORD_BYTES = 64 }; /* without its payload, in the ring */
 

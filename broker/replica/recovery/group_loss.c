@@ -14,17 +14,18 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/node.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
-#include "broker/server/broker.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer.h"
 #include "protocol/codec.h"
+#include "storage/log_dir.h"
 
 enum { ASK_MS = 1000, ANSWER_BYTES = 4096 };
 
@@ -54,7 +55,7 @@ static bool has_several_voters(const struct group *group)
  * caught up; a journal alone that was removed shows by holding nothing. */
 static bool has_lost(const struct broker *broker)
 {
-    return log_dir_is_incomplete(broker->log_dir) || broker->boot.groups == NULL;
+    return log_dir_is_incomplete(broker->log_dir) || broker->boot->groups == NULL;
 }
 
 /* Whoever finds the voters by asking does so in a cluster that is not new: the only voter can only

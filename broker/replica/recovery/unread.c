@@ -10,12 +10,12 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/node.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/topic_logs.h"
-#include "broker/server/broker.h"
 #include "io/clock.h"
 
 enum { HAND_OVER_EVERY_MS = 10 * 1000 };

@@ -488,7 +488,7 @@ static void check_in_sync(struct roll_call *call, const struct group *group,
     const struct partition_group *place = group_place(group);
     for (int n = 0; n < cluster.count && place != NULL; n++) {
         const struct broker *broker = cluster.nodes[n].broker;
-        uint64_t lag = broker == NULL ? 0 : directory_lag(&broker->directory, group->id);
+        uint64_t lag = broker == NULL ? 0 : directory_lag(broker->directory, group->id);
         for (int32_t i = 0; i < place->replica_count; i++) {
             if (lag_has(lag_of(lag, place), i)) {
                 miss(call, group, node, "a replica is told to lag");

@@ -123,6 +123,12 @@ void connection_answered(struct connection *connection)
     shard_defer(connection->shard, &connection->flush);
 }
 
+void connection_release_frame(struct connection *connection, struct frame_charge *charge)
+{
+    (void)connection;
+    (void)charge;
+}
+
 void connection_becomes_peer(struct connection *connection, struct liveness_node *node,
                              struct shard *home)
 {

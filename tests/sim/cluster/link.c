@@ -113,7 +113,7 @@ static void received(void *owner, const uint8_t *bytes, size_t length)
             hello_answered(link, (struct view){block->bytes, frame});
         } else {
             struct liveness_node *node =
-                liveness_add(&link->shard->broker->liveness, link->node);
+                liveness_add(link->shard->broker->liveness, link->node);
             liveness_heard(node, clock_monotonic_ms());
             peer_call_answered(link, slice_of(block, 0, frame));
         }

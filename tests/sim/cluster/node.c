@@ -176,7 +176,7 @@ static void writer_turn(void *context, uint64_t life)
     }
     enter(node);
     node->writer_has_work = false;
-    bool any = log_writer_run_once(node->broker->writer, clock_wall_ms());
+    bool any = log_writer_run_once(server_of(node->broker)->writer, clock_wall_ms());
     leave();
     if (any) {
         node->writer_has_work = true;
@@ -390,7 +390,7 @@ void node_start(struct sim_node *node)
     node->broker = broker_new(node->config, false);
     enum status status = broker_open(node->broker);
     if (node->admitted_bytes > 0) {
-        node->broker->admission.usual_bytes = node->admitted_bytes;
+        node->broker->admission->usual_bytes = node->admitted_bytes;
     }
     node->is_running = false;
     leave();

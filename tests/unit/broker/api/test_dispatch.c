@@ -11,10 +11,12 @@ START_TEST(every_service_is_found_by_its_key)
     const struct service *services = service_table(&count);
     ck_assert_uint_gt(count, 20);
     for (size_t i = 0; i < count; i++) {
-        ck_assert_ptr_eq(service_find(services[i].key), &services[i]);
-        ck_assert_ptr_nonnull(api_find(services[i].key));
-        ck_assert_int_eq(api_find(services[i].key)->first_advertised_version < 0,
-                         api_is_private(services[i].key) || !service_for_brokers(services[i].key));
+        int16_t key = services[i].key;
+        ck_assert(service_find(key) == &services[i] || service_find_inside(key) == &services[i]);
+        ck_assert_ptr_nonnull(api_find(key));
+        ck_assert_int_eq(api_find(key)->first_advertised_version < 0,
+                         api_is_private(key) || !service_for_brokers(key));
+        ck_assert(services[i].refuse == NULL || service_find_inside(key) != NULL);
         ck_assert(i == 0 || services[i - 1].key < services[i].key);
     }
 }

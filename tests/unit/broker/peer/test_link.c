@@ -23,7 +23,10 @@
 enum { SHARDS = 2, LIMIT_MS = 20000, SILENT_MS = 500 };
 
 struct node {
-    struct broker broker;
+    union {
+        struct server server;
+        struct broker broker; /* server.node */
+    };
     struct listener listener;
     struct acceptor *acceptor;
 };
@@ -46,17 +49,18 @@ static void listen_again(struct node *node)
 static struct node *open_node(int32_t id, const char *cluster_id)
 {
     struct node *node = calloc(1, sizeof *node);
+    server_wire(&node->server);
     struct broker *broker = &node->broker;
     broker->node_id = id;
     broker->cluster_id = cluster_id;
     broker->shard_count = SHARDS;
     broker->shards = calloc(SHARDS, sizeof *broker->shards);
-    broker->connection_limits.max_frame_bytes = 1 << 20;
-    broker->connection_limits.max_queued_bytes = 1 << 20;
-    liveness_init(&broker->liveness, SILENT_MS);
+    broker->connection_limits->max_frame_bytes = 1 << 20;
+    broker->connection_limits->max_queued_bytes = 1 << 20;
+    liveness_init(broker->liveness, SILENT_MS);
     broker->self.incarnation = random_uuid();
-    connection_register_init(&broker->connection_register, 1000, 1000);
-    broker->connection_quota.rate = INT32_MAX;
+    connection_register_init(broker->connection_register, 1000, 1000);
+    broker->connection_quota->rate = INT32_MAX;
     broker->resolver = resolver_new();
     for (int i = 0; i < SHARDS; i++) {
         struct shard *shard = &broker->shards[i];
@@ -134,8 +138,8 @@ static void free_node(struct node *node)
         fetch_sessions_free(broker->shards[i].sessions);
         free(broker->shards[i].sessions);
     }
-    connection_register_free(&broker->connection_register);
-    directory_free(&broker->directory);
+    connection_register_free(broker->connection_register);
+    directory_free(broker->directory);
     free(broker->shards);
     free(node);
 }
@@ -196,7 +200,7 @@ START_TEST(nodes_find_each_other)
     RUN_UNTIL(&world, is_up(world.nodes[0], 2) && is_up(world.nodes[1], 1));
     ck_assert(peers_is_alive(&world.nodes[0]->broker, 2));
     ck_assert(peers_is_alive(&world.nodes[1]->broker, 1));
-    ck_assert_uint_eq(world.nodes[0]->broker.connection_register.count, 0); /* no client */
+    ck_assert_uint_eq(world.nodes[0]->broker.connection_register->count, 0); /* no client */
     close_world(&world);
 }
 END_TEST
@@ -210,7 +214,7 @@ START_TEST(beats_keep_a_node_alive)
     ck_assert(peers_is_alive(&world.nodes[1]->broker, 1));
     /* Node 2 is not run any more: it falls silent, though its sockets are open. */
     until_ms = clock_monotonic_ms() + LIMIT_MS;
-    while (atomic_load(&liveness_find(&world.nodes[0]->broker.liveness, 2)->alive)) {
+    while (atomic_load(&liveness_find(world.nodes[0]->broker.liveness, 2)->alive)) {
         ck_assert(clock_monotonic_ms() < until_ms);
         run_node(world.nodes[0]);
         poll(NULL, 0, 1);
@@ -281,7 +285,7 @@ END_TEST
 
 static struct group_leader leader(const struct node *node, uint64_t group)
 {
-    return directory_get(&node->broker.directory, group);
+    return directory_get(node->broker.directory, group);
 }
 
 START_TEST(leaders_are_told)
@@ -292,7 +296,7 @@ START_TEST(leaders_are_told)
     RUN_UNTIL(&world, leader(world.nodes[1], 7).leader == 1);
     ck_assert_int_eq(leader(world.nodes[1], 7).epoch, 9);
     ck_assert_int_eq(leader(world.nodes[1], 5).leader, 1);
-    ck_assert_uint_eq(directory_lag(&world.nodes[1]->broker.directory, 7), (uint64_t)3 << 62);
+    ck_assert_uint_eq(directory_lag(world.nodes[1]->broker.directory, 7), (uint64_t)3 << 62);
     peers_tell_leader(&world.nodes[0]->broker.shards[1], 7, 8, 0); /* is known to be over */
     peers_tell_leader(&world.nodes[0]->broker.shards[1], 5, 4, 0);
     RUN_UNTIL(&world, leader(world.nodes[1], 5).epoch == 4);
@@ -469,7 +473,7 @@ static void goes_and_comes_back(struct world *world)
 START_TEST(what_is_not_said_on_a_new_link_is_over)
 {
     struct world world = open_linked_world();
-    struct directory *directory = &world.nodes[1]->broker.directory;
+    struct directory *directory = world.nodes[1]->broker.directory;
     directory_set_told(directory, 4, 1, 3, 0);
     directory_set_told(directory, 5, 1, 3, 0);
     directory_set_told(directory, 7, 3, 3, 0); /* another node leads this one */
@@ -509,7 +513,7 @@ static struct place place_at(const struct node *node)
 START_TEST(a_node_says_where_it_is)
 {
     struct world world = open_world("one", "one");
-    world.nodes[1]->broker.own_place = place_at(world.nodes[1]);
+    *world.nodes[1]->broker.own_place = place_at(world.nodes[1]);
     put(world.nodes[0], world.nodes[1], "nobody.invalid", 2);
     put(world.nodes[1], world.nodes[0], "127.0.0.1", 1);
     RUN_UNTIL(&world, is_up(world.nodes[0], 2));
@@ -522,7 +526,7 @@ START_TEST(a_node_that_nobody_recorded)
 {
     struct world world = open_world("one", "one");
     world.nodes[0]->broker.in_cluster = true;
-    world.nodes[1]->broker.own_place = place_at(world.nodes[1]);
+    *world.nodes[1]->broker.own_place = place_at(world.nodes[1]);
     put(world.nodes[1], world.nodes[0], "127.0.0.1", 1);
     RUN_UNTIL(&world, peers_link(&world.nodes[0]->broker.shards[0], 2) != NULL);
     RUN_UNTIL(&world, is_up(world.nodes[0], 2));
@@ -545,7 +549,7 @@ START_TEST(nodes_meet)
     for (int i = 0; i < 2; i++) {
         struct broker *broker = &world.nodes[i]->broker;
         const struct node *other = world.nodes[1 - i];
-        broker->meeting_places.list[broker->meeting_places.count++] = place_at(other);
+        broker->meeting_places->list[broker->meeting_places->count++] = place_at(other);
         put(world.nodes[i], other, "nobody.invalid", 9); /* another one than is met */
         put(world.nodes[i], other, "nobody.invalid", other->broker.node_id);
     }
@@ -597,7 +601,7 @@ START_TEST(a_link_is_served_by_the_shard_it_speaks_for)
 {
     struct world world = open_world("one", "one");
     int client = connect_client(world.nodes[0]); /* the links come in on the other shard */
-    RUN_UNTIL(&world, world.nodes[0]->broker.connection_register.count == 1);
+    RUN_UNTIL(&world, world.nodes[0]->broker.connection_register->count == 1);
     put(world.nodes[1], world.nodes[0], "127.0.0.1", 1);
     put(world.nodes[0], world.nodes[1], "127.0.0.1", 2);
     RUN_UNTIL(&world, is_up(world.nodes[0], 2) && is_up(world.nodes[1], 1));

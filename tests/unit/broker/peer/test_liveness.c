@@ -13,9 +13,11 @@ enum { SHARDS = 2, SILENT_MS = 500 };
 
 static struct broker *open_world(void)
 {
-    struct broker *broker = calloc(1, sizeof *broker);
+    struct server *server = calloc(1, sizeof *server);
+    struct broker *broker = &server->node;
+    server_wire(server);
     broker->node_id = 1;
-    liveness_init(&broker->liveness, SILENT_MS);
+    liveness_init(broker->liveness, SILENT_MS);
     broker->shard_count = SHARDS;
     broker->shards = calloc(SHARDS, sizeof *broker->shards);
     for (int i = 0; i < SHARDS; i++) {
@@ -45,27 +47,27 @@ static void close_world(struct broker *broker)
 {
     ck_assert_int_eq(told(broker), 0);
     free(broker->shards);
-    free(broker);
+    free(server_of(broker));
 }
 
 START_TEST(each_node_has_one_place)
 {
     struct broker *broker = open_world();
-    ck_assert_ptr_null(liveness_find(&broker->liveness, 0));
-    ck_assert_ptr_null(liveness_find(&broker->liveness, -1));
-    ck_assert_ptr_null(liveness_find(&broker->liveness, INT32_MAX));
-    struct liveness_node *zero = liveness_add(&broker->liveness, 0);
-    struct liveness_node *seven = liveness_add(&broker->liveness, 7);
-    ck_assert_ptr_eq(liveness_add(&broker->liveness, 0), zero);
-    ck_assert_ptr_eq(liveness_find(&broker->liveness, 7), seven);
+    ck_assert_ptr_null(liveness_find(broker->liveness, 0));
+    ck_assert_ptr_null(liveness_find(broker->liveness, -1));
+    ck_assert_ptr_null(liveness_find(broker->liveness, INT32_MAX));
+    struct liveness_node *zero = liveness_add(broker->liveness, 0);
+    struct liveness_node *seven = liveness_add(broker->liveness, 7);
+    ck_assert_ptr_eq(liveness_add(broker->liveness, 0), zero);
+    ck_assert_ptr_eq(liveness_find(broker->liveness, 7), seven);
     ck_assert_ptr_ne(zero, seven);
     ck_assert_int_eq(liveness_id(zero), 0);
     ck_assert_int_eq(liveness_id(seven), 7);
     for (int i = 2; i < LIVENESS_NODES; i++) {
-        ck_assert_ptr_nonnull(liveness_add(&broker->liveness, 1000 + i));
+        ck_assert_ptr_nonnull(liveness_add(broker->liveness, 1000 + i));
     }
-    ck_assert_ptr_null(liveness_add(&broker->liveness, 5000));
-    ck_assert_ptr_null(liveness_find(&broker->liveness, 5000));
+    ck_assert_ptr_null(liveness_add(broker->liveness, 5000));
+    ck_assert_ptr_null(liveness_find(broker->liveness, 5000));
     close_world(broker);
 }
 END_TEST
@@ -73,7 +75,7 @@ END_TEST
 START_TEST(silence_is_told_once)
 {
     struct broker *broker = open_world();
-    struct liveness_node *node = liveness_add(&broker->liveness, 2);
+    struct liveness_node *node = liveness_add(broker->liveness, 2);
     ck_assert(!liveness_is_alive(node, 1000));
     liveness_check(broker, 100000);
     ck_assert_int_eq(told(broker), 0); /* it was never there */
@@ -100,18 +102,18 @@ END_TEST
 START_TEST(gone_is_who_is_lost_for_long)
 {
     struct broker *broker = open_world();
-    struct liveness_node *node = liveness_add(&broker->liveness, 2);
+    struct liveness_node *node = liveness_add(broker->liveness, 2);
     int32_t gone[LIVENESS_NODES];
-    ck_assert_int_eq(liveness_gone(&broker->liveness, LIVENESS_GONE_MS + 1, gone), 1);
+    ck_assert_int_eq(liveness_gone(broker->liveness, LIVENESS_GONE_MS + 1, gone), 1);
     liveness_heard(node, 1000);
-    ck_assert_int_eq(liveness_gone(&broker->liveness, 100000, gone), 0); /* not seen to be lost */
+    ck_assert_int_eq(liveness_gone(broker->liveness, 100000, gone), 0); /* not seen to be lost */
     liveness_check(broker, 100000);
-    ck_assert_int_eq(liveness_gone(&broker->liveness, 1000 + LIVENESS_GONE_MS, gone), 0);
-    ck_assert_int_eq(liveness_gone(&broker->liveness, 1001 + LIVENESS_GONE_MS, gone), 1);
+    ck_assert_int_eq(liveness_gone(broker->liveness, 1000 + LIVENESS_GONE_MS, gone), 0);
+    ck_assert_int_eq(liveness_gone(broker->liveness, 1001 + LIVENESS_GONE_MS, gone), 1);
     ck_assert_int_eq(gone[0], 2);
     ck_assert_int_eq(told(broker), SHARDS);
     liveness_heard(node, 200000);
-    ck_assert_int_eq(liveness_gone(&broker->liveness, 200000, gone), 0);
+    ck_assert_int_eq(liveness_gone(broker->liveness, 200000, gone), 0);
     liveness_check(broker, 200000);
     ck_assert_int_eq(told(broker), SHARDS); /* those who rested without it wake */
     close_world(broker);
@@ -121,7 +123,7 @@ END_TEST
 START_TEST(the_last_connection_decides)
 {
     struct broker *broker = open_world();
-    struct liveness_node *node = liveness_add(&broker->liveness, 2);
+    struct liveness_node *node = liveness_add(broker->liveness, 2);
     struct uuid first = {.bytes = {1}};
     struct uuid second = {.bytes = {2}};
     ck_assert(liveness_join(broker, node, first, 10));
@@ -144,7 +146,7 @@ END_TEST
 START_TEST(controllers_are_known_for_a_while)
 {
     struct broker *broker = open_world();
-    struct liveness *liveness = &broker->liveness;
+    struct liveness *liveness = broker->liveness;
     struct uuid directory = {.bytes = {7}};
     int32_t nodes[LIVENESS_NODES];
     for (int32_t id = 2; id <= 3; id++) {
@@ -168,7 +170,7 @@ END_TEST
 START_TEST(two_processes_cannot_be_one_node)
 {
     struct broker *broker = open_world();
-    struct liveness_node *node = liveness_add(&broker->liveness, 2);
+    struct liveness_node *node = liveness_add(broker->liveness, 2);
     struct uuid first = {.bytes = {1}};
     struct uuid second = {.bytes = {2}};
     ck_assert(liveness_join(broker, node, first, 10));
@@ -186,7 +188,7 @@ END_TEST
 START_TEST(a_process_is_known_since_it_was_met)
 {
     struct broker *broker = open_world();
-    struct liveness_node *node = liveness_add(&broker->liveness, 2);
+    struct liveness_node *node = liveness_add(broker->liveness, 2);
     struct uuid first = {.bytes = {1}};
     struct uuid second = {.bytes = {2}};
     ck_assert_uint_eq(liveness_known_ms(node, 5), 0);
@@ -216,7 +218,7 @@ END_TEST
 START_TEST(another_process_of_a_node_means_that_it_was_lost)
 {
     struct broker *broker = open_world();
-    struct liveness_node *node = liveness_add(&broker->liveness, 2);
+    struct liveness_node *node = liveness_add(broker->liveness, 2);
     const struct uuid first = {{1}};
     const struct uuid second = {{2}};
     liveness_heard(node, 10);

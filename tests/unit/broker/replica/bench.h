@@ -11,7 +11,10 @@
 #include "tests/unit/runner.h"
 
 struct bench {
-    struct broker broker;
+    union {
+        struct server server;
+        struct broker broker; /* server.node */
+    };
     struct replicas replicas;
     struct shard shard;
     struct group group;
@@ -29,6 +32,7 @@ static inline struct bench *bench_new(size_t count)
 {
     struct raft_member members[] = {{1, RAFT_VOTER}, {2, RAFT_VOTER}, {3, RAFT_VOTER}};
     struct bench *bench = calloc(1, sizeof *bench);
+    server_wire(&bench->server);
     struct raft_config config = {
         .id = 1, .voted_for = RAFT_NO_NODE, .members = members, .member_count = count};
     bench->broker.node_id = 1;

@@ -23,7 +23,7 @@ static void hear(struct world *world, int32_t node)
 {
     struct broker *broker = world->shard->broker;
     uint64_t far_ms = clock_monotonic_ms() + 3600 * 1000; /* it does not fall silent by itself */
-    ck_assert(liveness_join(broker, liveness_add(&broker->liveness, node), (struct uuid){{1}},
+    ck_assert(liveness_join(broker, liveness_add(broker->liveness, node), (struct uuid){{1}},
                             far_ms));
 }
 
@@ -47,7 +47,7 @@ static struct world *world_new(void)
     list_init(&replicas->moving);
     list_init(&world->shard->after);
     elections_init(world->elections, MOST);
-    directory_add(&world->shard->broker->directory, 0);
+    directory_add(world->shard->broker->directory, 0);
     peers_open(world->shard);
     hear(world, 2);
     hear(world, 3);
@@ -62,7 +62,7 @@ static void world_free(struct world *world)
             elections_end(world->elections);
             ck_assert_int_eq(world->elections->running, 0);
             peers_close(world->shard);
-            directory_free(&world->shard->broker->directory);
+            directory_free(world->shard->broker->directory);
         }
         bench_free(world->benches[i]);
     }
@@ -182,9 +182,9 @@ START_TEST(who_cannot_win_or_must_not_wait_is_not_held)
     group->topic = NULL; /* the metadata log */
     ck_assert(!elections_hold(group));
     group->topic = &world->topic;
-    liveness_left(broker, liveness_add(&broker->liveness, 2));
+    liveness_left(broker, liveness_add(broker->liveness, 2));
     ck_assert(elections_hold(group));
-    liveness_left(broker, liveness_add(&broker->liveness, 3));
+    liveness_left(broker, liveness_add(broker->liveness, 3));
     ck_assert(!elections_hold(group));
     event(world, 3, RAFT_EVENT_CAMPAIGN);
     ck_assert_int_eq(asking(world), 124);

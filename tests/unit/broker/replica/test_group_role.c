@@ -10,12 +10,12 @@ static struct bench *follower;
 static void set_up(void)
 {
     follower = bench_new(3);
-    directory_add(&follower->broker.directory, 0);
+    directory_add(follower->broker.directory, 0);
 }
 
 static void tear_down(void)
 {
-    directory_free(&follower->broker.directory);
+    directory_free(follower->broker.directory);
     bench_free(follower);
 }
 
@@ -35,7 +35,7 @@ static void loses(void)
 
 static void is_told(int32_t leader, int32_t epoch)
 {
-    struct group_leader told = directory_get(&follower->broker.directory, 0);
+    struct group_leader told = directory_get(follower->broker.directory, 0);
     ck_assert_int_eq(told.leader, leader);
     ck_assert_int_eq(told.epoch, epoch);
 }
@@ -55,10 +55,10 @@ START_TEST(what_a_leader_said_itself_is_not_taken_back)
 {
     hears(1);
     loses();
-    directory_set_told(&follower->broker.directory, 0, 2, 1, 0);
+    directory_set_told(follower->broker.directory, 0, 2, 1, 0);
     group_tell_role(&follower->group); /* as when the group is closed here */
     is_told(2, 1);
-    directory_set_told(&follower->broker.directory, 0, 3, 4, 0);
+    directory_set_told(follower->broker.directory, 0, 3, 4, 0);
     group_tell_role(&follower->group);
     is_told(3, 4);
 }

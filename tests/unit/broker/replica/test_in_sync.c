@@ -36,7 +36,7 @@ uint64_t __wrap_clock_monotonic_ms(void)
 
 static void hear(struct world *world, int32_t node)
 {
-    struct liveness *liveness = &world->bench->broker.liveness;
+    struct liveness *liveness = world->bench->broker.liveness;
     uint64_t far_ms = clock_monotonic_ms() + 3600 * 1000; /* it does not fall silent by itself */
     ck_assert(liveness_join(&world->bench->broker, liveness_add(liveness, node),
                             (struct uuid){{1}}, far_ms));
@@ -58,7 +58,7 @@ static struct world *world_new(void)
     bench->replicas.cluster = &world->cluster;
     bench->replicas.lag_ms = LAG_MS;
     bench->group.topic = &world->topic;
-    directory_add(&bench->broker.directory, 0);
+    directory_add(bench->broker.directory, 0);
     peers_open(&bench->shard);
     hear(world, 2);
     hear(world, 3);
@@ -77,7 +77,7 @@ static void world_free(struct world *world)
     struct broker *broker = &world->bench->broker;
     in_sync_end(world->group);
     peers_close(&world->bench->shard);
-    directory_free(&broker->directory);
+    directory_free(broker->directory);
     bench_free(world->bench);
     free(world);
 }
@@ -98,7 +98,7 @@ static void has(struct world *world, int32_t node, uint64_t index)
 /* What the directory says of the nodes 2 and 3, a bit each. */
 static unsigned told(const struct world *world)
 {
-    uint64_t lag = lag_of(directory_lag(&world->bench->broker.directory, 0), &world->place);
+    uint64_t lag = lag_of(directory_lag(world->bench->broker.directory, 0), &world->place);
     return (unsigned)(lag_has(lag, 1) ? 2 : 0) + (lag_has(lag, 2) ? 1 : 0);
 }
 
@@ -196,7 +196,7 @@ START_TEST(who_is_lost_lags_until_it_is_back_with_everything)
     has(world, 2, 0);
     has(world, 3, 0);
     tick(world, 50);
-    liveness_left(broker, liveness_add(&broker->liveness, 3));
+    liveness_left(broker, liveness_add(broker->liveness, 3));
     bench_step(world->bench, (struct raft_event){.kind = RAFT_EVENT_PEER_LOST, .node = 3});
     in_sync_lost(world->group, 3);
     ck_assert_uint_eq(told(world), 1);
@@ -263,7 +263,7 @@ START_TEST(a_new_leader_goes_on_from_what_was_told)
 {
     struct world *world = world_new();
     struct broker *broker = &world->bench->broker;
-    directory_set_lag(&broker->directory, 0, lag_with(lag_untold(&world->place), 1, true));
+    directory_set_lag(broker->directory, 0, lag_with(lag_untold(&world->place), 1, true));
     lead(world);
     ck_assert_uint_eq(told(world), 2);
     ck_assert_int_eq(in_sync_count(world), 2);
@@ -283,7 +283,7 @@ START_TEST(who_is_fenced_or_silent_does_not_count)
     ck_assert_int_eq(in_sync_count(world), 2);
     ck_assert(!in_sync_is_online(&world->bench->shard, 2));
     ck_assert(in_sync_is_online(&world->bench->shard, 1));
-    liveness_left(broker, liveness_add(&broker->liveness, 3));
+    liveness_left(broker, liveness_add(broker->liveness, 3));
     ck_assert_int_eq(in_sync_count(world), 1);
     ck_assert_uint_eq(told(world), 0); /* everybody sees that by himself */
     world_free(world);
@@ -309,13 +309,13 @@ START_TEST(a_newcomer_lags_and_the_others_stay_what_they_were)
     has(world, 2, 0);
     tick(world, IN_SYNC_AWAIT_MS);
     ck_assert_uint_eq(told(world), 1);
-    uint64_t before = directory_lag(&world->bench->broker.directory, 0);
+    uint64_t before = directory_lag(world->bench->broker.directory, 0);
     begin_move(world);
     /* Told of the list before: nobody knows of the newcomer yet. */
     ck_assert(lag_has(lag_of(before, &world->place), 0));
     ck_assert(!lag_has(lag_of(before, &world->place), 2));
     in_sync_replicas_changed(world->group);
-    uint64_t after = directory_lag(&world->bench->broker.directory, 0);
+    uint64_t after = directory_lag(world->bench->broker.directory, 0);
     ck_assert_uint_eq(lag_of(after, &world->place), after);
     for (int32_t place = 0; place < 4; place++) {
         ck_assert(lag_has(after, place) == (place == 0 || place == 2));

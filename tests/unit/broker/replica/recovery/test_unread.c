@@ -13,7 +13,10 @@ enum { GROUP = 7 };
 
 /* A group of three members that was there before; the journal has one late entry of it. */
 struct world {
-    struct broker broker;
+    union {
+        struct server server;
+        struct broker broker; /* server.node */
+    };
     struct replicas replicas;
     struct shard shard;
     struct topic_image topic;
@@ -48,6 +51,7 @@ static struct world *open_world(void)
 {
     const struct raft_member members[] = {{1, RAFT_VOTER}, {2, RAFT_VOTER}, {3, RAFT_VOTER}};
     struct world *world = calloc(1, sizeof *world);
+    server_wire(&world->server);
     struct block *block = block_copy(VIEW_LITERAL("payload"));
     boot_replay(&world->boot, &(struct journal_record){.kind = JOURNAL_ENTRY,
                                                        .group = GROUP,

@@ -1,0 +1,56 @@
+/* Frames become requests, a fetch session migrates with its connection, and traffic from another
+ * node feeds its liveness. */
+#include "broker/api/connection_handler.h"
+
+#include <assert.h>
+
+#include "broker/api/records/fetch_session.h"
+#include "broker/peer/liveness.h"
+#include "broker/request/request.h"
+#include "broker/request/request_order.h"
+
+static void frame_received(struct connection *connection, struct block *frame, size_t length,
+                           struct frame_charge charge)
+{
+    struct request *request = request_new(connection, frame, length);
+    request->charge = charge;
+    requests_add(connection, request);
+}
+
+static void closed(struct connection *connection)
+{
+    assert(connection->closed);
+    if (connection->peer != NULL) {
+        liveness_left(connection->shard->broker, connection->peer);
+    }
+    requests_forget(connection);
+    requests_cancel(connection);
+}
+
+static void leaving(struct connection *connection)
+{
+    assert(connection->session == NULL && connection->request_count == 0);
+    if (connection->session_id != FETCH_SESSION_NONE) {
+        connection->session =
+            fetch_session_take(connection->shard->sessions, connection->session_id);
+    }
+}
+
+static void arrived(struct connection *connection)
+{
+    if (connection->session != NULL) {
+        fetch_session_put(connection->shard->sessions, connection->session);
+        connection->session = NULL;
+    }
+}
+
+const struct connection_handler kafka_connection_handler = {
+    .frame_received = frame_received,
+    .begin_requests = requests_begin,
+    .write_responses = requests_write_responses,
+    .closed = closed,
+    .leaving = leaving,
+    .arrived = arrived,
+    .peer_heard = liveness_heard,
+    .peer_silent_ms = liveness_silent_ms,
+};

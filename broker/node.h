@@ -1,0 +1,93 @@
+/* The state that all layers of a node share: identity, configuration, shards and lifecycle flags.
+ *
+ * Every other part is a pointer to a forward-declared struct, so a file includes the headers of the
+ * parts that it uses. server/ owns the parts and sets the callbacks through which a layer reaches
+ * those above it. A field is set before the shards run and constant afterwards, or is thread-safe.
+ */
+#ifndef OTTLA_BROKER_NODE_H
+#define OTTLA_BROKER_NODE_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/arena.h"
+#include "base/uuid.h"
+#include "broker/config/config.h"
+#include "broker/config/listeners.h"
+#include "broker/metadata/cluster_image.h"
+
+enum { SHARDS_MAX = 64 };
+
+struct broker {
+    /* Identity and configuration */
+    const struct config *config;
+    struct arena arena; /* for values derived from the configuration */
+    bool threaded;      /* false: a simulator runs the work of the threads */
+    int32_t node_id;
+    const char *cluster_id;
+    const char *rack;                 /* null: none */
+    char *data_path;                  /* the one directory of log.dirs that is used */
+    struct uuid controller_directory; /* the directory id on a controller; else zero */
+    struct cluster_broker self;       /* this process as it registers, with the bound ports */
+    struct listeners listeners;
+
+    /* The controller quorum at startup; see cluster_voters for the current one */
+    struct quorum_voter *voters;
+    int voter_count;
+    struct quorum_voter *first_voters; /* of an empty metadata log */
+    int first_voter_count;
+    bool in_cluster;     /* false: single-node mode */
+    bool changes_voters; /* a dynamic quorum (controller.quorum.bootstrap.servers) */
+
+    struct shard *shards;
+    int shard_count;
+
+    /* Lifecycle */
+    atomic_bool serving; /* client requests run; before that they are parked */
+    atomic_bool stopping;
+    atomic_bool closing;           /* leadership is transferred: no partition group opens or ends */
+    atomic_int handing_over;       /* shards that still transfer leadership at shutdown */
+    atomic_bool is_joined;         /* another node contacted this one in single-node mode */
+    atomic_bool keeps_metadata;    /* the local metadata log is not empty (PeerHello) */
+    atomic_int groups_catching_up; /* recovering replicas */
+    _Atomic int storage_failure;   /* enum status of the first failure; 0: none */
+    atomic_bool metadata_is_unread; /* that failure was a read of the metadata log */
+    uint64_t groups_before; /* partition groups below this id predate this process's registration */
+
+    /* storage/ */
+    struct log_dir *log_dir;
+    struct journal *journal;
+
+    /* net/ */
+    struct connection_limits *connection_limits;
+    struct connection_register *connection_register;
+    struct connection_quota *connection_quota;
+    const struct connection_handler *connection_handler;
+
+    /* peer/ */
+    struct liveness *liveness;
+    struct resolver *resolver;             /* null in single-node mode */
+    struct place *own_place;               /* port 0: not advertised in PeerHello */
+    struct meeting_places *meeting_places; /* the bootstrap servers */
+    struct only_voter *only_voter;
+    struct directory *directory;
+    const struct peer_listener *peer_listener;
+
+    /* replica/ */
+    struct boot *boot;
+    struct admission *admission;
+    struct throttle *throttle;
+
+    /* request/ */
+    const struct request_dispatcher *dispatcher;
+
+    /* quorum/; all on shard 0 */
+    struct metadata_log *metadata;
+    struct registration *registration; /* null in single-node mode and on a controller-only node */
+    struct departure *departure;       /* null except during a controlled shutdown */
+    void (*opened)(struct broker *broker); /* every partition group found at startup is open */
+    void (*ready)(struct broker *broker);  /* the broker is registered and may serve clients */
+};
+
+#endif

@@ -1,0 +1,71 @@
+/* Connects the layers: points the node at the parts that the server owns, and gives each layer the
+ * callbacks through which it reaches those above it. */
+#include <assert.h>
+
+#include "broker/api/connection_handler.h"
+#include "broker/api/dispatch.h"
+#include "broker/config/topic_name.h"
+#include "broker/coordinator/offsets_group.h"
+#include "broker/quorum/metadata_log.h"
+#include "broker/replica/replicas.h"
+#include "broker/server/broker.h"
+
+/* Before its replicas are open and after they are closed, a shard has none to notify. */
+static void node_lost(struct shard *shard, int32_t node)
+{
+    if (shard->replicas != NULL) {
+        replicas_peer_lost(shard->replicas, node);
+    }
+}
+
+static void node_back(struct shard *shard, int32_t node)
+{
+    if (shard->replicas != NULL) {
+        replicas_peer_back(shard->replicas, node);
+    }
+}
+
+static void each_led(struct shard *shard,
+                     void (*each)(void *context, uint64_t group_id, int32_t epoch, uint64_t lag),
+                     void *context)
+{
+    assert(shard->replicas != NULL);
+    replicas_each_led(shard->replicas, each, context);
+}
+
+static const struct peer_listener replica_listener = {node_lost, node_back, each_led};
+
+/* The state machines of the internal topics. */
+static const struct topic_machine machines[] = {
+    {.topic = TOPIC_CONSUMER_OFFSETS,
+     .open = offsets_groups_open,
+     .close = offsets_groups_close,
+     .prepare = offsets_group_prepare,
+     .topic_deleted = offsets_groups_topic_deleted},
+};
+
+const struct replicas_listener server_replicas_listener = {
+    .machines = machines,
+    .machine_count = sizeof machines / sizeof *machines,
+    .groups_started = metadata_log_groups_started,
+};
+
+void server_wire(struct server *server)
+{
+    struct broker *node = &server->node;
+    assert(node->liveness == NULL);
+    node->connection_limits = &server->connection_limits;
+    node->connection_register = &server->connection_register;
+    node->connection_quota = &server->connection_quota;
+    node->connection_handler = &kafka_connection_handler;
+    node->liveness = &server->liveness;
+    node->own_place = &server->own_place;
+    node->meeting_places = &server->meeting_places;
+    node->only_voter = &server->only_voter;
+    node->directory = &server->directory;
+    node->peer_listener = &replica_listener;
+    node->boot = &server->boot;
+    node->admission = &server->admission;
+    node->throttle = &server->throttle;
+    node->dispatcher = &api_dispatcher;
+}

@@ -1,0 +1,81 @@
+"""The rules on the layers inside broker/. Each takes the tree and yields (path, line, message)."""
+
+import collections
+import posixpath
+import re
+from collections.abc import Iterator
+
+from tree import Source
+
+Tree = dict[str, Source]
+Violation = tuple[str, int, str]
+
+# Lowest first. A file may include its own layer and those before it. A sub-folder belongs to
+# the layer of its parent unless it is listed.
+LAYERS = (
+    "broker/config/",
+    "broker/metadata/",
+    "broker/controller/",
+    "broker/coordinator/group/",
+    "broker/node.h",
+    "broker/net/",
+    "broker/peer/",
+    "broker/replica/",
+    "broker/coordinator/",
+    "broker/request/",
+    "broker/quorum/",
+    "broker/api/",
+    "broker/server/",
+    "cli/",
+)
+GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
+MOST_FILES_IN_FOLDER = 40
+# Lower this when a planted bug becomes a patch. Never raise it.
+MOST_PLANTED_USES = 101
+
+
+def layer_of(path: str) -> int | None:
+    """The position in LAYERS of the longest prefix of the path."""
+    prefixes = [layer for layer in LAYERS if path.startswith(layer)]
+    return LAYERS.index(max(prefixes, key=len)) if prefixes else None
+
+
+def layer_order(tree: Tree) -> Iterator[Violation]:
+    """No file of broker/ or cli/ includes a layer above its own."""
+    for source in tree.values():
+        if not source.is_c or source.folder not in ("broker", "cli"):
+            continue
+        own = layer_of(source.path)
+        if own is None:
+            yield source.path, 1, "is in no layer: add its folder to LAYERS in tests/tidy/layers.py"
+            continue
+        for number, path in source.includes():
+            if not path.startswith(("broker/", "cli/")) or path in GENERATED_OUTSIDE_LAYERS:
+                continue
+            other = layer_of(path)
+            if other is None or other > own:
+                yield source.path, number, f"{LAYERS[own]} must not include {path}"
+
+
+def folder_sizes(tree: Tree) -> Iterator[Violation]:
+    """A folder of broker/ or cli/ stays small enough to read as a list."""
+    sizes = collections.Counter(
+        posixpath.dirname(source.path)
+        for source in tree.values()
+        if source.folder in ("broker", "cli")
+    )
+    for folder, size in sorted(sizes.items()):
+        if size > MOST_FILES_IN_FOLDER:
+            yield folder, 0, f"{size} files, at most {MOST_FILES_IN_FOLDER}"
+
+
+def planted_bugs(tree: Tree) -> Iterator[Violation]:
+    """Product code gets no new planted bug."""
+    uses = sum(
+        len(re.findall(r"\bplanted\(", source.code))
+        for source in tree.values()
+        if source.is_product and source.folder != "base"
+    )
+    if uses > MOST_PLANTED_USES:
+        message = "write a new one as a patch, as in tests/sim/raft/mutate.py"
+        yield "(product)", 0, f"{uses} planted bugs, at most {MOST_PLANTED_USES}: {message}"
