@@ -163,7 +163,7 @@ START_TEST(mistakes)
     want("retention.ms", CONFIG_OPERATION_SET, "5");
     refused(KAFKA_UNKNOWN_TOPIC_OR_PARTITION, "There is no topic 'nope'");
     fresh_request("");
-    refused(KAFKA_INVALID_TOPIC_EXCEPTION, "Invalid topic name: it is empty");
+    refused(KAFKA_INVALID_REQUEST, "Topics have no default resource: name a topic");
     fresh_request("");
     resources[0].resource_type = CONFIG_RESOURCE_GROUP;
     refused(KAFKA_INVALID_REQUEST, "Resources of type 32 cannot be changed while the broker runs");
