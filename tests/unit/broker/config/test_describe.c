@@ -167,12 +167,11 @@ START_TEST(every_broker_key_is_as_in_kafka)
 {
     int own = 0;
     for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
-        own += config_keys[i].documentation != NULL &&
-               (strncmp(config_keys[i].name, "ottla.", 6) == 0 ||
-                strncmp(config_keys[i].name, "journal.", 8) == 0 ||
-                strcmp(config_keys[i].name, "cluster.id") == 0 ||
-                strcmp(config_keys[i].name, "flush.policy") == 0 ||
-                strcmp(config_keys[i].name, "checkpoint.interval.ms") == 0);
+        own += strncmp(config_keys[i].name, "ottla.", 6) == 0 ||
+               strncmp(config_keys[i].name, "journal.", 8) == 0 ||
+               strcmp(config_keys[i].name, "cluster.id") == 0 ||
+               strcmp(config_keys[i].name, "flush.policy") == 0 ||
+               strcmp(config_keys[i].name, "checkpoint.interval.ms") == 0;
     }
     ck_assert_int_gt(own, 0);
     resource_is_kafkas(CONFIG_RESOURCE_BROKER, "broker", "1", own);

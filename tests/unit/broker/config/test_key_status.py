@@ -32,7 +32,8 @@ def read_keys(root, rows):
     """The enum names of the keys whose value reaches code that acts on it."""
     code = {
         path: re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
-        for path in (root / "broker").rglob("*.c")
+        for folder in ("broker", "cli")
+        for path in (root / folder).rglob("*.c")
         if path.name not in NOT_READERS
     }
     resolver = code.pop(root / "broker/config/topic_config.c")
