@@ -19,6 +19,7 @@
 #include "io/random.h"
 #include "protocol/api_table.h"
 #include "protocol/records.h"
+#include "storage/log_prefetch.h"
 
 enum { RECORD_BYTES = 24 }; /* the max overhead of a record in a coordinator's batch */
 enum { LOAD_STEP_BYTES = 256 * 1024, LONGEST_WAIT_MS = 1000, CLOCK_JUMP_MS = 500 };
@@ -39,6 +40,7 @@ struct offsets_partition {
     struct coordinator *coordinator;
     struct log_reader reader;        /* while loading */
     struct shard_task load;
+    struct log_prefetch prefetch;    /* of the load step that missed the page cache */
     struct shard_timer again;        /* while it could not be read */
     enum coordinator_state state;
     enum cut_state cut;
@@ -412,10 +414,21 @@ static void replay(void *context, const struct batch_header *header, const struc
     coordinator_replay(owner->coordinator, record->key, record->value);
 }
 
+static void range_loaded(struct log_prefetch *prefetch)
+{
+    struct offsets_partition *owner = container_of(prefetch, struct offsets_partition, prefetch);
+    assert(owner->state == COORDINATOR_LOADING);
+    shard_background(owner->shard, &owner->load);
+}
+
 static void load_step(struct shard_task *task)
 {
     struct offsets_partition *owner = container_of(task, struct offsets_partition, load);
+    log_prefetch_begin(&owner->prefetch, owner->shard->replicas->logs, range_loaded);
     enum status status = log_reader_step(&owner->reader, LOAD_STEP_BYTES);
+    if (log_prefetch_submit(&owner->prefetch)) {
+        return;
+    }
     if (status == STATUS_OK) {
         shard_background(owner->shard, &owner->load); /* others have their turn in between */
     } else {
@@ -449,6 +462,9 @@ static void end(struct offsets_partition *owner)
     }
     if (owner->state == COORDINATOR_LOADING) {
         log_reader_free(&owner->reader);
+        log_prefetch_cancel(&owner->prefetch);
+    }
+    if (list_contains(&owner->load.link)) {
         list_remove(&owner->load.link);
     }
     if (owner->coordinator != NULL) {

@@ -12,6 +12,7 @@
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "raft/members.h"
+#include "storage/log_prefetch.h"
 
 enum { READ_BYTES_MAX = 8 * 1024 * 1024 };
 
@@ -121,35 +122,56 @@ static int16_t read_held(struct group *group, const struct peer_read_request *wi
     return error;
 }
 
-static void read_arrived(struct shard *shard, struct mail *mail)
+struct read_state {
+    struct log_prefetch prefetch;
+    struct request *request;
+    struct shard *shard;
+    int32_t sender;
+};
+
+/* Runs again after each miss of the page cache. */
+static void try_read(struct log_prefetch *prefetch)
 {
-    struct request *request = request_of_mail(mail);
+    const struct read_state *state = container_of(prefetch, struct read_state, prefetch);
+    struct request *request = state->request;
+    struct shard *shard = state->shard;
     const struct peer_read_request *wire = request->message;
     struct peer_read_response response = peer_read_response_default;
     struct group *group = replicas_group(shard->replicas, (uint64_t)wire->group);
     struct buffer batches = {0};
     size_t most = wire->max_bytes < 1 ? 1 : (size_t)wire->max_bytes;
     most = most > READ_BYTES_MAX ? READ_BYTES_MAX : most;
-    const int32_t *sender = request->state;
+    log_prefetch_begin(prefetch, shard->replicas->logs, try_read);
     if (group == NULL || wire->partition_index < 0) {
         response.error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
-    } else if (!replicas_knows_sender(shard->replicas, group, *sender)) {
+    } else if (!replicas_knows_sender(shard->replicas, group, state->sender)) {
         response.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
     } else {
         response.error_code = read_held(group, wire, most, &response.wait_ms, &batches);
     }
     response.batches = buffer_view(&batches);
-    request_answer(request, shard, &response);
+    if (!log_prefetch_submit(prefetch)) {
+        request_answer(request, shard, &response);
+    }
     buffer_free(&batches);
+}
+
+static void read_arrived(struct shard *shard, struct mail *mail)
+{
+    struct read_state *state = request_of_mail(mail)->state;
+    assert(shard == state->shard);
+    (void)shard;
+    try_read(&state->prefetch);
 }
 
 void peer_read_handle(struct request *request)
 {
     const struct peer_read_request *wire = request->message;
-    int32_t *sender = request_take(request, 1, sizeof *sender);
     assert(request->connection->peer != NULL);
-    *sender = liveness_id(request->connection->peer);
-    request->state = sender;
-    request_send(request, broker_shard_of(request->home->broker, (uint64_t)wire->group),
-                 read_arrived);
+    struct read_state *state = request_take(request, 1, sizeof *state);
+    state->sender = liveness_id(request->connection->peer);
+    state->request = request;
+    state->shard = broker_shard_of(request->home->broker, (uint64_t)wire->group);
+    request->state = state;
+    request_send(request, state->shard, read_arrived);
 }
