@@ -171,12 +171,12 @@ def cell(text):
 
 
 def supported_table(keys):
-    print("| key | type | default | allowed | change | description |")
+    print("| key | type | default | valid values | update mode | description |")
     print("|---|---|---|---|---|---|")
     for key in keys:
         about = [key["doc"]] if key["doc"] else ["For tests."]
         if key["broker_synonyms"] != "-":
-            about.append("From " + ", ".join(
+            about.append("Defaults to " + ", ".join(
                 f"`{word}`" for word in key["broker_synonyms"].split(",")) + ".")
         words = [f"`{key['name']}`", key["type"], f"`{key['default']}`",
                  key["check"][5] or "", key["update"], " ".join(about)]
@@ -203,10 +203,13 @@ def docs(keys):
 DOCS_HEAD = """\
 # Configuration
 
-`generate_keys.py docs` generates this page from `broker/config/keys.tsv`; a test compares them.
+Ottla takes Kafka's keys and values. Without any setting it runs as a single node that listens for
+`PLAINTEXT` on port 9092 and keeps its data in `./data`. Its own keys are `ottla.*`, `journal.*`,
+`checkpoint.interval.ms`, `flush.policy` and `cluster.id`.
 
-Nothing has to be configured: without any setting Ottla is one node that listens for `PLAINTEXT` on
-port 9092 and keeps its data in `./data`. The keys and values are Kafka's.
+Key lists: [broker](#supported-broker-keys), [topic](#supported-topic-keys),
+[rejected](#rejected-broker-keys), [ignored](#ignored-broker-keys). This page is generated from
+`broker/config/keys.tsv` by `broker/config/generate_keys.py`.
 
 ## Sources
 
@@ -263,11 +266,10 @@ ignored because they apply only to SSL and SASL listeners, and such a listener s
 
 ## Dynamic changes
 
-The column `change` gives Kafka's update mode. Keys marked `cluster-wide` can be changed while
-brokers run, for one broker or for all, and so can `cordoned.log.dirs` for one broker. Topic keys
-take effect at once. All other keys are read at startup. `max.connections` and
-`max.connections.per.ip` cannot be set below 10 dynamically, because a tool needs some connections
-to undo that."""
+Keys with the update mode `cluster-wide` can be changed while brokers run, for one broker or for
+all, and so can `cordoned.log.dirs` for one broker. Topic keys take effect at once. All other keys
+are read at startup. `max.connections` and `max.connections.per.ip` cannot be set below 10
+dynamically, because a tool needs some connections to undo that."""
 
 
 def main():
