@@ -13,7 +13,7 @@
  * files and of headers of old batches are small reads on that thread; storage/log_prefetch.h makes
  * them, and the file range that is returned, non-blocking.
  *
- * Damage (storage rules of docs/internals/architecture.md): at open the log is checked from the
+ * Damage (storage rules of docs/internals/storage.md): at open the log is checked from the
  * recovery
  * point on. What is not whole above it was never synced and is cut: the journal has it. What is not
  * whole below it, or without a recovery point before something that is whole, is damage: the log is
