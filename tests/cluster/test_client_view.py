@@ -16,6 +16,7 @@ import wire  # noqa: E402
 from client import NONE, PRODUCE, batch, produce_body, read_produce, wait_for  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from faulty import Faulty  # noqa: E402
+from relay import Relay  # noqa: E402
 
 OUT_OF_RANGE, UNKNOWN_TOPIC, NOT_LEADER, NOT_COORDINATOR = 1, 3, 6, 16
 TIMED_OUT, COORDINATOR_NOT_AVAILABLE, TOO_FEW, TOO_FEW_AFTER_APPEND = 7, 15, 19, 20
@@ -421,25 +422,31 @@ def wait_unled(cluster, node):
              lambda: cluster.partition(node, "t", 0)["leaderId"] == -1)
 
 
-def refuses(cluster, node):
-    try:
-        cluster.connect(node, 1.0).close()
-        return False
-    except OSError:
-        return True
+def relayed_cluster(relays):
+    """A cluster whose nodes reach each node's controller listener through relays[node]."""
+    voters = ",".join("%d@127.0.0.1:%d" % (node, relay.port) for node, relay in relays.items())
+    cluster = Cluster(len(relays), {"controller.quorum.voters": voters})
+    for node, relay in relays.items():
+        relay.target_port = int(cluster[node].overrides["listeners"].rpartition(":")[2])
+    return cluster
 
 
 def test_who_leads_no_more_is_told_by_nobody_who_was_away_then():
     """What its link brings when it is made again is all that the other node leads."""
-    with Cluster(3) as cluster:
+    with ExitStack() as stack:
+        relays = {node: stack.enter_context(Relay()) for node in (1, 2, 3)}
+        cluster = stack.enter_context(relayed_cluster(relays))
         leader, follower, away = led_by_one_of_two(cluster)
         cluster.create_topic("alone", 9, 1)
         led = [p for p in range(9) if cluster.leader("alone", p) == leader]
         cluster.pause(away)
-        wait_for("no connections to the one that is away", lambda: refuses(cluster, away))
+        relays[away].cut()
+        accepted = relays[away].accepted
         cluster.kill(follower)
         wait_unled(cluster, leader)
         cluster.resume(away)
+        relays[away].mend()
+        wait_for("a new link to the node", lambda: relays[away].accepted > accepted)
         wait_for("it hears the leader, and what else that one leads", lambda: led and all(
             cluster.partition(away, "alone", p)["leaderId"] == leader for p in led))
         wait_unled(cluster, away)

@@ -1,0 +1,65 @@
+"""A TCP relay on loopback whose connections a test can break."""
+
+import contextlib
+import socket
+import threading
+
+
+class Relay:
+    """Forwards connections from its own `port` to `target_port`, which may be set later."""
+
+    def __init__(self):
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.port = self.listener.getsockname()[1]
+        self.target_port = None
+        self.accepted = 0
+        self.is_cut = False
+        self.sockets = []
+        self.lock = threading.Lock()
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                self.forward(self.listener.accept()[0])
+
+    def forward(self, near):
+        with self.lock:
+            far = socket.socket()
+            if self.is_cut or far.connect_ex(("127.0.0.1", self.target_port)) != 0:
+                near.close()
+                far.close()
+                return
+            self.accepted += 1
+            self.sockets += [near, far]
+            for source, sink in ((near, far), (far, near)):
+                sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                threading.Thread(target=self.copy, args=(source, sink), daemon=True).start()
+
+    @staticmethod
+    def copy(source, sink):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                sink.sendall(data)
+        with contextlib.suppress(OSError):
+            sink.shutdown(socket.SHUT_RDWR)
+
+    def cut(self):
+        """Breaks all connections, and closes new ones until mend()."""
+        with self.lock:
+            self.is_cut = True
+            for one in self.sockets:
+                with contextlib.suppress(OSError):
+                    one.shutdown(socket.SHUT_RDWR)
+
+    def mend(self):
+        self.is_cut = False
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, error, trace):
+        self.cut()
+        self.listener.shutdown(socket.SHUT_RDWR)
+        for one in (self.listener, *self.sockets):
+            one.close()
