@@ -201,8 +201,13 @@ def test_nodes_stop_within_two_seconds():
 
 
 def test_configuration_that_cannot_work_ends_the_start():
-    voters = "1@127.0.0.1:%d,2@127.0.0.1:%d" % (free_port(), free_port())
-    ends_at_start({"controller.quorum.voters": voters}, "cluster.id is not set")
+    own = free_port()
+    voters = "1@127.0.0.1:%d,2@127.0.0.1:%d" % (own, free_port())
+    listeners = "PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d" % (free_port(), own)
+    ends_at_start({"controller.quorum.voters": voters, "listeners": listeners},
+                  "cluster.id is not set")
+    ends_at_start({"controller.quorum.voters": voters, "cluster.id": "one"},
+                  "listeners has none of controller.listener.names")
     ends_at_start({"controller.quorum.voters": voters, "cluster.id": "one", "node.id": 3},
                   "does not name this node")
     ends_at_start({"controller.quorum.voters": voters, "cluster.id": "one",

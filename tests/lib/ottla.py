@@ -128,7 +128,9 @@ class Broker:
         self.data_dir = data_dir or os.path.join(self.own_dir, "data")
         log_dir = os.environ.get("OTTLA_LOG_DIR") or self.own_dir
         os.makedirs(log_dir, exist_ok=True)
-        self.log_path = os.path.join(log_dir, "%s-%d.log" % (name, self.port))
+        # An earlier broker of the run may have had the same name and port.
+        unique = os.path.basename(self.own_dir)[len("ottla-test-"):]
+        self.log_path = os.path.join(log_dir, "%s-%d-%s.log" % (name, self.port, unique))
         self.process = None
         self.failed = False
 
