@@ -106,7 +106,7 @@ static struct refusal check_effect(struct arena *arena, const struct INCREMENTAL
         }
         if (key == CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES && names_a_host(config->value)) {
             return (struct refusal){
-                KAFKA_INVALID_CONFIG,
+                KAFKA_INVALID_REQUEST,
                 VIEW_LITERAL("A dynamic max.connections.per.ip.overrides takes IP addresses; host "
                              "names are resolved only at startup")};
         }
