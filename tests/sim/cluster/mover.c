@@ -149,6 +149,7 @@ static void grown(void *owner, const void *message)
     int16_t error = response == NULL ? KAFKA_NONE : response->results[0].error_code;
     /* There are as many: an earlier try was done. Or more would move. */
     bool refused = error == KAFKA_INVALID_PARTITIONS || error == KAFKA_REASSIGNMENT_IN_PROGRESS;
+    refused |= error == KAFKA_INVALID_REPLICATION_FACTOR; /* every broker is shutting down */
     error = refused ? KAFKA_NONE : error;
     end_turn(client, &error, "CreatePartitions");
 }
