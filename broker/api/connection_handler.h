@@ -1,4 +1,4 @@
-/* What the broker does with the events of a connection: the one user of net/connection.h. */
+/* The broker's handler for connection events: the one user of net/connection.h. */
 #ifndef OTTLA_BROKER_API_CONNECTION_HANDLER_H
 #define OTTLA_BROKER_API_CONNECTION_HANDLER_H
 

@@ -1,4 +1,4 @@
-/* What happens to settings that have no effect: a rejected key stops the start, and ignored keys
+/* The handling of settings that have no effect: a rejected key stops the start, and ignored keys
  * are listed in the log. The status of each key is a column of keys.tsv. */
 #ifndef OTTLA_BROKER_CONFIG_KEY_STATUS_H
 #define OTTLA_BROKER_CONFIG_KEY_STATUS_H

@@ -31,7 +31,7 @@ enum frame_pool {
 
 enum { FRAME_EXEMPT_BYTES = 4 * 1024, FRAME_SMALL_BYTES = 64 * 1024 };
 
-/* What one frame holds. Zeroed: nothing. */
+/* One frame's reservation. Zeroed: none. */
 struct frame_charge {
     enum frame_pool pool;
     size_t bytes;
