@@ -19,6 +19,7 @@
 #include "base/memory.h"
 #include "broker/net/connection.h"
 #include "broker/net/connection_quota.h"
+#include "broker/net/transport.h"
 #include "broker/node.h"
 #include "io/clock.h"
 
@@ -187,7 +188,8 @@ static void arrived(struct shard *shard, struct mail *mail)
         close(arrival->fd);
         acceptor_connection_gone(shard->broker, arrival->address);
     } else {
-        connection_open(shard, arrival->fd, arrival->listener, arrival->address);
+        connection_open(shard, transport_from_socket(arrival->fd), arrival->listener,
+                        arrival->address);
     }
     free(arrival);
 }

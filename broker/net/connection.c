@@ -8,12 +8,9 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/uio.h>
-#include <unistd.h>
 
 #include "base/block_pool.h"
 #include "base/bytes.h"
@@ -21,6 +18,7 @@
 #include "base/memory.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/file_range.h"
+#include "broker/net/transport.h"
 #include "broker/node.h"
 #include "io/clock.h"
 
@@ -98,13 +96,9 @@ static void update_reading(struct connection *connection)
         return;
     }
     connection->reading = wanted;
-    if (wanted) {
-        event_add(connection->read_event, NULL);
-        if (connection->rest.length > 0) {
-            event_active(connection->read_event, EV_READ, 0);
-        }
-    } else {
-        event_del(connection->read_event);
+    transport_set_reading(connection->transport, wanted);
+    if (wanted && connection->rest.length > 0) {
+        transport_wake_reader(connection->transport);
     }
 }
 
@@ -151,22 +145,6 @@ static void uncount(struct connection *connection)
     }
 }
 
-/* A host that vanished leaves connections that say nothing for ever; they must not count as the
- * node's when it is back. */
-static void notice_death(int fd)
-{
-    int on = 1;
-    int idle_s = 4;
-    int every_s = 1;
-    int probes = 4;
-    unsigned unacknowledged_ms = PEER_UNACKNOWLEDGED_MS;
-    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &every_s, sizeof every_s);
-    setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
-    setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &unacknowledged_ms, sizeof unacknowledged_ms);
-}
-
 void connection_becomes_peer(struct connection *connection, struct liveness_node *node,
                              struct shard *home)
 {
@@ -175,7 +153,8 @@ void connection_becomes_peer(struct connection *connection, struct liveness_node
     uncount(connection);
     connection->peer = node;
     connection->moves_to = home == connection->shard ? NULL : home;
-    notice_death(connection->fd);
+    /* Connections from a vanished host must not count as the node's when it is back. */
+    transport_detect_dead_host(connection->transport, PEER_UNACKNOWLEDGED_MS);
 }
 
 static unsigned count_of(struct shard *shard)
@@ -205,8 +184,7 @@ static void leave_shard(struct connection *connection)
 {
     struct connections *connections = connection->shard->connections;
     assert(list_contains(&connection->link));
-    event_free(connection->read_event);
-    event_free(connection->write_event);
+    transport_detach(connection->transport);
     list_remove(&connection->link);
     if (list_contains(&connection->paused)) {
         list_remove(&connection->paused);
@@ -221,14 +199,15 @@ void connection_close(struct connection *connection, const char *reason)
         return;
     }
     if (reason != NULL) {
-        log_info("net", "closing the connection of %s: %s", connection->address, reason);
+        log_info("net", "Closing the connection from %s: %s.", connection->address, reason);
     }
     connection->closed = true;
     leave_shard(connection);
     evbuffer_free(connection->out);
     buffer_free(&connection->rest);
     drop_frame(connection);
-    close(connection->fd);
+    transport_close(connection->transport);
+    connection->transport = NULL;
     uncount(connection);
     handler_of(connection)->closed(connection);
     /* The caller may be in the middle of this connection: it is freed at the end of the turn, or
@@ -247,9 +226,7 @@ static bool is_between(const struct connection *connection)
 /* And nothing waits to be read. */
 static bool is_idle(const struct connection *connection)
 {
-    uint8_t byte;
-    return is_between(connection) &&
-           recv(connection->fd, &byte, sizeof byte, MSG_PEEK | MSG_DONTWAIT) < 0;
+    return is_between(connection) && transport_peek(connection->transport) == TRANSPORT_NO_INPUT;
 }
 
 static void move(struct connection *connection)
@@ -272,19 +249,11 @@ static void could_not_write(struct connection *connection, int error)
     connection_close(connection, is_told || has_gone ? NULL : strerror(error));
 }
 
-/* While it is corked, the kernel keeps the last bytes of what is written. */
-static void cork(const struct connection *connection, bool on)
-{
-    int value = on;
-    setsockopt(connection->fd, IPPROTO_TCP, TCP_CORK, &value, sizeof value);
-}
-
 /* A client's kernel may hold requests back until the one before is acknowledged (Nagle, RFC 896),
  * which ours would do with the answer: too late when the connection ends with that. */
 static void acknowledge_now(const struct connection *connection)
 {
-    int on = 1;
-    setsockopt(connection->fd, IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
+    transport_acknowledge_now(connection->transport);
 }
 
 /* If nothing else is under way, the answer that is corked and the end of the connection leave in
@@ -294,10 +263,11 @@ static bool end_with_answer(struct connection *connection)
 {
     assert(connection->closing_when_idle);
     if (!is_idle(connection)) {
-        cork(connection, false);
+        transport_cork(connection->transport, false);
         return false;
     }
-    shutdown(connection->fd, SHUT_WR); /* close alone drops the answer if a byte has just come */
+    /* Closing alone would drop the response if a byte has just arrived. */
+    transport_end_writing(connection->transport);
     connection_close(connection, NULL);
     return true;
 }
@@ -305,21 +275,19 @@ static bool end_with_answer(struct connection *connection)
 static void write_out(struct connection *connection)
 {
     if (connection->closing_when_idle) {
-        cork(connection, true);
+        transport_cork(connection->transport, true);
     }
     while (evbuffer_get_length(connection->out) > 0) {
-        errno = 0;
-        int sent = evbuffer_write(connection->out, connection->fd);
+        int sent = transport_write(connection->transport, connection->out);
         if (sent > 0) {
             connection->sent_bytes += (uint64_t)sent;
             continue;
         }
-        /* A sendfile that would block is reported as 0, with errno as the kernel set it. */
         if (errno != EAGAIN && errno != EINTR) {
             could_not_write(connection, sent < 0 ? errno : 0);
             return;
         }
-        event_add(connection->write_event, NULL);
+        transport_await_writable(connection->transport);
         break;
     }
     assert(!connection->closed);
@@ -352,10 +320,8 @@ static void flush_due(struct shard_task *task)
     }
 }
 
-static void writable(evutil_socket_t fd, short what, void *argument)
+static void writable(void *argument)
 {
-    (void)fd;
-    (void)what;
     write_out(argument);
 }
 
@@ -400,10 +366,10 @@ static bool frame_begin(struct connection *connection)
     size_t most = connection->peer != NULL ? CONNECTION_PEER_FRAME_MAX_BYTES
                                            : limits_of(connection)->max_frame_bytes;
     if (length > most || length < 8) {
-        char reason[160];
+        char reason[200];
         snprintf(reason, sizeof reason,
-                 "a frame of %u bytes was announced; allowed are 8 to %zu "
-                 "(socket.request.max.bytes). Is this a Kafka client, without TLS?",
+                 "the request size %u is outside 8 to %zu (socket.request.max.bytes). Check that "
+                 "the client speaks the Kafka protocol, without TLS",
                  length, most);
         connection_close(connection, reason);
         return false;
@@ -553,7 +519,7 @@ static bool read_once(struct connection *connection)
                         connection->peer == NULL;
     size_t behind = direct > SCRATCH_BYTES || is_contended ? SCRATCH_BEHIND_BYTES : SCRATCH_BYTES;
     parts[count++] = (struct iovec){scratch, behind};
-    ssize_t got = readv(connection->fd, parts, count);
+    ssize_t got = transport_read(connection->transport, parts, count);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return false;
     }
@@ -576,10 +542,8 @@ static bool read_once(struct connection *connection)
     return !connection->closed && (size_t)got == direct + behind;
 }
 
-static void readable(evutil_socket_t fd, short what, void *argument)
+static void readable(void *argument)
 {
-    (void)fd;
-    (void)what;
     struct connection *connection = argument;
     for (int i = 0; i < READS_PER_TURN; i++) {
         if (!read_once(connection) || !may_take(connection)) {
@@ -601,13 +565,10 @@ static void readable(evutil_socket_t fd, short what, void *argument)
 /* From now on this shard's loop reads and writes it. */
 static void enter_shard(struct connection *connection, struct shard *shard)
 {
-    assert(connection->fd >= 0 && !list_contains(&connection->link));
+    static const struct transport_callbacks callbacks = {readable, writable};
+    assert(!list_contains(&connection->link));
     connection->shard = shard;
-    connection->read_event =
-        event_new(shard->base, connection->fd, EV_READ | EV_PERSIST, readable, connection);
-    connection->write_event =
-        event_new(shard->base, connection->fd, EV_WRITE, writable, connection);
-    assert(connection->read_event != NULL && connection->write_event != NULL);
+    transport_attach(connection->transport, shard, &callbacks, connection);
     list_push_back(&shard->connections->all, &connection->link);
     connection->active_ms = clock_monotonic_ms();
     atomic_fetch_add_explicit(&shard->connections->count, 1, memory_order_relaxed);
@@ -626,12 +587,12 @@ static void moved_in(struct shard *shard, struct mail *mail)
     }
 }
 
-struct connection *connection_open(struct shard *shard, int fd, const struct listener *listener,
-                                   const char *address)
+struct connection *connection_open(struct shard *shard, struct transport *transport,
+                                   const struct listener *listener, const char *address)
 {
     struct connection *connection = memory_new_zero(1, sizeof *connection);
     connection->listener = listener;
-    connection->fd = fd;
+    connection->transport = transport;
     connection->counted = true;
     connection->came_late = atomic_load_explicit(&shard->broker->stopping, memory_order_relaxed);
     connection->flush.run = flush_due;
@@ -655,27 +616,25 @@ static const char *why_stale(const struct connection *connection, uint64_t now_m
         return NULL; /* it waits for the broker */
     }
     if (connection->frame.length > 0 && connection->reading && quiet_ms > STALLED_FRAME_MS) {
-        return "a frame was begun and not finished for 30 s";
+        return "an incomplete request made no progress for 30 s";
     }
     if (connection->frame.charge.bytes > FRAME_EXEMPT_BYTES && connection->reading &&
         quiet_ms > CONTENDED_FRAME_MS && !list_is_empty(&connection->shard->connections->paused)) {
-        return "its frame made no progress for 5 s while other requests wait for memory";
+        return "an incomplete request made no progress for 5 s while others wait for memory";
     }
     if (connection->peer != NULL) {
         bool has_gone =
             handler_of(connection)->peer_silent_ms(connection->peer, now_ms) > PEER_SILENT_MS;
-        return has_gone ? "nothing came from its node for 10 s" : NULL;
+        return has_gone ? "its node has sent nothing for 10 s" : NULL;
     }
     bool is_idle = connection->request_count == 0 && max_idle_ms > 0 && quiet_ms > max_idle_ms;
-    return is_idle ? "idle for longer than connections.max.idle.ms" : NULL;
+    return is_idle ? "it was idle for longer than connections.max.idle.ms" : NULL;
 }
 
 /* When this process stood still, what came meanwhile was not read yet. */
 static bool has_unread(const struct connection *connection)
 {
-    uint8_t byte;
-    return connection->reading &&
-           recv(connection->fd, &byte, sizeof byte, MSG_PEEK | MSG_DONTWAIT) > 0;
+    return connection->reading && transport_peek(connection->transport) == TRANSPORT_HAS_BYTES;
 }
 
 void connections_tick(struct shard *shard, uint64_t now_ms)

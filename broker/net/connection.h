@@ -2,16 +2,13 @@
  *
  * Happy path: bytes are read straight into the frame's block, the frame becomes a request
  * (broker/request/request.h), its answer is queued and written at the end of the loop's turn.
- * Several
- * requests of a connection may be under way; answers keep the order, as Kafka clients expect.
+ * Several requests may be in flight; responses keep their order, as Kafka clients expect.
  * A bad frame closes this connection with a logged reason and touches nobody else.
  */
 #ifndef OTTLA_BROKER_NET_CONNECTION_H
 #define OTTLA_BROKER_NET_CONNECTION_H
 
 #include <event2/buffer.h>
-#include <event2/event.h>
-#include <netinet/in.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -26,6 +23,7 @@
 struct fetch_session;
 struct listener;
 struct liveness_node;
+struct transport;
 
 enum {
     CONNECTION_ADDRESS_BYTES = 64,  /* "[IPv6]:port" and a final zero */
@@ -53,7 +51,7 @@ struct connection {
     struct list_link paused;     /* in the list of those waiting for memory */
     struct shard *shard;
     const struct listener *listener;
-    int fd;
+    struct transport *transport; /* null when closed */
     bool closed;
     bool reading;
     bool closing_after_answers;
@@ -68,8 +66,6 @@ struct connection {
     struct mail move;
     int32_t session_id;          /* of the fetch session used last here; 0: none */
     struct fetch_session *session; /* that one, while it goes over with the connection; owned */
-    struct event *read_event;
-    struct event *write_event;
     struct evbuffer *out;
     struct frame_reader frame;
     struct buffer rest;          /* read, but not begun: too many requests are under way */
@@ -136,9 +132,9 @@ void connections_init(struct connections *connections);
 /* Releases what there is, when all are closed. */
 void connections_free(struct connections *connections);
 
-/* Takes over an accepted, non-blocking socket. `address` is its printable peer address. */
-struct connection *connection_open(struct shard *shard, int fd, const struct listener *listener,
-                                   const char *address);
+/* Takes over the transport of an accepted connection. `address` is its printable peer address. */
+struct connection *connection_open(struct shard *shard, struct transport *transport,
+                                   const struct listener *listener, const char *address);
 
 /* Closes the socket now; logs the reason (null: the client closed, no line). The connection stays
  * in memory until its requests under way are done. */

@@ -2,17 +2,12 @@
  * is, says why and arms the timer for the next try. */
 #include "broker/peer/link.h"
 
-#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/uio.h>
-#include <unistd.h>
 
 #include "base/bytes.h"
 #include "base/log.h"
@@ -46,9 +41,7 @@ static void try_now(struct peer_link *link);
 
 static void arm(struct peer_link *link, uint64_t ms)
 {
-    struct timeval wait = {.tv_sec = (time_t)(ms / 1000),
-                           .tv_usec = (suseconds_t)(ms % 1000 * 1000)};
-    event_add(link->timer, &wait);
+    shard_timer_set(link->shard, &link->timer, ms);
 }
 
 /* Shard 0 speaks for all; the same reason is not said again at every try. */
@@ -64,7 +57,8 @@ static void say(struct peer_link *link, const char *why)
     snprintf(link->said, sizeof link->said, "%s", why);
     link->said_ms = now_ms;
     log_at(link->shard->number == 0 ? LOG_WARN : LOG_DEBUG, "peer",
-           "no link to node %d at %s:%u: %s", link->node, link->place.host, link->place.port, why);
+           "No connection to node %d at %s:%u: %s. Retrying.", link->node, link->place.host,
+           link->place.port, why);
 }
 
 static void forget_answer(struct peer_link *link)
@@ -75,15 +69,11 @@ static void forget_answer(struct peer_link *link)
 
 static void close_socket(struct peer_link *link)
 {
-    if (link->fd < 0) {
+    if (link->transport == NULL) {
         return;
     }
-    event_free(link->read_event);
-    event_free(link->write_event);
-    link->read_event = NULL;
-    link->write_event = NULL;
-    close(link->fd);
-    link->fd = -1;
+    transport_close(link->transport);
+    link->transport = NULL;
     link->life++;
     forget_answer(link);
 }
@@ -91,7 +81,7 @@ static void close_socket(struct peer_link *link)
 static void disconnect(struct peer_link *link)
 {
     close_socket(link);
-    event_del(link->timer);
+    shard_timer_stop(&link->timer);
     evbuffer_drain(link->out, evbuffer_get_length(link->out));
     link->down_ms = link->state == LINK_UP ? clock_monotonic_ms() : link->down_ms;
     raft_outbox_free(&link->outbox);
@@ -127,16 +117,15 @@ static void broken(struct peer_link *link, const char *why)
 
 static void write_out(struct peer_link *link)
 {
-    assert(link->fd >= 0);
+    assert(link->transport != NULL);
     while (evbuffer_get_length(link->out) > 0) {
-        errno = 0;
-        int sent = evbuffer_write(link->out, link->fd);
+        int sent = transport_write(link->transport, link->out);
         if (sent <= 0 && (errno == EAGAIN || errno == EINTR)) {
-            event_add(link->write_event, NULL);
+            transport_await_writable(link->transport);
             return;
         }
         if (sent <= 0) {
-            broken(link, sent < 0 ? strerror(errno) : "nothing can be written");
+            broken(link, sent < 0 ? strerror(errno) : "the write made no progress");
             return;
         }
     }
@@ -173,9 +162,9 @@ static void come_up(struct peer_link *link)
     link->state = LINK_UP;
     link->backoff_ms = BACKOFF_LEAST_MS;
     link->said[0] = '\0';
-    event_del(link->timer);
+    shard_timer_stop(&link->timer);
     log_at(link->shard->number == 0 ? LOG_INFO : LOG_DEBUG, "peer",
-           "linked to node %d at %s:%u", link->node, link->place.host, link->place.port);
+           "Connected to node %d at %s:%u.", link->node, link->place.host, link->place.port);
     peers_link_up(link);
 }
 
@@ -186,13 +175,13 @@ static void hello_answered(struct peer_link *link, struct slice frame)
     struct view rest = slice_view(frame);
     char text[160];
     if (rest.length < 4 || (int32_t)load_be32(rest.data) != link->correlation_id) {
-        broken_for(link, "what answers there is no broker", BACKOFF_REFUSED_MS);
+        broken_for(link, "the address is not an Ottla node", BACKOFF_REFUSED_MS);
         return;
     }
     rest = view_slice(rest, 4, rest.length - 4);
     arena_init(&arena, 1024);
     if (message_decode(&peer_hello_response_type, 0, &rest, &arena, &hello) != STATUS_OK) {
-        broken_for(link, "its answer to hello cannot be read", BACKOFF_REFUSED_MS);
+        broken_for(link, "its PeerHello response is malformed", BACKOFF_REFUSED_MS);
     } else if (hello_objection(link->shard->broker, link->node, &hello, text, sizeof text) !=
                NULL) {
         peers_met(link, hello.node_id, hello.cluster_id);
@@ -242,7 +231,7 @@ static bool take_bytes(struct peer_link *link, const uint8_t *bytes, size_t leng
             size_t max_bytes =
                 link->state == LINK_UP ? CONNECTION_PEER_FRAME_MAX_BYTES : HELLO_ANSWER_BYTES;
             if (answer->length < 4 || answer->length > max_bytes) {
-                broken_for(link, "what answers there is no broker", BACKOFF_REFUSED_MS);
+                broken_for(link, "the address is not an Ottla node", BACKOFF_REFUSED_MS);
                 return false;
             }
             answer->block = block_new(answer->length);
@@ -273,12 +262,12 @@ static bool read_once(struct peer_link *link)
         parts[count++] = (struct iovec){answer->block->bytes + answer->have, direct};
     }
     parts[count++] = (struct iovec){scratch, sizeof scratch};
-    ssize_t got = readv(link->fd, parts, count);
+    ssize_t got = transport_read(link->transport, parts, count);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return false;
     }
     if (got <= 0) {
-        broken(link, got < 0 ? strerror(errno) : "it closed the connection");
+        broken(link, got < 0 ? strerror(errno) : "the node closed the connection");
         return false;
     }
     unsigned life = link->life;
@@ -291,10 +280,8 @@ static bool read_once(struct peer_link *link)
            (size_t)got == direct + sizeof scratch;
 }
 
-static void readable(evutil_socket_t fd, short what, void *argument)
+static void readable(void *argument)
 {
-    (void)fd;
-    (void)what;
     struct peer_link *link = argument;
     assert(link->state >= LINK_GREETING);
     for (int i = 0; i < READS_PER_TURN && read_once(link); i++) {
@@ -305,68 +292,42 @@ static void try_address(struct peer_link *link);
 
 static void connected(struct peer_link *link)
 {
-    event_add(link->read_event, NULL);
+    transport_set_reading(link->transport, true);
     greet(link);
 }
 
-static void writable(evutil_socket_t fd, short what, void *argument)
+static void writable(void *argument)
 {
-    (void)what;
     struct peer_link *link = argument;
     if (link->state != LINK_CONNECTING) {
         write_out(link);
         return;
     }
-    int failed = 0;
-    socklen_t length = sizeof failed;
-    if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &failed, &length) == 0 && failed == 0) {
+    int failed = transport_connect_error(link->transport);
+    if (failed == 0) {
         connected(link);
         return;
     }
-    errno = failed;
     close_socket(link);
     link->address++;
+    errno = failed;
     try_address(link);
-}
-
-static int open_socket(const struct sockaddr_storage *address)
-{
-    int fd = socket(address->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        return -1;
-    }
-    int on = 1;
-    unsigned patience_ms = UNACKNOWLEDGED_MS;
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &patience_ms, sizeof patience_ms);
-    return fd;
 }
 
 /* Tries the addresses from the present one on; errno says why the one before did not do. */
 static void try_address(struct peer_link *link)
 {
+    static const struct transport_callbacks callbacks = {readable, writable};
     for (; link->address < link->addresses.count; link->address++) {
-        const struct sockaddr_storage *address = &link->addresses.list[link->address];
-        socklen_t length = address->ss_family == AF_INET ? sizeof(struct sockaddr_in)
-                                                         : sizeof(struct sockaddr_in6);
-        link->fd = open_socket(address);
-        if (link->fd < 0) {
-            continue;
-        }
-        struct event_base *base = link->shard->base;
-        link->read_event = event_new(base, link->fd, EV_READ | EV_PERSIST, readable, link);
-        link->write_event = event_new(base, link->fd, EV_WRITE, writable, link);
-        assert(link->read_event != NULL && link->write_event != NULL);
-        if (connect(link->fd, (const struct sockaddr *)address, length) == 0 ||
-            errno == EINPROGRESS) {
+        link->transport =
+            transport_connect(&link->addresses.list[link->address], UNACKNOWLEDGED_MS);
+        if (link->transport != NULL) {
             link->state = LINK_CONNECTING;
-            event_add(link->write_event, NULL);
+            transport_attach(link->transport, link->shard, &callbacks, link);
+            transport_await_writable(link->transport);
             arm(link, CONNECT_MS);
             return;
         }
-        int why = errno;
-        close_socket(link);
-        errno = why;
     }
     broken(link, strerror(errno));
 }
@@ -398,7 +359,7 @@ static void try_now(struct peer_link *link)
         return;
     }
     const struct place *place = places_now(&link->places, peers_meeting(link));
-    assert(link->fd < 0 && link->job == NULL);
+    assert(link->transport == NULL && link->job == NULL);
     if (place == NULL) { /* an address was recorded that is none */
         arm(link, BACKOFF_MOST_MS);
         return;
@@ -420,11 +381,9 @@ static void try_now(struct peer_link *link)
     resolver_ask(link->shard->broker->resolver, job);
 }
 
-static void timer_due(evutil_socket_t fd, short what, void *argument)
+static void timer_due(struct shard_timer *timer)
 {
-    (void)fd;
-    (void)what;
-    struct peer_link *link = argument;
+    struct peer_link *link = container_of(timer, struct peer_link, timer);
     switch (link->state) {
     case LINK_WAITING:
         try_now(link);
@@ -436,7 +395,7 @@ static void timer_due(evutil_socket_t fd, short what, void *argument)
         try_address(link);
         break;
     case LINK_GREETING:
-        broken(link, "hello was not answered");
+        broken(link, "PeerHello timed out");
         break;
     case LINK_RESOLVING:
     case LINK_UP:
@@ -460,11 +419,10 @@ struct peer_link *link_new(struct shard *shard, int32_t node, const struct place
     link->shard = shard;
     link->node = node;
     link->places = *places;
-    link->fd = -1;
     link->backoff_ms = BACKOFF_LEAST_MS;
     link->out = evbuffer_new();
-    link->timer = event_new(shard->base, -1, 0, timer_due, link);
-    assert(link->out != NULL && link->timer != NULL);
+    link->timer.run = timer_due;
+    assert(link->out != NULL);
     list_init(&link->calls);
     arm(link, 0);
     return link;
@@ -486,7 +444,7 @@ void link_free(struct peer_link *link)
     if (list_contains(&link->due)) {
         list_remove(&link->due);
     }
-    event_free(link->timer);
+    shard_timer_stop(&link->timer);
     evbuffer_free(link->out);
     raft_outbox_free(&link->outbox);
     free(link->leaders);
@@ -499,8 +457,9 @@ static void tell_dropped(struct peer_link *link)
     link->dropped++;
     if (now_ms - link->dropped_told_ms > TELL_DROPPED_MS) {
         link->dropped_told_ms = now_ms;
-        log_warn("peer", "node %d takes less than is sent to it: %" PRIu64 " Raft messages were "
-                 "dropped so far; they are sent again", link->node, link->dropped);
+        log_warn("peer", "The send buffer to node %d is full; dropped %" PRIu64 " Raft messages so "
+                 "far, which will be retransmitted. Check that node and the network.", link->node,
+                 link->dropped);
     }
 }
 
@@ -538,7 +497,7 @@ void link_send_leader(struct peer_link *link, const struct peer_leaders_request_
 
 void link_flush(struct peer_link *link)
 {
-    if (link->fd < 0) {
+    if (link->transport == NULL) {
         return;
     }
     if (link->outbox.message_count > 0) {

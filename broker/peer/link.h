@@ -10,13 +10,13 @@
 #define OTTLA_BROKER_PEER_LINK_H
 
 #include <event2/buffer.h>
-#include <event2/event.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/block.h"
 #include "base/list.h"
 #include "base/view.h"
+#include "broker/net/transport.h"
 #include "broker/peer/frames.h"
 #include "broker/peer/peers.h"
 #include "broker/peer/places.h"
@@ -49,11 +49,9 @@ struct peer_link {
     struct places places;
     struct place place;          /* the one being tried, or where it is up */
     enum link_state state;
-    int fd;                      /* -1: none */
+    struct transport *transport; /* null: none */
     unsigned life;               /* counts connections that ended */
-    struct event *read_event;    /* with the fd */
-    struct event *write_event;
-    struct event *timer;         /* next try, or the end of patience */
+    struct shard_timer timer;    /* next try, or the end of patience */
     struct resolve_job *job;     /* while resolving */
     struct peer_addresses addresses;
     int address;                 /* the one being tried */

@@ -3,9 +3,7 @@
 #include "broker/peer/peers.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
-#include <sys/socket.h>
 
 #include "base/memory.h"
 #include "broker/node.h"
@@ -348,7 +346,6 @@ bool peers_is_alive(const struct broker *broker, int32_t node)
 
 bool peers_is_doubtful(const struct shard *shard, int32_t node)
 {
-    char byte;
     const struct peer_link *link = shard->peers != NULL ? peers_link(shard, node) : NULL;
     if (link == NULL) {
         return false;
@@ -357,8 +354,7 @@ bool peers_is_doubtful(const struct shard *shard, int32_t node)
         return link->down_ms != 0 &&
                clock_monotonic_ms() - link->down_ms < shard->broker->liveness->silent_ms;
     }
-    ssize_t got = recv(link->fd, &byte, sizeof byte, MSG_PEEK | MSG_DONTWAIT);
-    return got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
+    return transport_peek(link->transport) == TRANSPORT_ENDED;
 }
 
 bool peers_any(const struct broker *broker)

@@ -54,7 +54,7 @@ class Nodes:
         for node in nodes:
             for other in nodes:
                 if other != node:
-                    self.wait_log(node, "linked to node %d " % other)
+                    self.wait_log(node, "Connected to node %d " % other)
                     self.wait_log(node, "node %d is alive" % other)
 
 
@@ -123,7 +123,7 @@ def test_node_that_is_killed_is_lost_at_once():
         assert took < 0.4, "it took %.2f s" % took
         since = nodes.mark(1)
         nodes.cluster[3].spawn()
-        nodes.wait_log(1, "linked to node 3 ", since)
+        nodes.wait_log(1, "Connected to node 3 ", since)
         nodes.wait_log(1, "node 3 is alive", since)
 
 
@@ -183,7 +183,7 @@ def test_name_without_address_holds_nobody_up():
                                 (free_port(), ports[node - 1])} for node in (1, 2)}
     with Nodes(2, {"controller.quorum.voters": quorum}, each) as nodes:
         nodes.wait_linked([1, 2])
-        nodes.wait_log(1, "no link to node 3 at nobody.invalid:9093", timeout_s=30.0)
+        nodes.wait_log(1, "No connection to node 3 at nobody.invalid:9093", timeout_s=30.0)
 
 
 def test_nodes_stop_within_two_seconds():

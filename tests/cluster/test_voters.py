@@ -210,7 +210,7 @@ def test_the_only_voter_is_wiped():
 
 def linked(broker, node):
     with open(broker.log_path) as log:
-        return "linked to node %d" % node in log.read()
+        return "Connected to node %d" % node in log.read()
 
 
 def test_a_dead_voter_is_replaced_by_another_node():

@@ -74,7 +74,7 @@ def test_a_file_that_cannot_be_sent_is_named():
         fill(broker, "t")
         wait_for("it is read from a file", lambda: cannot_be_sent(broker, "t"))
         log_says(broker, "ERROR", "/t-0/00000000000000000000.log cannot be read at byte")
-        assert "closing the connection" not in log_of(broker), log_of(broker)
+        assert "Closing the connection" not in log_of(broker), log_of(broker)
         broker.heal()
         assert len(read_batches(fetch(broker, "t").records)) == 20
 

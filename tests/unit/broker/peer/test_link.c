@@ -565,7 +565,8 @@ static void own_address(const struct peer_link *link, char text[CONNECTION_ADDRE
 {
     struct sockaddr_in name = {0};
     socklen_t length = sizeof name;
-    ck_assert_int_eq(getsockname(link->fd, (struct sockaddr *)&name, &length), 0);
+    int fd = transport_descriptor(link->transport);
+    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&name, &length), 0);
     snprintf(text, CONNECTION_ADDRESS_BYTES, "127.0.0.1:%d", ntohs(name.sin_port));
 }
 
