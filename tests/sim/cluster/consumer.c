@@ -6,7 +6,7 @@
 #include "messages/errors.h"
 #include "messages/fetch.h"
 #include "protocol/records.h"
-#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/world.h"
 

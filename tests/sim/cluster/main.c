@@ -22,7 +22,7 @@
 
 #include "base/log.h"
 #include "base/planted.h"
-#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/node.h"

@@ -1,10 +1,11 @@
 # The broker's own code with simulated loops, sockets, disks and clocks in place of the real ones:
 # what is defined here is not taken from the libraries.
 sim_cluster = executable('sim_cluster',
-  'acceptor.c', 'admin.c', 'caller.c', 'check.c', 'check_blocks.c', 'check_losses.c', 'check_members.c', 'check_steps.c', 'check_strays.c',
-  'clients.c', 'committer.c',
-  'consumer.c', 'faults.c', 'loop.c', 'main.c', 'member.c', 'model.c', 'mover.c', 'network.c', 'node.c', 'producer.c',
-  'settings.c', 'transport.c', 'voters.c', 'witness.c', 'workers.c', 'world.c',
+  'acceptor.c', 'admin.c', 'caller.c', 'checks/check.c', 'checks/check_blocks.c',
+  'checks/check_losses.c', 'checks/check_members.c', 'checks/check_steps.c',
+  'checks/check_strays.c', 'clients.c', 'committer.c', 'consumer.c', 'faults.c', 'loop.c', 'main.c',
+  'member.c', 'model.c', 'mover.c', 'network.c', 'node.c', 'producer.c', 'settings.c',
+  'transport.c', 'voters.c', 'witness.c', 'workers.c', 'world.c',
   '../sim_clock.c', '../sim_disk.c', '../sim_file.c', '../sim_image.c',
   link_args: ['-Wl,--wrap=partition_log_append', '-Wl,--wrap=journal_submit',
     '-Wl,--wrap=log_writer_submit', '-Wl,--wrap=group_window_release',

@@ -19,7 +19,7 @@
 #include "broker/quorum/metadata_state.h"
 #include "broker/server/storage_watch.h"
 #include "io/clock.h"
-#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/loop.h"
 #include "tests/sim/cluster/settings.h"
 #include "tests/sim/cluster/world.h"

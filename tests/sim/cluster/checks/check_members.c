@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "broker/replica/group.h"
 #include "broker/replica/group_members.h"
-#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 

@@ -8,7 +8,7 @@
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/replicas.h"
-#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"

@@ -1,7 +1,7 @@
 /* The invariants. Batches are seen on their way into a partition's log (the linker wraps
  * partition_log_append): the first node that appends one says what is committed there. Groups are
  * seen at the end of each of their steps (group_window_release). */
-#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/checks/check.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -5,8 +5,8 @@
  * counting only what is of its term and on the disks of the majorities, and changes the members one
  * step after the other. What check_steps.c looks at where it happens.
  */
-#ifndef OTTLA_TESTS_SIM_CLUSTER_CHECK_H
-#define OTTLA_TESTS_SIM_CLUSTER_CHECK_H
+#ifndef OTTLA_TESTS_SIM_CLUSTER_CHECKS_CHECK_H
+#define OTTLA_TESTS_SIM_CLUSTER_CHECKS_CHECK_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,7 +6,7 @@
 
 #include "base/block.h"
 #include "storage/journal.h"
-#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"

@@ -23,7 +23,7 @@
 #include "storage/kept_records.h"
 #include "storage/log_dir.h"
 #include "storage/producer_state.h"
-#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 

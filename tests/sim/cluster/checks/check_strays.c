@@ -8,7 +8,7 @@
 #include "broker/quorum/metadata_state.h"
 #include "storage/journal.h"
 #include "storage/log_dir.h"
-#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
