@@ -13,10 +13,10 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/config/config_file.h"
+#include "io/config_file.h"
 #include "broker/config/cordon.h"
 #include "broker/config/environment.h"
-#include "broker/config/properties.h"
+#include "base/properties.h"
 #include "broker/config/providers.h"
 #include "broker/config/value.h"
 

@@ -8,10 +8,10 @@ config_keys_c = custom_target('config_keys_c', output: 'keys.c',
   input: config_keys_tsv, depend_files: generate_keys,
   command: [python, generate_keys, 'source', '@INPUT@', '@OUTPUT@'])
 config_lib = static_library('config', config_keys_h, config_keys_c,
-  'address_limit.c', 'config.c', 'config_file.c', 'cordon.c', 'describe.c', 'endpoint.c',
-  'environment.c', 'key_status.c', 'listeners.c', 'properties.c', 'providers.c',
+  'address_limit.c', 'config.c', 'cordon.c', 'describe.c', 'endpoint.c',
+  'environment.c', 'key_status.c', 'listeners.c', 'providers.c',
   'settings.c', 'topic_config.c', 'topic_name.c', 'value.c',
   c_args: cc.get_supported_arguments('-Wno-string-conversion'), # clang, on assert(!"text")
-  include_directories: root, dependencies: [base_dep, protocol_dep])
+  include_directories: root, dependencies: [base_dep, io_pure_dep, protocol_dep])
 config_dep = declare_dependency(link_with: config_lib, include_directories: root,
-  sources: config_keys_h, dependencies: [base_dep, protocol_dep])
+  sources: config_keys_h, dependencies: [base_dep, io_pure_dep, protocol_dep])

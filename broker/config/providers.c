@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "base/buffer.h"
-#include "broker/config/config_file.h"
-#include "broker/config/properties.h"
+#include "io/config_file.h"
+#include "base/properties.h"
 #include "broker/config/value.h"
 
 #define CLASS_PREFIX "org.apache.kafka.common.config.provider."

@@ -1,5 +1,5 @@
 /* server.properties files read as Java's Properties.load reads them. */
-#include "broker/config/properties.h"
+#include "base/properties.h"
 
 #include <string.h>
 

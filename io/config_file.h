@@ -1,7 +1,7 @@
 /* Reads configuration files into UTF-8, whichever Unicode encoding an editor or shell saved them
  * in: UTF-8, UTF-16 or UTF-32, in either byte order, with or without a byte order mark. */
-#ifndef OTTLA_BROKER_CONFIG_CONFIG_FILE_H
-#define OTTLA_BROKER_CONFIG_CONFIG_FILE_H
+#ifndef OTTLA_IO_CONFIG_FILE_H
+#define OTTLA_IO_CONFIG_FILE_H
 
 #include "base/arena.h"
 #include "base/status.h"

@@ -1,8 +1,8 @@
 /* Reads text in the syntax of Java properties files, as server.properties is written: comments with
  * # or !, keys ended by =, : or blanks, lines continued with a backslash, the escapes \t \n \r \f
  * and \uXXXX. Bytes are taken as UTF-8 (as Java does since version 9). */
-#ifndef OTTLA_BROKER_CONFIG_PROPERTIES_H
-#define OTTLA_BROKER_CONFIG_PROPERTIES_H
+#ifndef OTTLA_BASE_PROPERTIES_H
+#define OTTLA_BASE_PROPERTIES_H
 
 #include <stdbool.h>
 

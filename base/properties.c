@@ -3,7 +3,7 @@
  * Happy path: take the natural lines that make a logical line (an odd number of backslashes before
  * the line's end continues it), find the first unescaped separator, unescape both halves. The only
  * input that is refused is a \u without four hexadecimal digits, as in Java. */
-#include "broker/config/properties.h"
+#include "base/properties.h"
 
 #include <assert.h>
 #include <string.h>

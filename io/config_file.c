@@ -1,6 +1,6 @@
 /* Encoding detection and conversion with iconv. Without a byte order mark the encoding shows in the
  * zero bytes of the first character, which is ASCII in a properties file. */
-#include "broker/config/config_file.h"
+#include "io/config_file.h"
 
 #include <assert.h>
 #include <errno.h>
