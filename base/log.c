@@ -1,5 +1,5 @@
-/* Log lines on standard error, one write each so that threads do not mix. The level is the one
- * piece of process-wide state in the program: it is a property of standard error, not of a part. */
+/* Log lines on standard error, one write each so that threads do not mix. The level and the
+ * rate limits are the program's only process-wide state: they are properties of standard error. */
 #include "base/log.h"
 
 #include <assert.h>
@@ -13,6 +13,7 @@
 enum { LINE_BYTES = 1024 };
 
 static atomic_int lowest_level = LOG_INFO;
+static atomic_ulong event_counts[LOG_EVENTS]; /* in the current period */
 
 static const char *const names[] = {"DEBUG", "INFO", "WARN", "ERROR"};
 
@@ -56,4 +57,28 @@ void log_write(enum log_level level, const char *part, const char *format, ...)
     line[length++] = '\n';
     ssize_t written = write(STDERR_FILENO, line, (size_t)length);
     (void)written;
+}
+
+bool log_event_admit(enum log_event event)
+{
+    assert(event < LOG_EVENTS);
+    if (log_enabled(LOG_DEBUG) || !log_enabled(LOG_INFO)) {
+        return log_enabled(LOG_INFO);
+    }
+    return atomic_fetch_add_explicit(&event_counts[event], 1, memory_order_relaxed) <
+           LOG_EVENT_MAX_LINES;
+}
+
+void log_events_end_period(void)
+{
+    static const char *const subjects[LOG_EVENTS] = {
+        "leader changes", "ISR changes", "consumer group rebalances", "topic changes"};
+    for (int i = 0; i < LOG_EVENTS; i++) {
+        unsigned long count = atomic_exchange_explicit(&event_counts[i], 0, memory_order_relaxed);
+        if (count > LOG_EVENT_MAX_LINES) {
+            log_info("server", "Suppressed %lu more lines about %s: the limit is %d in %d s, "
+                     "except at log level DEBUG.", count - LOG_EVENT_MAX_LINES, subjects[i],
+                     LOG_EVENT_MAX_LINES, LOG_EVENT_PERIOD_S);
+        }
+    }
 }

@@ -10,7 +10,7 @@
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR, LOG_OFF };
 
-/* Lines below this level are dropped. The only process-wide setting; starts at LOG_INFO. */
+/* Lines below this level are dropped. Process-wide; starts at LOG_INFO. */
 void log_set_level(enum log_level level);
 
 /* Whether a line of this level would be written. */
@@ -20,6 +20,27 @@ bool log_enabled(enum log_level level);
 void log_write(enum log_level level, const char *part, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Kinds of INFO lines that can come by the thousand. Each kind is rate-limited on its own. */
+enum log_event {
+    LOG_EVENT_LEADER,
+    LOG_EVENT_ISR,
+    LOG_EVENT_REBALANCE,
+    LOG_EVENT_TOPIC,
+    LOG_EVENTS
+};
+
+enum { LOG_EVENT_MAX_LINES = 100, LOG_EVENT_PERIOD_S = 10 };
+
+/* Counts an event and returns whether its line is to be written: only the first
+ * LOG_EVENT_MAX_LINES of a period are, unless the level is DEBUG. Reads no clock. */
+bool log_event_admit(enum log_event event);
+
+/* Ends the period, with one line for each kind that says how many lines were suppressed. The
+ * process calls it every LOG_EVENT_PERIOD_S and before it exits. */
+void log_events_end_period(void);
+
+#define log_event(event, part, ...) \
+    (log_event_admit(event) ? log_write(LOG_INFO, (part), __VA_ARGS__) : (void)0)
 #define log_at(level, part, ...) \
     (log_enabled(level) ? log_write((level), (part), __VA_ARGS__) : (void)0)
 #define log_debug(part, ...) log_at(LOG_DEBUG, part, __VA_ARGS__)

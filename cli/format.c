@@ -62,19 +62,19 @@ static enum status make_first(const struct format *format, struct log_dir *dir)
     const char *path = log_dir_path(dir);
     enum history history = history_of(dir);
     if (history == HISTORY_MEMBER) {
-        fprintf(stderr, "ottla: %s has the data of a cluster's member, which cannot be the first "
-                "node of another one.\n", path);
+        fprintf(stderr, "ottla: %s has the data of a member of a cluster, so it cannot become the "
+                "first node of a new cluster. Use an empty directory.\n", path);
         return STATUS_INVALID;
     }
     if (history == HISTORY_UNTOLD) {
-        fprintf(stderr, "ottla: the broker of %s was killed soon after its first start: start it "
-                "once more with the properties that it had, stop it, and format again.\n", path);
+        fprintf(stderr, "ottla: the broker of %s was killed soon after its first start. Start it "
+                "once more with its old properties, stop it, and format again.\n", path);
         return STATUS_INVALID;
     }
     enum status status = log_dir_complete(dir);
     status = status == STATUS_OK ? quorum_file_write(path, format->voters, format->voters) : status;
     if (status == STATUS_OK) {
-        printf("%s keeps its data; its node is the first one of cluster %s.\n", path,
+        printf("%s keeps its data; its node is the first node of cluster %s.\n", path,
                log_dir_identity(dir)->cluster_id);
     }
     return status;

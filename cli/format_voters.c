@@ -35,9 +35,9 @@ static bool check_options(const struct config *config, const struct format_setti
         settings->voters == FORMAT_VOTERS_SELF || settings->voters == FORMAT_VOTERS_LISTED;
     bool is_controller = config_has_role(config, "controller");
     if (is_new && is_given(config, CONFIG_CONTROLLER_QUORUM_VOTERS)) {
-        return refuse("controller.quorum.voters says who votes, which --standalone and "
-                      "--initial-controllers would say otherwise: take it out of the properties "
-                      "and set controller.quorum.bootstrap.servers, or format without them");
+        return refuse("controller.quorum.voters defines a static quorum, which conflicts with "
+                      "--standalone and --initial-controllers. Replace it with "
+                      "controller.quorum.bootstrap.servers, or format without these options");
     }
     if (settings->voters == FORMAT_VOTERS_SELF && !is_controller) {
         return refuse("--standalone is for controllers, and process.roles has no controller");
@@ -50,10 +50,10 @@ static bool check_options(const struct config *config, const struct format_setti
     if (settings->voters == FORMAT_VOTERS_UNTOLD && is_controller &&
         !is_given(config, CONFIG_CONTROLLER_QUORUM_VOTERS) &&
         cluster_asks_others(config, listeners)) {
-        return refuse("there are other nodes, and controller.quorum.voters does not say who votes "
-                      "on metadata. Say it with --standalone (this is the first node of a new "
-                      "cluster), --initial-controllers (it begins with several) or "
-                      "--no-initial-controllers (this node comes to a cluster that is there)");
+        return refuse("controller.quorum.voters is not set, so the initial voters are unknown. "
+                      "Pass --standalone (the first controller of a new cluster), "
+                      "--initial-controllers (a new cluster with several controllers) or "
+                      "--no-initial-controllers (this node joins an existing cluster)");
     }
     return true;
 }
@@ -141,7 +141,7 @@ bool format_find_voters(const struct config *config, const struct format_setting
         voters->voters[0] = find_self(config, &listeners, own_name);
         voters->count = 1;
         return voters->voters[0].port != 0 ||
-               refuse("--standalone needs a listener of controllers with a port of its own "
+               refuse("--standalone needs a controller listener with a fixed port "
                       "(controller.listener.names)");
     }
     return true;
@@ -161,10 +161,10 @@ static bool check_feature(const char *text, const struct feature features[FEATUR
     int64_t fixed = feature == NULL ? 0 : feature->level;
     if (level != fixed) {
         fprintf(stderr, "ottla: --feature %s: %s\n", text,
-                feature == NULL ? "there is no such feature here, so that its level is 0"
+                feature == NULL ? "this feature is not supported, so its level must be 0"
                 : view_is(name, "kraft.version")
                     ? "it is 0 with controller.quorum.voters, and 1 without"
-                    : "the only level is that of release " FEATURES_RELEASE);
+                    : "the only supported level is that of release " FEATURES_RELEASE);
     }
     return level == fixed;
 }
@@ -183,7 +183,7 @@ bool format_check_features(const struct config *config, const struct format_sett
     struct feature features[FEATURE_COUNT];
     bool is_good = settings->release == NULL || is_release(settings->release);
     if (!is_good) {
-        fprintf(stderr, "ottla: --release-version %s: the only one is " FEATURES_RELEASE "\n",
+        fprintf(stderr, "ottla: --release-version %s: only " FEATURES_RELEASE " is supported\n",
                 settings->release);
     }
     features_list(!is_given(config, CONFIG_CONTROLLER_QUORUM_VOTERS), features);

@@ -91,13 +91,13 @@ static bool open_journal(struct recovery *recovery)
         recovery->config, log_dir_journal_path(recovery->dir), false);
     enum status status = journal_open(&settings, &handler, &recovery->journal);
     if (status != STATUS_OK) {
-        fprintf(stderr, "ottla: the journal cannot be opened: %s\n", status_text(status));
+        fprintf(stderr, "ottla: cannot open the journal: %s\n", status_text(status));
         return false;
     }
     boot_replayed(&recovery->boot);
     const struct journal_boot *metadata = boot_find(&recovery->boot, METADATA_GROUP_ID);
     return (metadata != NULL && (metadata->count > 0 || metadata->mark > 0)) ||
-           refuse("this node has nothing of the metadata; another one may have");
+           refuse("this node has no metadata log; run the command on a node that has one");
 }
 
 /* ---- Groups -------------------------------------------------------------------------------- */
@@ -220,24 +220,24 @@ static bool open_directory(struct recovery *recovery)
     assert(recovery->dir == NULL && used < count);
     bool is_there = log_dir_has_data(path);
     if (!is_there) {
-        fprintf(stderr, "ottla: %s has no data of a broker\n", path);
+        fprintf(stderr, "ottla: %s has no broker data; check log.dirs\n", path);
     }
     is_there = is_there && log_dir_open(&settings, &recovery->dir) == STATUS_OK;
     free(path);
     return is_there &&
            (strcmp(log_dir_identity(recovery->dir)->cluster_id, recovery->settings->cluster_id) ||
-            refuse("the new cluster needs an id of its own (ottla random-uuid prints one)"));
+            refuse("the new cluster needs a new cluster id (ottla random-uuid prints one)"));
 }
 
 static void explain(const struct recovery *recovery)
 {
-    printf("Node %d can go on alone, as cluster %s, with the %d partition groups that it has in "
-           "%s; %d of them had not caught up with the others, %d are damaged.\n"
-           "Its metadata end in term %" PRIu64 " with entry %" PRIu64 ". Of several nodes that "
-           "still have their disks take the one with the highest term, then entry.\n"
-           "What others acknowledged without this node may be lost, and partitions without a "
-           "replica here are. All other nodes have to begin with empty directories.\n"
-           "Nothing was done. To do it, add --accept-loss.\n",
+    printf("Node %d can become the only node of cluster %s, with the %d partition groups in %s; "
+           "%d of them had not caught up with their leaders, and %d more are corrupt.\n"
+           "Its metadata log ends in term %" PRIu64 " at index %" PRIu64 ". If several nodes still "
+           "have their disks, choose the one with the highest term, then index.\n"
+           "Records acknowledged without this node may be lost, and partitions without a replica "
+           "here are lost. All other nodes must start with empty data directories.\n"
+           "Nothing was changed. To proceed, add --accept-loss.\n",
            recovery->self.voters[0].node_id, recovery->settings->cluster_id, recovery->taken,
            log_dir_path(recovery->dir), recovery->incomplete, recovery->damaged,
            recovery->metadata_term, recovery->metadata_index);
@@ -258,11 +258,12 @@ static bool leave_cluster(struct recovery *recovery)
         status = log_dir_change_cluster(recovery->dir, recovery->settings->cluster_id);
     }
     if (status != STATUS_OK) {
-        fprintf(stderr, "ottla: %s cannot be written: %s. Run it again before the broker starts\n",
+        fprintf(stderr, "ottla: cannot write to %s: %s. Run this again before starting the node\n",
                 log_dir_path(recovery->dir), status_text(status));
         return false;
     }
-    printf("Node %d goes on in cluster %s, with %d partition groups; %d are damaged.\n",
+    printf("Node %d is now the only node of cluster %s, with %d partition groups; %d more are "
+           "corrupt.\n",
            recovery->self.voters[0].node_id, recovery->settings->cluster_id, recovery->taken,
            recovery->damaged);
     return true;
@@ -274,8 +275,8 @@ static bool find_self(struct recovery *recovery, struct arena *arena)
     uint32_t fixed;
     config_list(recovery->config, CONFIG_CONTROLLER_QUORUM_VOTERS, &fixed);
     if (fixed > 0) {
-        return refuse("the voters on metadata will change: set controller.quorum.bootstrap.servers "
-                      "in the properties, and not controller.quorum.voters");
+        return refuse("recovery needs a dynamic quorum: replace controller.quorum.voters with "
+                      "controller.quorum.bootstrap.servers in the properties");
     }
     return format_find_voters(recovery->config, &alone, arena, &recovery->self) &&
            (recovery->self.count == 1 ||

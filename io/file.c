@@ -65,7 +65,7 @@ static enum status failure(const char *action, const char *path)
     int error = errno;
     enum status status = status_of_errno(error);
     if (status != STATUS_NOT_FOUND && status != STATUS_BUSY) {
-        log_error("file", "cannot %s %s: %s", action, path, strerror(error));
+        log_error("file", "Cannot %s %s: %s.", action, path, strerror(error));
     }
     assert(status != STATUS_OK);
     return status;
@@ -432,7 +432,7 @@ enum status file_make_directory(const char *path)
         return STATUS_OK;
     }
     errno = error;
-    return failure("make directory", path);
+    return failure("create directory", path);
 }
 
 /* Whether the entry is a directory; asks the file system when the listing does not say. */
@@ -520,7 +520,7 @@ enum status file_space(const char *path, uint64_t *free_bytes, uint64_t *total_b
 {
     struct statvfs info;
     if (statvfs(path, &info) != 0) {
-        return failure("ask for the space of", path);
+        return failure("get the free space of", path);
     }
     *free_bytes = (uint64_t)info.f_bavail * info.f_frsize;
     *total_bytes = (uint64_t)info.f_blocks * info.f_frsize;

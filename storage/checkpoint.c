@@ -220,7 +220,7 @@ enum status checkpoint_read(const char *groups_directory, uint64_t group,
         log_error("checkpoint", "%s has a version that is not supported; this build reads version "
             "%d.", path, CHECKPOINT_VERSION);
     } else if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        log_warn("checkpoint", "%s: %s", path, status_text(status));
+        log_warn("checkpoint", "Cannot read the checkpoint %s: %s.", path, status_text(status));
     }
     buffer_free(&text);
     return status;

@@ -212,7 +212,8 @@ enum status journal_open(const struct journal_settings *settings,
         status = journal_scan(&journal->ring, journal->groups, handler, &journal->sequence);
     }
     if (status != STATUS_OK) {
-        log_error("journal", "cannot open %s: %s", settings->directory, status_text(status));
+        log_error("journal", "Cannot open the journal in %s: %s.", settings->directory,
+                  status_text(status));
         free_journal(journal);
         return status;
     }

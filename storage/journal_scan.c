@@ -118,9 +118,10 @@ static enum status find_end(struct scan *scan)
 
 static void report(const struct scan *scan, struct journal_damage *damage, const char *what)
 {
-    log_error("journal", "%s at position %" PRIu64 " of %s (%" PRIu64 " bytes): %s", what,
-        damage->position, damage->file, damage->length_bytes,
-        damage->group_known ? "one group lost a record" : "any group may have lost records");
+    log_error("journal", "The journal is corrupt: %s at position %" PRIu64 " of %s (%" PRIu64 " "
+              "bytes). %s.", what, damage->position, damage->file, damage->length_bytes,
+              damage->group_known ? "One partition group lost a record"
+                                  : "Any partition group may have lost records");
     scan->handler->damage(scan->handler->context, damage);
 }
 
@@ -130,7 +131,7 @@ static void report_hole(const struct scan *scan, const struct journal_file *file
     struct journal_damage damage = {.position = position, .length_bytes = end - position};
     assert(end >= position);
     journal_ring_name(file->number, damage.file);
-    report(scan, &damage, "frames are missing although later ones vouch for them");
+    report(scan, &damage, "synced frames are missing");
 }
 
 static void report_missing_file(const struct scan *scan, uint64_t generation)
@@ -142,7 +143,7 @@ static void report_missing_file(const struct scan *scan, uint64_t generation)
             break;
         }
     }
-    log_error("journal", "the file of generation %" PRIu64 " is missing", generation);
+    log_error("journal", "The journal file of generation %" PRIu64 " is missing.", generation);
     report(scan, &damage, "a file is missing");
 }
 
@@ -158,7 +159,7 @@ static void report_record(const struct scan *scan, const struct journal_file *fi
         damage.index = record->index;
         damage.kind = record->kind;
     }
-    report(scan, &damage, "a record fails its check");
+    report(scan, &damage, "a record fails its checksum");
 }
 
 /* Records ----------------------------------------------------------------------------------- */
@@ -393,8 +394,8 @@ static enum status erase_behind(struct scan *scan, struct journal_file *file, ui
     enum status status = open_reader(scan, file, &reader);
     while (status == STATUS_OK
         && journal_reader_find(&reader, position, file->generation, 0, &found)) {
-        log_warn("journal", "cut a frame that was not written whole: file %u, position %" PRIu64,
-            (unsigned)file->number, found.position);
+        log_warn("journal", "Truncated a torn write in journal file %u at position %" PRIu64 ". "
+                 "This is normal after a crash.", (unsigned)file->number, found.position);
         status = journal_ring_erase(scan->ring, file, found.position);
         position = found.position + JOURNAL_PAGE;
     }

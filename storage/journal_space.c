@@ -119,7 +119,8 @@ static void call_for_checkpoints(struct journal *journal)
     pthread_mutex_lock(&journal->lock);
     journal->stats.pressure_calls++;
     pthread_mutex_unlock(&journal->lock);
-    log_debug("journal", "the ring is filling up: %zu groups hold its oldest files", count);
+    log_debug("journal", "The journal is filling up; checkpointing the %zu partition groups that "
+              "have entries in its oldest files.", count);
     if (journal->handler.pressure != NULL) {
         journal->handler.pressure(journal->handler.context, ids, count, journal->stalled);
     }
@@ -147,7 +148,7 @@ static void stall(struct journal *journal)
     bool first = !journal->stalled;
     journal->stalled = true;
     if (first) {
-        log_warn("journal", "full: waiting for checkpoints");
+        log_warn("journal", "The journal is full; writes wait for checkpoints.");
         pthread_mutex_lock(&journal->lock);
         journal->stats.stalls++;
         pthread_mutex_unlock(&journal->lock);

@@ -107,8 +107,8 @@ void journal_fail(struct journal *journal, enum status status)
     }
     pthread_mutex_unlock(&journal->lock);
     if (first) {
-        log_error("journal", "%s: nothing is written any more; free the cause, then restart",
-            status_text(status));
+        log_error("journal", "Cannot write to the journal: %s. All writes fail until the broker "
+                  "restarts.", status_text(status));
         if (journal->handler.failed != NULL) {
             journal->handler.failed(journal->handler.context, status);
         }

@@ -223,10 +223,11 @@ enum status kept_records_read(const char *groups_directory, uint64_t group,
     }
     block_unref(block);
     if (status == STATUS_UNSUPPORTED) {
-        log_error("group", "%s has a version that is not supported; this build reads version %d.",
+        log_error("replica", "%s has a version that is not supported; this build reads version %d.",
             path, VERSION);
     } else if (status != STATUS_OK) {
-        log_warn("group", "%s: %s", path, status_text(status));
+        log_warn("replica", "Cannot read the spilled records in %s: %s.", path,
+                 status_text(status));
     }
     if (status != STATUS_OK) {
         kept_records_free(kept);

@@ -439,8 +439,8 @@ static enum status run_renames(struct log_job *job)
     for (size_t i = 0; i < batch->count; i++) {
         struct log_deletion *deletion = batch->deletions[i];
         if (is_anothers(deletion)) {
-            log_warn("log", "%s belongs to another topic of that name and stays",
-                deletion->directory);
+            log_warn("log", "Not deleting %s: it belongs to another topic with the same name.",
+                     deletion->directory);
             continue;
         }
         enum status status = file_rename(deletion->directory, deletion->doomed);

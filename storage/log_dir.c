@@ -55,8 +55,8 @@ static bool is_usable_path(const char *path)
 static enum status check_path(const char *path)
 {
     if (!is_usable_path(path)) {
-        log_error("data", "The path in log.dirs has %zu bytes; it must have 1 to %d.", strlen(path),
-            DATA_PATH_MAX);
+        log_error("storage", "The path in log.dirs has %zu bytes; it must have 1 to %d.",
+            strlen(path), DATA_PATH_MAX);
         return STATUS_INVALID;
     }
     return STATUS_OK;
@@ -137,14 +137,14 @@ static enum status check_identity(const struct log_dir_identity *has,
     const struct log_dir_settings *wanted)
 {
     if (has->node_id != wanted->node_id) {
-        log_error("data", "%s belongs to node %d, but node.id is %d: set node.id, or use another "
-            "directory", wanted->path, (int)has->node_id, (int)wanted->node_id);
+        log_error("storage", "%s belongs to node %d, but node.id is %d. Correct node.id, or use "
+                  "another directory.", wanted->path, (int)has->node_id, (int)wanted->node_id);
         return STATUS_INVALID;
     }
     if (wanted->cluster_id != NULL && wanted->cluster_id[0] != '\0'
         && strcmp(wanted->cluster_id, has->cluster_id) != 0) {
-        log_error("data", "%s belongs to cluster %s, not to %s: use another directory",
-            wanted->path, has->cluster_id, wanted->cluster_id);
+        log_error("storage", "%s belongs to cluster %s, not to %s. Correct cluster.id, or use "
+                  "another directory.", wanted->path, has->cluster_id, wanted->cluster_id);
         return STATUS_INVALID;
     }
     return STATUS_OK;
@@ -153,7 +153,8 @@ static enum status check_identity(const struct log_dir_identity *has,
 static bool set_cluster(struct log_dir *dir, const char *cluster_id)
 {
     if (strlen(cluster_id) > LOG_DIR_CLUSTER_ID_MAX) {
-        log_error("data", "the cluster id is longer than %d bytes", LOG_DIR_CLUSTER_ID_MAX);
+        log_error("storage", "The cluster id is longer than %d bytes. Use one that ottla "
+                  "random-uuid prints.", LOG_DIR_CLUSTER_ID_MAX);
         return false;
     }
     snprintf(dir->identity.cluster_id, sizeof dir->identity.cluster_id, "%s", cluster_id);
@@ -190,10 +191,10 @@ bool log_dir_check_version(const char *path, const char *text, int32_t max_versi
     bool is_number = value == NULL || parse_node_id(value, &version);
     free(value);
     if (!is_number) {
-        log_error("data", "The version in %s is not a number.", path);
+        log_error("storage", "The version in %s is not a number.", path);
     } else if (version > max_version) {
-        log_error("data", "%s has version %d, which is not supported; this build reads versions up "
-            "to %d.", path, (int)version, (int)max_version);
+        log_error("storage", "%s has version %d, which is not supported; this build reads versions "
+            "up to %d.", path, (int)version, (int)max_version);
     }
     return is_number && version <= max_version;
 }
@@ -210,7 +211,8 @@ static enum status read_identity(const char *directory, struct log_dir_identity 
         if (!log_dir_check_version(path, text, META_PROPERTIES_VERSION)) {
             status = STATUS_INVALID;
         } else if (!parse_identity(text, identity)) {
-            log_error("data", "%s cannot be read: it needs cluster.id and node.id", path);
+            log_error("storage", "%s is invalid: it needs cluster.id and node.id. Restore it from "
+                      "a backup.", path);
             status = STATUS_INVALID;
         }
         free(text);
@@ -255,8 +257,8 @@ static enum status lock(struct log_dir *dir)
     inside(dir->path, ".lock", path);
     enum status status = file_lock(path, &dir->lock);
     if (status == STATUS_BUSY) {
-        log_error("data", "%s is in use by another broker: stop it, or use another directory",
-            dir->path);
+        log_error("storage", "%s is in use by another broker. Stop that broker, or use another "
+                  "directory.", dir->path);
     }
     return status;
 }
@@ -277,9 +279,10 @@ static enum status check_author(struct log_dir *dir)
                              ? STATUS_OK
                              : log_dir_each_partition(dir, count_partition, &count);
     if (status == STATUS_OK && count > 0) {
-        log_error("data", "%s has %d partitions that another broker wrote, such as Apache Kafka; "
-                  "they cannot be taken over, and stay as they are. Name an empty directory in "
-                  "log.dirs, and copy the topics by clients", dir->path, count);
+        log_error("storage", "%s has %d partitions written by another broker, such as Apache "
+                  "Kafka. Ottla cannot open them and leaves them untouched. Name an empty "
+                  "directory in log.dirs, and copy the topics with MirrorMaker 2 "
+                  "(docs/getting-started.md).", dir->path, count);
         return STATUS_INVALID;
     }
     return status;
@@ -298,7 +301,8 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
     dir->groups_path = inside_copy(dir->path, "groups");
     enum status status = file_make_path(dir->path);
     if (status != STATUS_OK) {
-        log_error("data", "the directory %s cannot be made: %s", dir->path, status_text(status));
+        log_error("storage", "Cannot create the data directory %s: %s. Check log.dirs and the "
+                  "permissions.", dir->path, status_text(status));
     } else {
         status = lock(dir);
     }

@@ -145,11 +145,12 @@ static enum status check_metadata(const struct partition_log *log, struct listin
     if (status == STATUS_OK && is_newer_metadata(path, buffer_view(&text))) {
         status = STATUS_UNSUPPORTED;
     } else if (status == STATUS_OK && !parse_metadata(buffer_view(&text), &topic_id)) {
-        log_warn("log", "%s names no topic id and is written again", path);
+        log_warn("log", "%s has no topic id; rewriting it.", path);
         listing->has_metadata = false;
     } else if (status == STATUS_OK && !uuid_equal(topic_id, log->identity.topic_id)
         && !uuid_is_zero(log->identity.topic_id)) {
-        log_error("log", "%s belongs to another topic of that name", listing->directory);
+        log_error("log", "Cannot open %s: it belongs to another topic with the same name. Move it "
+                  "out of the data directory.", listing->directory);
         status = STATUS_INVALID;
     }
     buffer_free(&text);
@@ -191,7 +192,8 @@ static enum status load_snapshot_at(struct partition_log *log, const struct list
         log_error("log", "%s has a version that is not supported; this build reads version 1. "
             "Rebuilding the producer state from the log.", path);
     } else if (status != STATUS_OK && !is_transient(status)) {
-        log_warn("log", "%s: broken, the log is read instead", path);
+        log_warn("log", "The producer snapshot %s is corrupt; rebuilding the producer state from "
+                 "the log.", path);
     }
     return status;
 }
@@ -465,9 +467,10 @@ static enum status plan(struct log_recover *recover, const struct listing *listi
 static void report_damage(const struct partition_log *log)
 {
     const struct log_damage *damage = &log->content->damage;
-    log_error("log", "%s-%d: %s at position %" PRIu64 ", offset %" PRId64 ": %s; not served from"
-        " there on, not cut", log->identity.topic, (int)log->identity.partition, damage->file,
-        damage->position, damage->offset, damage->reason);
+    log_error("log", "The log of %s-%d is corrupt in %s at position %" PRIu64 ", offset "
+              "%" PRId64 ": %s. The file is left as it is, and records from that offset on are not "
+              "served.", log->identity.topic, (int)log->identity.partition, damage->file,
+              damage->position, damage->offset, damage->reason);
 }
 
 /* Offsets, sync state and what the first job has to do, from what was found. */
@@ -520,7 +523,7 @@ static void settle_empty(struct log_recover *recover, const struct log_recovery 
     snprintf(damage->file, sizeof damage->file, "%020" PRId64 ".log", start);
     damage->offset = start;
     damage->resume_offset = -1;
-    damage->reason = "all segments are missing though a checkpoint vouches for them";
+    damage->reason = "all segments that the checkpoint covers are missing";
     log->status = STATUS_CORRUPT;
     report_damage(log);
 }
@@ -624,8 +627,9 @@ enum status partition_log_cut_damage(struct partition_log *log)
     if (file_exists(listing.directory)) {
         status = file_list(listing.directory, list_entry, &listing);
     }
-    log_warn("log", "%s-%d: cut at offset %" PRId64 " to be repaired", log->identity.topic,
-        (int)log->identity.partition, recovery.next_offset);
+    log_warn("log", "Truncating the corrupt log of %s-%d to offset %" PRId64 ", to restore the "
+             "rest from the journal or the leader.", log->identity.topic,
+             (int)log->identity.partition, recovery.next_offset);
     for (size_t i = 0; i < listing.segments.count && status == STATUS_OK; i++) {
         if (listing.segments.values[i] >= recovery.next_offset) {
             remove_segment_files(&listing, listing.segments.values[i]);

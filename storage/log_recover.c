@@ -294,10 +294,10 @@ static void note_damage(struct log_recover *recover, const struct log_segment *s
 static enum status cut_tail(struct log_recover *recover, struct log_segment *segment,
     uint64_t position)
 {
-    log_warn("log", "%s-%d: cut %020" PRId64 ".log from %" PRIu64 " to %" PRIu64
-        " bytes: not written whole; offset %" PRId64 " is next", recover->log->identity.topic,
-        (int)recover->log->identity.partition, segment->base_offset, segment->size_bytes, position,
-        recover->expected);
+    log_warn("log", "Truncated a torn write in the log of %s-%d: %020" PRId64 ".log from "
+             "%" PRIu64 " to %" PRIu64 " bytes. The log end offset is %" PRId64 ". This is normal "
+             "after a crash.", recover->log->identity.topic, (int)recover->log->identity.partition,
+             segment->base_offset, segment->size_bytes, position, recover->expected);
     return cut_file(recover, segment, LOG_FILE_LOG, position);
 }
 
@@ -323,10 +323,10 @@ static enum status settle_end(struct log_recover *recover, struct log_segment *s
     case LOG_RECOVER_WHOLE:
         return STATUS_OK;
     case LOG_RECOVER_LOST:
-        note_damage(recover, segment, position, -1, "shorter than its checkpoint vouches for");
+        note_damage(recover, segment, position, -1, "the log ends before its checkpoint");
         break;
     case LOG_RECOVER_CORRUPT:
-        note_damage(recover, segment, position, resume, "fails its check before good batches");
+        note_damage(recover, segment, position, resume, "an invalid batch precedes valid ones");
         break;
     case LOG_RECOVER_UNSYNCED:
     case LOG_RECOVER_TORN:

@@ -75,7 +75,8 @@ static void go_offline(struct log_writer *writer, enum status status)
     }
     pthread_mutex_unlock(&writer->lock);
     if (first) {
-        log_error("log", "%s: partition logs are not written any more", status_text(status));
+        log_error("log", "The log writer has stopped: %s. No partition log is written until the "
+                  "broker restarts.", status_text(status));
         if (writer->settings.failed != NULL) {
             writer->settings.failed(writer->settings.context, status);
         }

@@ -146,7 +146,7 @@ static void dispatch(struct request *request)
     assert(request->frame_length >= 8);
     struct view input = {request->frame->bytes, request->frame_length};
     if (!request_decode_header(request, &input)) {
-        request_refuse(request, "the request header cannot be read");
+        request_refuse(request, "the request header is malformed");
         return;
     }
     if (parking_takes(request)) {
@@ -154,15 +154,15 @@ static void dispatch(struct request *request)
     }
     const struct service *service = service_find(request->api_key);
     if (service == NULL || request->api == NULL) {
-        request_refuse(request, "this api key is not served");
+        request_refuse(request, "this API key is not supported");
         return;
     }
     bool for_controllers = request->connection->listener->is_controller;
     if (for_controllers ? !service_for_controllers(request->api_key)
                         : !service_for_brokers(request->api_key)) {
         request_refuse(request, for_controllers
-                                    ? "this api key is not served on a listener of controllers"
-                                    : "this api key is served on listeners of controllers");
+                                    ? "this API is not served on a controller listener"
+                                    : "this API is served only on a controller listener");
         return;
     }
     if (request_is_future_api_versions(request)) {
@@ -177,18 +177,18 @@ static void dispatch(struct request *request)
         return;
     }
     if (is_private && api->key != API_PEER_HELLO && request->connection->peer == NULL) {
-        request_refuse(request, "this api key is for nodes of the cluster, which say hello first");
+        request_refuse(request, "this API is for peers, which must send PeerHello first");
         return;
     }
     if (request->api_version < api->first_version ||
         request->api_version > service_last_version(api)) {
-        request_refuse(request, "this version is not served");
+        request_refuse(request, "this API version is not supported");
         return;
     }
     enum status status = request_decode_message(request, input);
     if (status != STATUS_OK) {
         char what[80];
-        snprintf(what, sizeof what, "the body of the request cannot be read: %s",
+        snprintf(what, sizeof what, "the request body is malformed: %s",
                  status_text(status));
         request_refuse(request, what);
         return;

@@ -419,7 +419,7 @@ static void put_setting(struct config *config, const struct config_setting *sett
         status = close_text(config, &value);
     }
     if (status != STATUS_OK) {
-        log_warn("config", "a setting is left out: %.*s", VIEW_PRINT(why));
+        log_warn("config", "Ignoring an invalid dynamic configuration: %.*s.", VIEW_PRINT(why));
         return;
     }
     config->values[key] = value;

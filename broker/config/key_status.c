@@ -66,10 +66,8 @@ static bool reject(enum config_key key, struct view name, struct view value)
         return false;
     }
     assert(info->type != CONFIG_TYPE_PASSWORD);
-    log_error("config",
-              "%.*s=%.*s is not supported: this version cannot enforce it. Remove the key to run "
-              "without that protection",
-              VIEW_PRINT(name), VIEW_PRINT(value));
+    log_error("config", "%.*s=%.*s is not supported: this version cannot enforce it. Remove the "
+              "key to run without that protection.", VIEW_PRINT(name), VIEW_PRINT(value));
     return true;
 }
 
@@ -115,8 +113,8 @@ static bool is_used(const struct config *config, struct view name)
 void config_log_notes(const struct config *config)
 {
     assert(config != NULL);
-    struct key_list ignored = {.title = "ignored keys, which have no effect in this version"};
-    struct key_list unknown = {.title = "unknown keys, which have no effect"};
+    struct key_list ignored = {.title = "Ignored keys, which have no effect in this version"};
+    struct key_list unknown = {.title = "Unknown keys, which have no effect"};
     for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
         enum config_key key = (enum config_key)i;
         if (config_origin(config, key) != CONFIG_ORIGIN_DEFAULT && is_ignored(config, key)) {
@@ -129,7 +127,7 @@ void config_log_notes(const struct config *config)
         enum config_key key = CONFIG_KEY_COUNT;
         const char *excuse = environment_excuse(name);
         if (excuse != NULL && excuse[0] != '\0') {
-            log_info("config", "%.*s is ignored: %s", VIEW_PRINT(name), excuse);
+            log_info("config", "%.*s is ignored: %s.", VIEW_PRINT(name), excuse);
         } else if (!is_used(config, name)) {
             key_list_add(excuse != NULL || is_listener_key(name, &key) ? &ignored : &unknown, name);
         }

@@ -50,7 +50,7 @@ static enum status add(struct resolver *to, struct endpoint endpoint, enum confi
                       config_keys[key].name, LISTENER_LIMIT);
     }
     if (find(to->listeners, endpoint.name) != NULL) {
-        return REFUSE(to, STATUS_INVALID, "%s: the name %.*s stands there twice",
+        return REFUSE(to, STATUS_INVALID, "%s: the name %.*s appears twice",
                       config_keys[key].name, VIEW_PRINT(endpoint.name));
     }
     struct view host = host_is_wildcard(endpoint.host) && !view_is(endpoint.host, "::")
@@ -246,7 +246,7 @@ static enum status advertise_one(struct resolver *to, struct view text)
     }
     if (host_is_wildcard(endpoint.host)) {
         return REFUSE(to, STATUS_INVALID,
-                      "advertised.listeners: %.*s is no address that a client can reach, name this "
+                      "advertised.listeners: %.*s is not reachable by clients, name this "
                       "machine's host or address",
                       VIEW_PRINT(text));
     }

@@ -147,8 +147,8 @@ static void log_start_raised(struct proposal *proposal, enum status status)
     struct offsets_partition *owner = container_of(proposal, struct offsets_partition, log_start);
     assert(owner->appends > 0 && owner->cut != CUT_RENEWS);
     if (status == STATUS_OK) {
-        log_debug("coordinator", "consumer offsets partition %d begins at offset %" PRId64,
-                  owner->partition->number, owner->cut_offset);
+        log_debug("coordinator", "Raised the log start offset of __consumer_offsets-%d to "
+                  "%" PRId64 ".", owner->partition->number, owner->cut_offset);
     }
     owner->cut = CUT_NONE;
     owner->appends--;
@@ -376,8 +376,9 @@ static void load_again(struct shard_timer *timer)
 /* Another replica shall lead, or it is tried again. */
 static void not_loaded(struct offsets_partition *owner, enum status status)
 {
-    log_error("coordinator", "consumer offsets partition %d cannot be read: %s. Its groups are "
-              "not served", owner->partition->number, status_text(status));
+    log_error("coordinator", "Cannot load __consumer_offsets-%d: %s. Its consumer groups are "
+              "unavailable on this broker; check the disk.", owner->partition->number,
+              status_text(status));
     assert(status != STATUS_OK && owner->state == COORDINATOR_LOADING);
     owner->state = COORDINATOR_IDLE;
     end(owner);

@@ -146,7 +146,7 @@ static enum status apply_topic_config(struct image *image, const struct config_r
     if (status == STATUS_OK) {
         image_draft_override(image, key, override.value);
     } else {
-        log_warn("metadata", "a setting of topic %.*s is left out: %.*s",
+        log_warn("metadata", "Ignoring an invalid configuration of topic %.*s: %.*s.",
                  VIEW_PRINT(record->resource_name), VIEW_PRINT(why));
     }
     arena_free(&arena);

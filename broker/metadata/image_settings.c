@@ -51,7 +51,7 @@ void image_settings_note(struct image *image, const struct config_record *record
 /* Config providers are resolved at startup only, so a dynamic config.providers has no effect. */
 static void log_ignored_settings(const struct config *before, const struct config *after)
 {
-    struct key_list list = {.title = "ignored dynamic keys, which have no effect in this version"};
+    struct key_list list = {.title = "Ignored dynamic keys, which have no effect in this version"};
     for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
         enum config_key key = (enum config_key)i;
         bool is_new = config_origin(after, key) >= CONFIG_ORIGIN_ALL_BROKERS &&
@@ -135,10 +135,11 @@ static void log_ignored_of_topic(const struct image_change *change,
     struct key_list list = {.title = title};
     assert(change->after != NULL && current != NULL);
     if (is_compacted(change->after) && !is_compacted(change->before) && is_compacted(current)) {
-        log_warn("config", "topic %.*s has cleanup.policy=compact, but this version does not "
-                 "compact logs: records with the same key are all kept", VIEW_PRINT(current->name));
+        log_warn("config", "Topic %.*s has cleanup.policy=compact, but this version does not "
+                 "compact logs: records with the same key are all kept.",
+                 VIEW_PRINT(current->name));
     }
-    snprintf(title, sizeof title, "ignored keys of topic %.*s, which have no effect",
+    snprintf(title, sizeof title, "Ignored keys of topic %.*s, which have no effect",
              VIEW_PRINT(current->name));
     for (uint32_t i = 0; i < change->after->override_count; i++) {
         enum config_key key = change->after->overrides[i].key;

@@ -138,7 +138,7 @@ static const char *admit(struct broker *broker, const struct sockaddr_storage *p
     if (bounded && reg->count >= reg->limit) {
         refused = "max.connections";
     } else if (bounded && reg->count >= files_for_connections()) {
-        refused = "what the limit of open files leaves for them (ulimit -n)";
+        refused = "their share of the limit on open files (ulimit -n)";
     } else if (bounded && has_override && from_address >= override) {
         refused = "max.connections.per.ip.overrides";
     } else if (bounded && !has_override && from_address >= reg->limit_per_address) {
@@ -159,7 +159,8 @@ static const char *admit(struct broker *broker, const struct sockaddr_storage *p
     }
     pthread_mutex_unlock(&reg->lock);
     if (log) {
-        log_warn("net", "refusing connections: %s is reached (now from %s)", refused, address);
+        log_warn("net", "Rejecting new connections, the latest from %s: %s is reached. Raise the "
+                 "limit or close idle clients.", address, refused);
     }
     return refused;
 }
@@ -275,8 +276,8 @@ static bool throttle(struct acceptor *acceptor, bool is_waited_for)
     if (acceptor->throttle_logged_ms == 0 ||
         now_ms - acceptor->throttle_logged_ms >= THROTTLE_LOG_MS) {
         acceptor->throttle_logged_ms = now_ms;
-        log_warn("net", "listener %.*s delays new connections: max.connection.creation.rate is "
-                 "reached", VIEW_PRINT(acceptor->listener->name));
+        log_warn("net", "Listener %.*s is throttling new connections: max.connection.creation.rate "
+                 "is reached.", VIEW_PRINT(acceptor->listener->name));
     }
     pause_accepting(acceptor, delay_ms);
     return true;
@@ -296,8 +297,8 @@ static void acceptable(evutil_socket_t fd, short what, void *argument)
             }
             hand_over(acceptor, accepted, &peer);
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM) {
-            log_warn("net", "cannot accept a connection: %s. Trying again in %d ms; raise the "
-                     "limit of open files (ulimit -n)", strerror(errno), PAUSE_MS);
+            log_warn("net", "Cannot accept a connection: %s. Retrying in %d ms; raise the limit on "
+                     "open files (ulimit -n).", strerror(errno), PAUSE_MS);
             pause_accepting(acceptor, PAUSE_MS);
             return;
         } else if (errno == EAGAIN) {
@@ -406,9 +407,9 @@ static enum status bind_listener(struct acceptor *acceptor, struct listener *lis
         freeaddrinfo(found);
     }
     if (error != 0) {
-        log_error("net", "listener %.*s cannot use %s port %s: %s. Choose another port in "
-                  "listeners, or stop what uses it", VIEW_PRINT(listener->name),
-                  wildcard ? "every address," : host, port,
+        log_error("net", "Cannot bind listener %.*s to %s port %s: %s. Choose another port in "
+                  "listeners, or stop the process that uses it.", VIEW_PRINT(listener->name),
+                  wildcard ? "all addresses," : host, port,
                   failed != 0 ? gai_strerror(failed) : strerror(error));
         while (acceptor->fd_count > 0) {
             close(acceptor->fds[--acceptor->fd_count]);

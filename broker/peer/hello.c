@@ -37,11 +37,11 @@ const char *hello_objection(struct broker *broker, int32_t wanted_id,
 {
     bool is_ours = view_is(answer->cluster_id, broker->cluster_id);
     if (is_ours && answer->node_id != wanted_id && answer->node_id != broker->node_id) {
-        snprintf(text, size, "node %d answers there", answer->node_id);
+        snprintf(text, size, "that address belongs to node %d", answer->node_id);
         return text;
     }
     if (answer->error_code != KAFKA_NONE) {
-        snprintf(text, size, "it refused this node: %.*s (%s)", VIEW_PRINT(answer->error_message),
+        snprintf(text, size, "it rejected this node: %.*s (%s)", VIEW_PRINT(answer->error_message),
                  kafka_error_name(answer->error_code));
         return text;
     }

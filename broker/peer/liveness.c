@@ -70,7 +70,7 @@ void liveness_heard(struct liveness_node *node, uint64_t now_ms)
     atomic_store_explicit(&node->heard_ms, now_ms, memory_order_release);
     if (!atomic_load_explicit(&node->alive, memory_order_relaxed) &&
         !atomic_exchange(&node->alive, true)) {
-        log_info("peer", "node %d is alive", liveness_id(node));
+        log_info("peer", "Node %d is reachable.", liveness_id(node));
     }
 }
 
@@ -128,7 +128,8 @@ static bool take_over(struct liveness_node *node, struct uuid incarnation, uint6
 static void process_replaced(struct broker *broker, struct liveness_node *node)
 {
     if (become_lost(broker, node)) {
-        log_warn("peer", "node %d is lost: another process answers for it", liveness_id(node));
+        log_warn("peer", "Node %d is unreachable: a new process has connected with its node.id, so "
+                 "it probably restarted.", liveness_id(node));
     }
 }
 
@@ -202,7 +203,7 @@ void liveness_left(struct broker *broker, struct liveness_node *node)
     int before = atomic_fetch_sub(&node->incoming, 1);
     assert(before > 0);
     if (before == 1 && become_lost(broker, node)) {
-        log_warn("peer", "node %d is lost: its connections broke", liveness_id(node));
+        log_warn("peer", "Node %d is unreachable: its connections closed.", liveness_id(node));
     }
 }
 
@@ -268,8 +269,8 @@ void liveness_check(struct broker *broker, uint64_t now_ms)
             break;
         }
         if (atomic_load(&node->alive) && !was_heard(node, now_ms) && become_lost(broker, node)) {
-            log_warn("peer", "node %d is lost: nothing came from it for %u ms", liveness_id(node),
-                     node->silent_ms);
+            log_warn("peer", "Node %d is unreachable: no message from it for %u ms. Check that "
+                     "node and the network.", liveness_id(node), node->silent_ms);
         }
         if (atomic_load(&node->alive) && !atomic_exchange(&node->back_told, true)) {
             tell_shards(broker, node, tell_back);

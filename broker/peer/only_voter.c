@@ -32,7 +32,8 @@ static struct uuid read_known(const struct broker *broker)
     }
     buffer_free(&bytes);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        log_warn("cluster", "%s cannot be read: %s", path, status_text(status));
+        log_warn("cluster", "Cannot read %s: %s. The directory id of the only voter is unknown "
+                 "until it connects.", path, status_text(status));
     }
     return status == STATUS_OK ? directory : (struct uuid){0};
 }
@@ -45,7 +46,7 @@ static void keep(const struct broker *broker, struct uuid directory)
     uuid_text(directory, text);
     enum status status = file_replace(path, view_text(text), true);
     if (status != STATUS_OK) {
-        log_warn("cluster", "%s cannot be written: %s", path, status_text(status));
+        log_warn("cluster", "Cannot write %s: %s. Check the disk.", path, status_text(status));
     }
 }
 

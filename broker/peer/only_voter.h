@@ -19,8 +19,8 @@ struct broker;
 
 /* What is said of such a voter. */
 #define ONLY_VOTER_LOST                                                                            \
-    "the only voter on metadata has another data directory than before, and nothing can be "       \
-    "changed without what was there: bring it back"
+    "the only voter of the controller quorum has a different data directory than before; "         \
+    "restore the old one, which has the metadata log"
 
 struct only_voter {
     pthread_mutex_t lock;

@@ -73,8 +73,8 @@ void peer_call_answered(struct peer_link *link, struct slice frame)
     }
     arena_free(&arena);
     if (status != STATUS_OK) {
-        log_warn("peer", "the answer of node %d to %s cannot be read: %s", link->node, api->name,
-                 status_text(status));
+        log_warn("peer", "Cannot decode the response of node %d to %s: %s. The request fails.",
+                 link->node, api->name, status_text(status));
         end(call, STATUS_CLOSED, (struct slice){0});
         return;
     }

@@ -133,11 +133,12 @@ bool cluster_is_joined(const struct broker *broker)
     assert(!broker->in_cluster);
     enum status status = keep_itself(broker);
     if (status != STATUS_OK) {
-        log_warn("cluster", "another node has come, but " QUORUM_FILE " cannot be written: %s",
-                 status_text(status));
+        log_warn("cluster", "Another node has connected, but this node stays in single-node mode: "
+                 "cannot write " QUORUM_FILE ": %s. Retrying.", status_text(status));
         return false;
     }
-    log_info("cluster", "another node has come; starting again, as a node of a cluster");
+    log_info("cluster", "Another node has connected; leaving single-node mode and restarting as a "
+             "member of a cluster.");
     return true;
 }
 
@@ -158,9 +159,9 @@ static enum status search(struct broker *broker, struct quorum_list *found)
     assert(broker->changes_voters);
     for (unsigned tries = 0; status == STATUS_NOT_FOUND && !cluster_is_told_to_stop(); tries++) {
         if (tries % WARN_EVERY == WARN_FIRST) {
-            log_warn("cluster", "none of controller.quorum.bootstrap.servers knows who votes on "
-                     "metadata; trying again. Does the first node of the cluster run, formatted "
-                     "with --standalone?");
+            log_warn("cluster", "No server in controller.quorum.bootstrap.servers knows the voters "
+                     "of the controller quorum; retrying. Check that the first controller is "
+                     "running and was formatted with --standalone.");
         }
         status = quorum_search(broker, found);
     }
@@ -192,7 +193,9 @@ enum status cluster_find_voters(struct broker *broker)
         broker->first_voters = first.voters;
         broker->first_voter_count = first.count;
     } else if (status != STATUS_NOT_FOUND) {
-        log_error("cluster", "%s/" QUORUM_FILE " cannot be used: %s", path, status_text(status));
+        log_error("cluster", "Cannot read the voters of the controller quorum from "
+                  "%s/" QUORUM_FILE ": %s. Restore the file from a backup.", path,
+                  status_text(status));
     }
     return status == STATUS_NOT_FOUND ? STATUS_CLOSED : status;
 }
@@ -254,7 +257,7 @@ enum status cluster_read_voters(struct broker *broker)
     enum status status = quorum_voters_parse(broker->config, &broker->arena, &broker->voters,
                                              &broker->voter_count, &why);
     if (status != STATUS_OK) {
-        log_error("config", "%.*s", VIEW_PRINT(why));
+        log_error("config", "%.*s.", VIEW_PRINT(why));
         return status;
     }
     broker->in_cluster = cluster_may_be_joined(broker) ? has_brokers_around(broker)
@@ -266,7 +269,7 @@ enum status cluster_read_voters(struct broker *broker)
     broker->first_voters = broker->voters;
     broker->first_voter_count = broker->voter_count;
     if (wrong != NULL) {
-        log_error("config", "%s", wrong);
+        log_error("config", "%s.", wrong);
         return STATUS_INVALID;
     }
     return STATUS_OK;

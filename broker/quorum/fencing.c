@@ -52,9 +52,9 @@ static void ended(struct metadata_command *command, int16_t error)
     struct fencing *fencing = container_of(command, struct fencing, command);
     fencing->is_under_way = false;
     if (error == KAFKA_NONE) {
-        log_info("cluster", "broker %d %s", fencing->node,
-                 fencing->fence ? "is fenced: nobody has heard it for broker.session.timeout.ms"
-                                : "is back");
+        log_info("cluster", "Broker %d %s.", fencing->node,
+                 fencing->fence ? "is fenced: no heartbeat for broker.session.timeout.ms"
+                                : "is unfenced: it is reachable again");
     }
 }
 

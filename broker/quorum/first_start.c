@@ -71,7 +71,7 @@ static bool complete(struct broker *broker)
 {
     enum status status = log_dir_complete(broker->log_dir);
     if (status != STATUS_OK) {
-        log_warn("cluster", "the data directory cannot be marked as complete: %s",
+        log_warn("cluster", "Cannot mark the data directory as initialized: %s. Check the disk.",
                  status_text(status));
     }
     return status == STATUS_OK;
@@ -84,13 +84,13 @@ static void judge(struct metadata_log *log, uint64_t now_ms)
     struct answers answers = count_answers(broker);
     bool is_late = now_ms - log->first_start_ms >= WAIT_FOR_ALL_MS;
     if (answers.kept > 0 || any_keeps(broker)) {
-        log_warn("cluster", "the data directory is new, but the cluster is not: this node does not "
-                 "vote before it has caught up");
+        log_warn("cluster", "The data directory is empty, but the cluster already exists. This "
+                 "node recovers from the other nodes and does not vote until it has caught up.");
         log->first_start = FIRST_START_OVER;
     } else if (may_begin(broker) &&
                (answers.empty == answers.voters ||
                 (is_late && answers.empty * 2 > answers.voters)) && complete(broker)) {
-        log_debug("cluster", "a new cluster: %d of %d voters are here", answers.empty,
+        log_debug("cluster", "Bootstrapping a new cluster with %d of %d voters.", answers.empty,
                   answers.voters);
         log->first_start = FIRST_START_NEW;
         group_loss_none(log->group);
@@ -139,10 +139,10 @@ static void tell_lost_disks(struct metadata_log *log, uint64_t now_ms)
     assert(others >= 0);
     if (others * 2 > answers.voters) {
         log->is_loss_told = true;
-        log_error("cluster", "%d of %d voters on metadata have empty directories, so that nobody "
-                  "can lead: bring back one of their disks. If these are lost for good, ottla "
-                  "recover makes this node go on with what it has (docs/operations.md, When most "
-                  "disks are lost)", others, answers.voters);
+        log_error("cluster", "%d of %d controller quorum voters have empty data directories, so no "
+                  "active controller can be elected. Restore one of their disks. If the disks are "
+                  "lost for good, run ottla recover on this node (docs/operations.md, When most "
+                  "disks are lost).", others, answers.voters);
     }
 }
 

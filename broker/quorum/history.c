@@ -38,12 +38,12 @@ enum status history_check(const struct broker *broker)
     }
     bool was_alone = history_of(broker->log_dir) == HISTORY_ALONE;
     if (was_alone) {
-        log_error("cluster", "%s has the data of a broker that stood alone, which the other nodes "
-                  "lack. To make it the first node of a cluster, set "
+        log_error("cluster", "%s has the data of a broker in single-node mode, which the other "
+                  "nodes lack. To make it the first node of a cluster, set "
                   "controller.quorum.bootstrap.servers, and not controller.quorum.voters, on all "
-                  "nodes, run ottla format --standalone --cluster-id %s with the properties of "
-                  "this one, and begin the others with empty directories (docs/operations.md, "
-                  "From one broker to a cluster)", path, broker->cluster_id);
+                  "nodes, run ottla format --standalone --cluster-id %s with this node's "
+                  "properties, and start the others with empty directories (docs/operations.md, "
+                  "From one broker to a cluster).", path, broker->cluster_id);
     }
     return was_alone ? STATUS_INVALID : STATUS_OK;
 }
@@ -75,9 +75,9 @@ enum status history_fits(const struct broker *broker, struct quorum_list found)
     if (votes || !has_voted(broker)) {
         return STATUS_OK;
     }
-    log_error("cluster", "%s has the data of a cluster with fixed voters, this node among them, "
-              "and in the one that it found it does not vote: that has another history. Set "
-              "controller.quorum.voters as it was, or begin with an empty directory",
+    log_error("cluster", "%s has the data of a voter of a static quorum, but the quorum at "
+              "controller.quorum.bootstrap.servers does not list this node, so it has a different "
+              "metadata log. Restore controller.quorum.voters, or start with an empty directory.",
               log_dir_path(broker->log_dir));
     return STATUS_INVALID;
 }

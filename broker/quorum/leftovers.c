@@ -39,8 +39,10 @@ static void discard_partition(struct discard *discard, const char *topic, int32_
 {
     enum status status = log_dir_rename_discarded(discard->broker->log_dir, topic, partition);
     if (status != STATUS_OK || ++discard->renamed <= MAX_LOGGED_PARTITIONS) {
-        log_info("storage", "%s-%d belongs to no topic of this node any more: %s", topic, partition,
-                 status == STATUS_OK ? "it is removed" : status_text(status));
+        log_info("storage", "The log of %s-%d is stray: the metadata does not assign it to this "
+                 "broker. %s%s.", topic, partition,
+                 status == STATUS_OK ? "Removing it" : "Cannot remove it: ",
+                 status == STATUS_OK ? "" : status_text(status));
     }
 }
 
@@ -133,7 +135,8 @@ void leftovers_discard_partitions(struct group *carrier, const struct image *ima
         status = log_dir_each_partition(broker->log_dir, check_partition, discard);
     }
     if (status != STATUS_OK) {
-        log_warn("storage", "the data directory cannot be listed: %s", status_text(status));
+        log_warn("storage", "Cannot list the data directory to find stray logs: %s. Check the "
+                 "disk.", status_text(status));
     }
     discard->image = NULL;
     if (discard->count == 0) {
@@ -158,7 +161,8 @@ static enum status remove_renamed(struct log_job *job)
 static void removed(struct log_job *job, enum status status)
 {
     if (status != STATUS_OK) {
-        log_warn("storage", "deleted partitions could not be removed yet: %s", status_text(status));
+        log_warn("storage", "Cannot remove the logs of deleted partitions: %s. Retrying at the "
+                 "next start.", status_text(status));
     }
     free(container_of(job, struct removal, job));
 }

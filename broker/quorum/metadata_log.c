@@ -60,8 +60,8 @@ static void apply_record(void *context, const struct batch_header *header,
                   "topic that it was to create stays offline: delete and recreate that topic.",
                   (long long)record->offset);
     } else if (status != STATUS_OK && log->group->storage == STATUS_OK) {
-        log_error("metadata", "the record at offset %lld of __cluster_metadata cannot be applied: "
-                  "%s. Was it written by a later version?", (long long)record->offset,
+        log_error("metadata", "Cannot apply the record at offset %lld of __cluster_metadata: %s. "
+                  "If a newer version wrote it, run that version.", (long long)record->offset,
                   status_text(status));
         group_fail(log->group, status);
     }
@@ -89,7 +89,8 @@ static void read_on(struct metadata_log *log)
     while ((status = log_reader_step(&log->reader, READ_STEP_BYTES)) == STATUS_OK) {
     }
     if (status != STATUS_NOT_FOUND) {
-        log_error("metadata", "__cluster_metadata cannot be read: %s", status_text(status));
+        log_error("metadata", "Cannot read __cluster_metadata: %s. Check the disk.",
+                  status_text(status));
         group_fail(log->group, status);
     }
     if (status == STATUS_IO) { /* the process begins anew, until it is read (storage_watch.h) */
@@ -262,8 +263,8 @@ static void open_group(struct shard *shard, struct mail *mail)
     free(latest);
     log->opened_index = raft_last_index(log->group->raft);
     if (log->group->storage != STATUS_OK) {
-        log_error("metadata", "without __cluster_metadata nothing can be served: restore the data "
-                  "directory from a copy");
+        log_error("metadata", "This node cannot serve clients while __cluster_metadata is offline. "
+                  "Restore the data directory from a backup.");
     }
 }
 

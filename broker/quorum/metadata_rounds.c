@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/change_set.h"
 #include "broker/replica/replicas.h"
@@ -190,6 +191,27 @@ static struct metadata_update *update_of(struct list_link *link)
     return container_of(link, struct metadata_update, link);
 }
 
+static void log_topic_change(const struct image_change *change)
+{
+    const struct topic_image *before = change->before;
+    const struct topic_image *after = change->after;
+    char id[UUID_TEXT_LENGTH + 1];
+    assert(before != NULL || after != NULL);
+    uuid_text(after != NULL ? after->id : before->id, id);
+    if (after == NULL) {
+        log_event(LOG_EVENT_TOPIC, "metadata", "Deleted topic %.*s (id %s).",
+                  VIEW_PRINT(before->name), id);
+    } else if (before == NULL) {
+        log_event(LOG_EVENT_TOPIC, "metadata", "Created topic %.*s (id %s) with %d partition%s and "
+                  "replication factor %d.", VIEW_PRINT(after->name), id, after->partition_count,
+                  after->partition_count == 1 ? "" : "s",
+                  after->group_count > 0 ? after->groups[0].replica_count : 0);
+    } else if (after->partition_count > before->partition_count) {
+        log_event(LOG_EVENT_TOPIC, "metadata", "Increased the partitions of topic %.*s from %d to "
+                  "%d.", VIEW_PRINT(after->name), before->partition_count, after->partition_count);
+    }
+}
+
 void metadata_rounds_take(struct metadata_log *log)
 {
     struct image_changes *changes = &log->changes;
@@ -199,6 +221,9 @@ void metadata_rounds_take(struct metadata_log *log)
         update = update_add(log);
     }
     for (size_t i = 0; i < changes->count; i++) {
+        if (log->announced) { /* the first round holds the topics that existed at startup */
+            log_topic_change(&changes->items[i]);
+        }
         if (!change_set_add(&update->set, &changes->items[i])) {
             update = update_add(log);
             bool is_taken = change_set_add(&update->set, &changes->items[i]);

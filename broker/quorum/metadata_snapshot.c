@@ -24,7 +24,8 @@ static void log_start_raised(struct proposal *proposal, enum status status)
     struct metadata_log *log = container_of(proposal, struct metadata_log, log_start);
     log->snapshotting = false;
     if (status == STATUS_OK) {
-        log_info("metadata", "snapshot written: __cluster_metadata begins at offset %lld",
+        log_info("metadata", "Wrote a metadata snapshot; the log start offset of "
+                 "__cluster_metadata is %lld.",
                  (long long)partition_log_start(log->group->partitions[0]->log));
     }
 }

@@ -141,7 +141,8 @@ static void written(struct log_job *job, enum status status)
 {
     struct quorum_write *write = container_of(job, struct quorum_write, job);
     if (status != STATUS_OK) {
-        log_warn("cluster", "%s cannot be written: %s", write->path, status_text(status));
+        log_warn("cluster", "Cannot write the voters of the controller quorum to %s: %s. Check the "
+                 "disk.", write->path, status_text(status));
     }
     buffer_free(&write->bytes);
     free(write);

@@ -103,8 +103,8 @@ static enum status ask(struct broker *broker, struct view server, const struct q
     }
     buffer_free(&bytes);
     if (found->count > 0) {
-        log_info("cluster", "%.*s says that %d nodes vote on metadata", VIEW_PRINT(server),
-                 found->count);
+        log_info("cluster", "Bootstrap server %.*s reports a controller quorum of %d voters.",
+                 VIEW_PRINT(server), found->count);
     }
     return found->count > 0 ? STATUS_OK : STATUS_NOT_FOUND;
 }

@@ -105,8 +105,8 @@ static void told_cordon(struct controller_call *call, int16_t error, struct view
         await(registration, call);
         return;
     }
-    log_warn("cluster", "cordoned.log.dirs has no effect (error %d): this registration of broker "
-             "%d was struck off, or another process has made a later one", error,
+    log_warn("cluster", "cordoned.log.dirs has no effect (%s): broker %d was unregistered, or "
+             "another process has registered with its id.", kafka_error_name(error),
              registration->broker->node_id);
     registration->broker->ready(registration->broker);
 }
@@ -152,13 +152,13 @@ static void answered(struct controller_call *call, int16_t error, struct view bo
         return; /* the broker stops */
     }
     if (error != KAFKA_NONE) {
-        log_warn("cluster", "this broker is not registered yet (error %d): is there a majority of "
-                 "controller.quorum.voters? Trying again", error);
+        log_warn("cluster", "This broker is not registered yet (%s); retrying. Check that a "
+                 "majority of the controller quorum is running.", kafka_error_name(error));
         ask(registration);
         return;
     }
-    log_info("cluster", "registered as broker %d, epoch %lld", registration->broker->node_id,
-             (long long)epoch);
+    log_info("cluster", "Registered as broker %d with broker epoch %lld.",
+             registration->broker->node_id, (long long)epoch);
     registration->epoch = epoch;
     await(registration, call);
 }

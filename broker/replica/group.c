@@ -94,8 +94,8 @@ static enum status apply_payload(struct group *group, struct slice payload, int6
         return STATUS_BUSY;
     }
     if (partition == NULL) {
-        log_error("group", "group %" PRIu64 " has an entry for partition %d, which it lacks",
-                  group->id, number);
+        log_error("replica", "The Raft log of %s has an entry for partition %d, which is not in "
+                  "this partition group. The replica goes offline.", GROUP_LABEL(group), number);
         return STATUS_CORRUPT;
     }
     struct slice body = {payload.block, payload.data + GROUP_PAYLOAD_PREFIX,
@@ -299,8 +299,8 @@ void group_fail(struct group *group, enum status status)
         return; /* of one that is closed, what was under way ends with an error */
     }
     group->storage = status;
-    log_error("group", "group %" PRIu64 " is offline: %s. Its partitions answer with "
-              "KAFKA_STORAGE_ERROR; nothing acknowledged is lost", group->id, status_text(status));
+    log_error("replica", "The replica of %s is offline: %s. Clients get KAFKA_STORAGE_ERROR; no "
+              "acknowledged record is lost.", GROUP_LABEL(group), status_text(status));
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_WITHDRAW});
     group_stop_leading(group);
     for (int32_t i = 0; i < group->partition_count; i++) {
@@ -343,9 +343,9 @@ static void open_partition(struct group *group, int32_t number,
         return;
     }
     if (status == STATUS_OK) {
-        log_error("group", "%s-%d: %s is damaged at byte %" PRIu64 ", offset %" PRId64 ": %s",
-                  topic_log_name(group), number, damage.file, damage.position, damage.offset,
-                  damage.reason);
+        log_error("replica", "The log of %s-%d is corrupt in %s at position %" PRIu64 ", offset "
+                  "%" PRId64 ": %s.", topic_log_name(group), number, damage.file, damage.position,
+                  damage.offset, damage.reason);
         status = STATUS_CORRUPT;
     }
     partition->damaged = true;
@@ -391,6 +391,11 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
     if (boot != NULL) {
         boot->used = true;
         enum status status = boot->damaged ? STATUS_CORRUPT : boot_restore(boot, group->raft);
+        if (status != STATUS_OK && !boot->damaged) {
+            log_error("replica", "Cannot restore the Raft log of %s: the journal entry after index "
+                      "%" PRIu64 " does not continue it (%s).", GROUP_LABEL(group),
+                      raft_last_index(group->raft), status_text(status));
+        }
         if (status != STATUS_OK && group->storage == STATUS_OK) {
             group->storage = status;
             /* It must not lead: what it would append would void the entries behind the damage. */
@@ -470,9 +475,10 @@ static void begin(struct group *group)
 static void could_not_open(struct group *group)
 {
     enum status status = group->storage;
-    log_error("group", "group %" PRIu64 " of %s %s: %s", group->id, topic_log_name(group),
-              group->is_unread ? "cannot be read, which is tried again" : "stays offline",
-              status_text(status));
+    log_error("replica", "Cannot open the replica of %s: %s. %s", GROUP_LABEL(group),
+              status_text(status),
+              group->is_unread ? "It is offline and keeps its data; retrying."
+                               : "It stays offline; see the errors above for the cause.");
     if (group->is_unread && group->topic == NULL) {
         unread_metadata(group, status);
     } else if (status != STATUS_CORRUPT &&

@@ -19,6 +19,7 @@
 #include "base/block.h"
 #include "base/list.h"
 #include "base/status.h"
+#include "broker/metadata/partition_label.h"
 #include "broker/net/shard.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
@@ -135,6 +136,9 @@ struct group {
     bool starting;                    /* counted in the shard's groups_starting */
     bool closed;                      /* deleted; freed when io_pending is 0 */
 };
+
+/* The group's topic and partitions as a string, valid within the calling statement. */
+#define GROUP_LABEL(group) (partition_label((group)->topic, (group)->id).text)
 
 /* What a group starts from. */
 struct group_start {

@@ -12,6 +12,7 @@
 #include "broker/replica/admission.h"
 #include "broker/replica/confirm.h"
 #include "broker/peer/directory.h"
+#include "broker/replica/group_members.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/in_sync.h"
 #include "broker/replica/reassignment/install.h"
@@ -47,12 +48,35 @@ void group_started(struct group *group)
     }
 }
 
+/* A partition group with one replica has no leader changes to speak of, so they are DEBUG. */
+static bool may_log_leader_change(const struct group *group)
+{
+    return group_is_replicated(group) ? log_event_admit(LOG_EVENT_LEADER) : log_enabled(LOG_DEBUG);
+}
+
+static void log_leader_change(const struct group *group)
+{
+    enum log_level level = group_is_replicated(group) ? LOG_INFO : LOG_DEBUG;
+    uint64_t epoch = raft_term(group->raft);
+    if (group->topic == NULL) {
+        log_at(level, "cluster", "This node is %s the active controller (leader of "
+               "__cluster_metadata) in epoch %" PRIu64 ".", group->leads ? "now" : "no longer",
+               epoch);
+    } else if (!may_log_leader_change(group)) {
+        return;
+    } else if (group->leads) {
+        log_write(level, "replica", "This broker is now the leader of %s in leader epoch "
+                  "%" PRIu64 ", with ISR %s.", GROUP_LABEL(group), epoch, in_sync_text(group).text);
+    } else {
+        log_write(level, "replica", "This broker is no longer the leader of %s; the leader epoch "
+                  "is %" PRIu64 ".", GROUP_LABEL(group), epoch);
+    }
+}
+
 static void begin_leading(struct group *group)
 {
     assert(!group->leads && list_is_empty(&group->proposals));
     group->leads = true;
-    log_debug("group", "group %" PRIu64 " is led here in term %" PRIu64, group->id,
-              raft_term(group->raft));
     for (int32_t i = 0; i < group->partition_count; i++) {
         struct partition *partition = group->partitions[i];
         int64_t end = partition_log_end(partition->log);
@@ -67,6 +91,7 @@ static void begin_leading(struct group *group)
     group_move_note(group); /* the leader before may have begun what is wanted no more */
     group_tell_role(group);
     in_sync_begin(group);
+    log_leader_change(group);
     peers_tell_leader(group->shard, group->id, (int32_t)raft_term(group->raft),
                       in_sync_lag(group));
     if (group->machine != NULL) {
@@ -104,6 +129,7 @@ void group_stop_leading(struct group *group)
     if (!led) {
         return;
     }
+    log_leader_change(group);
     in_sync_end(group);
     for (int32_t i = 0; i < group->partition_count; i++) {
         struct partition *partition = group->partitions[i];
@@ -122,8 +148,16 @@ void group_stop_leading(struct group *group)
 
 void group_role_changed(struct group *group, enum raft_role role)
 {
-    log_debug("group", "group %" PRIu64 ": role %d in term %" PRIu64 ", leader %d", group->id,
-              (int)role, raft_term(group->raft), raft_leader(group->raft));
+    int32_t leader = raft_leader(group->raft);
+    if (group->topic == NULL && role != RAFT_LEADER && leader != RAFT_NO_NODE) {
+        log_info("cluster", "Node %d is the active controller in epoch %" PRIu64 ".", leader,
+                 raft_term(group->raft));
+    }
+    log_debug("replica", "The replica of %s is %s in term %" PRIu64 "; the leader is %d.",
+              GROUP_LABEL(group),
+              role == RAFT_LEADER ? "the leader"
+                                  : role == RAFT_FOLLOWER ? "a follower" : "a candidate",
+              raft_term(group->raft), leader);
     if (role == RAFT_LEADER) {
         group->lead_index = raft_last_index(group->raft);
         group_tell_role(group); /* nobody leads yet, until all that came before is applied */

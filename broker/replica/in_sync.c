@@ -4,8 +4,10 @@
 #include "broker/replica/in_sync.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/metadata/cluster_image.h"
@@ -94,6 +96,27 @@ static void make(struct group *group, const struct partition_group *place)
     directory_set_lag(broker->directory, group->id, made->lag);
 }
 
+/* The replicas that `lag` does not mark. */
+static struct in_sync_text text_of(const struct group *group, uint64_t lag)
+{
+    const struct partition_group *place = group_place(group);
+    struct in_sync_text isr = {""};
+    size_t length = 0;
+    int32_t count = place != NULL ? place->replica_count : 0;
+    for (int32_t i = 0; i < count && length < sizeof isr.text; i++) {
+        if (!lag_has(lag, i)) {
+            length += (size_t)snprintf(isr.text + length, sizeof isr.text - length, "%s%d",
+                                       length > 0 ? "," : "", place->replicas[i]);
+        }
+    }
+    return isr;
+}
+
+struct in_sync_text in_sync_text(const struct group *group)
+{
+    return text_of(group, in_sync_lag(group));
+}
+
 static void tell(const struct group *group)
 {
     peers_tell_leader(group->shard, group->id, (int32_t)raft_term(group->raft),
@@ -175,11 +198,13 @@ static void look_at(const struct group *group, struct replica_sync *replica, uin
     }
 }
 
-static void changed(struct group *group)
+static void changed(struct group *group, const char *reason)
 {
     struct in_sync *in_sync = group->in_sync;
     uint64_t lag = lag_now(group, group_place(group));
     if (lag != in_sync->lag) {
+        log_event(LOG_EVENT_ISR, "replica", "The ISR of %s changed from %s to %s: %s.",
+                  GROUP_LABEL(group), in_sync_text(group).text, text_of(group, lag).text, reason);
         in_sync->lag = lag;
         directory_set_lag(group->shard->broker->directory, group->id, lag);
         tell(group);
@@ -190,13 +215,15 @@ void in_sync_tick(struct group *group, uint64_t now_ms)
 {
     struct in_sync *in_sync = group->in_sync;
     bool any = false;
+    bool shrank = false;
     for (int32_t i = 0; in_sync != NULL && i < in_sync->count; i++) {
         bool lagged = in_sync->replicas[i].lags;
         look_at(group, &in_sync->replicas[i], now_ms);
         any = any || in_sync->replicas[i].lags != lagged;
+        shrank = shrank || (in_sync->replicas[i].lags && !lagged);
     }
     if (any) {
-        changed(group);
+        changed(group, shrank ? "a follower fell behind" : "a follower caught up");
     }
 }
 
@@ -214,6 +241,8 @@ void in_sync_replicas_changed(struct group *group)
         in_sync_end(group);
     }
     if (in_sync_lag(group) != before) {
+        log_event(LOG_EVENT_ISR, "replica", "The ISR of %s is now %s: its replicas were "
+                  "reassigned.", GROUP_LABEL(group), in_sync_text(group).text);
         tell(group);
     }
 }
@@ -228,7 +257,7 @@ void in_sync_lost(struct group *group, int32_t node)
             replica->lags = true;
             replica->is_awaited = false;
             replica->goal = raft_commit_index(group->raft);
-            changed(group);
+            changed(group, "a follower is unreachable");
         }
     }
 }

@@ -51,4 +51,11 @@ int32_t in_sync_copies(const struct group *group, int32_t least);
  * node itself. */
 bool in_sync_is_online(const struct shard *shard, int32_t node);
 
+struct in_sync_text {
+    char text[192];
+};
+
+/* The ISR of a topic's partition group that this node leads, for log lines: "1,2,3". */
+struct in_sync_text in_sync_text(const struct group *group);
+
 #endif

@@ -478,8 +478,9 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
     /* A copy of a compacted log may end before the offsets that were given out. */
     if (header.base_offset > partition_log_end(partition->log) &&
         !partition->group->log_settings.compact) {
-        log_error("group", "%s-%d: what is committed goes on at %" PRId64 ", the log ends at "
-                  "%" PRId64, topic_log_name(partition->group), partition->number,
+        log_error("replica", "The log of %s-%d has a gap: the next committed batch starts at "
+                  "offset %" PRId64 ", but the log end offset is %" PRId64 ". The replica goes "
+                  "offline.", topic_log_name(partition->group), partition->number,
                   header.base_offset, partition_log_end(partition->log));
         return STATUS_CORRUPT;
     }

@@ -102,9 +102,9 @@ void replicas_log_invalid(struct replicas *replicas, const struct group *group,
     if (!replicas_may_log(replicas, REPLICAS_LOG_INVALID)) {
         return;
     }
-    log_warn("group", "group %" PRIu64 ": a message of kind %d from node %d in term %" PRIu64
-             " was dropped: %s", group->id, message->kind, message->from, message->term,
-             reason != NULL ? reason : "it breaks the rules");
+    log_warn("replica", "Dropped an invalid Raft message for %s (type %d, from node %d, term "
+             "%" PRIu64 "): %s.", GROUP_LABEL(group), message->kind, message->from, message->term,
+             reason != NULL ? reason : "it violates the protocol");
 }
 
 void replicas_peer_lost(struct replicas *replicas, int32_t node)
@@ -153,8 +153,9 @@ static void check_disk(struct group *group, uint64_t now_ms)
     }
     struct raft_event transfer = {.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE};
     if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_STALL)) {
-        log_warn("group", "nothing was written for %d ms; other replicas shall lead group %"
-                 PRIu64 " and whatever else waits", STALLED_MS, group->id);
+        log_warn("replica", "No journal write has completed for %d ms; transferring the leadership "
+                 "of %s and of other partitions with pending writes. Check the disk.", STALLED_MS,
+                 GROUP_LABEL(group));
     }
     group_step(group, &transfer);
 }
@@ -202,8 +203,9 @@ static void tick_group(struct group *group, uint64_t now_ms)
 {
     if (group->starting && now_ms >= group->start_deadline_ms) {
         if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_START)) {
-            log_warn("group", "group %" PRIu64 " and perhaps others have no leader yet: too few of "
-                     "their replicas answer", group->id);
+            log_warn("replica", "No leader yet for %s, and possibly other partitions: a majority "
+                     "of the replicas is unreachable. Check that their nodes are running.",
+                     GROUP_LABEL(group));
         }
         group_started(group);
     }

@@ -292,8 +292,8 @@ static void open_group(struct replicas *replicas, struct topic_image *topic, uin
 /* The group has moved away: who asks for it here is told who leads it there. */
 static void leave_group(struct replicas *replicas, struct group *group)
 {
-    log_info("group", "group %" PRIu64 " of %s has moved to other nodes; its data here is removed",
-             group->id, topic_log_name(group));
+    log_info("replica", "The replica of %s was reassigned to other brokers; removing its local "
+             "data.", GROUP_LABEL(group));
     assert(replicas_group(replicas, group->id) == group);
     group_close(group, true);
 }

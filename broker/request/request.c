@@ -63,7 +63,7 @@ void *request_elements(struct request *request, size_t count, const void *defaul
 void request_refuse(struct request *request, const char *what)
 {
     char reason[200];
-    snprintf(reason, sizeof reason, "%s (api key %d, version %d, client id \"%.*s\")", what,
+    snprintf(reason, sizeof reason, "%s (API key %d, version %d, client id \"%.*s\")", what,
              request->api_key, request->api_version, VIEW_PRINT(request->client_id));
     struct connection *connection = request->connection;
     if (connection == NULL) {
@@ -150,8 +150,8 @@ static bool append_message(struct request *request, const struct message_type *t
 {
     enum status status = message_encode(type, version, message, output);
     if (status != STATUS_OK) {
-        log_error("api", "the answer to %s %d cannot be written: %s", request->api->name, version,
-                  status_text(status));
+        log_error("api", "Cannot encode the response to %s version %d: %s. Closing the connection.",
+                  request->api->name, version, status_text(status));
     }
     return status == STATUS_OK;
 }
@@ -165,8 +165,8 @@ static bool set_size(struct request *request, const struct message_output *outpu
         total += output->gaps[i].length;
     }
     if (total > INT32_MAX) {
-        log_error("api", "the answer to %s would have %zu bytes: less has to be asked at a time",
-                  request->api->name, total);
+        log_error("api", "The response to %s would have %zu bytes, more than the protocol allows. "
+                  "The client must request less at a time.", request->api->name, total);
         return false;
     }
     store_be32(answer->data, (uint32_t)total);
@@ -212,7 +212,7 @@ static void arrive_home(struct shard *shard, struct mail *mail)
     }
     if (request->silent && request->close_after) {
         /* The request is gone then, with the others. */
-        connection_close(connection, "a request failed that cannot be answered");
+        connection_close(connection, "a request failed, and no response can report the error");
     }
     connection_answered(connection);
 }

@@ -195,7 +195,7 @@ static enum status resolve_listeners(struct broker *broker)
     enum status status =
         listeners_resolve(broker->config, host_name, &broker->arena, &broker->listeners, &why);
     if (status != STATUS_OK) {
-        log_error("config", "%.*s", VIEW_PRINT(why));
+        log_error("config", "%.*s.", VIEW_PRINT(why));
     }
     return status;
 }
@@ -295,8 +295,8 @@ static enum status choose_directory(struct broker *broker)
     assert(broker->data_path == NULL && place < count);
     broker->data_path = view_copy_text(paths[place]);
     if (status == STATUS_OK && count > 1) {
-        log_warn("storage", "log.dirs names %u directories; all data are in one of them, %s", count,
-                 broker->data_path);
+        log_warn("storage", "log.dirs names %u directories, but this version uses only one: all "
+                 "data is in %s.", count, broker->data_path);
     }
     return status;
 }
@@ -340,8 +340,8 @@ static enum status open_journal(struct broker *broker)
     const struct journal_settings settings = broker_journal_settings(
         broker->config, log_dir_journal_path(broker->log_dir), broker->threaded);
     if (settings.flush != JOURNAL_FLUSH_DURABLE) {
-        log_warn("storage", "flush.policy=%s: records are acknowledged before they are on the "
-                 "disk; a power loss may lose them",
+        log_warn("storage", "flush.policy=%s: records are acknowledged before they are synced to "
+                 "disk, so a power loss may lose them.",
                  config_string(broker->config, CONFIG_FLUSH_POLICY));
     }
     const struct journal_handler handler = storage_watch_handler(broker);
@@ -354,7 +354,7 @@ static int count_shards(const struct config *config)
 {
     int count = config_int(config, CONFIG_OTTLA_SHARDS);
     if (count > SHARDS_MAX) {
-        log_warn("config", "ottla.shards=%d is above the maximum; running %d shards", count,
+        log_warn("config", "ottla.shards=%d is above the maximum; running %d shards.", count,
                  SHARDS_MAX);
     }
     if (count == 0) {
@@ -371,8 +371,8 @@ static enum status open_shards(struct broker *broker)
         struct shard *shard = &broker->shards[i];
         enum status status = shard_open(shard, i, broker, shard_tick);
         if (status != STATUS_OK) {
-            log_error("net", "an event loop cannot be made: %s. Raise the limit of open files",
-                      status_text(status));
+            log_error("net", "Cannot create an event loop: %s. Raise the limit on open files "
+                      "(ulimit -n).", status_text(status));
             return status;
         }
         shard->connections = memory_new_zero(1, sizeof *shard->connections);
@@ -413,7 +413,8 @@ static enum status start_shards(struct broker *broker)
     for (int i = 0; i < broker->shard_count; i++) {
         enum status status = shard_start(&broker->shards[i]);
         if (status != STATUS_OK) {
-            log_error("net", "a thread cannot be started: %s", status_text(status));
+            log_error("net", "Cannot start the thread of a shard: %s. Raise the limit on "
+                      "processes, or lower ottla.shards.", status_text(status));
             return status;
         }
     }
@@ -450,12 +451,12 @@ static void broker_ready(struct broker *broker)
     for (int i = 0; i < broker->listeners.count; i++) {
         const struct listener *listener = &broker->listeners.items[i];
         if (!listener->is_controller && listener->advertised_host.data == NULL) {
-            log_warn("server", "listening on port %u as %.*s, which is not in "
-                     "advertised.listeners: clients cannot find this broker through it",
-                     listener->port, VIEW_PRINT(listener->name));
+            log_warn("server", "Listener %.*s is listening on port %u, but is not in "
+                     "advertised.listeners, so its clients cannot find this broker. Add it there.",
+                     VIEW_PRINT(listener->name), listener->port);
         } else if (!listener->is_controller) {
-            log_info("server", "listening on port %u as %.*s, known to clients as %.*s:%u",
-                     listener->port, VIEW_PRINT(listener->name),
+            log_info("server", "Listener %.*s is listening on port %u and is advertised as "
+                     "%.*s:%u.", VIEW_PRINT(listener->name), listener->port,
                      VIEW_PRINT(listener->advertised_host),
                      listener->advertised_port != 0 ? listener->advertised_port : listener->port);
         }
@@ -611,11 +612,11 @@ static void explain(const struct broker *broker, enum status status)
 {
     assert(broker->data_path != NULL);
     if (status == STATUS_NO_SPACE || status == STATUS_READ_ONLY) {
-        log_error("storage", "the broker cannot begin in %s: %s. %s and start it again",
-                  broker->data_path, status_text(status),
-                  status == STATUS_NO_SPACE ? "Free some space (its journal alone takes up to "
-                                              "journal.size.bytes)"
-                                            : "Mount the file system writable");
+        log_error("storage", "Cannot start with the data directory %s: %s. %s, then restart the "
+                  "broker.", broker->data_path, status_text(status),
+                  status == STATUS_NO_SPACE
+                      ? "Free some space (the journal alone takes up to journal.size.bytes)"
+                      : "Mount the file system writable");
     }
 }
 

@@ -67,13 +67,13 @@ static enum status learn(struct broker *broker, const char **id)
     *id = ask_all(broker);
     for (unsigned tries = 0; *id == NULL && !cluster_is_told_to_stop(); tries++) {
         if (tries % WARN_EVERY == WARN_FIRST) {
-            log_warn("cluster", "cluster.id is not set, and no controller says yet which it is; "
-                     "trying again");
+            log_warn("cluster", "cluster.id is not set, and no controller has reported it yet; "
+                     "retrying. Check that the controllers are running.");
         }
         *id = ask_all(broker);
     }
     if (*id != NULL) {
-        log_info("cluster", "this node belongs to cluster %s, as the controllers say", *id);
+        log_info("cluster", "Joining cluster %s, as reported by the controllers.", *id);
     }
     return *id != NULL ? STATUS_OK : STATUS_CLOSED;
 }
@@ -89,8 +89,8 @@ enum status cluster_id_find(struct broker *broker, const char *path, const char 
     if (!config_has_role(broker->config, "controller")) {
         return learn(broker, id);
     }
-    log_error("config", "there are other nodes, but cluster.id is not set and %s is not formatted. "
-              "Set the same cluster.id on all nodes, or run ottla format --cluster-id ID on each",
-              path);
+    log_error("config", "This controller is part of a cluster, but cluster.id is not set and %s is "
+              "not formatted. Set the same cluster.id on all nodes, or run ottla format "
+              "--cluster-id ID on each.", path);
     return STATUS_INVALID;
 }

@@ -44,8 +44,8 @@ enum status data_directory_choose(const struct config *config, const char *clust
         status = log_dir_check(&wanted, &identity);
         if (status == STATUS_OK && worth == WORTH_DATA && most == WORTH_DATA &&
             !view_equal(paths[i], paths[*place])) {
-            log_error("data", "%.*s and %s both have data of this broker: name only one of them "
-                      "in log.dirs", VIEW_PRINT(paths[*place]), path);
+            log_error("storage", "%.*s and %s both have data of this broker. Name only one of them "
+                      "in log.dirs.", VIEW_PRINT(paths[*place]), path);
             status = STATUS_INVALID;
         }
         *place = worth > most ? i : *place;

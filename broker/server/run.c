@@ -35,12 +35,15 @@ static void block_signals(sigset_t *signals)
 static int wait_for_stop(struct broker *broker, const sigset_t *signals)
 {
     assert(broker != NULL && broker->threaded);
-    for (;;) {
+    for (unsigned seconds = 1;; seconds++) {
         struct timespec second = {.tv_sec = 1};
         int got = sigtimedwait(signals, NULL, &second);
         if (got > 0) {
-            log_info("server", "stopping: %s", strsignal(got));
+            log_info("server", "Shutting down on signal: %s.", strsignal(got));
             return 0;
+        }
+        if (seconds % LOG_EVENT_PERIOD_S == 0) {
+            log_events_end_period();
         }
         if (storage_watch_recovered(broker) || cluster_is_joined(broker)) {
             return BROKER_RUN_AGAIN;
@@ -52,7 +55,7 @@ int broker_run(const struct config *config)
 {
     sigset_t signals;
     assert(config != NULL);
-    log_info("server", "Ottla " OTTLA_VERSION " starts");
+    log_info("server", "Starting Ottla " OTTLA_VERSION ".");
     if (config_check_rejected(config) != STATUS_OK) {
         return 1;
     }
@@ -67,6 +70,7 @@ int broker_run(const struct config *config)
     }
     broker_stop(broker);
     broker_free(broker);
-    log_info("server", "stopped");
+    log_events_end_period();
+    log_info("server", "Shutdown complete.");
     return code;
 }

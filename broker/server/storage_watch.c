@@ -35,14 +35,14 @@ static const char *advice(enum status status)
 {
     switch (status) {
     case STATUS_NO_SPACE:
-        return "Free some space: the broker goes on by itself when there is enough";
+        return "Free some space: the broker resumes by itself when there is enough";
     case STATUS_READ_ONLY:
-        return "Mount the file system writable: the broker goes on by itself";
+        return "Mount the file system writable: the broker resumes by itself";
     case STATUS_NO_FILES:
         return "Raise the limit on open files (ulimit -n)";
     default:
-        return "Look at the disk and the kernel's log; the broker tries again by itself, and a "
-               "restart is safe";
+        return "Check the disk and the kernel log; the broker retries by itself, and a restart is "
+               "safe";
     }
 }
 
@@ -55,10 +55,10 @@ static void tell_all(void *context, enum status status)
         return;
     }
     bool is_unread = atomic_load(&broker->metadata_is_unread);
-    log_error("storage", "%s %s cannot be %s: %s. Clients get KAFKA_STORAGE_ERROR; nothing "
-              "acknowledged is lost. %s",
-              is_unread ? "the metadata in" : "the data directory", log_dir_path(broker->log_dir),
-              is_unread ? "read" : "written", status_text(status), advice(status));
+    log_error("storage", "Cannot %s %s: %s. Clients get KAFKA_STORAGE_ERROR; no acknowledged "
+              "record is lost. %s.",
+              is_unread ? "read the metadata log in" : "write to the data directory",
+              log_dir_path(broker->log_dir), status_text(status), advice(status));
     for (int i = 0; i < broker->shard_count; i++) {
         struct failure_mail *failure = memory_new_zero(1, sizeof *failure);
         failure->status = status;
@@ -84,8 +84,8 @@ static void journal_pressed(void *context, const uint64_t *groups, size_t count,
 {
     struct broker *broker = context;
     if (stalled) {
-        log_warn("journal", "writes wait: the journal is full and %zu groups have not been "
-                 "checkpointed yet. If this repeats, raise journal.size.bytes", count);
+        log_warn("journal", "Writes are blocked: the journal is full until %zu partition groups "
+                 "are checkpointed. If this repeats, raise journal.size.bytes.", count);
     }
     for (int i = 0; i < broker->shard_count; i++) {
         struct pressure_mail *pressure =
@@ -135,8 +135,8 @@ bool storage_watch_recovered(struct broker *broker)
     if (log_dir_probe(broker->log_dir, RECOVERED_FREE_BYTES) != STATUS_OK) {
         return false;
     }
-    log_info("storage", "%s; starting again from what is on it",
-             atomic_load(&broker->metadata_is_unread) ? "the disk may be read again by now"
-                                                      : "the disk takes writes again");
+    log_info("storage", "%s; restarting from the data on disk.",
+             atomic_load(&broker->metadata_is_unread) ? "Retrying to read the metadata log"
+                                                      : "The disk is writable again");
     return true;
 }

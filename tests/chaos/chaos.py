@@ -201,7 +201,7 @@ class Worker:
 def could_not_start(log):
     """Whether the process ended while it started, with a reason: a disk that fails or is full just
     then is said, and left to who supervises the broker."""
-    last = log.rpartition(" starts\n")[2]
+    last = log.rpartition(": Starting Ottla ")[2]
     return " ERROR " in last and "ready after" not in last
 
 
@@ -314,7 +314,7 @@ class Chaos:
         for node, broker in self.cluster.nodes.items():
             if broker.process is None or broker.process.poll() is None:
                 continue
-            if broker.process.returncode != 1 or not could_not_start(broker.log_tail(60)):
+            if broker.process.returncode != 1 or not could_not_start(broker.log_tail(1000)):
                 broker.fail("ended by itself with status %s" % broker.process.returncode)
             self.say("node %d could not start; as a supervisor does, it is started again" % node)
             broker.process = None

@@ -209,7 +209,7 @@ def test_a_paused_leader_is_replaced_and_keeps_its_connections():
     """A broker is one process, and ottla.stopped.disconnect.ms is accepted and ignored."""
     with Cluster(3, {"ottla.stopped.disconnect.ms": 100}) as cluster:
         assert [children(cluster[node].pid) for node in cluster] == [[], [], []]
-        assert "ottla.stopped.disconnect.ms" in cluster[1].log_tail(100)
+        assert "ottla.stopped.disconnect.ms" in cluster[1].log_tail(1000)
         cluster.create_topic("t", 1, 3)
         leader = cluster.wait_leader("t")
         with cluster.connect(leader) as client:

@@ -114,19 +114,19 @@ def test_options_that_are_refused():
 
     try:
         for option in (["--standalone"], ["--initial-controllers", first]):
-            refused(1, "controller.quorum.voters says who votes", *option)
+            refused(1, "controller.quorum.voters defines a static quorum", *option)
         refused(1, "it is 0 with controller.quorum.voters", "--feature", "kraft.version=1")
         find_others(cluster)
-        refused(1, "does not say who votes on metadata. Say it with --standalone")
+        refused(1, "the initial voters are unknown. Pass --standalone")
         refused(2, "only one of --standalone", "--standalone", "--no-initial-controllers")
         refused(2, "only one of --standalone", "-N", "-I", first)
         for wrong in ("1@127.0.0.1:9093", "1@127.0.0.1:9093:short", "127.0.0.1:9093", "x"):
             refused(1, "must look like id@host:port:directoryId", "-I", wrong)
         refused(1, "names a node or a directory twice", "-I", first + "," + first)
         refused(1, "names no voters", "-I", "")
-        refused(1, "the only one is 4.4-IV2", "-N", "--release-version", "4.1")
-        refused(1, "the only level is that of release 4.4-IV2", "-N", "-f", "metadata.version=20")
-        refused(1, "there is no such feature here", "-N", "-f", "transaction.version=2")
+        refused(1, "only 4.4-IV2 is supported", "-N", "--release-version", "4.1")
+        refused(1, "supported level is that of release 4.4-IV2", "-N", "-f", "metadata.version=20")
+        refused(1, "this feature is not supported", "-N", "-f", "transaction.version=2")
         refused(1, "takes name=level", "-N", "-f", "metadata.version")
         cluster[1].overrides["process.roles"] = "broker"
         refused(1, "--standalone is for controllers", "--standalone")

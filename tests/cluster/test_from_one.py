@@ -128,7 +128,7 @@ def test_fixed_voters_are_refused():
         for node in (2, 3):
             cluster.start(node, wait=False)
         lines = refusal(cluster[1])
-        assert len(lines) == 1 and "has the data of a broker that stood alone" in lines[0], lines
+        assert len(lines) == 1 and "has the data of a broker in single-node mode" in lines[0], lines
         assert "ottla format --standalone" in lines[0] and SERVERS in lines[0], lines
         for node in (2, 3):
             cluster.kill(node)
@@ -156,7 +156,7 @@ def test_a_lone_broker_that_was_killed():
         checkpoint = checkpoint_of(cluster[1])
         os.rename(checkpoint, checkpoint + ".away")
         code, said = ottla(*format_words(cluster, 1, "--standalone"))
-        assert code == 1 and "start it once more with the properties that it had" in said, said
+        assert code == 1 and "Start it once more with its old properties" in said, said
         os.rename(checkpoint + ".away", checkpoint)
         format_node(cluster[1], cluster.cluster_id, "--standalone")
         cluster.start(1)
@@ -179,7 +179,7 @@ def test_voters_of_another_history_do_not_join():
         format_node(cluster[1], cluster.cluster_id, "--standalone")
         cluster.start(1)
         lines = refusal(cluster[2])
-        assert len(lines) == 1 and "has the data of a cluster with fixed voters" in lines[0], lines
+        assert len(lines) == 1 and "has the data of a voter of a static quorum" in lines[0], lines
 
     guarded(lone_broker_of_three(), case)
 
@@ -206,7 +206,7 @@ def test_members_of_a_cluster_are_no_first_node():
         cluster[1].overrides[SERVERS] = "127.0.0.1:1"
         del cluster[1].overrides[VOTERS]
         code, said = ottla(*format_words(cluster, 1, "--standalone"))
-        assert code == 1 and "has the data of a cluster's member" in said, said
+        assert code == 1 and "has the data of a member of a cluster" in said, said
         assert not os.path.exists(os.path.join(cluster[1].data_dir, "quorum.voters"))
         cluster[1].overrides = own
         cluster.start(1)

@@ -142,7 +142,7 @@ def test_a_node_that_lost_its_disk_gets_it_back_and_counts_again():
         cluster.start(lost)
         wait_same_end(cluster, "t")
         wait_for("a log that was brought up to date from files, not from memory",
-                 lambda: "brought to entry" in cluster[lost].log_tail(1000))
+                 lambda: "Finished the catch-up of" in cluster[lost].log_tail(1000))
         # The majority now needs the node that came back.
         away = next(node for node in cluster if node not in (lost, cluster.leader("t")))
         cluster.kill(away)

@@ -72,7 +72,7 @@ def test_a_cluster_opens_with_a_replica_list_that_names_a_broker_twice():
         cluster.start_all()
         assert cluster.partition(1, "t", 0)["replicaNodes"] == [3, 1]
         assert cluster.produce("t", 0, batch([b"x"])) == 0
-        assert "names a broker twice" in cluster[2].log_tail(100)
+        assert "names a broker twice" in cluster[2].log_tail(1000)
 
 
 def test_partition_group_ids_go_on_beyond_22_and_32_bits():

@@ -55,7 +55,7 @@ class Nodes:
             for other in nodes:
                 if other != node:
                     self.wait_log(node, "Connected to node %d " % other)
-                    self.wait_log(node, "node %d is alive" % other)
+                    self.wait_log(node, "Node %d is reachable" % other)
 
 
     def marks(self):
@@ -118,13 +118,13 @@ def test_node_that_is_killed_is_lost_at_once():
         begin = time.monotonic()
         nodes.cluster.kill(3)
         for node in (1, 2):  # and not by its silence
-            nodes.wait_log(node, "node 3 is lost: its connections broke")
+            nodes.wait_log(node, "Node 3 is unreachable: its connections closed")
         took = time.monotonic() - begin
         assert took < 0.4, "it took %.2f s" % took
         since = nodes.mark(1)
         nodes.cluster[3].spawn()
         nodes.wait_log(1, "Connected to node 3 ", since)
-        nodes.wait_log(1, "node 3 is alive", since)
+        nodes.wait_log(1, "Node 3 is reachable", since)
 
 
 def held_nodes(nodes, clock):
@@ -144,15 +144,16 @@ def test_node_that_is_paused_is_lost_and_comes_back():
         for _ in range(SILENT_MS // BEAT_MS + 2):
             nodes.beat(clock, (1, 2))
         for node in (1, 2):
-            nodes.wait_log(node, "node 3 is lost: nothing came from it for 500 ms", since[node])
+            nodes.wait_log(node, "Node 3 is unreachable: no message from it for 500 ms",
+                           since[node])
         back = nodes.marks()
         nodes.cluster.resume(3)
         for _ in range(2 * SILENT_MS // BEAT_MS):
             nodes.beat(clock)
         for node in (1, 2):
-            nodes.wait_log(node, "node 3 is alive", back[node])
+            nodes.wait_log(node, "Node 3 is reachable", back[node])
         # The one that slept says nothing of the others, who were never gone.
-        assert "is lost" not in nodes.log(3, since[3]), nodes.log(3)
+        assert "is unreachable" not in nodes.log(3, since[3]), nodes.log(3)
 
 
 def test_idle_nodes_stay_alive():
@@ -163,17 +164,17 @@ def test_idle_nodes_stay_alive():
         for _ in range(4 * SILENT_MS // BEAT_MS):
             nodes.beat(clock)
         for node in (1, 2, 3):
-            assert "is lost" not in nodes.log(node, since[node]), nodes.log(node)
+            assert "is unreachable" not in nodes.log(node, since[node]), nodes.log(node)
 
 
 def test_node_of_another_cluster_is_refused():
     with Nodes(each={3: {"cluster.id": "another"}}) as nodes:
         nodes.wait_linked([1, 2])
-        nodes.wait_log(3, "it refused this node: node 1 belongs to cluster")
-        nodes.wait_log(1, "refused the link of a node")
-        nodes.wait_log(1, "it refused this node: node 3 belongs to cluster another")
-        assert "linked" not in nodes.log(3), nodes.log(3)
-        assert "node 3 is alive" not in nodes.log(1), nodes.log(1)
+        nodes.wait_log(3, "it rejected this node: node 1 belongs to cluster")
+        nodes.wait_log(1, "Rejected a peer connection")
+        nodes.wait_log(1, "it rejected this node: node 3 belongs to cluster another")
+        assert "Connected to" not in nodes.log(3), nodes.log(3)
+        assert "Node 3 is reachable" not in nodes.log(1), nodes.log(1)
 
 
 def test_name_without_address_holds_nobody_up():
@@ -246,12 +247,12 @@ def test_stranger_may_not_speak_as_a_node():
                 sock.sendall(frame(key, struct.pack(">i", 0)))
                 assert received(sock) == b""
         with open(broker.log_path) as log:
-            assert "which say hello first" in log.read()
+            assert "must send PeerHello first" in log.read()
         for versions, expected in (((1, 1), INCONSISTENT_CLUSTER_ID), ((1, 9), INCONSISTENT_CLUSTER_ID),
                                    ((0, 0), UNSUPPORTED_VERSION), ((8, 9), UNSUPPORTED_VERSION)):
             assert hello(broker, versions, b"another") == (7, expected), versions
         with open(broker.log_path) as log:
-            assert "node 9 speaks versions 8 to 9 with other nodes" in log.read()
+            assert "node 9 supports peer protocol versions 8 to 9" in log.read()
         with socket.create_connection(("127.0.0.1", broker.port), 10) as sock:
             sock.sendall(frame(API_VERSIONS, b""))
             size, = struct.unpack(">i", sock.recv(4, socket.MSG_WAITALL))

@@ -168,7 +168,7 @@ def damage(broker):
 def said(broker, words):
     """The groups of which the node said so, since it began."""
     with open(broker.log_path) as log:
-        return set(re.findall(r"group (\d+).*%s" % words, log.read()))
+        return set(re.findall(r" of (\S+) .*%s" % words, log.read()))
 
 
 def test_a_replica_whose_checkpoints_are_damaged():
@@ -184,7 +184,7 @@ def test_a_replica_whose_checkpoints_are_damaged():
         assert damaged >= 4
         cluster.start(1)
         wait_for("all groups to be whole", lambda: len(said(cluster[1], "has caught up")) == damaged)
-        assert len(said(cluster[1], "comes again from the other")) == damaged
+        assert len(said(cluster[1], "unusable.*recovering from the leader")) == damaged
         cluster.kill(2)  # nothing is acknowledged without node 1
         for partition in range(3):
             assert cluster.produce("t", partition, batch([b"y"])) == 10

@@ -177,7 +177,7 @@ def test_a_node_that_was_away_for_a_whole_snapshot():
 
         def is_written():
             with open(cluster[leader].log_path) as log:
-                return "snapshot written" in log.read()
+                return "Wrote a metadata snapshot" in log.read()
 
         with cluster.connect(leader, 20.0) as client:
             def remove(name):

@@ -44,8 +44,8 @@ def test_a_leader_that_cannot_send_its_files_hands_over():
         leader = cluster.wait_leader("t")
         cluster[leader].fault("EIO send /t-0/")
         wait_for("it cannot be sent", lambda: is_refused(cluster, leader))
-        log_says(cluster[leader], "ERROR", "/t-0/", ".log cannot be read at byte")
-        log_says(cluster[leader], "WARN", "another replica shall lead it")
+        log_says(cluster[leader], "ERROR", "Cannot read", "/t-0/", ".log at position")
+        log_says(cluster[leader], "WARN", "log of t-0; transferring its leadership")
         now = cluster.wait_leader("t", other_than=leader)
         assert len(read_batches(fetch(cluster, now).records)) == BATCHES
         cluster[leader].heal()
@@ -61,7 +61,7 @@ def test_what_cannot_be_read_moves_away_with_its_files():
         cluster.stop(leaves)
         cluster[leaves].fault("EIO read /t-0/")
         cluster.start(leaves)
-        log_says(cluster[leaves], "ERROR", " of t cannot be read")
+        log_says(cluster[leaves], "ERROR", "Cannot open the replica of t-0", "retrying")
         with cluster.connect(stays[0]) as client:
             answer = client.call("AlterPartitionReassignments", 1, timeoutMs=20000, topics=[
                 {"name": "t", "partitions": [{"partitionIndex": 0, "replicas": stays}]}])

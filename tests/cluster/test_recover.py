@@ -56,7 +56,7 @@ def lose_two(cluster):
     assert code == 1 and "may be lost" in said and "--accept-loss" in said, said
     assert properties(cluster[1].data_dir)["cluster.id"] == before, "nothing was done"
     code, said = recover(cluster, "--accept-loss")
-    assert code == 0 and "goes on in cluster " + cluster.cluster_id in said, said
+    assert code == 0 and "only node of cluster " + cluster.cluster_id in said, said
     cluster.start(1)
 
 
@@ -138,8 +138,8 @@ def test_lost_disks_are_told():
         cluster.kill(1)
         for node in cluster:
             cluster.start(node, wait=False)
-        wait_for("the reason", lambda: "ottla recover" in cluster[1].log_tail(), 30)
-        assert "2 of 3 voters on metadata have empty directories" in cluster[1].log_tail()
+        wait_for("the reason", lambda: "ottla recover" in cluster[1].log_tail(1000), 30)
+        assert "2 of 3 controller quorum voters have empty data" in cluster[1].log_tail(1000)
         for node in (2, 3):
             assert "ottla recover" not in cluster[node].log_tail(1000)
 
@@ -158,10 +158,10 @@ def test_what_is_refused():
         assert code == 1 and "in use by another broker" in said, said
         cluster.stop(1)
         code, said = recover(cluster, "--accept-loss")
-        assert code == 1 and "an id of its own" in said, said
+        assert code == 1 and "needs a new cluster id" in said, said
         cluster[1].data_dir += "-empty"
         code, said = recover(cluster, "--accept-loss")
-        assert code == 1 and "has no data" in said, said
+        assert code == 1 and "has no broker data" in said, said
         assert not os.path.exists(cluster[1].data_dir)
         cluster[1].data_dir = cluster[1].data_dir[:-len("-empty")]
         for node in cluster:

@@ -43,7 +43,7 @@ def test_the_client_listener_of_a_voter_serves_no_private_key():
     with Cluster(3) as cluster:
         for node in cluster:
             assert hello_on(cluster[node].port, cluster, node) is None
-            assert "this API key is for nodes" in cluster[node].log_tail()
+            assert "this API key is for nodes" in cluster[node].log_tail(1000)
 
 
 def test_the_inter_broker_listener_takes_only_known_nodes():
@@ -83,7 +83,7 @@ def test_a_stranger_on_the_controller_listener_cannot_write_or_read_a_log():
             for group in (0, 1):
                 read = link.call("PeerRead", 0, group=group, partitionIndex=0, maxBytes=1 << 20)
                 assert (read["errorCode"], read["batches"]) == (CLUSTER_AUTHORIZATION_FAILED, b"")
-        assert "not a member of the cluster" in cluster[follower].log_tail()
+        assert "not a member of the cluster" in cluster[follower].log_tail(1000)
         assert cluster.produce("t", 0, batch([b"second"])) == 1
 
         def values():

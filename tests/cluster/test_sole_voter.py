@@ -199,14 +199,14 @@ def test_the_voter_loses_its_disk():
         cluster.start(1)
         others = [cluster[2], cluster[3]]
         for node in (2, 3):
-            wait_for("%d to find out" % node, lambda: told(cluster[node], "bring it back"))
+            wait_for("%d to find out" % node, lambda: told(cluster[node], "restore the old one"))
         if not cluster.is_broker:
             goes_on(cluster, reader)
         for node in (2, 3):
             cluster.kill(node)
             cluster.start(node, wait=False)
         for broker in others:
-            wait_for("and again", lambda: told(broker, "bring it back", 2))
+            wait_for("and again", lambda: told(broker, "restore the old one", 2))
         cluster.kill(1)
         shutil.rmtree(voter.data_dir)
         os.rename(kept, voter.data_dir)

@@ -194,7 +194,7 @@ def test_the_only_voter_is_wiped():
 
         def said():
             with open(cluster[1].log_path) as log:
-                return "was the only voter on metadata" in log.read()
+                return "was the only voter of the controller quorum" in log.read()
 
         wait_for("node 1 to say what it lacks", said, 20)
         cluster.kill(2)

@@ -58,7 +58,8 @@ def test_flipped_byte_in_the_middle_of_the_journal():
         flip(frame.path, piece.position + journal_dump.PIECE.size + 500)
         broker.start()
         log_says(broker, "ERROR", os.path.basename(frame.path), str(piece.position))
-        log_says(broker, "ERROR", "group %d" % piece.group, "offline")
+        log_says(broker, "ERROR", "partition group %d " % piece.group, "offline")
+        log_says(broker, "ERROR", "Cannot open the replica of %s-0" % left.topic, "offline")
         with Client(broker.port) as client:
             error = left.put(client)
             assert error == STORAGE_ERROR, "the damaged group answers %d" % error
@@ -193,7 +194,7 @@ def test_flipped_byte_in_a_log():
         for file in glob.glob(broker.data_dir + "/groups/*/checkpoint"):
             os.unlink(file)  # so that the whole log is looked at
         broker.start()
-        log_says(broker, "ERROR", os.path.basename(path), "damaged")
+        log_says(broker, "ERROR", os.path.basename(path), "corrupt")
         with Client(broker.port) as client:
             assert client.produce("one", 0, batch([b"x"]))[0] == STORAGE_ERROR
             client.create_topic("other")

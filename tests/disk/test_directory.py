@@ -117,7 +117,7 @@ def test_topics_of_another_broker_are_refused_and_stay():
                 with open(os.path.join(data, "meta.properties"), "w") as file:
                     file.write("cluster.id=RbLMINLYQ4asK1DQMTp-fg\nnode.id=1\nversion=1\n")
             for _ in range(2):
-                refused(Broker(data_dir=data), "ERROR", data, "another broker wrote", "Name an empty")
+                refused(Broker(data_dir=data), "ERROR", data, "by another broker", "Name an empty")
             with open(os.path.join(data, "orders-0", "%020d.log" % 0)) as file:
                 assert file.read() == "precious"
         finally:

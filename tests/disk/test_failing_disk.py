@@ -27,7 +27,7 @@ def fail_and_heal(how, advice):
                 assert error == STORAGE_ERROR, "error %d on a disk that fails" % error
             error, _ = client.metadata(["kept"])["kept"]
             assert error == 0, "metadata: error %d" % error
-        log_says(broker, "ERROR", "cannot be written")
+        log_says(broker, "ERROR", "Cannot write to the data directory")
         log_says(broker, "ERROR", advice)
         assert broker.alive()
         broker.heal()
@@ -40,7 +40,7 @@ def fail_and_heal(how, advice):
 
 
 def test_write_errors():
-    fail_and_heal("EIO", "Look at the disk")
+    fail_and_heal("EIO", "Check the disk and the kernel log")
 
 
 def test_sync_errors():
@@ -53,7 +53,7 @@ def test_sync_errors():
             account.put_until_error(limit=20000)
         except AssertionError:
             pass  # the journal's direct writes need no sync; checkpoints do
-        log_says(broker, "ERROR", "cannot be written")
+        log_says(broker, "ERROR", "Cannot write to the data directory")
         broker.heal()
         account.wait_until_it_accepts()
         account.check()

@@ -59,21 +59,21 @@ def test_metadata_that_cannot_be_read_is_called_so():
         broker.stop()
         broker.fault("EIO read /__cluster_metadata-0/")
         broker.spawn()
-        log_says(broker, "ERROR", "the metadata in", "cannot be read")
-        log_says(broker, "INFO", "the disk may be read again by now")
+        log_says(broker, "ERROR", "Cannot read the metadata log in")
+        log_says(broker, "INFO", "Retrying to read the metadata log")
         broker.heal()
         broker.wait_ready()
         account.wait_until_it_accepts()
         account.check()
-        assert "cannot be written" not in log_of(broker), log_of(broker)
-        assert "takes writes again" not in log_of(broker), log_of(broker)
+        assert "Cannot write to the data directory" not in log_of(broker), log_of(broker)
+        assert "is writable again" not in log_of(broker), log_of(broker)
 
 
 def test_a_file_that_cannot_be_sent_is_named():
     with Faulty(FROM_FILES) as broker:
         fill(broker, "t")
         wait_for("it is read from a file", lambda: cannot_be_sent(broker, "t"))
-        log_says(broker, "ERROR", "/t-0/00000000000000000000.log cannot be read at byte")
+        log_says(broker, "ERROR", "Cannot read", "/t-0/00000000000000000000.log at position")
         assert "Closing the connection" not in log_of(broker), log_of(broker)
         broker.heal()
         assert len(read_batches(fetch(broker, "t").records)) == 20

@@ -61,7 +61,7 @@ def test_flush_ms_syncs_in_the_background():
     with failing_syncs(flush_ms=20) as (broker, clock, produce):
         assert produce(1) == NONE
         clock.move(20)
-        log_says(broker, "ERROR", "cannot sync", "/journal/")
+        log_says(broker, "ERROR", "Cannot sync", "/journal/")
 
 
 OPTIONS = None

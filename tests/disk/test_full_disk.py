@@ -204,8 +204,8 @@ def test_first_start_on_a_full_disk():
             broker.spawn()
             assert broker.process.wait(20) == 1
             broker.process = None
-            log_says(broker, "ERROR", "cannot begin in", "Free some space",
-                     "start it again")
+            log_says(broker, "ERROR", "Cannot start", "Free some space",
+                     "restart the broker")
             os.unlink(rest)
             broker.start()
             broker.stop()
@@ -222,7 +222,7 @@ def test_file_system_error_makes_it_read_only():
             disk.break_file_system()
             error = account.put_until_error()
             assert error in (STORAGE_ERROR, None), error
-            log_says(broker, "ERROR", "cannot be written")
+            log_says(broker, "ERROR", "Cannot write to the data directory")
             broker.kill9()
             disk.repair()
             broker.start()

@@ -90,7 +90,7 @@ def test_a_damaged_partition_holds_up_nobody_and_has_everything_when_it_is_whole
         broker.start()
         assert error_of_a(broker) == STORAGE_ERROR
         turn_over(broker.port)
-        log_says(broker, "INFO", "what the journal had of it was set aside")
+        log_says(broker, "INFO", "Spilled", "journal records of the offline replica")
         for end in broker.kill9, broker.stop:  # it stays so
             end()
             broker.start()

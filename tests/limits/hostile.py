@@ -114,7 +114,7 @@ class Watched:
 
         def logged():
             with open(self.broker.log_path, errors="replace") as log:
-                return [line for line in log if address in line and "closing" in line]
+                return [line for line in log if address in line and "Closing" in line]
         line, = wait_for("a reason in the log for " + address, logged)
         for word in words:
             assert word in line, "%r is not in %r" % (word, line)

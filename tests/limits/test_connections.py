@@ -280,7 +280,7 @@ def test_open_files_are_left_for_logs():
         resource.prlimit(watched.broker.pid, resource.RLIMIT_NOFILE, (limit, limit))
         socks = [watched.raw() for _ in range(limit)]
         wait_for("a line in the log",
-                 lambda: "limit of open files" in open(watched.broker.log_path).read())
+                 lambda: "limit on open files" in open(watched.broker.log_path).read())
         assert writer.produce("new", 0, batch([b"x"]))[0] == NONE
         log = os.path.join(watched.broker.data_dir, "new-0", "%020d.log" % 0)
         wait_for("its log", lambda: os.path.exists(log) and os.path.getsize(log) > 0)
@@ -294,7 +294,7 @@ def test_open_files_run_out_and_come_back():
         resource.prlimit(watched.broker.pid, resource.RLIMIT_NOFILE, (limit, limit))
         socks = [watched.raw() for _ in range(60)]
         wait_for("a line in the log",
-                 lambda: "cannot accept a connection" in open(watched.broker.log_path).read())
+                 lambda: "Cannot accept a connection" in open(watched.broker.log_path).read())
         for sock in socks:
             sock.close()
         wait_for("accepting again", lambda: served(watched.raw(timeout_s=5)), 30)

@@ -62,7 +62,7 @@ def test_unknown_api_key_and_version_are_refused():
     with Watched() as watched:
         for api, version in ((999, 0), (-1, 0), (METADATA, 99), (METADATA, -1), (0, 0), (1, 1)):
             watched.gone(watched.raw(framed(header(api, version) + bytes(40))),
-                         "api key %d" % api, "version %d" % version)
+                         "API key %d" % api, "version %d" % version)
 
 
 def test_future_api_versions_is_answered_in_version_0():

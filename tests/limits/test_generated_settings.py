@@ -353,7 +353,7 @@ def test_edge_values_do_not_crash():
             broker.spawn()
             wait_for(
                 "the broker to be ready or exit",
-                lambda broker=broker: not broker.alive() or "ready after" in broker.log_tail(),
+                lambda broker=broker: not broker.alive() or "ready after" in broker.log_tail(999),
                 60,
             )
             if broker.alive():

@@ -34,7 +34,8 @@ def keys(scope, status):
 
 
 def lines(broker, text):
-    return [line for line in Path(broker.log_path).read_text().splitlines() if text in line]
+    logged = Path(broker.log_path).read_text().splitlines()
+    return [line for line in logged if text.lower() in line.lower()]
 
 
 def start_error(settings, **options):
@@ -254,7 +255,8 @@ def test_a_broker_without_topics_does_not_wait_for_the_stop_deadline():
     def stop_seconds():
         with Broker() as broker:
             broker.stop()
-            begin, end = (lines(broker, text)[0].split()[0] for text in ("stopping", "stopped"))
+            texts = ("Shutting down", "Shutdown complete")
+            begin, end = (lines(broker, text)[0].split()[0] for text in texts)
             return (datetime.fromisoformat(end) - datetime.fromisoformat(begin)).total_seconds()
 
     assert min(stop_seconds() for _ in range(3)) < STOP_DEADLINE_S - 0.1

@@ -23,7 +23,7 @@
 struct tale {
     struct controller_call call;
     struct buffer body;
-    uint64_t group;
+    struct partition_label label;
 };
 
 static void told(struct controller_call *call, int16_t error, struct view body)
@@ -31,8 +31,8 @@ static void told(struct controller_call *call, int16_t error, struct view body)
     struct tale *tale = container_of(call, struct tale, call);
     (void)body; /* the image says whether it is so */
     if (error != KAFKA_NONE) {
-        log_debug("group", "group %" PRIu64 ": the end of its move could not be told: error %d",
-                  tale->group, error);
+        log_debug("replica", "Cannot report the completed reassignment of %s to the active "
+                  "controller: %s. Retrying.", tale->label.text, kafka_error_name(error));
     }
     buffer_free(&tale->body);
     free(tale);
@@ -46,8 +46,9 @@ static void tell(struct shard *shard, const struct group *group, int32_t move)
     enum status status = message_encode_to(&peer_moved_request_type, 0, &request, &tale->body);
     assert(status == STATUS_OK);
     (void)status;
-    log_debug("group", "group %" PRIu64 " is where it was to move to", group->id);
-    tale->group = group->id;
+    log_debug("replica", "The reassignment of %s is complete; notifying the active controller.",
+              GROUP_LABEL(group));
+    tale->label = partition_label(group->topic, group->id);
     tale->call = (struct controller_call){
         .api_key = API_PEER_MOVED, .body = buffer_view(&tale->body), .repeatable = true,
         .done = told};

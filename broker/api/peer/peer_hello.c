@@ -26,8 +26,8 @@ static void judge(struct request *request, const struct peer_hello_request *hell
     if (hello->last_version < HELLO_VERSION_LEAST || hello->least_version > HELLO_VERSION_LAST) {
         response->error_code = KAFKA_UNSUPPORTED_VERSION;
         response->error_message =
-            arena_format(arena, "node %d speaks versions %d to %d with other nodes, node %d speaks "
-                         "%d to %d: upgrade the older one first to a release in between",
+            arena_format(arena, "node %d supports peer protocol versions %d to %d, node %d "
+                         "supports %d to %d: upgrade the older one to an intermediate release",
                          hello->node_id, hello->least_version, hello->last_version, broker->node_id,
                          HELLO_VERSION_LEAST, HELLO_VERSION_LAST);
     } else if (!view_is(hello->cluster_id, broker->cluster_id)) {
@@ -47,7 +47,7 @@ static void judge(struct request *request, const struct peer_hello_request *hell
     } else if (hello->node_id < 0 || hello->node_id == INT32_MAX ||
                hello->shard_count < 1 || request->connection->peer != NULL) {
         response->error_code = KAFKA_INVALID_REQUEST;
-        response->error_message = VIEW_LITERAL("this hello makes no sense");
+        response->error_message = VIEW_LITERAL("the PeerHello request is invalid");
     } else if (!broker->in_cluster && cluster_may_be_joined(broker)) {
         response->error_code = KAFKA_BROKER_NOT_AVAILABLE;
         response->error_message = arena_format(
@@ -56,7 +56,7 @@ static void judge(struct request *request, const struct peer_hello_request *hell
     } else if (!broker->in_cluster && !peers_any(broker)) {
         response->error_code = KAFKA_INVALID_REQUEST;
         response->error_message = arena_format(
-            arena, "node %d stands alone: no controller.quorum.voters make it one of a cluster",
+            arena, "node %d is in single-node mode: set controller.quorum.voters on it",
             broker->node_id);
     } else if (!peer_access_allows_node(request->home, request->connection->listener,
                                         hello->node_id)) {
@@ -112,9 +112,8 @@ void peer_hello_handle(struct request *request)
     } else {
         bool is_wrong = hello->shard == 0 && hello->wanted_id == broker->node_id &&
                         response.error_code != KAFKA_BROKER_NOT_AVAILABLE;
-        log_at(is_wrong ? LOG_WARN : LOG_DEBUG, "peer",
-               "refused the link of a node at %s: %.*s", request->connection->address,
-               VIEW_PRINT(response.error_message));
+        log_at(is_wrong ? LOG_WARN : LOG_DEBUG, "peer", "Rejected a peer connection from %s: %.*s.",
+               request->connection->address, VIEW_PRINT(response.error_message));
         request->close_after = true;
     }
     request_answer(request, request->home, &response);

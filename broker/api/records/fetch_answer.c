@@ -52,9 +52,10 @@ static void range_unreadable(const struct file_range_error *failure)
 {
     struct shard *shard = failure->connection->shard;
     if (replicas_may_log(shard->replicas, REPLICAS_LOG_UNREAD)) {
-        log_error("net", "%s cannot be read at byte %" PRIu64 " for %s: %s; the connection ends",
-                  file_path(failure->file), failure->position, failure->connection->address,
-                  failure->error == 0 ? "it ends there" : strerror(failure->error));
+        log_error("net", "Cannot read %s at position %" PRIu64 " for the client at %s: %s. "
+                  "Dropping the connection; check the disk.", file_path(failure->file),
+                  failure->position, failure->connection->address,
+                  failure->error == 0 ? "unexpected end of file" : strerror(failure->error));
     }
     unread_tell(shard, failure->tag, failure->error == 0 ? STATUS_CORRUPT : STATUS_IO);
 }

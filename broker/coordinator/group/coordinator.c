@@ -82,15 +82,15 @@ static void check_readable(struct coordinator *coordinator, struct view key, str
     struct coordinator_key name = coordinator_read_key(key);
     if (name.kind == COORDINATOR_KEY_OTHER) {
         if (!coordinator->has_unknown_records) {
-            log_warn("coordinator", "a partition of __consumer_offsets has records of unknown type "
+            log_warn("coordinator", "A partition of __consumer_offsets has records of unknown type "
                      "%d, probably from a newer version. They are skipped but kept, so its log is "
-                     "not truncated any more", prefix_of(key));
+                     "no longer truncated.", prefix_of(key));
         }
         coordinator->has_unknown_records = true;
     } else if (!coordinator->is_unavailable && !coordinator_value_is_readable(name.kind, value)) {
-        log_error("coordinator", "cannot read %s of consumer group %.*s in __consumer_offsets: it "
-                  "has value version %d. The groups of that partition are unavailable; run the "
-                  "newer version that wrote it",
+        log_error("coordinator", "Cannot read %s of consumer group %.*s in __consumer_offsets: it "
+                  "has value version %d. The consumer groups of that partition are unavailable; "
+                  "run the newer version that wrote it.",
                   name.kind == COORDINATOR_KEY_OFFSET ? "a committed offset" : "the metadata",
                   VIEW_PRINT(name.group), prefix_of(value));
         coordinator->has_unknown_records = true;

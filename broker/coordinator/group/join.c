@@ -2,6 +2,7 @@
  * and waits until the rebalance completes. Static members (KIP-345) are recognised by their
  * instance id and replace their former self. What is wrong with the request is answered at once. */
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/uuid.h"
@@ -81,6 +82,18 @@ static struct member_details details_of(const struct joining *joining, struct vi
     };
 }
 
+/* Starts a rebalance, if none runs. Its reason names the member and, from JoinGroup version 8 on,
+ * has the client's own reason. */
+static struct batch *rebalance_for(const struct joining *joining,
+                                   const struct consumer_member *member, const char *what)
+{
+    char reason[REBALANCE_REASON_BYTES];
+    struct view own = or_empty(joining->message->reason);
+    snprintf(reason, sizeof reason, "member %.*s %s%s%.*s", VIEW_PRINT(member->id), what,
+             own.length > 0 ? "; client reason: " : "", VIEW_PRINT(own));
+    return coordinator_rebalance(joining->coordinator, joining->group, reason);
+}
+
 static struct batch *add_member(const struct joining *joining, struct view member_id)
 {
     struct consumer_group *group = joining->group;
@@ -96,7 +109,7 @@ static struct batch *add_member(const struct joining *joining, struct view membe
     }
     coordinator_park_join(joining->coordinator, member, joining->context);
     coordinator_touch_new_member(joining->coordinator, member);
-    return coordinator_rebalance(joining->coordinator, group, "a member joined");
+    return rebalance_for(joining, member, "joined");
 }
 
 static struct batch *update_member(const struct joining *joining, struct consumer_member *member,
@@ -106,7 +119,7 @@ static struct batch *update_member(const struct joining *joining, struct consume
     struct member_details details = details_of(joining, member->id);
     consumer_group_update(joining->group, member, &details);
     coordinator_park_join(joining->coordinator, member, joining->context);
-    return coordinator_rebalance(joining->coordinator, joining->group, reason);
+    return rebalance_for(joining, member, reason);
 }
 
 /* Takes what the member supports out of it, for the case that the append fails. */
@@ -148,10 +161,10 @@ static struct batch *after_replacement(const struct joining *joining,
             return store_static(joining, member, undo);
         }
         return coordinator_prepare(joining->coordinator, group,
-                                   "a static member came back with other protocols");
+                                   "a static member rejoined with different protocols");
     case GROUP_COMPLETING_REBALANCE:
         return coordinator_prepare(joining->coordinator, group,
-                                   "a static member came back while the assignment is made");
+                                   "a static member rejoined during the assignment");
     default:
         return coordinator_maybe_complete_join(joining->coordinator, group);
     }
@@ -242,16 +255,16 @@ static struct batch *rejoin(const struct joining *joining, struct consumer_membe
         consumer_member_matches(member, message->protocols, (size_t)message->protocols_count);
     switch (group->state) {
     case GROUP_PREPARING_REBALANCE:
-        return update_member(joining, member, "a member rejoined");
+        return update_member(joining, member, "rejoined");
     case GROUP_COMPLETING_REBALANCE:
         return same ? answer_again(joining, member)
-                    : update_member(joining, member, "a member changed what it supports");
+                    : update_member(joining, member, "changed its subscription or protocols");
     case GROUP_STABLE:
         if (group->leader == member) {
-            return update_member(joining, member, "the leader asked for a rebalance");
+            return update_member(joining, member, "rejoined as the group leader");
         }
         return same ? answer_again(joining, member)
-                    : update_member(joining, member, "a member changed what it supports");
+                    : update_member(joining, member, "changed its subscription or protocols");
     default:
         refuse(joining, message->member_id, KAFKA_UNKNOWN_MEMBER_ID);
         return NULL;

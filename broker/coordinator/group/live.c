@@ -81,7 +81,7 @@ void coordinator_group_load(struct coordinator *coordinator, const struct stored
         coordinator_touch_member(coordinator, member);
     }
     if (group->member_count > (size_t)coordinator->config.group_max_size) {
-        (void)coordinator_prepare(coordinator, group, "more members than group.max.size");
+        (void)coordinator_prepare(coordinator, group, "it exceeds group.max.size");
     }
 }
 

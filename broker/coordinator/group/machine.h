@@ -22,6 +22,8 @@ struct renewal {
     bool is_round_clean; /* no such record was met since the first group */
 };
 
+enum { REBALANCE_REASON_BYTES = 400 }; /* of the reason in a log line */
+
 struct coordinator {
     struct coordinator_config config;
     struct coordinator_host host;

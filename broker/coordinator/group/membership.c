@@ -123,7 +123,7 @@ static struct batch *leave_group(const struct request_context *request,
             &response->members_count);
         any = leave_all(request, group, message, response);
     }
-    return any ? coordinator_after_removal(coordinator, group, "members left") : NULL;
+    return any ? coordinator_after_removal(coordinator, group, "a member left") : NULL;
 }
 
 void coordinator_handle_leave(const struct request_context *request, const void *message)

@@ -80,6 +80,9 @@ static void assignment_committed(struct coordinator *coordinator, const struct b
     coordinator_give_assignments(coordinator, group, KAFKA_NONE);
     consumer_group_transition(group, GROUP_STABLE, coordinator->now_ms);
     group->state_timestamp_ms = stored_timestamp_ms;
+    log_event(LOG_EVENT_REBALANCE, "coordinator", "Consumer group %.*s is stable in generation %d "
+              "with %d member%s.", VIEW_PRINT(group->id), group->generation,
+              (int)group->member_count, group->member_count == 1 ? "" : "s");
 }
 
 static void assignment_failed(struct coordinator *coordinator, const struct batch *batch,
@@ -248,8 +251,9 @@ void coordinator_batch_committed(struct coordinator *coordinator, struct batch *
 void coordinator_batch_failed(struct coordinator *coordinator, struct batch *batch,
                               enum kafka_error error)
 {
-    log_warn("coordinator", "batch %llu of group %.*s was not stored: error %d",
-             (unsigned long long)batch->id, VIEW_PRINT(batch->group), error);
+    log_warn("coordinator", "Cannot write the records of consumer group %.*s to "
+             "__consumer_offsets: %s. Its clients get an error and may retry.",
+             VIEW_PRINT(batch->group), kafka_error_name(error));
     assert(error != KAFKA_NONE);
     mark_saved(coordinator, batch, false);
     if (batch->answer.waiting) {

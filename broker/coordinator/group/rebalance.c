@@ -3,6 +3,7 @@
  * does not join, sync or heartbeat in time is removed, which starts the next rebalance. Each
  * rebalance raises the generation once. */
 #include <assert.h>
+#include <stdio.h>
 
 #include "base/log.h"
 #include "broker/coordinator/group/machine.h"
@@ -14,12 +15,6 @@ enum {
 
 static void complete_or_wait(struct coordinator *coordinator, struct consumer_group *group,
                              struct batch **batch);
-
-static void note(const struct consumer_group *group, const char *what, const char *reason)
-{
-    log_debug("coordinator", "group %.*s generation %d: %s: %s", VIEW_PRINT(group->id),
-              group->generation, what, reason);
-}
 
 void coordinator_touch_member(struct coordinator *coordinator, struct consumer_member *member)
 {
@@ -100,7 +95,8 @@ struct batch *coordinator_prepare(struct coordinator *coordinator, struct consum
                                   const char *reason)
 {
     assert(group->state != GROUP_PREPARING_REBALANCE);
-    note(group, "rebalance", reason);
+    log_event(LOG_EVENT_REBALANCE, "coordinator", "Rebalancing consumer group %.*s from generation "
+              "%d: %s.", VIEW_PRINT(group->id), group->generation, reason);
     if (group->state == GROUP_COMPLETING_REBALANCE) {
         cancel_syncs(coordinator, group);
     }
@@ -170,8 +166,11 @@ static struct batch *complete_join(struct coordinator *coordinator, struct consu
     assert(group->member_count == 0 || group->leader->join.waiting);
     consumer_group_next_generation(group, coordinator->now_ms);
     coordinator->rebalances++;
-    note(group, "joined", consumer_group_state_text(group->state));
+    log_debug("coordinator", "Consumer group %.*s completed the join phase of generation %d.",
+              VIEW_PRINT(group->id), group->generation);
     if (group->state == GROUP_EMPTY) {
+        log_event(LOG_EVENT_REBALANCE, "coordinator", "Consumer group %.*s is empty in generation "
+                  "%d.", VIEW_PRINT(group->id), group->generation);
         return coordinator_emit_group(coordinator, group, BATCH_EMPTY_GROUP, NULL);
     }
     answer_joins(coordinator, group);
@@ -226,8 +225,11 @@ void coordinator_session_expired(struct coordinator *coordinator, struct consume
     if (is_excused(member)) {
         return;
     }
+    char reason[REBALANCE_REASON_BYTES];
+    snprintf(reason, sizeof reason, "no heartbeat for session.timeout.ms (%d) from member %.*s",
+             member->session_timeout_ms, VIEW_PRINT(member->id));
     coordinator_remove_member(coordinator, member);
-    (void)coordinator_after_removal(coordinator, group, "a member's session expired");
+    (void)coordinator_after_removal(coordinator, group, reason);
 }
 
 void coordinator_pending_expired(struct coordinator *coordinator, struct pending_member *pending)
@@ -274,5 +276,5 @@ void coordinator_sync_timed_out(struct coordinator *coordinator, struct consumer
             coordinator_remove_member(coordinator, member);
         }
     }
-    (void)coordinator_prepare(coordinator, group, "members did not sync in time");
+    (void)coordinator_prepare(coordinator, group, "members did not send SyncGroup in time");
 }

@@ -75,8 +75,8 @@ static void answered(struct controller_call *call, int16_t error, struct view bo
     address->is_asking = false;
     error = error == KAFKA_NONE ? read_answer(body) : error;
     if (error != KAFKA_NONE && error != KAFKA_NOT_CONTROLLER && address->is_new) {
-        log_warn("cluster", "the leader of the metadata does not know yet where this voter is "
-                 "reached (%s); trying again", kafka_error_name(error));
+        log_warn("cluster", "The active controller has not stored this voter's endpoint yet (%s); "
+                 "retrying.", kafka_error_name(error));
     }
 }
 
@@ -123,9 +123,8 @@ void voter_address_tick(struct metadata_log *log, uint64_t now_ms)
                     is_own_directory(log, self->directory_id);
     bool is_lost = !log->ready && now_ms >= address->next_try_ms;
     if (is_lost || (!is_known && (is_first || now_ms >= address->next_try_ms))) {
-        log_at(is_known ? LOG_DEBUG : LOG_INFO, "cluster", "tells the leader of the metadata "
-               "which directory this voter has, and that it is reached at %.*s:%u",
-               VIEW_PRINT(host), port);
+        log_at(is_known ? LOG_DEBUG : LOG_INFO, "cluster", "Sending this voter's directory id and "
+               "its endpoint %.*s:%u to the active controller.", VIEW_PRINT(host), port);
         address->is_new = !is_known;
         address->next_try_ms = now_ms + TRY_AGAIN_MS;
         tell(log, name, host, port);

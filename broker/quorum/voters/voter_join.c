@@ -46,8 +46,8 @@ static void read_answer(struct voter_join *join, struct view body)
         message_decode(&add_raft_voter_response_type, ADD_VERSION, &body, &arena, &response);
     int16_t error = status == STATUS_OK ? response.error_code : KAFKA_UNKNOWN_SERVER_ERROR;
     if (error != KAFKA_NONE) {
-        log_at(join->is_refused ? LOG_DEBUG : LOG_INFO, "cluster", "this controller does not vote "
-               "on metadata yet, trying again: %s: %.*s", kafka_error_name(error),
+        log_at(join->is_refused ? LOG_DEBUG : LOG_INFO, "cluster", "This controller is not a voter "
+               "yet (%s: %.*s); retrying.", kafka_error_name(error),
                VIEW_PRINT(response.error_message));
     }
     join->is_refused = error != KAFKA_NONE;

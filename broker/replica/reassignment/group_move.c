@@ -221,7 +221,7 @@ int16_t group_hand_to(struct group *group, int32_t node)
     if (group_member_flags(group, node) != RAFT_VOTER || !group_is_near(group, node)) {
         return KAFKA_PREFERRED_LEADER_NOT_AVAILABLE;
     }
-    log_debug("group", "group %" PRIu64 ": node %d shall lead it", group->id, node);
+    log_debug("replica", "Transferring the leadership of %s to node %d.", GROUP_LABEL(group), node);
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TRANSFER, .node = node});
     return KAFKA_NONE;
 }
@@ -268,7 +268,8 @@ void group_balance_tick(struct replicas *replicas, uint64_t now_ms)
         replicas->next_balance_ms = now_ms + BALANCE_AGAIN_MS;
     }
     if (handed > 0) {
-        log_info("group", "%d groups are handed to their preferred leaders", handed);
+        log_info("replica", "Transferring the leadership of %d partition groups to their preferred "
+                 "leaders.", handed);
     }
 }
 
@@ -281,8 +282,8 @@ void group_leave_tick(struct replicas *replicas, uint64_t now_ms)
         return;
     }
     if (replicas->next_leave_ms == 0 && replicas->shard->number == 0) {
-        log_warn("cluster", "broker %d is not registered any more: others shall lead what it "
-                 "leads, until it is started anew", broker->node_id);
+        log_warn("cluster", "Broker %d was unregistered, and transfers all its leaderships to "
+                 "other brokers. Restart it to register again.", broker->node_id);
     }
     replicas->next_leave_ms = now_ms + LEAVE_AGAIN_MS;
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {

@@ -38,8 +38,9 @@ struct steps {
 static void steps_ended(struct steps *steps, enum status status)
 {
     if (status != STATUS_OK && status != STATUS_CLOSED) {
-        log_warn("group", "the files of group %" PRIu64 " and perhaps others, which are gone, were "
-                 "not removed: %s. They go at the next start", steps->ids[0], status_text(status));
+        log_warn("replica", "Cannot remove the files of deleted or reassigned partitions, such as "
+                 "partition group %" PRIu64 " (topic no longer known): %s. Retrying at the next "
+                 "start.", steps->ids[0], status_text(status));
     }
     steps->ended(steps->context, status);
     free(steps);

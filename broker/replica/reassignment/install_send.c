@@ -74,11 +74,11 @@ static void answered(struct peer_call *call, enum status status, struct slice bo
     int16_t error = error_of(status, body);
     drop(sending);
     if (error == KAFKA_NONE) {
-        log_debug("group", "group %" PRIu64 ": node %d has everything up to entry %" PRIu64,
-                  group->id, node, index);
+        log_debug("replica", "The replica of %s on node %d has caught up to Raft index "
+                  "%" PRIu64 ".", GROUP_LABEL(group), node, index);
     } else {
-        log_debug("group", "group %" PRIu64 ": node %d did not install: error %d", group->id, node,
-                  error);
+        log_debug("replica", "The catch-up of %s on node %d failed: %s. Retrying.",
+                  GROUP_LABEL(group), node, kafka_error_name(error));
     }
     tell_raft(group, node, error == KAFKA_NONE ? index : 0);
 }

@@ -60,8 +60,8 @@ static void end(struct install *install, int16_t error)
     checkpoint_free(&install->checkpoint);
     free(install);
     if (error != KAFKA_NONE) {
-        log_info("group", "group %" PRIu64 ": what node %d has was not installed: error %d",
-                 group->id, order->leader, error);
+        log_info("replica", "The catch-up of %s from node %d failed: %s. The leader retries it.",
+                 GROUP_LABEL(group), order->leader, kafka_error_name(error));
     }
     order->done(order, error);
     if (!group->closed) {
@@ -90,8 +90,8 @@ static void restored(struct install *install)
         group->applied_term = order->index_term;
         group_members_set(group, order->members, order->member_count, order->index);
     }
-    log_info("group", "group %" PRIu64 ": brought to entry %" PRIu64 " from node %d", group->id,
-             order->index, order->leader);
+    log_info("replica", "Finished the catch-up of %s from node %d, at Raft index %" PRIu64 ".",
+             GROUP_LABEL(group), order->leader, order->index);
     end(install, KAFKA_NONE);
 }
 
@@ -396,7 +396,7 @@ void install_take(struct group *group, struct install_order *order)
     install->order = order;
     group->installing = true;
     group->io_pending++;
-    log_debug("group", "group %" PRIu64 ": begins to install what node %d has up to entry %" PRIu64,
-              group->id, order->leader, order->index);
+    log_debug("replica", "Starting the catch-up of %s from node %d, up to Raft index %" PRIu64 ".",
+              GROUP_LABEL(group), order->leader, order->index);
     advance(install);
 }

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/metadata/partition_label.h"
 #include "storage/kept_records.h"
 
 static struct journal_boot *part_of(struct boot *boot, uint64_t group)
@@ -195,11 +196,11 @@ void boot_replayed(struct boot *boot)
 void boot_damage(void *context, const struct journal_damage *damage)
 {
     struct boot *boot = context;
-    log_error("journal",
-              "%s is damaged at byte %" PRIu64 " (%" PRIu64 " bytes lost). %s stops serving; "
-              "restore the file from a copy, or remove the data directory if it can be rebuilt",
-              damage->file, damage->position, damage->length_bytes,
-              damage->group_known ? "The partition group whose records these are" : "Every group");
+    log_error("journal", "Journal file %s is corrupt at position %" PRIu64 " (%" PRIu64 " bytes "
+              "lost), which takes %s offline. Restore the file from a backup, or empty the data "
+              "directory if other nodes have replicas of its partitions.", damage->file,
+              damage->position, damage->length_bytes,
+              damage->group_known ? partition_label(NULL, damage->group).text : "all partitions");
     if (damage->group_known) {
         part_of(boot, damage->group)->damaged = true;
         return;
@@ -310,8 +311,6 @@ enum status boot_restore(const struct journal_boot *part, struct raft *raft)
                                    record->payload};
         enum status status = raft_restore_entry(raft, &entry);
         if (status != STATUS_OK) {
-            log_error("group", "group %" PRIu64 ": entry %" PRIu64 " of the journal does not "
-                      "fit: %s", part->group, record->index, status_text(status));
             return status;
         }
     }

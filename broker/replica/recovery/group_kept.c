@@ -39,9 +39,9 @@ static bool has_room(const struct group *group, const struct journal_boot *boot)
     if (bytes <= stats.limit_bytes / 2) {
         return true;
     }
-    log_error("group", "group %" PRIu64 " of %s has %" PRIu64 " bytes that were set aside from the "
-              "journal and have to go back: journal.size.bytes must be at least twice as much",
-              group->id, topic_log_name(group), bytes);
+    log_error("replica", "The replica of %s has %" PRIu64 " bytes of spilled records to return to "
+              "the journal. Set journal.size.bytes to at least twice that.", GROUP_LABEL(group),
+              bytes);
     return false;
 }
 
@@ -76,8 +76,8 @@ static void removed(struct log_job *job, enum status status)
 {
     struct removal *removal = container_of(job, struct removal, job);
     if (status != STATUS_OK && status != STATUS_CLOSED) {
-        log_warn("group", "group %" PRIu64 ": the records that were set aside could not be "
-                 "removed: %s. They go at the next start", removal->group->id, status_text(status));
+        log_warn("replica", "Cannot remove the spilled records of %s: %s. Retrying at the next "
+                 "start.", GROUP_LABEL(removal->group), status_text(status));
     }
     group_io_done(removal->group);
     free(removal);
@@ -108,8 +108,8 @@ void group_kept_return(struct group *group, struct journal_boot *boot, bool is_v
         return;
     }
     if (boot->is_kept && !is_void) {
-        log_info("group", "group %" PRIu64 " of %s goes on with %zu records that were set aside",
-                 group->id, topic_log_name(group), boot->count);
+        log_info("replica", "The replica of %s is online again; returning %zu spilled records to "
+                 "the journal.", GROUP_LABEL(group), boot->count);
         group_journal_return(group, boot->records, boot->count, returned, group);
     }
     boot->is_kept = false;
@@ -151,13 +151,14 @@ static void file_written(struct log_job *job, enum status status)
     assert(group->checkpointing && group->takes_no_part);
     group->checkpointing = false;
     if (status == STATUS_OK) {
-        log_info("group", "group %" PRIu64 " of %s is offline: what the journal had of it was set "
-                 "aside, %zu records", group->id, topic_log_name(group), aside->kept.count);
+        log_info("replica", "Spilled %zu journal records of the offline replica of %s to a file, "
+                 "so that the journal can advance.", aside->kept.count, GROUP_LABEL(group));
         group->boot->is_kept = true;
         let_go(group);
     } else if (status != STATUS_CLOSED) {
-        log_warn("group", "group %" PRIu64 " is offline, and what the journal has of it could not "
-                 "be set aside: %s", group->id, status_text(status));
+        log_warn("replica", "Cannot spill the journal records of the offline replica of %s: %s. "
+                 "The journal may fill up; check the disk.", GROUP_LABEL(group),
+                 status_text(status));
     }
     kept_records_free(&aside->kept);
     free(aside);

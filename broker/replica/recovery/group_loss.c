@@ -67,8 +67,9 @@ static bool is_only_voter(const struct group *group)
                     broker->voters[0].node_id == broker->node_id;
     bool has_nothing = !atomic_load(&broker->keeps_metadata);
     if (is_alone && has_nothing && log_dir_is_incomplete(broker->log_dir)) {
-        log_error("group", "this node was the only voter on metadata, and its data directory is "
-                  "new: nobody leads before the directory that it had is back");
+        log_error("replica", "This node was the only voter of the controller quorum, and its data "
+                  "directory is empty. No active controller can be elected until the old directory "
+                  "is restored.");
         return true;
     }
     return false;
@@ -107,16 +108,16 @@ bool group_loss_of_checkpoint(struct group *group, const struct group_start *sta
         return false;
     }
     if (boot_is_whole(boot) || !has_others(group, start)) {
-        log_warn("group", "group %" PRIu64 ": its checkpoint is not usable (%s); the logs are "
-                 "scanned instead", group->id, status_text(status));
+        log_warn("replica", "The checkpoint of %s is unusable (%s); scanning the logs instead.",
+                 GROUP_LABEL(group), status_text(status));
         return false;
     }
     group->storage = begin_with_latest(group, start);
     if (group->storage != STATUS_OK) {
         return false;
     }
-    log_warn("group", "group %" PRIu64 ": its checkpoint is not usable (%s); it comes again from "
-             "the other replicas", group->id, status_text(status));
+    log_warn("replica", "The checkpoint of %s is unusable (%s); recovering from the leader.",
+             GROUP_LABEL(group), status_text(status));
     return true;
 }
 
@@ -194,8 +195,8 @@ void group_loss_begin(struct group *group, const struct group_start *start,
     group->loss->lacks_checkpoint = checkpoint_is_lost && !planted(PLANT_BROKEN_LEFT);
     if (is_lost && group->topic != NULL &&
         replicas_may_log(group->shard->replicas, REPLICAS_LOG_LOSS)) {
-        log_warn("group", "nothing is left here of group %" PRIu64 " and perhaps others; this node "
-                 "votes in each again when it has caught up", group->id);
+        log_warn("replica", "No local data for %s, and possibly other partitions; recovering from "
+                 "the leader, not voting until caught up.", GROUP_LABEL(group));
     }
 }
 
@@ -365,7 +366,8 @@ bool group_loss_is_over(struct group *group)
         return false;
     }
     leave(group);
-    log_debug("group", "group %" PRIu64 " has caught up", group->id);
+    log_debug("replica", "The recovering replica of %s has caught up and votes again.",
+              GROUP_LABEL(group));
     return true;
 }
 

@@ -107,8 +107,8 @@ void unread_log(struct group *group, enum status status)
         return;
     }
     group->unread_ms = now_ms;
-    log_warn("group", "group %" PRIu64 " of %s cannot be read here: another replica shall lead it",
-             group->id, topic_log_name(group));
+    log_warn("replica", "Cannot read the log of %s; transferring its leadership to another "
+             "replica. Check the disk.", GROUP_LABEL(group));
     group_step(group, &transfer);
 }
 

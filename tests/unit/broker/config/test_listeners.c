@@ -141,7 +141,7 @@ START_TEST(unreachable_or_broken_addresses_stop_the_start)
     refused(SETTINGS("listeners=PLAINTEXT://:9092",
                      "advertised.listeners=PLAINTEXT://0.0.0.0:9092"),
             STATUS_INVALID,
-            "advertised.listeners: PLAINTEXT://0.0.0.0:9092 is no address that a client can reach, "
+            "advertised.listeners: PLAINTEXT://0.0.0.0:9092 is not reachable by clients, "
             "name this machine's host or address");
     refused(SETTINGS("listeners=PLAINTEXT:9092"), STATUS_INVALID,
             "listeners: PLAINTEXT:9092 must look like NAME://host:port");
@@ -150,7 +150,7 @@ START_TEST(unreachable_or_broken_addresses_stop_the_start)
     refused(SETTINGS("listeners=PLAINTEXT://:70000"), STATUS_INVALID,
             "listeners: PLAINTEXT://:70000 must look like NAME://host:port");
     refused(SETTINGS("listeners=PLAINTEXT://:1,PLAINTEXT://:2"), STATUS_INVALID,
-            "listeners: the name PLAINTEXT stands there twice");
+            "listeners: the name PLAINTEXT appears twice");
     refused(SETTINGS("listeners=PLAINTEXT://:9092", "advertised.listeners=OTHER://x:9092"),
             STATUS_INVALID, "advertised.listeners: OTHER is not one of listeners");
     refused(SETTINGS("listeners=OTHER://:9092"), STATUS_INVALID,

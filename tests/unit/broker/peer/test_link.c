@@ -244,7 +244,7 @@ START_TEST(a_node_that_stands_alone_refuses)
     struct world world = open_world("one", "one");
     put(world.nodes[0], world.nodes[1], "127.0.0.1", 2);
     RUN_UNTIL(&world, said(world.nodes[0], 2)[0] != '\0');
-    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 2), "stands alone"));
+    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 2), "single-node mode"));
     /* As soon as it knows the others and says hello itself, the refused link is tried again. */
     uint64_t began_ms = clock_monotonic_ms();
     put(world.nodes[1], world.nodes[0], "127.0.0.1", 1);
@@ -266,7 +266,7 @@ START_TEST(an_address_that_is_none_is_waited_with)
     ck_assert(is_up(world.nodes[0], 2));
     put(world.nodes[0], world.nodes[1], "127.0.0.1", 7);
     RUN_UNTIL(&world, said(world.nodes[0], 7)[0] != '\0');
-    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 7), "node 2 answers there"));
+    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 7), "belongs to node 2"));
     close_world(&world);
 }
 END_TEST
@@ -277,7 +277,7 @@ START_TEST(the_wrong_node_is_noticed)
     put(world.nodes[0], world.nodes[1], "127.0.0.1", 3);
     put(world.nodes[1], world.nodes[1], "127.0.0.1", 1); /* itself */
     RUN_UNTIL(&world, said(world.nodes[0], 3)[0] != '\0' && said(world.nodes[1], 1)[0] != '\0');
-    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 3), "node 2 answers there"));
+    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 3), "belongs to node 2"));
     ck_assert_ptr_nonnull(strstr(said(world.nodes[1], 1), "both nodes have node.id 2"));
     close_world(&world);
 }
