@@ -40,6 +40,7 @@ lz4 = dependency('liblz4')
 zstd = dependency('libzstd')
 snappy = dependency('snappy')
 zlib = dependency('zlib')
+pcre2 = dependency('libpcre2-8')
 check = dependency('check', required: get_option('tests'))
 
 subdir('base')
@@ -47,8 +48,8 @@ subdir('io')
 foreach part : ['protocol', 'raft', 'storage', 'broker']
   subdir(part)
 endforeach
-executable('ottla', 'cli/format.c', 'cli/format_voters.c', 'cli/main.c', 'cli/recover.c',
-  version_header, dependencies: broker_dep, install: true)
+subdir('cli')
+executable('ottla', cli_sources, version_header, dependencies: [cli_dep, broker_dep], install: true)
 if get_option('tests')
   subdir('tests')
 endif

@@ -26,8 +26,17 @@ LAYERS = (
     "broker/quorum/",
     "broker/api/",
     "broker/server/",
+    "cli/util/",
+    "cli/client/",
+    "cli/admin/",
+    "cli/command/",
     "cli/",
+    "cli/tools/",
+    "cli/help",
+    "cli/main.c",
 )
+# Clients of any Kafka broker: these include nothing of broker/.
+CLIENT_LAYERS = {"cli/util/", "cli/client/", "cli/admin/", "cli/command/", "cli/tools/"}
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 MOST_FILES_IN_FOLDER = 40
 # Lower this when a planted bug becomes a patch. Never raise it.
@@ -41,7 +50,7 @@ def layer_of(path: str) -> int | None:
 
 
 def layer_order(tree: Tree) -> Iterator[Violation]:
-    """No file of broker/ or cli/ includes a layer above its own."""
+    """No file of broker/ or cli/ includes a layer above its own, and no client includes broker/."""
     for source in tree.values():
         if not source.is_c or source.folder not in ("broker", "cli"):
             continue
@@ -53,7 +62,8 @@ def layer_order(tree: Tree) -> Iterator[Violation]:
             if not path.startswith(("broker/", "cli/")) or path in GENERATED_OUTSIDE_LAYERS:
                 continue
             other = layer_of(path)
-            if other is None or other > own:
+            is_client = LAYERS[own] in CLIENT_LAYERS
+            if other is None or other > own or (is_client and path.startswith("broker/")):
                 yield source.path, number, f"{LAYERS[own]} must not include {path}"
 
 

@@ -110,6 +110,8 @@ CASES = {
          {"broker/api/records/x.c": '#include "broker/server/broker.h"\n'},
          {"broker/coordinator/group/x.c": '#include "broker/coordinator/y.h"\n'},
          {"broker/config/x.c": '#include "broker/node.h"\n'},
+         {"cli/client/x.c": '#include "broker/config/y.h"\n'},
+         {"cli/admin/x.c": '#include "cli/tools/y.h"\n'},
          {"broker/server/x.c": '#include "cli/y.h"\n'}, {"broker/unlisted/x.c": HEAD}]),
     "folder_sizes": ({f"broker/net/{n}.c": HEAD for n in range(40)},
                      [{f"broker/net/{n}.c": HEAD for n in range(41)}]),

@@ -1,0 +1,38 @@
+/* Client configuration: the bootstrap list and the properties of --command-config. */
+#ifndef OTTLA_CLI_CLIENT_CONFIG_H
+#define OTTLA_CLI_CLIENT_CONFIG_H
+
+#include "cli/util/props.h"
+
+struct address {
+    const char *host; /* a name or a literal address, without brackets */
+    int32_t port;
+};
+
+struct addresses {
+    struct address *items;
+    int32_t count;
+};
+
+struct client_config {
+    struct addresses bootstrap;
+    bool bootstraps_controllers; /* bootstrap.controllers (KIP-919) */
+    const char *client_id;
+    int32_t request_timeout_ms; /* request.timeout.ms: one attempt */
+    int32_t api_timeout_ms;     /* default.api.timeout.ms: a call with all its retries */
+    int32_t connect_timeout_ms; /* socket.connection.setup.timeout.ms */
+    int32_t backoff_ms;         /* retry.backoff.ms */
+    int32_t backoff_max_ms;     /* retry.backoff.max.ms */
+    bool auto_creates_topics;   /* sets allowAutoTopicCreation in Metadata requests */
+    int interrupt_fd;           /* -1, or a descriptor (a signalfd) that ends every wait */
+};
+
+/* Parses "host:port", "[v6]:port" or "PROTOCOL://host:port". */
+MUST_USE bool client_parse_address(struct arena *arena, const char *text, struct address *address);
+
+/* Takes the connection properties; the others stay unused. Returns an error message, or null. */
+MUST_USE const char *client_config_read(struct arena *arena, struct props *props,
+                                        const char *default_client_id,
+                                        struct client_config *config);
+
+#endif

@@ -1,0 +1,229 @@
+/* The common start and end of a tool. */
+#include "cli/command/command.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/version.h"
+
+#define BOOTSTRAP_VARIABLE "OTTLA_BOOTSTRAP_SERVER"
+
+int command_usage_error(const struct command *command, const char *format, ...)
+{
+    va_list list;
+    va_start(list, format);
+    vfprintf(stderr, format, list);
+    va_end(list);
+    fprintf(stderr, "\nSee %s --help.\n", command->spec->name);
+    return 1;
+}
+
+int command_error(const char *format, ...)
+{
+    fflush(stdout);
+    va_list list;
+    va_start(list, format);
+    vfprintf(stderr, format, list);
+    va_end(list);
+    fputc('\n', stderr);
+    return 1;
+}
+
+int command_client_error(const struct command *command)
+{
+    assert(command->client != NULL);
+    return command_error("%s", failure_text(command->arena, client_failure(command->client)));
+}
+
+bool command_require(const struct command *command, const char *option)
+{
+    return options_has(command->options, option) ||
+           command_usage_error(command, "Missing required argument \"[%s]\"", option) == 0;
+}
+
+static const char *value_if_defined(const struct command *command, const char *option)
+{
+    return options_define(command->options, option) ? options_value(command->options, option)
+                                                    : NULL;
+}
+
+bool command_load_config(struct command *command)
+{
+    const char *path = value_if_defined(command, "command-config");
+    const char *error = path != NULL ? props_load(command->arena, path, &command->props) : NULL;
+    return error == NULL || command_error("%s", error) == 0;
+}
+
+/* Old scripts name only ZooKeeper. A container image can supply the broker's address for them. */
+static bool replace_zookeeper(const char **servers)
+{
+    const char *replacement = *servers != NULL ? *servers : getenv(BOOTSTRAP_VARIABLE);
+    if (replacement == NULL || replacement[0] == '\0') {
+        command_error("--zookeeper is not supported: the cluster does not use ZooKeeper. Write "
+                      "--bootstrap-server HOST:PORT with the address of a broker instead, for "
+                      "example --bootstrap-server localhost:9092.");
+        return false;
+    }
+    command_error("WARN --zookeeper is ignored; connecting to %s from %s.", replacement,
+                  *servers != NULL ? "--bootstrap-server" : BOOTSTRAP_VARIABLE);
+    *servers = replacement;
+    return true;
+}
+
+/* The options replace both bootstrap properties of the file. */
+static bool set_bootstrap(struct command *command)
+{
+    const char *servers = value_if_defined(command, "bootstrap-server");
+    const char *controllers = value_if_defined(command, "bootstrap-controller");
+    if (value_if_defined(command, "zookeeper") != NULL && !replace_zookeeper(&servers)) {
+        return false;
+    }
+    if (servers != NULL && controllers != NULL) {
+        return command_usage_error(command, "You cannot specify both --bootstrap-controller and "
+                                            "--bootstrap-server.") == 0;
+    }
+    if (servers != NULL || controllers != NULL) {
+        props_set(command->arena, &command->props, "bootstrap.servers",
+                  servers != NULL ? servers : "");
+        props_set(command->arena, &command->props, "bootstrap.controllers",
+                  controllers != NULL ? controllers : "");
+    }
+    bool takes_controllers = options_define(command->options, "bootstrap-controller");
+    return props_take(&command->props, "bootstrap.servers") != NULL ||
+           props_take(&command->props, "bootstrap.controllers") != NULL ||
+           command_usage_error(command, "--bootstrap-server%s must be specified",
+                               takes_controllers ? " or --bootstrap-controller" : "") == 0;
+}
+
+bool command_start_client(struct command *command, const char *default_client_id)
+{
+    assert(command->client == NULL);
+    if (!set_bootstrap(command)) {
+        return false;
+    }
+    struct client_config config;
+    const char *error =
+        client_config_read(command->arena, &command->props, default_client_id, &config);
+    if (error != NULL) {
+        command_error("%s", error);
+        return false;
+    }
+    props_warn_unused(command->arena, &command->props);
+    command->client = client_new(&config);
+    return true;
+}
+
+bool command_connect(struct command *command)
+{
+    return command_load_config(command) && command_start_client(command, "adminclient-1");
+}
+
+static void print_help(const struct command *command, FILE *out)
+{
+    const struct command_spec *spec = command->spec;
+    fprintf(out, "%s\n\nUsage: %s%s [options]%s%s\n", spec->description, spec->name,
+            spec->subcommands != NULL ? " <command>" : "", spec->words != NULL ? " " : "",
+            spec->words != NULL ? spec->words : "");
+    if (spec->subcommands != NULL) {
+        fputs("\nCommands:\n", out);
+        for (const struct subcommand *row = spec->subcommands; row->name != NULL; row++) {
+            options_print_row(out, row->name, row->help);
+        }
+    }
+    fputs("\nOptions:\n", out);
+    options_print_help(command->arena, spec->options, out);
+}
+
+/* Removes the sub-command from the words. Null after a usage error. */
+static const struct subcommand *take_subcommand(const struct command *command,
+                                                struct strings *words)
+{
+    assert(command->spec->subcommands != NULL);
+    struct strings names = {0};
+    for (const struct subcommand *row = command->spec->subcommands; row->name != NULL; row++) {
+        if (words->count > 0 && strcmp(row->name, words->items[0]) == 0) {
+            *words = (struct strings){words->items + 1, words->count - 1};
+            return row;
+        }
+        strings_add(command->arena, &names, row->name);
+    }
+    const char *choices = strings_join(command->arena, names, ", ");
+    if (words->count > 0) {
+        command_usage_error(command, "Unknown command '%s'; choose from: %s", words->items[0],
+                            choices);
+    } else {
+        command_usage_error(command, "A command is required; choose from: %s", choices);
+    }
+    return NULL;
+}
+
+static int dispatch(struct command *command, struct options *options)
+{
+    assert(command->options == options);
+    const struct command_spec *spec = command->spec;
+    const struct subcommand *subcommand = NULL;
+    if (spec->subcommands != NULL) {
+        subcommand = take_subcommand(command, &options->words);
+        if (subcommand == NULL) {
+            return 1;
+        }
+    }
+    const char *error = options_check_scopes(options, subcommand != NULL ? subcommand->name : NULL);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    if (spec->words == NULL && options->words.count > 0) {
+        /* Kafka's tools without sub-commands accept stray words, and scripts contain some. */
+        const char *stray = strings_join(command->arena, options->words, " ");
+        if (subcommand != NULL) {
+            return command_usage_error(command, "Unrecognized arguments: %s", stray);
+        }
+        command_error("WARN Ignoring arguments that belong to no option: %s", stray);
+    }
+    return subcommand != NULL ? subcommand->run(command) : spec->run(command);
+}
+
+static int parse_and_run(struct command *command, struct options *options, int count, char **words)
+{
+    const struct command_spec *spec = command->spec;
+    struct strings arguments = {0};
+    for (int i = 1; i < count; i++) {
+        strings_add(command->arena, &arguments, words[i]);
+    }
+    const char *error = options_parse(command->arena, spec->options, arguments, options);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    if (options->wants_help || (arguments.count == 0 && !spec->help_succeeds)) {
+        print_help(command, spec->help_succeeds ? stdout : stderr);
+        return spec->help_succeeds ? 0 : 1;
+    }
+    if (options->wants_version) {
+        puts(COMMAND_KAFKA_VERSION);
+        command_error("%s of Ottla " OTTLA_VERSION, spec->name);
+        return 0;
+    }
+    return dispatch(command, options);
+}
+
+int command_main(const struct command_spec *spec, int count, char **words)
+{
+    assert(spec->options != NULL && (spec->run != NULL || spec->subcommands != NULL));
+    struct arena arena;
+    struct options options;
+    array_arena_init(&arena);
+    struct command command = {.spec = spec, .arena = &arena, .options = &options};
+    int code = parse_and_run(&command, &options, count, words);
+    if (fflush(stdout) != 0 || ferror(stdout) != 0) {
+        code =
+            command_error("%s: cannot write to standard output: %s", spec->name, strerror(errno));
+    }
+    if (command.client != NULL) {
+        client_free(command.client);
+    }
+    arena_free(&arena);
+    return code;
+}

@@ -1,0 +1,246 @@
+/* Command-line parsing and configuration loading for the node commands. */
+#include "cli/node_command.h"
+
+#include <assert.h>
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/config/config.h"
+#include "broker/server/broker.h"
+#include "broker/version.h"
+#include "cli/format.h"
+#include "cli/recover.h"
+
+static int usage_error(const char *message, const char *word)
+{
+    fprintf(stderr, "ottla: %s%s%s\nSee ottla --help.\n", message, word[0] != '\0' ? ": " : "",
+            word);
+    return 2;
+}
+
+enum command {
+    COMMAND_SERVER,
+    COMMAND_FORMAT,
+    COMMAND_RECOVER,
+    COMMAND_RANDOM_UUID,
+    COMMAND_COUNT
+};
+
+/* The short options that each command accepts besides --override. */
+static const struct {
+    const char *name;
+    const char *options;
+} commands[COMMAND_COUNT] = {
+    [COMMAND_SERVER] = {"server", ""},
+    [COMMAND_FORMAT] = {"format", "tcgrfsIN"},
+    [COMMAND_RECOVER] = {"recover", "tca"},
+    [COMMAND_RANDOM_UUID] = {"random-uuid", ""},
+};
+
+struct arguments {
+    enum command command;
+    const char *file;
+    const char **overrides;
+    int override_count;
+    struct format_settings format;
+    bool accepts_loss;
+    bool has[128]; /* the given options, indexed by short name */
+    void (*print_help)(void);
+};
+
+/* The options that set the initial voters are mutually exclusive. */
+static int take_voters(struct arguments *arguments, enum format_voters voters)
+{
+    if (arguments->format.voters != FORMAT_VOTERS_UNTOLD) {
+        return usage_error("only one of --standalone, --initial-controllers and "
+                           "--no-initial-controllers can be given",
+                           "");
+    }
+    arguments->format.voters = voters;
+    return -1;
+}
+
+/* This and the following parsers return -1 to continue, or an exit code. */
+static int take_option(int option, struct arguments *arguments)
+{
+    assert(option >= 0 && option < (int)sizeof arguments->has);
+    arguments->has[option] = true;
+    switch (option) {
+    case 'o':
+        if (strchr(optarg, '=') == NULL) {
+            return usage_error("--override expects key=value", optarg);
+        }
+        arguments->overrides[arguments->override_count++] = optarg;
+        return -1;
+    case 't':
+        arguments->format.cluster_id = optarg;
+        return -1;
+    case 'c':
+        arguments->file = optarg;
+        return -1;
+    case 'g':
+        arguments->format.ignore_formatted = true;
+        return -1;
+    case 's':
+        return take_voters(arguments, FORMAT_VOTERS_SELF);
+    case 'I':
+        arguments->format.initial_voters = optarg;
+        return take_voters(arguments, FORMAT_VOTERS_LISTED);
+    case 'N':
+        return take_voters(arguments, FORMAT_VOTERS_FOUND);
+    case 'r':
+        arguments->format.release = optarg;
+        return -1;
+    case 'f':
+        arguments->format.features[arguments->format.feature_count++] = optarg;
+        return -1;
+    case 'a':
+        arguments->accepts_loss = true;
+        return -1;
+    case 'h':
+        arguments->print_help();
+        return 0;
+    case 'V':
+        puts("ottla " OTTLA_VERSION);
+        return 0;
+    default:
+        return usage_error("invalid option", "");
+    }
+}
+
+static int check_options(const struct arguments *arguments)
+{
+    const char *taken = commands[arguments->command].options;
+    for (size_t i = 1; i < sizeof arguments->has; i++) {
+        char option = (char)i;
+        if (arguments->has[i] && option != 'o' && strchr(taken, option) == NULL) {
+            return usage_error("this option is not valid for the command",
+                               (char[]){'-', option, '\0'});
+        }
+    }
+    const char *id = arguments->format.cluster_id;
+    if (strchr(taken, 't') != NULL && (id == NULL || id[0] == '\0')) {
+        return usage_error("--cluster-id is required (ottla random-uuid generates one)", "");
+    }
+    return -1;
+}
+
+/* The positional arguments: the command and an optional properties file. */
+static int take_words(int count, char **words, struct arguments *arguments)
+{
+    const char *name = count > 0 ? words[0] : "";
+    int command = 0;
+    while (command < COMMAND_COUNT && strcmp(name, commands[command].name) != 0) {
+        command++;
+    }
+    if (command == COMMAND_COUNT) {
+        return usage_error(count > 0 ? "unknown command" : "a command is required", name);
+    }
+    arguments->command = (enum command)command;
+    int max_words = command == COMMAND_RANDOM_UUID ? 1 : 2;
+    if (count > max_words) {
+        return usage_error(max_words == 1 ? "unexpected argument" : "more than one properties file",
+                           words[max_words]);
+    }
+    if (count > 1 && arguments->file != NULL) {
+        return usage_error("more than one properties file", words[1]);
+    }
+    arguments->file = count > 1 ? words[1] : arguments->file;
+    return check_options(arguments);
+}
+
+static int parse(int count, char **words, struct arguments *arguments)
+{
+    static const struct option options[] = {
+        {"override", required_argument, NULL, 'o'},
+        {"cluster-id", required_argument, NULL, 't'},
+        {"config", required_argument, NULL, 'c'},
+        {"ignore-formatted", no_argument, NULL, 'g'},
+        {"release-version", required_argument, NULL, 'r'},
+        {"feature", required_argument, NULL, 'f'},
+        {"standalone", no_argument, NULL, 's'},
+        {"initial-controllers", required_argument, NULL, 'I'},
+        {"accept-loss", no_argument, NULL, 'a'},
+        {"no-initial-controllers", no_argument, NULL, 'N'},
+        {"help", no_argument, NULL, 'h'},
+        {"version", no_argument, NULL, 'V'},
+        {NULL, 0, NULL, 0},
+    };
+    int option;
+    while ((option = getopt_long(count, words, "o:t:c:gr:f:sI:NahV", options, NULL)) != -1) {
+        int code = take_option(option, arguments);
+        if (code >= 0) {
+            return code;
+        }
+    }
+    return take_words(count - optind, words + optind, arguments);
+}
+
+static enum log_level level_of(const char *name)
+{
+    static const struct {
+        const char *name;
+        enum log_level level;
+    } levels[] = {{"trace", LOG_DEBUG}, {"debug", LOG_DEBUG}, {"info", LOG_INFO},
+                  {"warn", LOG_WARN},   {"error", LOG_ERROR}, {"fatal", LOG_OFF}};
+    assert(name != NULL);
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        if (strcasecmp(name, levels[i].name) == 0) {
+            return levels[i].level;
+        }
+    }
+    return LOG_OFF;
+}
+
+/* Loads the configuration and runs server, format or recover. */
+static int run(const struct arguments *arguments)
+{
+    struct config_sources sources = {
+        .file_path = arguments->file,
+        .environment = environ,
+        .overrides = arguments->overrides,
+        .override_count = arguments->override_count,
+    };
+    struct config *config;
+    char why[CONFIG_WHY_BYTES];
+    if (config_load(&sources, &config, why) != STATUS_OK) {
+        fprintf(stderr, "ottla: %s\n", why);
+        return 1;
+    }
+    log_set_level(level_of(config_string(config, CONFIG_OTTLA_LOG_LEVEL)));
+    const struct recover_settings recovery = {.cluster_id = arguments->format.cluster_id,
+                                              .accepts_loss = arguments->accepts_loss};
+    int code = arguments->command == COMMAND_FORMAT    ? format_run(config, &arguments->format)
+               : arguments->command == COMMAND_RECOVER ? recover_run(config, &recovery)
+                                                       : broker_run(config);
+    config_free(config);
+    return code;
+}
+
+int node_command_main(int count, char **words, void (*print_help)(void))
+{
+    struct arguments arguments = {
+        .overrides = memory_new_zero((size_t)count, sizeof(const char *)),
+        .format.features = memory_new_zero((size_t)count, sizeof(const char *)),
+        .print_help = print_help,
+    };
+    int code = parse(count, words, &arguments);
+    if (code < 0) {
+        code = arguments.command == COMMAND_RANDOM_UUID ? format_random_uuid() : run(&arguments);
+    }
+    free(arguments.overrides);
+    free(arguments.format.features);
+    if (code == BROKER_RUN_AGAIN) {
+        /* Storage has recovered or the cluster has grown: restart from the state on disk. */
+        execv(NODE_COMMAND_SELF_PATH, words);
+        perror("ottla: cannot restart");
+        code = 1;
+    }
+    return code;
+}

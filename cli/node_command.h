@@ -1,0 +1,13 @@
+/* The commands that work on one node's configuration and data directory: ottla server, format,
+ * recover and random-uuid. */
+#ifndef OTTLA_CLI_NODE_COMMAND_H
+#define OTTLA_CLI_NODE_COMMAND_H
+
+#define NODE_COMMAND_SELF_PATH "/proc/self/exe"
+
+/* Runs the whole command line of `ottla`; options may precede the command. Returns the exit code:
+ * 0 on success, 1 on failure, 2 for a usage error. A broker that must restart executes this
+ * program again with the same words. */
+int node_command_main(int count, char **words, void (*print_help)(void));
+
+#endif

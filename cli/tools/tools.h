@@ -1,0 +1,21 @@
+/* Kafka's command-line tools, chosen by name. */
+#ifndef OTTLA_CLI_TOOLS_TOOLS_H
+#define OTTLA_CLI_TOOLS_TOOLS_H
+
+struct tool {
+    const char *name;       /* without .sh */
+    const char *java_class; /* without its package, for kafka-run-class; null: none */
+    const char *summary;
+    int (*main)(int count, char **words); /* words[0] is the name; returns the exit code */
+};
+
+/* Sorted by name; ends with a row of zeros. */
+extern const struct tool tools[];
+
+/* The tool for a program name or path, with or without .sh; null when there is none. */
+const struct tool *tools_find(const char *program);
+
+/* The entry functions. */
+int kafka_topics_main(int count, char **words);
+
+#endif
