@@ -1,0 +1,200 @@
+"""Runs a tool of Ottla beside Kafka's Java tool of the same name, and compares the two.
+
+    same("kafka-topics", "--bootstrap-server", broker().bootstrap, "--list")
+
+same() requires equal exit codes and equal stdout. For a command that changes something, write
+TWIN into its names: the Java tool gets "java" there, ours gets "ours", and both become "twin" in
+the output. ours() and java() run one side. All Java tools of a script share one JVM, and all cases
+share broker(), which is Apache Kafka with OTTLA_TEST_REFERENCE=kafka.
+"""
+
+import atexit
+import base64
+import dataclasses
+import difflib
+import functools
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "..", "lib"))
+
+import cases  # noqa: E402
+import kafka_peer  # noqa: E402
+import ottla  # noqa: E402
+from client import Client  # noqa: E402
+from leash import on_leash  # noqa: E402
+
+BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(ottla.TOP, "build", "ottla"))
+TWIN = "TWIN"
+TIMEOUT_S = 90
+TOOLS = "org.apache.kafka.tools."
+JAVA_CLASSES = {
+    "kafka-broker-api-versions": TOOLS + "BrokerApiVersionsCommand",
+    "kafka-cluster": TOOLS + "ClusterTool",
+    "kafka-configs": TOOLS + "ConfigCommand",
+    "kafka-console-consumer": TOOLS + "consumer.ConsoleConsumer",
+    "kafka-console-producer": TOOLS + "ConsoleProducer",
+    "kafka-consumer-groups": TOOLS + "consumer.group.ConsumerGroupCommand",
+    "kafka-consumer-perf-test": TOOLS + "ConsumerPerformance",
+    "kafka-delete-records": TOOLS + "DeleteRecordsCommand",
+    "kafka-dump-log": TOOLS + "DumpLogSegments",
+    "kafka-features": TOOLS + "FeatureCommand",
+    "kafka-get-offsets": TOOLS + "GetOffsetShell",
+    "kafka-groups": TOOLS + "GroupsCommand",
+    "kafka-leader-election": TOOLS + "LeaderElectionCommand",
+    "kafka-log-dirs": TOOLS + "LogDirsCommand",
+    "kafka-metadata-quorum": TOOLS + "MetadataQuorumCommand",
+    "kafka-producer-perf-test": TOOLS + "ProducerPerformance",
+    "kafka-reassign-partitions": TOOLS + "reassign.ReassignPartitionsCommand",
+    "kafka-storage": "kafka.tools.StorageTool",
+    "kafka-topics": TOOLS + "TopicCommand",
+}
+
+
+@dataclasses.dataclass
+class Result:
+    """Bytes that are not UTF-8 are kept as surrogates."""
+
+    code: int
+    out: str
+    err: str
+
+    def __str__(self):
+        err = re.sub(r"\n\tat .*", "", self.err)
+        return f"exit code {self.code}\nstdout: {self.out[:2000]}\nstderr: {err[:1000]}"
+
+
+def _text(data):
+    return data.decode(errors="surrogateescape")
+
+
+def ours(tool, *words, stdin=b"", env=None):
+    """Runs `ottla TOOL WORDS`. A crash or a sanitizer report fails the case."""
+    done = subprocess.run(
+        [BINARY, tool, *map(str, words)],
+        input=stdin,
+        capture_output=True,
+        timeout=TIMEOUT_S,
+        env={**os.environ, **(env or {})},
+        check=False,
+    )
+    result = Result(done.returncode, _text(done.stdout), _text(done.stderr))
+    assert result.code >= 0 and not ottla.SANITIZER.search(result.err), f"{words}: {result}"
+    return result
+
+
+def succeeds(tool, *words, **options):
+    """The stdout of our tool, which must exit with 0."""
+    result = ours(tool, *words, **options)
+    assert result.code == 0, f"{tool} {words}: {result}"
+    return result.out
+
+
+def fails(message, tool, *words, **options):
+    """Our tool must exit with 1 and print the message."""
+    result = ours(tool, *words, **options)
+    assert result.code == 1 and message in result.out + result.err, f"{tool} {words}: {result}"
+    return result
+
+
+@functools.cache
+def _jvm():
+    command = kafka_peer.java_command(os.path.join(HERE, "ToolServer.java"))
+    process = subprocess.Popen(
+        command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, preexec_fn=on_leash()
+    )
+    atexit.register(process.kill)
+    return process
+
+
+def java(tool, *words, stdin=b""):
+    """Runs Kafka's tool in the shared JVM."""
+    request = {
+        "class": JAVA_CLASSES[tool],
+        "args": [str(word) for word in words],
+        "stdin": base64.b64encode(stdin).decode(),
+    }
+    _jvm().stdin.write(json.dumps(request).encode() + b"\n")
+    _jvm().stdin.flush()
+    line = _jvm().stdout.readline()
+    assert line, f"the JVM ended in {tool} {words}"
+    result = json.loads(line)
+    return Result(result["code"], *(_text(base64.b64decode(result[k])) for k in ("out", "err")))
+
+
+def sorted_lines(text):
+    """For `normal`: ignores the order of lines, which Kafka takes from hash tables."""
+    return "".join(sorted(text.splitlines(keepends=True)))
+
+
+def without_ids(text):
+    """For `normal`: hides topic ids, which differ between twins."""
+    return re.sub(r"TopicId: \S+", "TopicId: ID", text)
+
+
+def same(tool, *words, code=0, normal=(), stdin=b"", err=None):
+    """Runs both tools and returns our result.
+
+    Both must exit with `code`, and print the same stdout after the functions in `normal`. Both must
+    have `err` in their stderr. A word may be a function of the twin's name.
+    """
+    results, outputs = [], []
+    for name, run in (("java", java), ("ours", ours)):
+        own = [word(name) if callable(word) else str(word).replace(TWIN, name) for word in words]
+        result = run(tool, *own, stdin=stdin)
+        assert result.code == code, f"{name}: {tool} {own}: expected exit code {code}: {result}"
+        assert err is None or err.replace(TWIN, name) in result.err, f"{name}: {own}: {result}"
+        is_twin = any(callable(word) or TWIN in str(word) for word in words)
+        out = re.sub(name + r"(?!\.)", "twin", result.out) if is_twin else result.out
+        out = re.sub(name + r"\.$", "twin.", out, flags=re.M) if is_twin else out
+        for function in normal:
+            out = function(out)
+        results.append(result)
+        outputs.append(out.splitlines(keepends=True))
+    difference = "".join(difflib.unified_diff(*outputs, "java", "ours"))
+    assert not difference, f"{tool} {words}:\n{difference}\nour stderr: {results[1].err}"
+    return results[1]
+
+
+@functools.cache
+def broker():
+    """The script's shared broker, started at the first call."""
+    started = ottla.new_broker(overrides={"group.initial.rebalance.delay.ms": 0}).start()
+    atexit.register(started.__exit__, None, None, None)
+    return started
+
+
+def server():
+    """The options that connect a tool to the shared broker."""
+    return "--bootstrap-server", broker().bootstrap
+
+
+def connect():
+    """A protocol client of the shared broker."""
+    return Client(broker().port)
+
+
+@functools.cache
+def scratch():
+    """A directory that is removed when the script ends."""
+    folder = tempfile.TemporaryDirectory(prefix="ottla-tools-")
+    atexit.register(folder.cleanup)
+    return folder.name
+
+
+def file_with(content):
+    """The path of a new file with this text, these bytes, or this value as JSON."""
+    content = content if isinstance(content, (str, bytes)) else json.dumps(content)
+    descriptor, path = tempfile.mkstemp(dir=scratch())
+    with open(descriptor, "wb") as out:
+        out.write(content.encode() if isinstance(content, str) else content)
+    return path
+
+
+def main(scope):
+    cases.main("tools", scope)
