@@ -272,20 +272,42 @@ static void count_partition(void *context, const struct log_dir_partition *parti
 
 /* Topics without a journal were written by another kind of broker. At the first start all of them
  * would seem to be left over from deleted topics. */
-static enum status check_author(struct log_dir *dir)
+static enum status count_foreign(const char *path, int *count)
+{
+    struct log_dir dir = {.path = memory_copy_text(path)};
+    enum status status = !file_exists(path) || log_dir_has_data(path)
+                             ? STATUS_OK
+                             : log_dir_each_partition(&dir, count_partition, count);
+    free(dir.path);
+    return status;
+}
+
+bool log_dir_is_foreign(const char *path)
 {
     int count = 0;
-    enum status status = log_dir_has_data(dir->path)
-                             ? STATUS_OK
-                             : log_dir_each_partition(dir, count_partition, &count);
+    return is_usable_path(path) && count_foreign(path, &count) == STATUS_OK && count > 0;
+}
+
+static enum status check_author(const char *path)
+{
+    int count = 0;
+    enum status status = count_foreign(path, &count);
     if (status == STATUS_OK && count > 0) {
         log_error("storage", "%s has %d partitions written by another broker, such as Apache "
-                  "Kafka. Ottla cannot open them and leaves them untouched. Name an empty "
-                  "directory in log.dirs, and copy the topics with MirrorMaker 2 "
-                  "(docs/getting-started.md).", dir->path, count);
+                  "Kafka. Ottla cannot open them and leaves them untouched. Use an empty volume or "
+                  "directory (log.dirs), and copy topics and group offsets with MirrorMaker 2: see "
+                  "\"Move data from Kafka\" in docs/getting-started.md.", path, count);
         return STATUS_INVALID;
     }
     return status;
+}
+
+enum status log_dir_read(const char *path, struct log_dir_identity *identity)
+{
+    enum status status = check_path(path);
+    status = status == STATUS_OK ? check_author(path) : status;
+    status = status == STATUS_OK ? read_identity(path, identity) : status;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir **result)
@@ -304,10 +326,10 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
         log_error("storage", "Cannot create the data directory %s: %s. Check log.dirs and the "
                   "permissions.", dir->path, status_text(status));
     } else {
-        status = lock(dir);
+        status = check_author(dir->path); /* before the lock, which would create a file */
     }
     if (status == STATUS_OK) {
-        status = check_author(dir);
+        status = lock(dir);
     }
     if (status == STATUS_OK) {
         status = load_identity(dir, settings);

@@ -55,6 +55,13 @@ bool log_dir_has_data(const char *path);
 MUST_USE enum status log_dir_check(const struct log_dir_settings *wanted,
     struct log_dir_identity *identity);
 
+/* Whether the directory holds partitions that another broker, such as Kafka, wrote. */
+bool log_dir_is_foreign(const char *path);
+
+/* Reads the identity of a directory without opening it; `identity` stays as it was when the
+ * directory is not formatted. STATUS_INVALID, logged, when it is foreign or cannot be parsed. */
+MUST_USE enum status log_dir_read(const char *path, struct log_dir_identity *identity);
+
 /* Lets go of the lock. */
 void log_dir_close(struct log_dir *dir);
 
