@@ -15,6 +15,7 @@ static const char node_commands[] =
     "\n"
     "      server.properties           a broker configuration file with Kafka's keys\n"
     "      -o, --override KEY=VALUE    sets one key; repeatable\n"
+    "      -p, --print-settings        prints the effective settings and starts no broker\n"
     "\n"
     "      The variables KAFKA_X_Y and KAFKA_CFG_X_Y set the key x.y (__ is _, ___ is -).\n"
     "      Precedence, highest first: --override, KAFKA_CFG_X_Y, KAFKA_X_Y, the file.\n"

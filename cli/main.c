@@ -7,6 +7,7 @@
 #include <sys/prctl.h>
 
 #include "cli/help.h"
+#include "cli/image/container.h"
 #include "cli/node_command.h"
 #include "cli/tools/tools.h"
 
@@ -28,6 +29,7 @@ static const struct {
     int (*main)(int count, char **words);
 } commands[] = {
     {"--list-tools", list_tools},
+    {"container-health", container_health_main},
 };
 
 /* Threads give memory back in larger steps, and there are no more pools than threads that allocate

@@ -15,7 +15,9 @@
 #include "broker/server/broker.h"
 #include "broker/version.h"
 #include "cli/format.h"
+#include "cli/image/container.h"
 #include "cli/recover.h"
+#include "cli/settings.h"
 
 static int usage_error(const char *message, const char *word)
 {
@@ -37,7 +39,7 @@ static const struct {
     const char *name;
     const char *options;
 } commands[COMMAND_COUNT] = {
-    [COMMAND_SERVER] = {"server", ""},
+    [COMMAND_SERVER] = {"server", "p"},
     [COMMAND_FORMAT] = {"format", "tcgrfsIN"},
     [COMMAND_RECOVER] = {"recover", "tca"},
     [COMMAND_RANDOM_UUID] = {"random-uuid", ""},
@@ -99,6 +101,8 @@ static int take_option(int option, struct arguments *arguments)
         return -1;
     case 'f':
         arguments->format.features[arguments->format.feature_count++] = optarg;
+        return -1;
+    case 'p':
         return -1;
     case 'a':
         arguments->accepts_loss = true;
@@ -166,6 +170,7 @@ static int parse(int count, char **words, struct arguments *arguments)
         {"feature", required_argument, NULL, 'f'},
         {"standalone", no_argument, NULL, 's'},
         {"initial-controllers", required_argument, NULL, 'I'},
+        {"print-settings", no_argument, NULL, 'p'},
         {"accept-loss", no_argument, NULL, 'a'},
         {"no-initial-controllers", no_argument, NULL, 'N'},
         {"help", no_argument, NULL, 'h'},
@@ -173,7 +178,7 @@ static int parse(int count, char **words, struct arguments *arguments)
         {NULL, 0, NULL, 0},
     };
     int option;
-    while ((option = getopt_long(count, words, "o:t:c:gr:f:sI:NahV", options, NULL)) != -1) {
+    while ((option = getopt_long(count, words, "o:t:c:gr:f:sI:NaphV", options, NULL)) != -1) {
         int code = take_option(option, arguments);
         if (code >= 0) {
             return code;
@@ -198,6 +203,47 @@ static enum log_level level_of(const char *name)
     return LOG_OFF;
 }
 
+/* Null, with a message, for an invalid configuration. `container` is null outside the image. */
+static struct config *load(struct config_sources *sources, struct container *container)
+{
+    struct config *config = NULL;
+    char why[CONFIG_WHY_BYTES];
+    if (container != NULL && container_prepare(container, sources) != STATUS_OK) {
+        return NULL;
+    }
+    if (config_load(sources, &config, why) != STATUS_OK) {
+        fprintf(stderr, "ottla: %s\n", why);
+        return NULL;
+    }
+    log_set_level(level_of(config_string(config, CONFIG_OTTLA_LOG_LEVEL)));
+    if (container != NULL && container_configure(container, &config) != STATUS_OK) {
+        config_free(config);
+        return NULL;
+    }
+    return config;
+}
+
+static int run_configured(const struct arguments *arguments, struct container *container,
+                          const struct config *config)
+{
+    if (arguments->command == COMMAND_FORMAT) {
+        struct format_settings format = arguments->format;
+        if (format.ignore_formatted) {
+            format.cluster_id = container_cluster_id(container, config, format.cluster_id);
+        }
+        return format_run(config, &format);
+    }
+    if (arguments->command == COMMAND_RECOVER) {
+        const struct recover_settings recovery = {.cluster_id = arguments->format.cluster_id,
+                                                  .accepts_loss = arguments->accepts_loss};
+        return recover_run(config, &recovery);
+    }
+    if (arguments->has['p']) {
+        return settings_print(config);
+    }
+    return container != NULL ? container_serve(container, config) : broker_run(config, NULL);
+}
+
 /* Loads the configuration and runs server, format or recover. */
 static int run(const struct arguments *arguments)
 {
@@ -207,19 +253,14 @@ static int run(const struct arguments *arguments)
         .overrides = arguments->overrides,
         .override_count = arguments->override_count,
     };
-    struct config *config;
-    char why[CONFIG_WHY_BYTES];
-    if (config_load(&sources, &config, why) != STATUS_OK) {
-        fprintf(stderr, "ottla: %s\n", why);
-        return 1;
-    }
-    log_set_level(level_of(config_string(config, CONFIG_OTTLA_LOG_LEVEL)));
-    const struct recover_settings recovery = {.cluster_id = arguments->format.cluster_id,
-                                              .accepts_loss = arguments->accepts_loss};
-    int code = arguments->command == COMMAND_FORMAT    ? format_run(config, &arguments->format)
-               : arguments->command == COMMAND_RECOVER ? recover_run(config, &recovery)
-                                                       : broker_run(config);
+    struct container *container =
+        container_open(arguments->has['p']                    ? CONTAINER_INSPECT
+                       : arguments->command == COMMAND_SERVER ? CONTAINER_SERVE
+                                                              : CONTAINER_MAINTAIN);
+    struct config *config = load(&sources, container);
+    int code = config != NULL ? run_configured(arguments, container, config) : 1;
     config_free(config);
+    container_close(container);
     return code;
 }
 

@@ -22,7 +22,9 @@ static const struct name_pair aliases[] = {
 
 /* Names, or beginnings of names when they end in a dot, that mean nothing here. */
 static const struct name_pair excuses[] = {
-    {"zookeeper.", "there is no ZooKeeper to connect to, this broker stands alone"},
+    {"zookeeper.connect", "Ottla does not use ZooKeeper; brokers form a cluster only through "
+                          "controller.quorum.voters"},
+    {"zookeeper.", ""},
     {"heap.opts", ""},
     {"opts", ""},
     {"jmx.", ""},
@@ -32,7 +34,10 @@ static const struct name_pair excuses[] = {
     {"confluent.", ""},
     {"advertised.host.name", ""},
     {"advertised.port", ""},
-    {"create.topics", "topics are not created at startup; create them with an admin client"},
+    {"create.topics", "only the container image creates topics at startup"},
+    {"port", ""},
+    {"enable.kraft", ""},
+    {"tools.log4j.", ""},
     {"home", ""},
     {"version", ""},
     {"debug", ""},

@@ -126,6 +126,9 @@ void config_log_notes(const struct config *config)
     for (int i = 0; config_extra_at(config, i, &name, &value); i++) {
         enum config_key key = CONFIG_KEY_COUNT;
         const char *excuse = environment_excuse(name);
+        if (excuse != NULL && value.length == 0) {
+            continue;
+        }
         if (excuse != NULL && excuse[0] != '\0') {
             log_info("config", "%.*s is ignored: %s.", VIEW_PRINT(name), excuse);
         } else if (!is_used(config, name)) {

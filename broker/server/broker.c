@@ -466,6 +466,10 @@ static void broker_ready(struct broker *broker)
     log_info("server", "ready after %" PRIu64 " ms: node %d of cluster %s, data in %s",
              (clock_monotonic_ns() - server_of(broker)->started_ns) / 1000000, broker->node_id,
              broker->cluster_id, log_dir_path(broker->log_dir));
+    const struct ready_listener *ready_listener = server_of(broker)->ready_listener;
+    if (ready_listener != NULL) {
+        ready_listener->ready(ready_listener->context, broker);
+    }
 }
 
 static void broker_opened(struct broker *broker)

@@ -33,6 +33,12 @@
 
 enum { BROKER_RUN_AGAIN = 100 };
 
+/* Called once, on shard 0, when the node begins to serve clients. It must not block. */
+struct ready_listener {
+    void (*ready)(void *context, const struct broker *broker);
+    void *context;
+};
+
 struct server {
     struct broker node;
 
@@ -57,6 +63,7 @@ struct server {
     struct memory_trimmer trimmers[SHARDS_MAX]; /* each belongs to its shard */
     _Atomic uint64_t stop_deadline_ms;          /* monotonic */
     uint64_t started_ns;
+    const struct ready_listener *ready_listener; /* null: none */
 };
 
 /* The server that owns the node. */
@@ -72,8 +79,8 @@ void server_wire(struct server *server);
 extern const struct replicas_listener server_replicas_listener;
 
 /* Runs a broker until it is told to stop by SIGTERM or SIGINT. Exit code: 0 after a clean stop, 1
- * when it could not start; then one line in the log says why. */
-int broker_run(const struct config *config);
+ * when it could not start; then one line in the log says why. `listener` may be null. */
+int broker_run(const struct config *config, const struct ready_listener *listener);
 
 /* How the journal in that directory is to be opened. */
 struct journal_settings broker_journal_settings(const struct config *config, const char *directory,

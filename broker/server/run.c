@@ -51,7 +51,7 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals)
     }
 }
 
-int broker_run(const struct config *config)
+int broker_run(const struct config *config, const struct ready_listener *listener)
 {
     sigset_t signals;
     assert(config != NULL);
@@ -61,6 +61,7 @@ int broker_run(const struct config *config)
     }
     config_log_notes(config);
     struct broker *broker = broker_new(config, true);
+    server_of(broker)->ready_listener = listener;
     raise_file_limit();
     block_signals(&signals);
     enum status status = broker_open(broker);

@@ -1,0 +1,81 @@
+/* The file is empty while the broker starts and then holds HOST:PORT. It lives in /dev/shm, which
+ * is writable with a read-only root and empty after a restart. Its name has the host name in it,
+ * because containers may share that directory. */
+#include "cli/image/health.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "broker/config/endpoint.h"
+#include "broker/quorum/early_question.h"
+#include "cli/image/plan.h"
+
+enum { ADDRESS_MAX_BYTES = 300 };
+
+static void state_path(const char *root, char path[PATH_MAX])
+{
+    char host[HOST_NAME_MAX + 1] = "";
+    assert(root != NULL);
+    gethostname(host, sizeof host - 1);
+    snprintf(path, PATH_MAX, "%s/dev/shm/ottla-%s", root, host);
+}
+
+int health_begin(const char *root)
+{
+    char path[PATH_MAX];
+    state_path(root, path);
+    unlink(path);
+    int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    if (file < 0) {
+        log_warn(PLAN_LOG, "The built-in health check cannot see this broker: %s: %s.", path,
+                 strerror(errno));
+    }
+    return file;
+}
+
+void health_publish(int file, struct view host, uint16_t port)
+{
+    assert(host.length > 0 && port != 0);
+    bool is_ipv6 = memchr(host.data, ':', host.length) != NULL;
+    if (file >= 0 && dprintf(file, "%s%.*s%s:%u", is_ipv6 ? "[" : "", VIEW_PRINT(host),
+                             is_ipv6 ? "]" : "", port) < 0) {
+        log_warn(PLAN_LOG, "Cannot write the health check's file: %s.", strerror(errno));
+    }
+}
+
+int health_check(const char *root)
+{
+    char path[PATH_MAX];
+    char text[ADDRESS_MAX_BYTES];
+    state_path(root, path);
+    int file = open(path, O_RDONLY | O_CLOEXEC);
+    if (file < 0) {
+        *strrchr(path, '/') = '\0';
+        bool is_idle = errno == ENOENT && access(path, W_OK) == 0;
+        puts(is_idle ? "No broker was started in this container."
+                     : "The health check needs a writable /dev/shm.");
+        return is_idle ? 0 : 1;
+    }
+    ssize_t length = read(file, text, sizeof text);
+    close(file);
+    struct view address = {(const uint8_t *)text, length > 0 ? (size_t)length : 0};
+    struct view host = VIEW_NULL;
+    uint16_t port = 0;
+    if (!host_port_parse(address, &host, &port)) {
+        puts("The broker is not ready yet.");
+        return 1;
+    }
+    struct buffer response = {0};
+    struct view body = VIEW_NULL;
+    bool responds = early_question_cluster(host, port, &response, &body);
+    buffer_free(&response);
+    printf("The broker %s at %.*s.\n", responds ? "is ready" : "does not respond",
+           VIEW_PRINT(address));
+    return responds ? 0 : 1;
+}

@@ -1,0 +1,20 @@
+/* The image's health check. A start script may configure the broker through variables that the
+ * check cannot see, so the broker publishes its address in a file. */
+#ifndef OTTLA_CLI_IMAGE_HEALTH_H
+#define OTTLA_CLI_IMAGE_HEALTH_H
+
+#include <stdint.h>
+
+#include "base/view.h"
+
+/* Marks the broker as starting. Returns the file's descriptor, or -1 with a warning. */
+int health_begin(const char *root);
+
+/* Marks the broker as ready at this address. Does nothing for the descriptor -1. */
+void health_publish(int file, struct view host, uint16_t port);
+
+/* Prints the state and returns the exit code: 0 when the broker is ready and responds, or when the
+ * container runs a tool and no broker; else 1. */
+int health_check(const char *root);
+
+#endif

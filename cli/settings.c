@@ -1,0 +1,58 @@
+/* Prints the settings and runs those checks of a start that need no socket or data directory. */
+#include "cli/settings.h"
+
+#include <assert.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "broker/config/key_status.h"
+#include "broker/config/listeners.h"
+
+enum { ARENA_BYTES = 1024 * 1024 };
+
+/* With the escapes of a properties file, so that a value stays on its line. */
+static void print_value(const char *value)
+{
+    assert(value != NULL);
+    for (; *value != '\0'; value++) {
+        if (*value == '\\' || (unsigned char)*value < ' ') {
+            printf("\\u%04x", *value);
+        } else {
+            putchar(*value);
+        }
+    }
+    putchar('\n');
+}
+
+static bool has_valid_listeners(const struct config *config)
+{
+    char host[HOST_NAME_MAX + 1] = "localhost";
+    struct listeners listeners;
+    struct view why = VIEW_NULL;
+    struct arena arena;
+    gethostname(host, sizeof host - 1);
+    arena_init(&arena, ARENA_BYTES);
+    enum status status = listeners_resolve(config, host, &arena, &listeners, &why);
+    if (status != STATUS_OK) {
+        log_error("config", "%.*s", VIEW_PRINT(why));
+    }
+    arena_free(&arena);
+    return status == STATUS_OK;
+}
+
+int settings_print(const struct config *config)
+{
+    assert(config != NULL);
+    for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
+        enum config_key key = (enum config_key)i;
+        if (config_origin(config, key) != CONFIG_ORIGIN_DEFAULT && config_has(config, key)) {
+            bool is_secret = config_keys[key].type == CONFIG_TYPE_PASSWORD;
+            printf("%s=", config_keys[key].name);
+            print_value(is_secret ? "[hidden]" : config_string(config, key));
+        }
+    }
+    config_log_notes(config);
+    return config_check_rejected(config) == STATUS_OK && has_valid_listeners(config) ? 0 : 1;
+}
