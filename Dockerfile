@@ -1,8 +1,7 @@
-# Ottla in a container: built in one stage, run in another that holds the program and its libraries.
+# The Ottla image. It takes the place of apache/kafka, confluentinc/cp-kafka, bitnami/kafka and
+# wurstmeister/kafka; docs/docker.md has its rules.
 #
 #   docker build -t ottla . && docker run -p 9092:9092 -v ottla:/data ottla
-#
-# Settings come as arguments (--override key=value) or as KAFKA_ environment variables.
 FROM debian:12-slim AS build
 WORKDIR /src
 COPY . .
@@ -10,13 +9,15 @@ RUN OTTLA_BUILD=/build scripts/run --build-only
 
 FROM debian:12-slim
 RUN apt-get update -qq \
- && apt-get install -y -qq --no-install-recommends libevent-core-2.1-7 libevent-pthreads-2.1-7 \
-    libisal2 libjansson4 liblz4-1 libsnappy1v5 libssl3 libzstd1 zlib1g \
- && rm -rf /var/lib/apt/lists/* && useradd --system ottla && mkdir /data && chown ottla /data
+ && apt-get install -y -qq --no-install-recommends busybox libevent-core-2.1-7 \
+    libevent-extra-2.1-7 libevent-pthreads-2.1-7 libisal2 libjansson4 liblz4-1 libpcre2-8-0 \
+    libsnappy1v5 libzstd1 netcat-openbsd zlib1g \
+ && rm -rf /var/lib/apt/lists/*
 COPY --from=build /build/ottla /usr/bin/ottla
-USER ottla
+COPY packaging/image /usr/share/ottla/image
+RUN /usr/share/ottla/image/install
+ENV OTTLA_IMAGE_ROOT=/ OTTLA_BOOTSTRAP_SERVER=localhost:9092
 VOLUME /data
-EXPOSE 9092
-ENV KAFKA_LOG_DIRS=/data KAFKA_LISTENERS=PLAINTEXT://:9092 \
-    KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092
-ENTRYPOINT ["ottla", "server"]
+EXPOSE 9092 9404
+HEALTHCHECK --interval=5s --timeout=5s --start-period=120s CMD ["ottla", "container-health"]
+ENTRYPOINT ["ottla-entrypoint"]

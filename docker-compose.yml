@@ -1,13 +1,18 @@
 # One broker, reachable from this machine at localhost:9092 and from other services at ottla:29092.
 #
-#   docker compose up --build
+#   docker compose up --build --wait
 #
 # Or three brokers that make one cluster, at localhost:19092, localhost:29092 and localhost:39092,
 # from other services at ottla-1:9092, ottla-2:9092 and ottla-3:9092:
 #
-#   docker compose --profile cluster up --build
+#   docker compose --profile cluster up --build --wait
 #
-# Which of the two comes up when no profile is named is said in .env.
+# .env names the default profile. The image has a health check of its own, so --wait returns once
+# the brokers serve clients, and a service can wait for one:
+#
+#   depends_on:
+#     ottla:
+#       condition: service_healthy
 x-cluster-environment: &cluster-environment
   CLUSTER_ID: b3R0bGEtY29tcG9zZS0tLQ
   KAFKA_CONTROLLER_QUORUM_VOTERS: 1@ottla-1:9093,2@ottla-2:9093,3@ottla-3:9093

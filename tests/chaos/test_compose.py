@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""docker-compose.yml without Docker: each service's process gets what its container would get of the
-Dockerfile and the compose file, in a network where the services' names are known.
+"""docker-compose.yml without Docker: each service's process runs under the image's rules with its
+environment, in a network where the services' names are known. tests/containers uses a real engine.
 """
 import os
 import shutil
@@ -30,20 +30,14 @@ def services(profile):
             for name, service in found.items() if service["profiles"] == [profile]}
 
 
-def image_environment():
-    with open(os.path.join(TOP, "Dockerfile")) as file:
-        last_stage = file.read().replace("\\\n", " ").rsplit("\nFROM ", 1)[1]
-    words = [line.split()[1:] for line in last_stage.splitlines() if line.startswith("ENV ")]
-    return dict(word.split("=", 1) for line in words for word in line)
-
-
 class Container(Broker):
     """What `ottla server` is in the service's container."""
 
     def __init__(self, name, number, net, environment):
-        super().__init__(env={**image_environment(), **environment}, port=29092, name=name,
+        super().__init__(env=environment, port=29092, name=name,
                          host=net.address(number), prefix=net.prefix(number))
-        self.env["KAFKA_LOG_DIRS"] = self.data_dir
+        self.env["OTTLA_IMAGE_ROOT"] = self.own_dir
+        os.chmod(self.own_dir, 0o755)
 
     def command(self):
         return [*self.prefix, os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"),
