@@ -72,6 +72,7 @@ bool admin_elect_leaders(struct client *client, struct arena *arena, bool is_unc
                          const struct topic_partitions *partitions,
                          struct partition_results *results)
 {
+    assert(partitions == NULL || partitions->count >= 0);
     struct elect_leaders_request request = {is_unclean ? 1 : 0, NULL, partitions != NULL ? 0 : -1,
                                             client_settings(client)->request_timeout_ms};
     struct elect_leaders_response response;

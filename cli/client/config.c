@@ -27,6 +27,7 @@ bool client_parse_address(struct arena *arena, const char *text, struct address 
 static const char *read_bootstrap(struct arena *arena, struct props *props,
                                   struct client_config *config)
 {
+    assert(config->bootstrap.count == 0);
     const char *servers = props_take(props, "bootstrap.servers");
     const char *controllers = props_take(props, "bootstrap.controllers");
     config->bootstraps_controllers = controllers != NULL && controllers[0] != '\0';

@@ -83,7 +83,7 @@ const struct node_info *client_coordinator(struct client *client, const char *gr
 const struct partition_info *client_find_partition(const struct topic_info *topic, int32_t index);
 const struct node_info *client_find_node(struct node_infos nodes, int32_t id);
 
-/* Orders partitions by index and nodes by id. */
+/* Orders structs whose first member is an int32_t: partitions by index, nodes by id. */
 int client_compare_ids(const void *a, const void *b);
 
 #endif

@@ -16,6 +16,16 @@ extern const struct tool tools[];
 const struct tool *tools_find(const char *program);
 
 /* The entry functions. */
+int kafka_broker_api_versions_main(int count, char **words);
+int kafka_cluster_main(int count, char **words);
+int kafka_consumer_groups_main(int count, char **words);
+int kafka_delete_records_main(int count, char **words);
+int kafka_features_main(int count, char **words);
+int kafka_get_offsets_main(int count, char **words);
+int kafka_groups_main(int count, char **words);
+int kafka_leader_election_main(int count, char **words);
+int kafka_log_dirs_main(int count, char **words);
+int kafka_metadata_quorum_main(int count, char **words);
 int kafka_topics_main(int count, char **words);
 
 #endif

@@ -12,4 +12,8 @@ const char *pattern_of_topic_filter(struct arena *arena, const char *filter);
 MUST_USE const char *pattern_select(struct arena *arena, const char *expression,
                                     struct strings names, struct strings *matches);
 
+/* Why the expression is not a valid subscription pattern (KIP-848), or null. Brokers match these
+ * with RE2, which has no lookaround and no backreferences. */
+const char *pattern_check_subscription(struct arena *arena, const char *expression);
+
 #endif

@@ -53,6 +53,7 @@ const char *props_take(struct props *props, const char *key)
 const char *props_take_int(struct arena *arena, struct props *props, const char *key, int32_t min,
                            int32_t *number)
 {
+    assert(number != NULL);
     const char *value = props_take(props, key);
     if (value != NULL && (!text_to_int32(text_trim(arena, value), number) || *number < min)) {
         return text_format(arena,
@@ -64,6 +65,7 @@ const char *props_take_int(struct arena *arena, struct props *props, const char 
 
 const char *props_read_text(struct arena *arena, const char *path, const char **text)
 {
+    assert(path != NULL);
     struct view content;
     struct view why;
     if (config_file_read(path, arena, &content, &why) != STATUS_OK) {

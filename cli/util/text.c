@@ -64,6 +64,15 @@ const char *text_trim(struct arena *arena, const char *text)
     return trim(arena, text, text + strlen(text));
 }
 
+const char *text_upper(struct arena *arena, const char *text)
+{
+    char *upper = ARRAY_NEW(arena, (int32_t)strlen(text) + 1, char);
+    for (size_t i = 0; text[i] != '\0'; i++) {
+        upper[i] = (char)toupper((unsigned char)text[i]);
+    }
+    return upper;
+}
+
 struct strings text_split(struct arena *arena, const char *text, char separator)
 {
     assert(text != NULL && separator != '\0');

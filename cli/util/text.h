@@ -26,6 +26,9 @@ const char *text_uuid(struct arena *arena, struct uuid uuid);
 /* A copy without leading and trailing white space. */
 const char *text_trim(struct arena *arena, const char *text);
 
+/* A copy with ASCII letters in upper case. */
+const char *text_upper(struct arena *arena, const char *text);
+
 /* The trimmed parts between separators. Trailing empty parts are dropped, as in Java's split. */
 struct strings text_split(struct arena *arena, const char *text, char separator);
 

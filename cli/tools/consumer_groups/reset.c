@@ -1,0 +1,338 @@
+/* kafka-consumer-groups --reset-offsets and --delete-offsets. */
+#include <assert.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "cli/admin/group_offsets.h"
+#include "cli/admin/plan_files.h"
+#include "cli/admin/topics.h"
+#include "cli/command/columns.h"
+#include "cli/tools/consumer_groups/actions.h"
+#include "cli/util/csv.h"
+#include "cli/util/moment.h"
+#include "io/clock.h"
+
+#define SCENARIOS \
+    "to-earliest|to-latest|to-current|to-offset|shift-by|to-datetime|by-duration|from-file"
+
+/* The values of --topic. */
+struct scope {
+    struct strings topics;              /* named without partitions */
+    struct topic_partitions partitions; /* named as topic:0,1 */
+};
+
+struct reset {
+    struct command *command;
+    enum reset_kind kind;
+    int64_t value;
+    struct scope scope;
+    struct plan file;
+};
+
+/* This and the next functions return an error message, or null. */
+static const char *parse_scope(const struct command *command, struct scope *scope)
+{
+    assert(scope->topics.count == 0 && scope->partitions.count == 0);
+    struct arena *arena = command->arena;
+    struct strings values = options_values(command->options, "topic");
+    EACH(value, values) {
+        const char *topic;
+        const char *list;
+        struct ints indexes;
+        if (!text_cut(arena, *value, ':', &topic, &list)) {
+            strings_add(arena, &scope->topics, *value);
+            continue;
+        }
+        if (!text_to_ints(arena, list, ',', &indexes) || indexes.count == 0) {
+            return text_format(arena,
+                               "Invalid topic arg '%s', expected topic name and partitions, "
+                               "as in orders:0,1",
+                               *value);
+        }
+        EACH(index, indexes) {
+            *ARRAY_PUSH(arena, scope->partitions) = (struct topic_partition){topic, *index};
+        }
+    }
+    strings_sort_unique(&scope->topics);
+    return NULL;
+}
+
+static const char *parse_time(const struct command *command, int64_t *timestamp)
+{
+    const char *datetime = options_value(command->options, "to-datetime");
+    const char *duration = options_value(command->options, "by-duration");
+    assert((datetime == NULL) != (duration == NULL));
+    if (datetime != NULL) {
+        return moment_parse_time(datetime, timestamp)
+                   ? NULL
+                   : text_format(command->arena,
+                                 "Invalid --to-datetime '%s': expected YYYY-MM-DDTHH:mm:ss.sss "
+                                 "from 1970 on, as in 2025-01-31T08:00:00.000 (UTC) or "
+                                 "2025-01-31T08:00:00.000+01:00",
+                                 datetime);
+    }
+    int64_t duration_ms;
+    if (!moment_parse_duration(duration, &duration_ms)) {
+        return text_format(command->arena,
+                           "Invalid --by-duration '%s': expected PnDTnHnMnS, as in PT15M or P1DT2H",
+                           duration);
+    }
+    int64_t now = clock_wall_ms();
+    *timestamp = duration_ms < now ? now - duration_ms : 0;
+    return NULL;
+}
+
+static const char *parse_reset(struct reset *reset)
+{
+    const struct options *options = reset->command->options;
+    struct arena *arena = reset->command->arena;
+    if (options_count(options, "dry-run|execute") == 2) {
+        return "--reset-offsets only accepts one of --execute and --dry-run";
+    }
+    if (options_count(options, SCENARIOS) != 1) {
+        return "--reset-offsets requires exactly one of: --to-earliest, --to-latest, --to-current, "
+               "--to-offset, --shift-by, --to-datetime, --by-duration, --from-file";
+    }
+    if (!options_has(options, "topic|all-topics|from-file")) {
+        return "One of the reset scopes should be defined: --all-topics, --topic.";
+    }
+    reset->kind = options_has(options, "to-earliest")               ? RESET_TO_EARLIEST
+                  : options_has(options, "to-latest")               ? RESET_TO_LATEST
+                  : options_has(options, "to-current")              ? RESET_TO_CURRENT
+                  : options_has(options, "shift-by")                ? RESET_SHIFT_BY
+                  : options_has(options, "to-datetime|by-duration") ? RESET_TO_TIME
+                                                                    : RESET_TO_OFFSETS;
+    reset->value = options_number(options, "shift-by", options_number(options, "to-offset", 0));
+    const char *error =
+        reset->kind == RESET_TO_TIME ? parse_time(reset->command, &reset->value) : NULL;
+    if (options_has(options, "from-file")) {
+        struct strings groups = options_values(options, "group");
+        const char *text = "";
+        error = plan_read_file(arena, options_value(options, "from-file"), &text);
+        if (error == NULL) {
+            error = plan_parse_csv(arena, text, groups.count == 1 ? groups.items[0] : NULL,
+                                   &reset->file);
+        }
+    }
+    return error != NULL ? error : parse_scope(reset->command, &reset->scope);
+}
+
+/* The partitions of --topic. A topic with an error is left out, and added to `failed`. */
+static bool resolve_scope(struct command *command, const struct scope *scope,
+                          struct topic_partitions *keys, struct partition_results *failed)
+{
+    struct topic_infos topics;
+    if (!client_fetch_topics(command->client, &scope->topics, command->arena, &topics)) {
+        return false;
+    }
+    *keys = admin_partitions_of(command->arena, topics);
+    EACH(key, scope->partitions) {
+        *ARRAY_PUSH(command->arena, *keys) = *key;
+    }
+    admin_sort_unique(keys);
+    EACH(topic, topics) {
+        if (topic->error_code != KAFKA_NONE) {
+            admin_add_result(command->arena, failed, view_text(topic->name), -1, topic->error_code,
+                             VIEW_NULL);
+        }
+    }
+    return true;
+}
+
+static bool select_steps(const struct reset *reset, const char *group, struct reset_plan *plan)
+{
+    assert(plan->count == 0);
+    struct command *command = reset->command;
+    struct arena *arena = command->arena;
+    struct topic_partitions keys = {0};
+    struct partition_results failed = {0};
+    struct partition_offsets committed;
+    if (options_has(command->options, "from-file")) {
+        EACH(entry, reset->file) {
+            if (strcmp(entry->group, group) == 0) {
+                *ARRAY_PUSH(arena, *plan) = (struct reset_step){entry->key, entry->offset};
+            }
+        }
+        if (plan->count == 0) {
+            printf("\nError: No reset plan for group %s found.\n", group);
+        }
+    } else if (options_has(command->options, "all-topics")) {
+        if (!admin_committed_offsets(command->client, arena, group, &committed)) {
+            return false;
+        }
+        keys = ADMIN_KEYS(arena, committed);
+        admin_sort_unique(&keys);
+    } else if (!resolve_scope(command, &reset->scope, &keys, &failed)) {
+        return false;
+    }
+    EACH(key, keys) {
+        *ARRAY_PUSH(arena, *plan) = (struct reset_step){*key, reset->value};
+    }
+    return failed.count == 0 ||
+           client_check(command->client, failed.items->failure.code, VIEW_NULL);
+}
+
+static void print_adjustments(const struct reset *reset, struct reset_plan plan)
+{
+    EACH(step, plan) {
+        if (step->requested == step->offset) {
+            continue;
+        }
+        if (reset->kind == RESET_TO_TIME) {
+            /* Kafka prints this on stdout, where it would corrupt exported CSV. */
+            fprintf(options_has(reset->command->options, "export") ? stderr : stdout,
+                    "\nWarn: Partition %d from topic %s is empty. Falling back to latest known "
+                    "offset.\n",
+                    step->key.partition, step->key.topic);
+        } else {
+            command_error("WARN New offset (%" PRId64 ") is %s offset for topic partition %s-%d. "
+                          "Value will be set to %" PRId64 ".",
+                          step->requested,
+                          step->requested > step->offset ? "higher than latest"
+                                                         : "lower than earliest",
+                          step->key.topic, step->key.partition, step->offset);
+        }
+    }
+}
+
+static bool reset_group(const struct reset *reset, const char *group, struct reset_plan *plan)
+{
+    struct client *client = reset->command->client;
+    struct arena *arena = reset->command->arena;
+    struct group_description description;
+    assert(plan->count == 0);
+    if (!admin_describe_group(client, arena, group, &description)) {
+        if (client_failure(client).code != KAFKA_GROUP_ID_NOT_FOUND) {
+            return false;
+        }
+    } else if (strcmp(description.state, "Empty") != 0 && strcmp(description.state, "Dead") != 0) {
+        printf("\nError: Assignments can only be reset if the group '%s' is inactive, but the "
+               "current state is %s.\n",
+               group, description.state);
+        return true;
+    }
+    if (!select_steps(reset, group, plan) ||
+        !admin_plan_reset(client, arena, group, reset->kind, reset->value, *plan)) {
+        return false;
+    }
+    print_adjustments(reset, *plan);
+    return !options_has(reset->command->options, "execute") ||
+           admin_execute_reset(client, arena, group, *plan);
+}
+
+static void print_plans(struct command *command, struct strings groups,
+                        const struct reset_plan *plans)
+{
+    struct arena *arena = command->arena;
+    bool exports = options_has(command->options, "export");
+    bool has_one_group = options_values(command->options, "group").count == 1;
+    struct column columns[] = {
+        {"GROUP", 15}, {"TOPIC", 15, true}, {"PARTITION", 10}, {"NEW-OFFSET"}};
+    struct columns table = COLUMNS_OF(arena, columns);
+    for (int32_t i = 0; i < groups.count; i++) {
+        const char *group = groups.items[i];
+        columns[0].width =
+            text_width(group) > columns[0].width ? text_width(group) : columns[0].width;
+        EACH(step, plans[i]) {
+            if (exports) {
+                printf("%s%s%s,%d,%" PRId64 "\n", has_one_group ? "" : csv_field(arena, group),
+                       has_one_group ? "" : ",", csv_field(arena, step->key.topic),
+                       step->key.partition, step->offset);
+            }
+            COLUMNS_ADD(&table, group, step->key.topic, text_number(arena, step->key.partition),
+                        text_number(arena, step->offset));
+        }
+    }
+    putchar('\n');
+    if (!exports && groups.count > 0) {
+        columns_print(&table);
+    }
+}
+
+int consumer_groups_reset(struct command *command, struct strings groups)
+{
+    assert(options_has(command->options, "reset-offsets"));
+    struct reset reset = {command};
+    const char *error = parse_reset(&reset);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    if (!options_has(command->options, "dry-run|execute")) {
+        command_error("WARN: No action will be performed as the --execute option is missing.");
+    }
+    struct reset_plan *plans = ARRAY_NEW(command->arena, groups.count, struct reset_plan);
+    for (int32_t i = 0; i < groups.count; i++) {
+        if (!reset_group(&reset, groups.items[i], &plans[i])) {
+            struct failure failure = client_failure(command->client);
+            return failure.code == FAILURE_ARGUMENT ? command_error("%s", failure.message)
+                                                    : consumer_groups_fail(command, false);
+        }
+    }
+    print_plans(command, groups, plans);
+    return 0;
+}
+
+static void print_deletion_summary(const char *group, int code)
+{
+    assert(group != NULL);
+    switch (code) {
+    case KAFKA_NONE:
+        printf("Request succeeded for deleting offsets from group %s.\n", group);
+        break;
+    case KAFKA_INVALID_GROUP_ID:
+    case KAFKA_GROUP_ID_NOT_FOUND:
+    case KAFKA_GROUP_AUTHORIZATION_FAILED:
+    case KAFKA_NON_EMPTY_GROUP:
+        printf("\nError: %s\n", failure_default_message(code));
+        break;
+    case KAFKA_GROUP_SUBSCRIBED_TO_TOPIC:
+    case KAFKA_TOPIC_AUTHORIZATION_FAILED:
+    case KAFKA_UNKNOWN_TOPIC_OR_PARTITION:
+        puts("\nError: Encountered some partition-level error, see the follow-up details.");
+        break;
+    default:
+        printf("\nError: Encountered some unknown error: %s\n", kafka_error_name(code));
+    }
+}
+
+int consumer_groups_delete_offsets(struct command *command, struct strings groups)
+{
+    assert(groups.count == 1);
+    struct arena *arena = command->arena;
+    struct scope scope = {0};
+    const char *error = parse_scope(command, &scope);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    struct topic_partitions keys;
+    struct partition_results rows = {0};
+    struct partition_results results = {0};
+    if (!resolve_scope(command, &scope, &keys, &rows)) {
+        return consumer_groups_fail(command, true);
+    }
+    struct failure whole = {0};
+    if (!admin_delete_offsets(command->client, arena, groups.items[0], keys, &results)) {
+        whole = client_failure(command->client);
+    }
+    int code = whole.code;
+    EACH(key, keys) {
+        const struct partition_result *result = ADMIN_FIND(results, *key);
+        struct failure failure = result != NULL ? result->failure : whole;
+        *ARRAY_PUSH(arena, rows) = (struct partition_result){*key, failure};
+        code = code != KAFKA_NONE ? code : failure.code;
+    }
+    struct column columns[] = {{"TOPIC", 15, true}, {"PARTITION", 10}, {"STATUS", 15}};
+    struct columns table = COLUMNS_OF(arena, columns);
+    ARRAY_SORT(rows, admin_compare_partitions);
+    EACH(row, rows) {
+        COLUMNS_ADD(&table, row->key.topic,
+                    row->key.partition >= 0 ? text_number(arena, row->key.partition) : "-",
+                    row->failure.code == KAFKA_NONE
+                        ? "Successful"
+                        : text_format(arena, "Error: %s", failure_text(arena, row->failure)));
+    }
+    print_deletion_summary(groups.items[0], code);
+    putchar('\n');
+    columns_print(&table);
+    return whole.code != KAFKA_NONE ? consumer_groups_exit_code(command) : 0;
+}
