@@ -1,21 +1,26 @@
-/* Log lines on standard error, one write each so that threads do not mix. The level and the
- * rate limits are the program's only process-wide state: they are properties of standard error. */
+/* Log lines on standard error, one write each so that threads do not mix. The level, the
+ * format and the rate limits are the only process-wide state: they belong to standard error. */
 #include "base/log.h"
 
 #include <assert.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { LINE_BYTES = 1024 };
+#include "base/utf8.h"
+
+/* A byte of the message takes at most three in JSON, so a line stays within PIPE_BUF. */
+enum { MESSAGE_BYTES = 1024, PREFIX_BYTES = 128, LINE_BYTES = PREFIX_BYTES + 3 * MESSAGE_BYTES };
 
 static atomic_int lowest_level = LOG_INFO;
+static atomic_bool is_json;
 static atomic_ulong event_counts[LOG_EVENTS]; /* in the current period */
 
-static const char *const names[] = {"DEBUG", "INFO", "WARN", "ERROR"};
+static const char *const names[] = {"DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
 
 void log_set_level(enum log_level level)
 {
@@ -28,34 +33,74 @@ bool log_enabled(enum log_level level)
     return (int)level >= atomic_load_explicit(&lowest_level, memory_order_relaxed);
 }
 
-static int write_prefix(char *line, enum log_level level, const char *part)
+enum log_level log_level(void)
+{
+    return (enum log_level)atomic_load_explicit(&lowest_level, memory_order_relaxed);
+}
+
+const char *log_level_name(enum log_level level)
+{
+    assert(level <= LOG_OFF);
+    return names[level];
+}
+
+void log_use_json(void)
+{
+    atomic_store_explicit(&is_json, true, memory_order_relaxed);
+}
+
+static size_t write_prefix(char *line, enum log_level level, const char *part, bool as_json)
 {
     struct timeval now;
     struct tm utc;
+    char seconds[sizeof "2000-01-01T00:00:00"] = "";
     gettimeofday(&now, NULL);
     gmtime_r(&now.tv_sec, &utc);
-    size_t length = strftime(line, LINE_BYTES, "%Y-%m-%dT%H:%M:%S", &utc);
-    return (int)length + snprintf(line + length, LINE_BYTES - length, ".%03dZ %s %s: ",
-                                  (int)(now.tv_usec / 1000), names[level], part);
+    strftime(seconds, sizeof seconds, "%Y-%m-%dT%H:%M:%S", &utc);
+    int length = snprintf(
+        line, PREFIX_BYTES,
+        as_json ? "{\"time\":\"%s.%03dZ\",\"level\":\"%s\",\"component\":\"%s\",\"message\":\""
+                : "%s.%03dZ %s %s: ",
+        seconds, (int)(now.tv_usec / 1000), names[level], part);
+    assert(length > 0 && length < PREFIX_BYTES);
+    return (size_t)length;
+}
+
+/* The message has no control characters. Returns the end of what was written. */
+static char *write_json_message(char *to, const char *message, size_t length)
+{
+    for (size_t at = 0; at < length;) {
+        size_t taken = utf8_character_length((const uint8_t *)message + at, length - at);
+        if (message[at] == '"' || message[at] == '\\') {
+            *to++ = '\\';
+        }
+        to = taken > 0 ? mempcpy(to, message + at, taken) : mempcpy(to, UTF8_REPLACEMENT, 3);
+        at += taken > 0 ? taken : 1;
+    }
+    return mempcpy(to, "\"}", 2);
 }
 
 void log_write(enum log_level level, const char *part, const char *format, ...)
 {
     assert(level < LOG_OFF);
-    char line[LINE_BYTES + 1];
-    int length = write_prefix(line, level, part);
+    char message[MESSAGE_BYTES] = "";
+    char line[LINE_BYTES];
     va_list list;
     va_start(list, format);
-    int more = vsnprintf(line + length, (size_t)(LINE_BYTES - length), format, list);
+    int wanted = vsnprintf(message, sizeof message, format, list);
     va_end(list);
-    length = more < LINE_BYTES - length ? length + more : LINE_BYTES - 1;
-    for (int i = 0; i < length; i++) {
-        if ((unsigned char)line[i] < ' ' || line[i] == 0x7f) {
-            line[i] = '?';
+    size_t length = wanted < 0 ? 0 : wanted < MESSAGE_BYTES ? (size_t)wanted : MESSAGE_BYTES - 1;
+    for (size_t i = 0; i < length; i++) {
+        if ((unsigned char)message[i] < ' ' || message[i] == 0x7f) {
+            message[i] = '?';
         }
     }
-    line[length++] = '\n';
-    ssize_t written = write(STDERR_FILENO, line, (size_t)length);
+    bool as_json = atomic_load_explicit(&is_json, memory_order_relaxed);
+    char *end = line + write_prefix(line, level, part, as_json);
+    end = as_json ? write_json_message(end, message, length) : mempcpy(end, message, length);
+    assert(end < line + sizeof line);
+    *end++ = '\n';
+    ssize_t written = write(STDERR_FILENO, line, (size_t)(end - line));
     (void)written;
 }
 

@@ -13,6 +13,16 @@ enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR, LOG_OFF };
 /* Lines below this level are dropped. Process-wide; starts at LOG_INFO. */
 void log_set_level(enum log_level level);
 
+/* The level that is set. */
+enum log_level log_level(void);
+
+/* The level's name in log lines and in Kafka's protocol; "FATAL" for LOG_OFF. */
+const char *log_level_name(enum log_level level);
+
+/* From now on each line is a JSON object with the keys time, level, component and message. Invalid
+ * UTF-8 in the message becomes U+FFFD. */
+void log_use_json(void);
+
 /* Whether a line of this level would be written. */
 bool log_enabled(enum log_level level);
 

@@ -176,10 +176,12 @@ class Ottla(Broker):
         super().__init__(home, free_port())
         self.binary, self.overrides, self.process = binary, overrides, None
         self.log = os.path.join(home, "ottla.log")
+        self.http_port = free_port()
 
     def start(self):
         command = [self.binary, "server"]
         for setting in ("listeners=PLAINTEXT://" + self.address,
+                        "ottla.http.listener=127.0.0.1:%d" % self.http_port,
                         "log.dirs=" + os.path.join(self.home, "data")) + tuple(self.overrides):
             command += ["--override", setting]
         env = {k: v for k, v in os.environ.items() if not k.startswith(("KAFKA_", "OTTLA_"))}

@@ -22,7 +22,7 @@ enum {
 static const struct service services[] = {
     {API_PRODUCE, ON_BROKER | INSIDE, produce_handle, .changes = true},
     {API_FETCH, ON_BROKER, fetch_handle},
-    {API_LIST_OFFSETS, ON_BROKER, list_offsets_handle},
+    {API_LIST_OFFSETS, ON_BROKER | INSIDE, list_offsets_handle},
     {API_METADATA, ON_BROKER, metadata_handle},
     {API_OFFSET_COMMIT, ON_BROKER, offset_commit_handle, .changes = true},
     {API_OFFSET_FETCH, ON_BROKER | INSIDE, offset_fetch_handle},

@@ -117,7 +117,9 @@ void peer_forward_handle(struct request *request)
                                           .body = message->body,
                                           .came_home = came_home,
                                           .asker = request};
-    bool is_for_partition = message->api_key == API_PRODUCE || message->api_key == API_OFFSET_FETCH;
+    bool is_for_partition = message->api_key == API_PRODUCE ||
+                            message->api_key == API_OFFSET_FETCH ||
+                            message->api_key == API_LIST_OFFSETS;
     if (!is_for_partition && !controller_is_here(request->home->broker)) {
         answer_not_controller(request);
     } else if (!request_run_inside(request->home, &inside)) {

@@ -10,6 +10,7 @@
 
 #include <assert.h>
 
+#include "base/log.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "messages/errors.h"
@@ -300,6 +301,25 @@ static enum status describe_broker(const struct describer *from, struct RESULT *
                : STATUS_OK;
 }
 
+static enum status describe_logger(const struct describer *from, struct RESULT *result)
+{
+    enum { SOURCE_DYNAMIC_BROKER_LOGGER = 6 };
+    const struct RESOURCE *resource = from->resource;
+    bool is_asked = resource->configuration_keys_count <= 0;
+    for (int32_t i = 0; i < resource->configuration_keys_count; i++) {
+        is_asked = is_asked || view_is(resource->configuration_keys[i], ROOT_LOGGER);
+    }
+    result->configs = arena_take(from->arena, 1, sizeof *result->configs);
+    if (result->configs == NULL) {
+        return STATUS_LIMIT;
+    }
+    result->configs[0] = (struct ROW){.name = VIEW_LITERAL(ROOT_LOGGER),
+                                      .value = view_text(log_level_name(log_level())),
+                                      .config_source = SOURCE_DYNAMIC_BROKER_LOGGER};
+    result->configs_count = is_asked ? 1 : 0;
+    return STATUS_OK;
+}
+
 static enum status describe_one(struct describer *from, struct RESULT *result)
 {
     result->resource_type = from->resource->resource_type;
@@ -311,8 +331,7 @@ static enum status describe_one(struct describer *from, struct RESULT *result)
     case CONFIG_RESOURCE_BROKER:
         return describe_broker(from, result);
     case CONFIG_RESOURCE_BROKER_LOGGER:
-        is_this_broker(from, result);
-        return STATUS_OK;
+        return is_this_broker(from, result) ? describe_logger(from, result) : STATUS_OK;
     case CONFIG_RESOURCE_GROUP:
         return fill_rows(from, GROUP_CONFIG_FIRST, GROUP_CONFIG_COUNT, result);
     case CONFIG_RESOURCE_CLIENT_METRICS:

@@ -18,6 +18,9 @@ enum config_resource {
     CONFIG_RESOURCE_GROUP = 32
 };
 
+/* The one key of a CONFIG_RESOURCE_BROKER_LOGGER. */
+#define ROOT_LOGGER "root"
+
 /* Where is looked up what the configuration does not say. Alive as long as the answer. */
 struct describe_sources {
     /* Returns false when there is no topic of that name, else sets its overrides. */

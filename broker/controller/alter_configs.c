@@ -131,6 +131,12 @@ static enum status alter_one(struct alterer *alterer, size_t at)
                              resource->configs_count, alterer->replaces, validate_only,
                              &alterer->refusals[at]);
     }
+    if (resource->resource_type == CONFIG_RESOURCE_BROKER_LOGGER) {
+        alterer->refusals[at] = (struct refusal){
+            KAFKA_INVALID_REQUEST,
+            VIEW_LITERAL("A log level needs an IncrementalAlterConfigs request of its own")};
+        return STATUS_OK;
+    }
     if (resource->resource_type != CONFIG_RESOURCE_TOPIC) {
         alterer->refusals[at] = (struct refusal){
             KAFKA_INVALID_REQUEST,

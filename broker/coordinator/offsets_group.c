@@ -571,6 +571,13 @@ static struct offsets_partition *find(struct shard *shard, uint64_t group_id, in
     return NULL;
 }
 
+struct coordinator *offsets_group_coordinator(struct shard *shard, uint64_t group_id,
+                                              int32_t partition)
+{
+    struct offsets_partition *owner = find(shard, group_id, partition);
+    return owner != NULL && owner->state == COORDINATOR_READY ? owner->coordinator : NULL;
+}
+
 static void refuse(struct coordinator_call *call, enum kafka_error error)
 {
     void *response = arena_take(call->arena, 1, api_find(call->api)->response->body->size_bytes);

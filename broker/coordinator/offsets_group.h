@@ -49,6 +49,10 @@ void offsets_group_call(struct shard *shard, uint64_t group_id, int32_t partitio
                         const struct coordinator_context *context, enum api_key api,
                         const void *request, struct coordinator_call *call);
 
+/* The partition's coordinator if it is on this shard and active; else null. */
+struct coordinator *offsets_group_coordinator(struct shard *shard, uint64_t group_id,
+                                              int32_t partition);
+
 /* A topic was deleted: the shard's coordinators drop the offsets that were committed for it. */
 void offsets_groups_topic_deleted(struct shard *shard, const struct topic_image *topic);
 

@@ -16,6 +16,7 @@
 #include "base/list.h"
 #include "base/status.h"
 #include "broker/net/mailbox.h"
+#include "broker/net/shard_counters.h"
 #include "broker/node.h"
 
 struct shard {
@@ -50,6 +51,8 @@ struct shard {
     struct controller_calls *controller_calls; /* broker/quorum/controller_call.h */
     struct producer_ids *producer_ids; /* broker/api/records/producer_ids.h */
     struct validator *validator;     /* broker/api/records/validation.h */
+    struct shard_health health;
+    struct shard_counters counters;
 };
 
 /* Something to be done once at the end of this turn of the loop, however often it is asked for:

@@ -77,6 +77,8 @@ static void begin_leading(struct group *group)
 {
     assert(!group->leads && list_is_empty(&group->proposals));
     group->leads = true;
+    group->shard->counters.elections_won++;
+    atomic_fetch_add(&group->shard->health.led_groups, group->topic != NULL ? 1 : 0);
     for (int32_t i = 0; i < group->partition_count; i++) {
         struct partition *partition = group->partitions[i];
         int64_t end = partition_log_end(partition->log);
@@ -129,6 +131,7 @@ void group_stop_leading(struct group *group)
     if (!led) {
         return;
     }
+    atomic_fetch_sub(&group->shard->health.led_groups, group->topic != NULL ? 1 : 0);
     log_leader_change(group);
     in_sync_end(group);
     for (int32_t i = 0; i < group->partition_count; i++) {

@@ -205,6 +205,9 @@ static void changed(struct group *group, const char *reason)
     if (lag != in_sync->lag) {
         log_event(LOG_EVENT_ISR, "replica", "The ISR of %s changed from %s to %s: %s.",
                   GROUP_LABEL(group), in_sync_text(group).text, text_of(group, lag).text, reason);
+        struct shard_counters *counters = &group->shard->counters;
+        counters->isr_shrinks += (lag & ~in_sync->lag) != 0 ? (uint64_t)group->partition_count : 0;
+        counters->isr_expands += (in_sync->lag & ~lag) != 0 ? (uint64_t)group->partition_count : 0;
         in_sync->lag = lag;
         directory_set_lag(group->shard->broker->directory, group->id, lag);
         tell(group);

@@ -14,6 +14,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/awaited.h"
+#include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/group_journal.h"
@@ -156,6 +157,7 @@ void replicas_close(struct replicas *replicas)
     for (size_t i = 0; i < replicas->listener->machine_count; i++) {
         replicas->listener->machines[i].close(replicas->shard);
     }
+    topic_traffic_free(replicas);
     topic_index_free(&replicas->topics_by_name);
     topic_index_free(&replicas->topics_by_id);
     cluster_image_unref(replicas->cluster);
@@ -171,10 +173,13 @@ void replicas_close(struct replicas *replicas)
 void replicas_set_cluster(struct replicas *replicas, struct cluster_image *cluster)
 {
     struct cluster_image *before = replicas->cluster;
-    assert(cluster_image_find(cluster, replicas->shard->broker->node_id) != NULL);
+    const struct cluster_broker *self =
+        cluster_image_find(cluster, replicas->shard->broker->node_id);
+    assert(self != NULL);
     replicas->cluster = cluster_image_ref(cluster);
     replicas->is_struck_off =
         !cluster->is_registered && (replicas->is_struck_off || before->is_registered);
+    atomic_store(&replicas->shard->health.is_fenced, self->is_fenced || replicas->is_struck_off);
     cluster_image_unref(before);
 }
 
@@ -332,6 +337,7 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
     for (size_t i = 0; i < replicas->listener->machine_count; i++) {
         replicas->listener->machines[i].topic_deleted(replicas->shard, topic);
     }
+    topic_traffic_drop(replicas, topic->id);
 }
 
 /* Whether the changes create a topic whose predecessor of the same name still has directories. */

@@ -76,6 +76,7 @@ struct replicas {
     struct group *groups;             /* uthash by id */
     struct topic_index topics_by_name;
     struct topic_index topics_by_id;
+    struct topic_traffic *traffic;    /* uthash by topic id (metrics/topic_traffic.h) */
     struct cluster_image *cluster;    /* a reference; never null, always with this node */
     struct log_shard *logs;
     struct log_writer *writer;        /* the process's; not owned */

@@ -1,5 +1,6 @@
 /* The process: a broker from its start to the signal that ends it. */
 #include <assert.h>
+#include <event2/event.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -7,6 +8,7 @@
 
 #include "base/log.h"
 #include "broker/config/key_status.h"
+#include "broker/http/server.h"
 #include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/server/storage_watch.h"
@@ -51,10 +53,19 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals)
     }
 }
 
+static void log_libevent(int severity, const char *message)
+{
+    log_at(severity >= EVENT_LOG_WARN ? LOG_WARN : LOG_DEBUG, "net", "libevent: %s", message);
+}
+
 int broker_run(const struct config *config, const struct ready_listener *listener)
 {
     sigset_t signals;
     assert(config != NULL);
+    if (strcmp(config_string(config, CONFIG_OTTLA_LOG_FORMAT), "json") == 0) {
+        log_use_json();
+    }
+    event_set_log_callback(log_libevent);
     log_info("server", "Starting Ottla " OTTLA_VERSION ".");
     if (config_check_rejected(config) != STATUS_OK) {
         return 1;
@@ -64,13 +75,19 @@ int broker_run(const struct config *config, const struct ready_listener *listene
     server_of(broker)->ready_listener = listener;
     raise_file_limit();
     block_signals(&signals);
-    enum status status = broker_open(broker);
+    struct http_server *http = NULL;
+    enum status status = http_server_start(broker, &http);
+    if (status == STATUS_OK) {
+        status = broker_open(broker);
+    }
     int code = status == STATUS_CLOSED ? 0 : 1; /* told to stop while it looked for others */
     if (status == STATUS_OK) {
         code = wait_for_stop(broker, &signals);
     }
     broker_stop(broker);
+    http_server_stop(http);
     broker_free(broker);
+    http_server_free(http);
     log_events_end_period();
     log_info("server", "Shutdown complete.");
     return code;

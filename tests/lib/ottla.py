@@ -149,7 +149,8 @@ class Broker:
         words = self.prefix + [binary, "server"]
         if self.properties_file:
             words.append(self.properties_file)
-        settings = {"listeners": "PLAINTEXT://" + self.bootstrap, "log.dirs": self.data_dir}
+        settings = {"listeners": "PLAINTEXT://" + self.bootstrap, "log.dirs": self.data_dir,
+                    "ottla.http.listener": ""}
         settings.update(self.overrides)
         for key, value in settings.items():
             words += ["--override", "%s=%s" % (key, value)]

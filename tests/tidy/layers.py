@@ -25,6 +25,7 @@ LAYERS = (
     "broker/request/",
     "broker/quorum/",
     "broker/api/",
+    "broker/http/",
     "broker/server/",
     "cli/util/",
     "cli/client/",

@@ -4,6 +4,7 @@
  * the broker that it is about. */
 #include <assert.h>
 
+#include "broker/api/admin/broker_logger.h"
 #include "broker/api/controller_request.h"
 #include "broker/api/handlers.h"
 #include "broker/config/cordon.h"
@@ -176,6 +177,9 @@ void incremental_alter_configs_refuse(struct request *request, int16_t error)
 
 bool incremental_alter_configs_check(struct request *request)
 {
+    if (broker_logger_alter(request)) {
+        return false;
+    }
     const struct incremental_alter_configs_request *message = request->message;
     size_t count = message->resources_count < 0 ? 0 : (size_t)message->resources_count;
     struct view *whys = request_take(request, count + 1, sizeof *whys);

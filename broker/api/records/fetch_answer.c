@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/api/records/fetch_state.h"
+#include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/request.h"
@@ -221,12 +222,32 @@ static void answer(struct request *request, struct fetch_response *response)
     request_answer(request, request->home, response);
 }
 
+static void count_traffic(const struct fetch *fetch)
+{
+    const struct topic_image *topic = NULL;
+    uint64_t *counters = NULL;
+    for (int32_t i = 0; i < fetch->part_count; i++) {
+        const struct fetch_part *part = &fetch->parts[i];
+        if (part->topic != topic) {
+            topic = part->topic;
+            counters =
+                topic != NULL ? topic_traffic_get(fetch->request->home->replicas, topic->id) : NULL;
+        }
+        if (counters != NULL) {
+            counters[TRAFFIC_FETCHES]++;
+            counters[TRAFFIC_FAILED_FETCHES] += part->part.error != KAFKA_NONE ? 1 : 0;
+            counters[TRAFFIC_BYTES_OUT] += part->has_read ? part->read.total_bytes : 0;
+        }
+    }
+}
+
 void fetch_answer(struct fetch *fetch)
 {
     struct request *request = fetch->request;
     struct fetch_response response = fetch_response_default;
     bool incremental = fetch->session != NULL && !fetch->new_session;
     keep_to_limit(fetch);
+    count_traffic(fetch);
     struct fetch_part **told =
         request_take(request, (size_t)fetch->part_count + 1, sizeof *told);
     fetch->sent = request_take(request, (size_t)fetch->part_count + 1, sizeof *fetch->sent);

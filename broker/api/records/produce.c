@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 #include "broker/node.h"
+#include "broker/replica/metrics/topic_traffic.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
@@ -190,6 +191,28 @@ static void add_leaders(struct request *request, struct produce_response *respon
 
 /* ---- To who leads now, while this node stops ---- */
 
+/* A forwarded batch is counted by the leader that takes it. */
+static void count_traffic(struct request *request)
+{
+    const struct produce_state *state = request->state;
+    for (int32_t i = 0; i < state->part_count; i++) {
+        const struct produce_part *part = &state->parts[i];
+        uint64_t *counters = part->topic != NULL && part->forward == NULL
+                                 ? topic_traffic_get(request->home->replicas, part->topic->id)
+                                 : NULL;
+        if (counters == NULL) {
+            continue;
+        }
+        counters[TRAFFIC_PRODUCES]++;
+        if (part->part.error != KAFKA_NONE) {
+            counters[TRAFFIC_FAILED_PRODUCES]++;
+        } else {
+            counters[TRAFFIC_MESSAGES_IN] += (uint64_t)part->check->header.record_count;
+            counters[TRAFFIC_BYTES_IN] += batch_size_bytes(&part->check->header);
+        }
+    }
+}
+
 static void produce_done(struct request *request);
 
 static void forwarded(struct produce_forward *forward)
@@ -279,6 +302,7 @@ static void produce_done(struct request *request)
     if (forward_parts(request)) {
         return;
     }
+    count_traffic(request);
     if (message->acks == ACKS_NONE) {
         bool failed = false;
         for (int32_t i = 0; i < state->part_count; i++) {

@@ -361,6 +361,20 @@ static void count_group(struct coordinator_counts *counts, const struct consumer
     counts->members += group->member_count;
 }
 
+const struct stored_group *coordinator_next_group(struct coordinator *coordinator, bool is_first,
+                                                  size_t *members)
+{
+    struct offset_store *store = &coordinator->store;
+    const struct stored_group *group = is_first ? store->groups : store->next_sampled;
+    assert(!coordinator->in_host);
+    if (group != NULL) {
+        const struct consumer_group *live = coordinator_group(coordinator, group->id);
+        store->next_sampled = group->hh.next;
+        *members = live != NULL ? live->member_count : 0;
+    }
+    return group;
+}
+
 void coordinator_count(const struct coordinator *coordinator, struct coordinator_counts *counts)
 {
     *counts = (struct coordinator_counts){

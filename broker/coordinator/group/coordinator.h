@@ -222,6 +222,13 @@ struct coordinator_counts {
 /* Fills the sizes. */
 void coordinator_count(const struct coordinator *coordinator, struct coordinator_counts *counts);
 
+struct stored_group;
+
+/* Iterates over the stored groups for metrics; other events may come between the calls. Returns the
+ * first or the next group, valid until the next event, and its member count; null at the end. */
+const struct stored_group *coordinator_next_group(struct coordinator *coordinator, bool is_first,
+                                                  size_t *members);
+
 /* Appends the durable layer as text, one line for each group and offset, sorted: equal on all
  * replicas that applied the same records. */
 void coordinator_dump_durable(const struct coordinator *coordinator, struct buffer *text);

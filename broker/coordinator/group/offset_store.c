@@ -140,6 +140,7 @@ static void group_free(struct offset_store *store, struct stored_group *group)
         topic_free(group, topic);
     }
     store->next = store->next == group ? group->hh.next : store->next;
+    store->next_sampled = store->next_sampled == group ? group->hh.next : store->next_sampled;
     HASH_DEL(store->groups, group);
     coordinator_text_free(&group->id);
     coordinator_text_free(&group->value);

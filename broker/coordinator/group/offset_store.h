@@ -48,6 +48,7 @@ struct offset_store {
     size_t offset_count;
     uint64_t order; /* of the record applied last */
     struct stored_group *next; /* for who walks over the groups event by event; null: none left */
+    struct stored_group *next_sampled; /* the same for coordinator_next_group */
 };
 
 /* Releases everything; the store is empty and may be used again. */

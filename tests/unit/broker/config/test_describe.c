@@ -320,7 +320,8 @@ START_TEST(clients_mistakes_are_error_codes)
     refused(CONFIG_RESOURCE_BROKER, "x", KAFKA_INVALID_REQUEST,
             "A broker resource is named by its number, not by 'x'");
     refused(CONFIG_RESOURCE_BROKER, "", KAFKA_NONE, "");
-    refused(CONFIG_RESOURCE_BROKER_LOGGER, "1", KAFKA_NONE, "");
+    refused(CONFIG_RESOURCE_BROKER_LOGGER, "7", KAFKA_INVALID_REQUEST,
+            "This is broker 1: a broker resource is named 1 or empty here, not 7");
     refused((enum config_resource)5, "x", KAFKA_INVALID_REQUEST,
             "There are no resources of type 5");
 }

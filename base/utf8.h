@@ -1,0 +1,14 @@
+/* UTF-8 validation, for text from clients that goes into JSON or metrics. */
+#ifndef OTTLA_BASE_UTF8_H
+#define OTTLA_BASE_UTF8_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#define UTF8_REPLACEMENT "\xef\xbf\xbd" /* U+FFFD */
+
+/* The length of the character at the start of `length` > 0 bytes. 0 if it is truncated, overlong,
+ * a surrogate or above U+10FFFF (RFC 3629). */
+size_t utf8_character_length(const uint8_t *bytes, size_t length);
+
+#endif

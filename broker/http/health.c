@@ -1,0 +1,48 @@
+/* Readiness, from the node's atomic flags and the leader cache. */
+#include "broker/http/health.h"
+
+#include <assert.h>
+
+#include "broker/metadata/image.h"
+#include "broker/net/shard.h"
+#include "broker/node.h"
+#include "broker/peer/directory.h"
+#include "broker/peer/peers.h"
+
+static bool knows_active_controller(const struct broker *broker)
+{
+    int32_t leader = directory_get(broker->directory, METADATA_GROUP_ID).leader;
+    return leader >= 0 && peers_is_alive(broker, leader);
+}
+
+static bool leads_partitions(const struct broker *broker)
+{
+    assert(broker->shard_count > 0);
+    for (int i = 0; i < broker->shard_count; i++) {
+        if (atomic_load(&broker->shards[i].health.led_groups) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *health_unready_reason(const struct broker *broker)
+{
+    if (atomic_load(&broker->stopping)) {
+        return "shutting down";
+    }
+    if (atomic_load(&broker->storage_failure) != STATUS_OK) {
+        return "storage failed: the data directory cannot be read or written";
+    }
+    if (!atomic_load(&broker->serving)) {
+        return "starting: recovering the logs or waiting for the controller quorum";
+    }
+    /* Partitions elect their own leaders, so a broker serves those without a controller. */
+    if (!knows_active_controller(broker) && !leads_partitions(broker)) {
+        return "no active controller: a majority of the controller quorum is unreachable";
+    }
+    if (atomic_load(&broker->shards[0].health.is_fenced)) {
+        return "fenced: the active controller has fenced or unregistered this broker";
+    }
+    return NULL;
+}

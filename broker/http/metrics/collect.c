@@ -1,0 +1,262 @@
+/* The shards' part of a scrape. A job keeps positions, not pointers, between its slices, because
+ * partitions and coordinators may go away meanwhile. */
+#include "broker/http/metrics/collect.h"
+
+#include <assert.h>
+#include <time.h>
+
+#include "base/memory.h"
+#include "broker/config/topic_name.h"
+#include "broker/coordinator/group/offset_store.h"
+#include "broker/coordinator/offsets_group.h"
+#include "broker/http/metrics/exposition.h"
+#include "broker/http/metrics/snapshot.h"
+#include "broker/net/connection.h"
+#include "broker/peer/directory.h"
+#include "broker/peer/lag.h"
+#include "broker/peer/peers.h"
+#include "broker/replica/in_sync.h"
+#include "broker/replica/partition.h"
+#include "broker/replica/replicas.h"
+
+enum {
+    SLICE_ITEMS = 512,     /* partitions or committed offsets in one turn of the loop */
+    SAMPLE_TEXT_BYTES = 96 /* of a sample, besides the names in its labels */
+};
+
+static void sample_quorum(const struct group *group, struct quorum_sample *quorum)
+{
+    const struct raft *raft = group->raft;
+    bool has_leader = raft_leader(raft) != RAFT_NO_NODE;
+    assert(group->topic == NULL);
+    *quorum = (struct quorum_sample){.state = raft_role(raft) == RAFT_LEADER     ? "leader"
+                                              : raft_role(raft) != RAFT_FOLLOWER ? "candidate"
+                                              : has_leader                       ? "follower"
+                                                                                 : "unattached",
+                                     .leader = raft_leader(raft),
+                                     .voted_for = raft_voted_for(raft),
+                                     .term = raft_term(raft),
+                                     .commit_index = raft_commit_index(raft),
+                                     .last_index = raft_last_index(raft),
+                                     .is_active_controller = group->leads};
+}
+
+/* One slice: the index must not change while it is read, and a topic costs one increment. */
+static bool metadata_slice(struct shard_job *job)
+{
+    struct snapshot *snapshot = job->snapshot;
+    const struct replicas *replicas = job->shard->replicas;
+    const struct group *metadata = replicas_group(replicas, METADATA_GROUP_ID);
+    uint32_t cursor = 0;
+    assert(job->shard->number == 0);
+    snapshot->cluster = cluster_image_ref(replicas->cluster);
+    snapshot->topic_count = replicas->topics_by_name.count;
+    snapshot->topics = memory_new_zero(snapshot->topic_count + 1, sizeof *snapshot->topics);
+    for (size_t i = 0; i < snapshot->topic_count; i++) {
+        snapshot->topics[i].image =
+            topic_image_ref(topic_index_next(&replicas->topics_by_name, &cursor));
+    }
+    snapshot->quorum = (struct quorum_sample){.state = "unattached", .leader = -1, .voted_for = -1};
+    if (metadata != NULL && metadata->raft != NULL) {
+        sample_quorum(metadata, &snapshot->quorum);
+    }
+    return false;
+}
+
+void collect_metadata(struct snapshot *snapshot)
+{
+    assert(snapshot->topics == NULL);
+    atomic_store(&snapshot->pending, 1);
+    snapshot_start_job(snapshot, &snapshot->first_shard_job, &snapshot->broker->shards[0],
+                       metadata_slice);
+}
+
+/* The leader and the ISR are those that Metadata reports. */
+static void sample_group(const struct shard *shard, const struct partition_group *place,
+                         struct group_sample *sample)
+{
+    const struct broker *broker = shard->broker;
+    const struct group *group = replicas_group(shard->replicas, place->id);
+    int32_t leader = directory_get(broker->directory, place->id).leader;
+    uint64_t lag = lag_of(directory_lag(broker->directory, place->id), place);
+    assert(!sample->is_sampled && place->replica_count > 0);
+    sample->is_sampled = true;
+    sample->leader = leader >= 0 && peers_is_alive(broker, leader) ? leader : -1;
+    for (int32_t i = 0; i < place->replica_count && sample->leader >= 0; i++) {
+        int32_t node = place->replicas[i];
+        sample->isr_count += node == leader || (!lag_has(lag, i) && in_sync_is_online(shard, node));
+    }
+    if (group != NULL) {
+        sample->is_local = true;
+        sample->is_led = group->leads;
+        sample->is_offline = group->storage != STATUS_OK;
+        sample->is_recovering = group->loss != NULL;
+        sample->is_quiesced = !sample->is_offline && !raft_needs_ticks(group->raft);
+    }
+}
+
+static void sample_partition(const struct shard *shard, struct topic_sample *topic, int32_t number)
+{
+    const struct partition_group *place = topic_image_group(topic->image, number);
+    if (broker_shard_of(shard->broker, place->id) != shard) {
+        return;
+    }
+    struct group_sample *group = topic_sample_group(topic, number);
+    if (!group->is_sampled) {
+        sample_group(shard, place, group);
+    }
+    const struct partition *partition = replicas_partition(shard->replicas, place->id, number);
+    if (partition == NULL || partition->log == NULL || partition->group->storage != STATUS_OK) {
+        return;
+    }
+    topic->partitions[number] =
+        (struct partition_sample){.has_log = true,
+                                  .has_end = group->is_led,
+                                  .segments = (int32_t)partition_log_segment_count(partition->log),
+                                  .start_offset = partition_log_start(partition->log),
+                                  .log_end_offset = partition_log_end(partition->log),
+                                  .size_bytes = (int64_t)partition_log_size_bytes(partition->log),
+                                  .end_offset = partition_log_end(partition->log)};
+}
+
+static void sample_traffic(const struct shard *shard, struct topic_sample *topic)
+{
+    const uint64_t *counters = topic_traffic_find(shard->replicas, topic->image->id);
+    for (int i = 0; counters != NULL && i < TRAFFIC_COUNTERS; i++) {
+        atomic_fetch_add_explicit(&topic->traffic[i], counters[i], memory_order_relaxed);
+    }
+}
+
+static void partitions_slice(struct shard_sample *sample)
+{
+    const struct snapshot *snapshot = sample->job.snapshot;
+    for (int i = 0; i < SLICE_ITEMS && sample->next_topic < snapshot->topic_count; i++) {
+        struct topic_sample *topic = &snapshot->topics[sample->next_topic];
+        if (sample->next_partition < topic->image->partition_count) {
+            sample_partition(sample->job.shard, topic, sample->next_partition++);
+        } else {
+            sample_traffic(sample->job.shard, topic);
+            sample->next_topic++;
+            sample->next_partition = 0;
+        }
+    }
+}
+
+/* Offsets of partitions that do not exist, and the offset -1 for "none", are left out. */
+static void sample_offsets(struct shard_sample *sample, struct consumer_sample *consumer,
+                           const struct stored_topic *stored)
+{
+    struct topic_sample *topic = snapshot_topic(sample->job.snapshot, stored->name);
+    if (topic == NULL) {
+        return;
+    }
+    struct consumed_topic *consumed = arena_take(
+        &sample->arena, 1, sizeof *consumed + stored->count * sizeof consumed->offsets[0]);
+    assert(consumed != NULL);
+    for (size_t i = 0; i < stored->count; i++) {
+        const struct stored_offset *offset = &stored->offsets[i];
+        if (topic_image_has(topic->image, offset->partition) && offset->value.offset >= 0) {
+            consumed->offsets[consumed->count++] =
+                (struct committed_offset){offset->partition, offset->value.offset};
+        }
+    }
+    assert(consumed->count <= stored->count);
+    if (consumed->count > 0) {
+        consumed->topic = topic;
+        consumed->next = consumer->topics;
+        consumer->topics = consumed;
+    }
+}
+
+static bool reserve_text(struct snapshot *snapshot, int64_t bytes)
+{
+    assert(bytes > 0);
+    if (atomic_fetch_sub(&snapshot->consumer_bytes_left, bytes) >= bytes) {
+        return true;
+    }
+    atomic_fetch_add(&snapshot->consumer_bytes_left, bytes);
+    return false;
+}
+
+/* Returns the work done, in items. */
+static size_t sample_consumer(struct shard_sample *sample, const struct stored_group *group,
+                              size_t members)
+{
+    struct buffer label = {0};
+    metric_label(&label, "consumergroup", group->id);
+    size_t items = 1 + label.length / SAMPLE_TEXT_BYTES;
+    size_t bytes = label.length + SAMPLE_TEXT_BYTES;
+    for (const struct stored_topic *topic = group->topics; topic != NULL; topic = topic->hh.next) {
+        items += topic->count;
+        bytes += 2 * (topic->count + 1) * (label.length + topic->name.length + SAMPLE_TEXT_BYTES);
+    }
+    if (reserve_text(sample->job.snapshot, (int64_t)bytes)) {
+        struct consumer_sample *consumer = arena_take(&sample->arena, 1, sizeof *consumer);
+        assert(consumer != NULL);
+        consumer->label = arena_copy(&sample->arena, buffer_view(&label));
+        consumer->members = (int64_t)members;
+        consumer->next = sample->consumers;
+        sample->consumers = consumer;
+        for (const struct stored_topic *at = group->topics; at != NULL; at = at->hh.next) {
+            sample_offsets(sample, consumer, at);
+        }
+    } else {
+        sample->omitted_consumers++;
+    }
+    buffer_free(&label);
+    return items;
+}
+
+/* Returns whether there are more consumer groups. */
+static bool consumers_slice(struct shard_sample *sample)
+{
+    const struct topic_sample *offsets =
+        snapshot_topic(sample->job.snapshot, view_text(TOPIC_CONSUMER_OFFSETS));
+    int32_t count = offsets != NULL ? offsets->image->partition_count : 0;
+    for (size_t items = 0; items < SLICE_ITEMS && sample->next_coordinator < count; items++) {
+        int32_t number = sample->next_coordinator;
+        struct coordinator *coordinator = offsets_group_coordinator(
+            sample->job.shard, topic_image_group(offsets->image, number)->id, number);
+        size_t members = 0;
+        const struct stored_group *group =
+            coordinator != NULL
+                ? coordinator_next_group(coordinator, !sample->is_in_coordinator, &members)
+                : NULL;
+        sample->is_in_coordinator = group != NULL;
+        if (group != NULL) {
+            items += sample_consumer(sample, group, members);
+        } else {
+            sample->next_coordinator++;
+        }
+    }
+    return sample->next_coordinator < count;
+}
+
+static bool shard_slice(struct shard_job *job)
+{
+    struct shard_sample *sample = container_of(job, struct shard_sample, job);
+    struct timespec cpu = {0};
+    if (consumers_slice(sample)) {
+        return true;
+    }
+    partitions_slice(sample);
+    if (sample->next_topic < job->snapshot->topic_count) {
+        return true;
+    }
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
+    sample->cpu_ns = (uint64_t)cpu.tv_sec * 1000000000 + (uint64_t)cpu.tv_nsec;
+    sample->counters = job->shard->counters;
+    sample->connections = atomic_load(&job->shard->connections->count);
+    sample->raft_log_bytes = job->shard->replicas->window_bytes;
+    return false;
+}
+
+void collect_shards(struct snapshot *snapshot)
+{
+    snapshot_lay_out(snapshot);
+    atomic_store(&snapshot->pending, snapshot->shard_count);
+    for (int i = 0; i < snapshot->shard_count; i++) {
+        snapshot_start_job(snapshot, &snapshot->shards[i].job, &snapshot->broker->shards[i],
+                           shard_slice);
+    }
+}

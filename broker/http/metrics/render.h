@@ -1,0 +1,42 @@
+/* The metrics of a scrape, under the names that kafka_exporter and Strimzi's rules for the JMX
+ * exporter give them; Ottla's own begin with ottla_. docs/monitoring.md lists them.
+ *
+ * A series that kafka_exporter has once for a cluster comes from one node: a partition's from its
+ * leader, a consumer group's from its coordinator, and the rest from the active controller.
+ */
+#ifndef OTTLA_BROKER_HTTP_METRICS_RENDER_H
+#define OTTLA_BROKER_HTTP_METRICS_RENDER_H
+
+#include "broker/http/metrics/exposition.h"
+#include "broker/http/metrics/snapshot.h"
+
+/* The counters of all shards at one scrape. */
+struct load_sample {
+    uint64_t at_ns;
+    uint64_t cpu_ns;
+    struct histogram requests[COUNTED_API_KEYS];
+};
+
+/* Two earlier scrapes, at least a minute apart. Quantiles and idle ratios cover the time since
+ * the older one. */
+struct recent_load {
+    struct load_sample older;
+    struct load_sample newer;
+};
+
+/* Version, readiness, memory, CPU and file descriptors. The broker need not be open. */
+void render_process(struct exposition *out, const struct broker *broker, int64_t started_wall_ms);
+
+/* Controller, Raft, journal and disk. */
+void render_node(struct exposition *out, const struct snapshot *snapshot);
+
+/* Requests, their latency and the shards' load. Advances `load`. */
+void render_load(struct exposition *out, const struct snapshot *snapshot, struct recent_load *load);
+
+/* Topics and partitions, and their totals. */
+void render_topics(struct exposition *out, const struct snapshot *snapshot);
+
+/* Consumer groups and their lag. */
+void render_consumers(struct exposition *out, const struct snapshot *snapshot);
+
+#endif

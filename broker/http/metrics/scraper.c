@@ -1,0 +1,174 @@
+/* Drives a scrape through its phases, renders it, and responds. */
+#include "broker/http/metrics/scraper.h"
+
+#include <assert.h>
+#include <event2/buffer.h>
+#include <event2/event.h>
+#include <event2/http.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "broker/http/connections.h"
+#include "broker/http/metrics/collect.h"
+#include "broker/http/metrics/end_offsets.h"
+#include "broker/http/metrics/render.h"
+#include "broker/http/response.h"
+#include "io/clock.h"
+
+enum phase { PHASE_METADATA, PHASE_SHARDS, PHASE_END_OFFSETS };
+
+struct scraper {
+    struct broker *broker;
+    struct http_connections *connections;
+    int done_fd;
+    struct event *done_event;
+    struct snapshot *snapshot; /* null: no scrape runs */
+    enum phase phase;
+    struct list results;
+    int result_count;
+    int64_t started_wall_ms;
+    struct recent_load load;
+};
+
+/* A rendered scrape, shared by the responses that are still being sent. */
+struct result {
+    struct list_link link;
+    struct scraper *scraper; /* null once that is freed */
+    int references;
+    struct buffer text;
+};
+
+static void result_unref(const void *data, size_t length, void *argument)
+{
+    struct result *result = argument;
+    (void)data;
+    (void)length;
+    assert(result->references > 0);
+    if (--result->references > 0) {
+        return;
+    }
+    if (result->scraper != NULL) {
+        result->scraper->result_count--;
+        list_remove(&result->link);
+    }
+    buffer_free(&result->text);
+    free(result);
+}
+
+static void drop_snapshot(struct scraper *scraper)
+{
+    if (scraper->snapshot != NULL) {
+        end_offsets_free(scraper->snapshot);
+        snapshot_free(scraper->snapshot);
+        scraper->snapshot = NULL;
+    }
+}
+
+static void respond_to_all(struct scraper *scraper)
+{
+    struct exposition out = {0};
+    render_process(&out, scraper->broker, scraper->started_wall_ms);
+    if (scraper->snapshot != NULL) {
+        render_node(&out, scraper->snapshot);
+        render_load(&out, scraper->snapshot, &scraper->load);
+        render_topics(&out, scraper->snapshot);
+        render_consumers(&out, scraper->snapshot);
+    }
+    drop_snapshot(scraper);
+    struct result *result = memory_new_zero(1, sizeof *result);
+    *result = (struct result){.scraper = scraper, .references = 1, .text = out.text};
+    list_push_back(&scraper->results, &result->link);
+    assert(scraper->result_count < SCRAPER_MAX_RESULTS);
+    scraper->result_count++;
+    struct evhttp_request *request;
+    while ((request = http_request_unpark(scraper->connections, scraper)) != NULL) {
+        result->references++;
+        evbuffer_add_reference(evhttp_request_get_output_buffer(request), result->text.data,
+                               result->text.length, result_unref, result);
+        http_respond(request, HTTP_OK, "text/plain; version=0.0.4; charset=utf-8");
+    }
+    result_unref(NULL, 0, result);
+}
+
+static void phase_done(evutil_socket_t fd, short what, void *argument)
+{
+    struct scraper *scraper = argument;
+    struct snapshot *snapshot = scraper->snapshot;
+    eventfd_t count;
+    (void)what;
+    if (eventfd_read(fd, &count) != 0) {
+        return;
+    }
+    int pending = atomic_load(&snapshot->pending); /* orders the shards' writes before our reads */
+    assert(pending == 0 && count == 1);
+    (void)pending;
+    if (scraper->phase == PHASE_METADATA) {
+        scraper->phase = PHASE_SHARDS;
+        collect_shards(snapshot);
+    } else if (scraper->phase == PHASE_SHARDS && end_offsets_request(snapshot)) {
+        scraper->phase = PHASE_END_OFFSETS;
+    } else {
+        end_offsets_apply(snapshot);
+        respond_to_all(scraper);
+    }
+}
+
+void scraper_request(struct scraper *scraper, struct evhttp_request *request)
+{
+    struct broker *broker = scraper->broker;
+    if (scraper->snapshot == NULL && scraper->result_count >= SCRAPER_MAX_RESULTS) {
+        http_respond_text(request, HTTP_SERVUNAVAIL,
+                          "Too many earlier scrapes are still being read; try again.");
+        return;
+    }
+    http_request_park(scraper->connections, request, scraper);
+    if (scraper->snapshot != NULL) {
+        return;
+    }
+    if (!atomic_load(&broker->serving) || atomic_load(&broker->closing)) {
+        respond_to_all(scraper); /* the shards may not run: only the process's metrics */
+        return;
+    }
+    assert(scraper->result_count < SCRAPER_MAX_RESULTS);
+    scraper->snapshot = snapshot_new(broker, scraper->done_fd);
+    scraper->phase = PHASE_METADATA;
+    collect_metadata(scraper->snapshot);
+}
+
+struct scraper *scraper_new(struct broker *broker, struct event_base *base,
+                            struct http_connections *connections)
+{
+    int done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (done_fd < 0) {
+        return NULL;
+    }
+    struct scraper *scraper = memory_new_zero(1, sizeof *scraper);
+    scraper->broker = broker;
+    scraper->connections = connections;
+    scraper->done_fd = done_fd;
+    scraper->done_event = event_new(base, done_fd, EV_READ | EV_PERSIST, phase_done, scraper);
+    scraper->started_wall_ms = clock_wall_ms();
+    scraper->load.older.at_ns = clock_monotonic_ns();
+    scraper->load.newer.at_ns = scraper->load.older.at_ns;
+    list_init(&scraper->results);
+    event_add(scraper->done_event, NULL);
+    return scraper;
+}
+
+void scraper_free(struct scraper *scraper)
+{
+    if (scraper == NULL) {
+        return;
+    }
+    /* libevent frees the buffers of closed connections as late as with the event base. */
+    struct list_link *link;
+    while ((link = list_pop_front(&scraper->results)) != NULL) {
+        container_of(link, struct result, link)->scraper = NULL;
+    }
+    drop_snapshot(scraper);
+    event_free(scraper->done_event);
+    close(scraper->done_fd);
+    free(scraper);
+}

@@ -1,0 +1,26 @@
+/* GET /metrics, on the HTTP thread. One scrape runs at a time, and requests that arrive meanwhile
+ * share its result. */
+#ifndef OTTLA_BROKER_HTTP_METRICS_SCRAPER_H
+#define OTTLA_BROKER_HTTP_METRICS_SCRAPER_H
+
+struct broker;
+struct event_base;
+struct evhttp_request;
+struct http_connections;
+struct scraper;
+
+/* Results that slow readers may hold in memory; beyond that a request gets status 503. */
+enum { SCRAPER_MAX_RESULTS = 4 };
+
+/* Null if the process is out of file descriptors. */
+struct scraper *scraper_new(struct broker *broker, struct event_base *base,
+                            struct http_connections *connections);
+
+/* Responds now or when the scrape is complete. */
+void scraper_request(struct scraper *scraper, struct evhttp_request *request);
+
+/* After the connections and the broker's shards are gone, before the event base. Null is
+ * allowed. */
+void scraper_free(struct scraper *scraper);
+
+#endif

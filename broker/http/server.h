@@ -1,0 +1,20 @@
+/* The HTTP listener (ottla.http.listener): health checks and metrics, on a thread of its own. */
+#ifndef OTTLA_BROKER_HTTP_SERVER_H
+#define OTTLA_BROKER_HTTP_SERVER_H
+
+#include "base/status.h"
+
+struct broker;
+struct http_server;
+
+/* Binds the port and serves from now on; the broker need not be open yet. *server is null if the
+ * listener is off or the default port is taken. An error is logged, and is to fail the start. */
+MUST_USE enum status http_server_start(struct broker *broker, struct http_server **server);
+
+/* Ends the thread and closes all sockets; before the broker is freed. Null is allowed. */
+void http_server_stop(struct http_server *server);
+
+/* After the broker is freed, whose shards may hold parts of a scrape. Null is allowed. */
+void http_server_free(struct http_server *server);
+
+#endif

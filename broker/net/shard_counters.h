@@ -1,0 +1,26 @@
+/* What a shard counts for metrics and health checks. Only the shard's thread writes them. */
+#ifndef OTTLA_BROKER_NET_SHARD_COUNTERS_H
+#define OTTLA_BROKER_NET_SHARD_COUNTERS_H
+
+#include <stdatomic.h>
+#include <stdint.h>
+
+#include "base/histogram.h"
+
+enum { COUNTED_API_KEYS = 128 }; /* Kafka's API keys are below this, and the peers' are above */
+
+/* Plain counters: a scrape copies them on the shard. */
+struct shard_counters {
+    struct histogram requests[COUNTED_API_KEYS]; /* from the complete frame to the response */
+    uint64_t elections_won;                      /* by partition groups */
+    uint64_t isr_shrinks;                        /* in partitions */
+    uint64_t isr_expands;
+};
+
+/* Any thread may read these. */
+struct shard_health {
+    atomic_int led_groups; /* partition groups of topics that this node leads */
+    atomic_bool is_fenced; /* or unregistered, by the shard's cluster image */
+};
+
+#endif

@@ -1,0 +1,70 @@
+/* Client traffic by topic: a hash table on each shard. */
+#include "broker/replica/metrics/topic_traffic.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <uthash.h>
+
+#include "base/bytes.h"
+#include "base/memory.h"
+#include "broker/replica/replicas.h"
+
+struct topic_traffic {
+    UT_hash_handle hh;
+    struct uuid topic_id;
+    uint64_t counters[TRAFFIC_COUNTERS];
+};
+
+/* Topic ids are random, so any four of their bytes are a hash. */
+static unsigned hash_of(const struct uuid *topic_id)
+{
+    return load_be32(topic_id->bytes + UUID_BYTES - 4);
+}
+
+static struct topic_traffic *find(const struct replicas *replicas, struct uuid topic_id)
+{
+    struct topic_traffic *found = NULL;
+    HASH_FIND_BYHASHVALUE(hh, replicas->traffic, &topic_id, sizeof topic_id, hash_of(&topic_id),
+                          found);
+    return found;
+}
+
+uint64_t *topic_traffic_find(const struct replicas *replicas, struct uuid topic_id)
+{
+    struct topic_traffic *traffic = find(replicas, topic_id);
+    return traffic != NULL ? traffic->counters : NULL;
+}
+
+uint64_t *topic_traffic_get(struct replicas *replicas, struct uuid topic_id)
+{
+    uint64_t *counters = topic_traffic_find(replicas, topic_id);
+    if (counters != NULL || replicas_topic_by_id(replicas, topic_id) == NULL) {
+        return counters;
+    }
+    struct topic_traffic *traffic = memory_new_zero(1, sizeof *traffic);
+    traffic->topic_id = topic_id;
+    HASH_ADD_BYHASHVALUE(hh, replicas->traffic, topic_id, sizeof topic_id, hash_of(&topic_id),
+                         traffic);
+    return traffic->counters;
+}
+
+void topic_traffic_drop(struct replicas *replicas, struct uuid topic_id)
+{
+    struct topic_traffic *traffic = find(replicas, topic_id);
+    if (traffic != NULL) {
+        assert(replicas->traffic != NULL);
+        HASH_DEL(replicas->traffic, traffic);
+        free(traffic);
+    }
+}
+
+void topic_traffic_free(struct replicas *replicas)
+{
+    struct topic_traffic *traffic = replicas->traffic;
+    HASH_CLEAR(hh, replicas->traffic);
+    while (traffic != NULL) {
+        struct topic_traffic *next = traffic->hh.next;
+        free(traffic);
+        traffic = next;
+    }
+}

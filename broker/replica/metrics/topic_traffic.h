@@ -1,0 +1,36 @@
+/* Client traffic by topic, counted by the shard that sends the response. The counters outlive
+ * leader changes and reassignments, so they only grow until their topic is deleted. */
+#ifndef OTTLA_BROKER_REPLICA_METRICS_TOPIC_TRAFFIC_H
+#define OTTLA_BROKER_REPLICA_METRICS_TOPIC_TRAFFIC_H
+
+#include <stdint.h>
+
+#include "base/uuid.h"
+
+struct replicas;
+
+/* As in Kafka, a request counts once for each of its partitions. */
+enum traffic_counter {
+    TRAFFIC_MESSAGES_IN,
+    TRAFFIC_BYTES_IN,
+    TRAFFIC_BYTES_OUT,
+    TRAFFIC_PRODUCES,
+    TRAFFIC_FAILED_PRODUCES,
+    TRAFFIC_FETCHES,
+    TRAFFIC_FAILED_FETCHES,
+    TRAFFIC_COUNTERS
+};
+
+/* The topic's TRAFFIC_COUNTERS counters on this shard, or null if it had no traffic. */
+uint64_t *topic_traffic_find(const struct replicas *replicas, struct uuid topic_id);
+
+/* Likewise, but creates them. Null if the topic was deleted. */
+uint64_t *topic_traffic_get(struct replicas *replicas, struct uuid topic_id);
+
+/* Frees the topic's counters, if it has any. */
+void topic_traffic_drop(struct replicas *replicas, struct uuid topic_id);
+
+/* Frees the counters of all topics. */
+void topic_traffic_free(struct replicas *replicas);
+
+#endif
