@@ -8,6 +8,8 @@ LONGEST_LINE = 100
 LONGEST_FUNCTION = 80
 P95_FUNCTION = 50
 ASSERTS_PER_1000_LINES = 25
+# Most of cli/ handles input from users and brokers, which must not reach an assert.
+CLI_ASSERTS_PER_1000_LINES = 15
 
 # What each room may include. broker and whatever is built on it may use everything.
 ROOMS = {
@@ -261,14 +263,14 @@ def machine_paths(tree):
 
 
 def assertion_density(tree):
-    lines = asserts = 0
-    for source in product_files(tree):
-        if source.path.endswith(".c"):
-            lines += len(source.lines)
-            asserts += len(re.findall(r"\bassert\(", source.code))
-    if lines and asserts * 1000 < ASSERTS_PER_1000_LINES * lines:
-        yield "(product)", 0, f"{asserts * 1000 / lines:.1f} asserts in 1000 lines, at least " \
-                              f"{ASSERTS_PER_1000_LINES}"
+    for part, floor in (("(product)", ASSERTS_PER_1000_LINES), ("cli", CLI_ASSERTS_PER_1000_LINES)):
+        lines = asserts = 0
+        for source in product_files(tree):
+            if source.path.endswith(".c") and (source.folder == "cli") == (part == "cli"):
+                lines += len(source.lines)
+                asserts += len(re.findall(r"\bassert\(", source.code))
+        if lines and asserts * 1000 < floor * lines:
+            yield part, 0, f"{asserts * 1000 / lines:.1f} asserts in 1000 lines, at least {floor}"
 
 
 def settings_that_count(tree):
