@@ -18,14 +18,19 @@ const struct tool *tools_find(const char *program);
 /* The entry functions. */
 int kafka_broker_api_versions_main(int count, char **words);
 int kafka_cluster_main(int count, char **words);
+int kafka_console_consumer_main(int count, char **words);
+int kafka_console_producer_main(int count, char **words);
 int kafka_consumer_groups_main(int count, char **words);
+int kafka_consumer_perf_test_main(int count, char **words);
 int kafka_delete_records_main(int count, char **words);
+int kafka_dump_log_main(int count, char **words);
 int kafka_features_main(int count, char **words);
 int kafka_get_offsets_main(int count, char **words);
 int kafka_groups_main(int count, char **words);
 int kafka_leader_election_main(int count, char **words);
 int kafka_log_dirs_main(int count, char **words);
 int kafka_metadata_quorum_main(int count, char **words);
+int kafka_producer_perf_test_main(int count, char **words);
 int kafka_topics_main(int count, char **words);
 
 #endif

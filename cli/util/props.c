@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/properties.h"
 #include "io/config_file.h"
@@ -61,6 +62,19 @@ const char *props_take_int(struct arena *arena, struct props *props, const char 
                            value, key, min, INT32_MAX);
     }
     return NULL;
+}
+
+const char *props_take_bool(struct arena *arena, struct props *props, const char *key, bool *flag)
+{
+    const char *value = props_take(props, key);
+    if (value == NULL) {
+        return NULL;
+    }
+    *flag = strcasecmp(text_trim(arena, value), "true") == 0;
+    return *flag || strcasecmp(text_trim(arena, value), "false") == 0
+               ? NULL
+               : text_format(arena, "Invalid value %s for configuration %s: expected true or false",
+                             value, key);
 }
 
 const char *props_read_text(struct arena *arena, const char *path, const char **text)

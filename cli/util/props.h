@@ -30,6 +30,10 @@ const char *props_take(struct props *props, const char *key);
 MUST_USE const char *props_take_int(struct arena *arena, struct props *props, const char *key,
                                     int32_t min, int32_t *number);
 
+/* Reads true or false, in any case, if the key is set. Returns an error message, or null. */
+MUST_USE const char *props_take_bool(struct arena *arena, struct props *props, const char *key,
+                                     bool *flag);
+
 /* Adds the properties of a Java properties file. Returns an error message, or null. */
 MUST_USE const char *props_load(struct arena *arena, const char *path, struct props *props);
 

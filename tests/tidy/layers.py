@@ -31,13 +31,16 @@ LAYERS = (
     "cli/client/",
     "cli/admin/",
     "cli/command/",
+    "cli/records/",
     "cli/",
     "cli/tools/",
+    "cli/people/",
     "cli/help",
     "cli/main.c",
 )
 # Clients of any Kafka broker: these include nothing of broker/.
 CLIENT_LAYERS = {"cli/util/", "cli/client/", "cli/admin/", "cli/command/", "cli/tools/"}
+CLIENT_LAYERS |= {"cli/records/", "cli/people/"}
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 MOST_FILES_IN_FOLDER = 40
 # Lower this when a planted bug becomes a patch. Never raise it.

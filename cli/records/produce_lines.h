@@ -1,0 +1,24 @@
+/* Produces the lines of stdin, for kafka-console-producer and `ottla produce`. */
+#ifndef OTTLA_CLI_RECORDS_PRODUCE_LINES_H
+#define OTTLA_CLI_RECORDS_PRODUCE_LINES_H
+
+#include "cli/records/line_parser.h"
+
+struct produce_lines {
+    const char *topic;
+    struct producer_settings settings;
+    struct line_parser parser;
+    struct producer_record base; /* the fields that a line does not set */
+    struct strings values;       /* if there are any, they replace stdin */
+    bool is_synchronous;         /* each record is acknowledged before the next is sent */
+    const char *prompt;          /* printed before each line if stdin and stdout are terminals */
+    void (*progress)(const struct produce_lines *run); /* called after each read; may be null */
+    int64_t acknowledged;
+    int64_t failed;
+};
+
+/* Runs until the end of the input, a malformed line or a signal, and then waits for the records
+ * that were read. Prints errors. Returns the exit code, which is 1 if a record was not produced. */
+int produce_lines_run(struct client *client, struct produce_lines *run);
+
+#endif

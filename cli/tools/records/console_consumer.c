@@ -1,0 +1,171 @@
+/* kafka-console-consumer. */
+#include "cli/records/consume_records.h"
+#include "cli/records/formatter.h"
+#include "cli/tools/records/properties.h"
+#include "cli/tools/tools.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+
+static const struct option_spec options[] = {
+    OPTIONS_BOOTSTRAP,
+    {"topic", "topic", "The topic to consume from."},
+    {"include|whitelist", "regex", "The topics to consume from."},
+    {"group", "id", "Join this consumer group, and commit offsets."},
+    {"from-beginning", NULL, "Start at the earliest offset where none is committed."},
+    {"partition", "index", "Consume only this partition, without a group.", OPTION_INT32, "topic"},
+    {"offset", "offset", "Where to start: a number, earliest or latest.", 0, "partition"},
+    {"max-messages", "count", "Exit after so many records.", OPTION_INT32},
+    {"timeout-ms", "ms", "Exit after so long without a record.", OPTION_INT64},
+    {"isolation-level", "level", "read_uncommitted (the default) or read_committed."},
+    {"command-config|consumer.config", "file", "A properties file with consumer settings."},
+    {"command-property|consumer-property", "key=value", "A consumer setting.", OPTION_REPEATS},
+    {"formatter", "class", "One of the message formatters that come with Kafka."},
+    {"formatter-config", "file", "A properties file with formatter settings."},
+    {"formatter-property|property", "key=value",
+     "A formatter setting: print.timestamp, print.partition, print.offset, print.epoch, "
+     "print.headers, print.key, print.value, key.separator, line.separator, headers.separator, "
+     "null.literal, key.deserializer, value.deserializer or headers.deserializer.",
+     OPTION_REPEATS},
+    {"key-deserializer", "class", "One of Kafka's deserializers for text and numbers."},
+    {"value-deserializer", "class", "The same for values."},
+    {"skip-message-on-error", NULL, "Skip a record that cannot be deserialized."},
+    {"enable-systest-events", NULL, "Print shutdown_complete at the end."},
+    {"new-consumer", NULL, "", OPTION_HIDDEN},
+    {0},
+};
+
+static const struct option_property properties[] = {
+    {"isolation-level", "isolation.level"},
+    {0},
+};
+
+/* Sets a property that an option implies, unless the property says something else. */
+static const char *imply(struct command *command, const char *option, const char *key,
+                         const char *value)
+{
+    const char *other = props_take(&command->props, key);
+    if (other != NULL && strcmp(other, value) != 0) {
+        return text_format(command->arena, "--%s and %s=%s do not match; remove one of them.",
+                           option, key, other);
+    }
+    props_set(command->arena, &command->props, key, value);
+    return NULL;
+}
+
+static const char *read_offset(struct arena *arena, const char *text, struct consume_records *run)
+{
+    if (strcasecmp(text, "earliest") == 0 || strcasecmp(text, "latest") == 0) {
+        run->settings.reset_timestamp = strcasecmp(text, "latest") ? RESET_EARLIEST : RESET_LATEST;
+        return NULL;
+    }
+    return text_to_int64(text, 0, INT64_MAX, &run->subscription.offset)
+               ? NULL
+               : text_format(arena, "The offset '%s' is not earliest, latest or a number from 0.",
+                             text);
+}
+
+static const char *read_subscription(struct command *command, struct consume_records *run)
+{
+    const struct options *given = command->options;
+    run->subscription = (struct subscription){.topics = options_values(given, "topic"),
+                                              .pattern = options_value(given, "include"),
+                                              .partition = -1,
+                                              .offset = -1};
+    if (options_count(given, "topic|include") != 1) {
+        return "Exactly one of --include and --topic is required.";
+    }
+    if (!options_has(given, "partition")) {
+        return NULL;
+    }
+    run->subscription.partition = (int32_t)options_number(given, "partition", 0);
+    if (run->subscription.partition < 0) {
+        return "The partition must not be negative.";
+    }
+    if (run->settings.group_id != NULL) {
+        return "Options group and partition cannot be specified together.";
+    }
+    if (options_count(given, "from-beginning|offset") == 2) {
+        return "Options from-beginning and offset cannot be specified together.";
+    }
+    const char *offset = options_value(given, "offset");
+    return offset != NULL ? read_offset(command->arena, offset, run) : NULL;
+}
+
+static const char *read_settings(struct command *command, struct consume_records *run)
+{
+    const struct options *given = command->options;
+    const char *error = NULL;
+    if (options_has(given, "group")) {
+        error = imply(command, "group", "group.id", options_value(given, "group"));
+    }
+    if (error == NULL && options_has(given, "from-beginning")) {
+        error = imply(command, "from-beginning", "auto.offset.reset", "earliest");
+    }
+    error = error ? error : consumer_settings_read(command->arena, &command->props, &run->settings);
+    run->idle_ms = options_number(given, "timeout-ms", -1);
+    run->max_records = options_number(given, "max-messages", -1);
+    run->max_records = run->max_records < -1 ? 0 : run->max_records;
+    return error != NULL ? error : read_subscription(command, run);
+}
+
+static bool read_formatter(struct command *command, struct formatter *formatter)
+{
+    static const struct option_property shortcuts[] = {
+        {"key-deserializer", "key.deserializer"}, {"value-deserializer", "value.deserializer"}};
+    struct props props = {0};
+    EACH_OF(shortcut, shortcuts, 2) {
+        const char *class_name = options_value(command->options, shortcut->option);
+        if (class_name != NULL && class_name[0] != '\0') {
+            props_set(command->arena, &props, shortcut->key, class_name);
+        }
+    }
+    if (!properties_from_options(command, "formatter-config", "formatter-property", &props)) {
+        return false;
+    }
+    const char *error = formatter_configure(
+        command->arena, options_value(command->options, "formatter"), &props, formatter);
+    if (error != NULL) {
+        command_error("%s", error);
+        return false;
+    }
+    formatter->skips_errors = options_has(command->options, "skip-message-on-error");
+    props_warn_unused(command->arena, &props);
+    return true;
+}
+
+static int run(struct command *command)
+{
+    struct formatter formatter;
+    struct consume_records records = {.print = formatter_print, .context = &formatter};
+    if (!properties_of_client(command, properties)) {
+        return 1;
+    }
+    const char *error = read_settings(command, &records);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    if (!read_formatter(command, &formatter) ||
+        !command_start_client(command, "console-consumer")) {
+        return 1;
+    }
+    int code = consume_records_run(command->client, &records);
+    buffer_free(&formatter.line);
+    if (records.has_timed_out) {
+        command_error("%s: no record within --timeout-ms.",
+                      failure_exception(KAFKA_REQUEST_TIMED_OUT));
+    }
+    command_error("Processed a total of %" PRId64 " messages", records.count);
+    if (options_has(command->options, "enable-systest-events")) {
+        puts("shutdown_complete");
+    }
+    return code;
+}
+
+int kafka_console_consumer_main(int count, char **words)
+{
+    static const struct command_spec spec = {
+        "kafka-console-consumer", "Writes the records of topics to standard output.", options, run};
+    return command_main(&spec, count, words);
+}

@@ -1,0 +1,131 @@
+/* Walks the generated field tables of a message. */
+#include "cli/util/json.h"
+
+#include <assert.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/buffer.h"
+#include "protocol/codec_fields.h"
+
+json_t *json_of_text(struct view text)
+{
+    if (text.data == NULL) {
+        return json_null();
+    }
+    json_t *string = json_stringn((const char *)text.data, text.length);
+    if (string == NULL) {
+        char *ascii = view_copy_text(text);
+        for (size_t i = 0; i < text.length; i++) {
+            ascii[i] = (char)(text.data[i] < 0x80 ? text.data[i] : '?');
+        }
+        string = json_stringn(ascii, text.length);
+        free(ascii);
+    }
+    return string;
+}
+
+json_t *json_of_bytes(struct view bytes)
+{
+    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    if (bytes.data == NULL) {
+        return json_null();
+    }
+    struct buffer text = {0};
+    for (size_t at = 0; at < bytes.length; at += 3) {
+        size_t count = bytes.length - at < 3 ? bytes.length - at : 3;
+        uint32_t group = 0;
+        for (size_t i = 0; i < count; i++) {
+            group |= (uint32_t)bytes.data[at + i] << (16 - 8 * i);
+        }
+        uint8_t *out = buffer_extend(&text, 4);
+        for (size_t i = 0; i < 4; i++) {
+            out[i] = (uint8_t)(i <= count ? digits[(group >> (18 - 6 * i)) & 63] : '=');
+        }
+    }
+    json_t *string = json_of_text(buffer_view(&text));
+    buffer_free(&text);
+    return string;
+}
+
+static json_t *of_struct(const struct message_struct *shape, int16_t version, const uint8_t *from);
+
+static json_t *of_value(const struct message_field *field, int16_t version, const void *from)
+{
+    char id[UUID_TEXT_LENGTH + 1];
+    switch ((enum field_kind)field->kind) {
+    case FIELD_BOOL:
+        return json_boolean(*(const bool *)from);
+    case FIELD_INT8:
+        return json_integer(*(const int8_t *)from);
+    case FIELD_INT16:
+        return json_integer(*(const int16_t *)from);
+    case FIELD_UINT16:
+        return json_integer(*(const uint16_t *)from);
+    case FIELD_INT32:
+        return json_integer(*(const int32_t *)from);
+    case FIELD_UINT32:
+        return json_integer(*(const uint32_t *)from);
+    case FIELD_INT64:
+        return json_integer(*(const int64_t *)from);
+    case FIELD_FLOAT64:
+        return isfinite(*(const double *)from) ? json_real(*(const double *)from) : json_null();
+    case FIELD_UUID:
+        uuid_text(*(const struct uuid *)from, id);
+        return json_string(id);
+    case FIELD_STRING:
+        return json_of_text(*(const struct view *)from);
+    case FIELD_BYTES:
+    case FIELD_RECORDS:
+        _Static_assert(offsetof(struct message_records, bytes) == 0, "the view comes first");
+        return json_of_bytes(*(const struct view *)from);
+    default:
+        assert(field->kind == FIELD_STRUCT);
+        return of_struct(field->structure, version, from);
+    }
+}
+
+static json_t *of_field(const struct message_field *field, int16_t version, const uint8_t *from)
+{
+    if ((field->flags & FIELD_ARRAY) == 0) {
+        from = (field->flags & FIELD_POINTER) != 0 ? field_pointer(from) : from;
+        return from != NULL ? of_value(field, version, from) : json_null();
+    }
+    struct field_array array = field_array(from);
+    json_t *list = array.count < 0 ? json_null() : json_array();
+    for (int32_t i = 0; i < array.count; i++) {
+        const uint8_t *element = array.elements + (size_t)i * field_value_size(field);
+        json_array_append_new(list, of_value(field, version, element));
+    }
+    return list;
+}
+
+static json_t *of_struct(const struct message_struct *shape, int16_t version, const uint8_t *from)
+{
+    assert(from != NULL);
+    json_t *object = json_object();
+    for (int i = 0; i < shape->field_count; i++) {
+        const struct message_field *field = &shape->fields[i];
+        const uint8_t *initial = (const uint8_t *)shape->defaults + field->offset;
+        if (field_exists(field, version) &&
+            (field->tag < 0 || !field_equal(field, version, from + field->offset, initial))) {
+            json_object_set_new(object, field->name,
+                                of_field(field, version, from + field->offset));
+        }
+    }
+    return object;
+}
+
+json_t *json_of_message(const struct message_type *type, int16_t version, const void *message)
+{
+    assert(version >= type->first_version && version <= type->last_version);
+    return of_struct(type->body, version, message);
+}
+
+void json_print_and_free(json_t *value, size_t flags)
+{
+    assert(value != NULL);
+    json_dumpf(value, stdout, flags | JSON_ENCODE_ANY);
+    json_decref(value);
+}
