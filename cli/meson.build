@@ -1,3 +1,6 @@
+# libcrypto is loaded on first use; see admin/users.c.
+crypto_headers = dependency('libcrypto').partial_dependency(compile_args: true, includes: true)
+
 # The client library and the frame of the tools. They do not depend on broker/.
 cli_lib = static_library('cli',
   version_header,
@@ -11,7 +14,9 @@ cli_lib = static_library('cli',
   'admin/placement.c',
   'admin/plan_files.c',
   'admin/replicas.c',
+  'admin/throttles.c',
   'admin/topics.c',
+  'admin/users.c',
   'client/channel.c',
   'client/client.c',
   'client/config.c',
@@ -49,7 +54,7 @@ cli_lib = static_library('cli',
   'util/pattern.c',
   'util/props.c',
   'util/text.c',
-  include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2])
+  include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2, crypto_headers])
 cli_dep = declare_dependency(link_with: cli_lib,
   dependencies: [protocol_dep, io_dep, jansson, pcre2])
 
@@ -73,6 +78,9 @@ cli_sources = files(
   'recover.c',
   'settings.c',
   'tools/cluster.c',
+  'tools/configs/main.c',
+  'tools/configs/quotas.c',
+  'tools/configs/resources.c',
   'tools/consumer_groups/describe.c',
   'tools/consumer_groups/main.c',
   'tools/consumer_groups/reset.c',
@@ -83,6 +91,9 @@ cli_sources = files(
   'tools/leader_election.c',
   'tools/log_dirs.c',
   'tools/metadata_quorum.c',
+  'tools/reassign/generate.c',
+  'tools/reassign/log_moves.c',
+  'tools/reassign/main.c',
   'tools/records/console_consumer.c',
   'tools/records/console_producer.c',
   'tools/records/consumer_perf_test.c',
@@ -94,6 +105,9 @@ cli_sources = files(
   'tools/records/producer_perf_test.c',
   'tools/records/properties.c',
   'tools/releases.c',
+  'tools/server_start.c',
+  'tools/server_stop.c',
+  'tools/storage.c',
   'tools/tools.c',
   'tools/topics.c',
 )

@@ -264,6 +264,37 @@ static int run(const struct arguments *arguments)
     return code;
 }
 
+static struct strings copy_list(struct arena *arena, const struct view *items, uint32_t count)
+{
+    struct strings copy = {0};
+    for (uint32_t i = 0; i < count; i++) {
+        strings_add(arena, &copy, text_of(arena, items[i]));
+    }
+    return copy;
+}
+
+bool node_command_settings(struct arena *arena, const char *file, struct strings overrides,
+                           char *const *environment, struct node_settings *settings)
+{
+    struct config_sources sources = {file, environment != NULL ? environment : environ,
+                                     overrides.items, overrides.count};
+    struct container *container = environment == NULL ? container_open(CONTAINER_INSPECT) : NULL;
+    struct config *config = load(&sources, container);
+    bool is_loaded = config != NULL;
+    if (is_loaded) {
+        uint32_t count;
+        const struct view *items = config_list(config, CONFIG_PROCESS_ROLES, &count);
+        settings->roles = copy_list(arena, items, count);
+        items = config_data_directories(config, &count);
+        assert(count > 0);
+        settings->directories = copy_list(arena, items, count);
+        settings->node_id = config_int(config, CONFIG_NODE_ID);
+    }
+    config_free(config);
+    container_close(container);
+    return is_loaded;
+}
+
 int node_command_main(int count, char **words, void (*print_help)(void))
 {
     struct arguments arguments = {

@@ -3,11 +3,24 @@
 #ifndef OTTLA_CLI_NODE_COMMAND_H
 #define OTTLA_CLI_NODE_COMMAND_H
 
+#include "cli/util/text.h"
+
 #define NODE_COMMAND_SELF_PATH "/proc/self/exe"
 
 /* Runs the whole command line of `ottla`; options may precede the command. Returns the exit code:
  * 0 on success, 1 on failure, 2 for a usage error. A broker that must restart executes this
  * program again with the same words. */
 int node_command_main(int count, char **words, void (*print_help)(void));
+
+struct node_settings {
+    int32_t node_id;
+    struct strings roles;
+    struct strings directories;
+};
+
+/* Loads a node's configuration as `ottla server` would, and changes nothing. `environment` is that
+ * of another process, or null for this one's. Prints any error. */
+MUST_USE bool node_command_settings(struct arena *arena, const char *file, struct strings overrides,
+                                    char *const *environment, struct node_settings *settings);
 
 #endif

@@ -18,6 +18,7 @@ const struct tool *tools_find(const char *program);
 /* The entry functions. */
 int kafka_broker_api_versions_main(int count, char **words);
 int kafka_cluster_main(int count, char **words);
+int kafka_configs_main(int count, char **words);
 int kafka_console_consumer_main(int count, char **words);
 int kafka_console_producer_main(int count, char **words);
 int kafka_consumer_groups_main(int count, char **words);
@@ -31,6 +32,11 @@ int kafka_leader_election_main(int count, char **words);
 int kafka_log_dirs_main(int count, char **words);
 int kafka_metadata_quorum_main(int count, char **words);
 int kafka_producer_perf_test_main(int count, char **words);
+int kafka_reassign_partitions_main(int count, char **words);
+int kafka_run_class_main(int count, char **words);
+int kafka_server_start_main(int count, char **words);
+int kafka_server_stop_main(int count, char **words);
+int kafka_storage_main(int count, char **words);
 int kafka_topics_main(int count, char **words);
 
 #endif

@@ -41,6 +41,36 @@ void props_set_pairs(struct arena *arena, struct props *props, struct strings pa
     }
 }
 
+bool props_parse_list(struct arena *arena, const char *list, struct props *props)
+{
+    char *item = text_mutable(arena, list);
+    const char *at = list;
+    do {
+        size_t length = 0;
+        size_t value = 0; /* where the value starts in `item`; 0 before the equals sign */
+        int depth = 0;
+        for (; *at != '\0' && (*at != ',' || depth > 0) && depth >= 0; at++) {
+            if (*at == '[' || *at == ']') {
+                depth += *at == '[' ? 1 : -1;
+            } else if (*at != '=' || depth > 0) {
+                item[length++] = *at;
+            } else if (value == 0) {
+                item[length++] = '\0';
+                value = length;
+            } else {
+                return false;
+            }
+        }
+        assert(length <= (size_t)(at - list));
+        item[length] = '\0';
+        if (depth != 0 || value == 0) {
+            return false;
+        }
+        props_set(arena, props, text_trim(arena, item), text_trim(arena, item + value));
+    } while (*at != '\0' && *++at != '\0');
+    return true;
+}
+
 const char *props_take(struct props *props, const char *key)
 {
     struct prop *prop = find(props, key);

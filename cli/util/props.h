@@ -23,6 +23,10 @@ void props_set(struct arena *arena, struct props *props, const char *key, const 
 /* Sets one property for each "key=value"; a string without '=' has the empty value. */
 void props_set_pairs(struct arena *arena, struct props *props, struct strings pairs);
 
+/* Sets the properties of "k1=v1,k2=[a,b]". Brackets protect commas and equals signs, and are
+ * dropped. False when an item is not one key and one value, or the brackets are unbalanced. */
+MUST_USE bool props_parse_list(struct arena *arena, const char *list, struct props *props);
+
 /* The value, or null. Marks the property as used. */
 const char *props_take(struct props *props, const char *key);
 

@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +21,13 @@ const char *text_of(struct arena *arena, struct view view)
 const char *text_or_null(struct arena *arena, struct view view)
 {
     return view.data != NULL ? text_of(arena, view) : NULL;
+}
+
+char *text_mutable(struct arena *arena, const char *text)
+{
+    size_t size = strlen(text) + 1;
+    assert(size <= INT32_MAX);
+    return memcpy(ARRAY_NEW(arena, (int32_t)size, char), text, size);
 }
 
 const char *text_format(struct arena *arena, const char *format, ...)
@@ -47,6 +55,24 @@ const char *text_uuid(struct arena *arena, struct uuid uuid)
     return text;
 }
 
+const char *text_java_double(struct arena *arena, double number)
+{
+    if (!isfinite(number)) {
+        return isnan(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity";
+    }
+    bool is_plain = number == 0 || (fabs(number) >= 1e-3 && fabs(number) < 1e7);
+    char text[48];
+    int digits = 1;
+    do {
+        assert(digits <= 20);
+        snprintf(text, sizeof text, is_plain ? "%.*f" : "%.*E", digits++, number);
+    } while (strtod(text, NULL) != number);
+    const char *exponent = strchr(text, 'E');
+    return exponent == NULL ? text_of(arena, view_text(text))
+                            : text_format(arena, "%.*sE%ld", (int)(exponent - text), text,
+                                          strtol(exponent + 1, NULL, 10));
+}
+
 static const char *trim(struct arena *arena, const char *start, const char *end)
 {
     assert(start <= end);
@@ -66,7 +92,7 @@ const char *text_trim(struct arena *arena, const char *text)
 
 const char *text_upper(struct arena *arena, const char *text)
 {
-    char *upper = ARRAY_NEW(arena, (int32_t)strlen(text) + 1, char);
+    char *upper = text_mutable(arena, text);
     for (size_t i = 0; text[i] != '\0'; i++) {
         upper[i] = (char)toupper((unsigned char)text[i]);
     }

@@ -15,6 +15,9 @@ const char *text_of(struct arena *arena, struct view view) __attribute__((return
 /* A copy of the view; the null view gives null. */
 const char *text_or_null(struct arena *arena, struct view view);
 
+/* A writable copy, for an argument vector. */
+char *text_mutable(struct arena *arena, const char *text) __attribute__((returns_nonnull));
+
 /* printf into the arena. */
 const char *text_format(struct arena *arena, const char *format, ...)
     __attribute__((format(printf, 2, 3), returns_nonnull));
@@ -22,6 +25,9 @@ const char *text_format(struct arena *arena, const char *format, ...)
 /* Decimal form of a number, and base64 form of an id. */
 const char *text_number(struct arena *arena, int64_t number);
 const char *text_uuid(struct arena *arena, struct uuid uuid);
+
+/* As Java's Double.toString: "1024.0", "1.0E7". */
+const char *text_java_double(struct arena *arena, double number);
 
 /* A copy without leading and trailing white space. */
 const char *text_trim(struct arena *arena, const char *text);

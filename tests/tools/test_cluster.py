@@ -59,7 +59,7 @@ def test_features():
 
 
 def test_release_tables():
-    for tool in ("kafka-features",):
+    for tool in ("kafka-features", "kafka-storage"):
         same(tool, "version-mapping")
         for release in (
             "3.3-IV3",
