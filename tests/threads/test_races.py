@@ -11,6 +11,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases  # noqa: E402
 from client import Client, batch, read_batches  # noqa: E402
+from metrics import Scrape, listener  # noqa: E402
 from ottla import Broker  # noqa: E402
 
 PARTITIONS = 6
@@ -71,15 +72,21 @@ def commit(port, group, topic):
             client.list_offset(topic, number % PARTITIONS)
 
 
+def scrape(broker):
+    for _ in range(ROUNDS // 2):
+        assert Scrape(broker).values("ottla_ready") == [1]
+
+
 def test_mixed_load_has_no_data_race():
     overrides = {"ottla.shards": 4, "checkpoint.interval.ms": 1000,
                  "journal.file.bytes": 1048576, "journal.size.bytes": 33554432,
-                 "ottla.fetch.tail.bytes": 65536}
+                 "ottla.fetch.tail.bytes": 65536, **listener()}
     with Broker(overrides) as broker:
         with Client(broker.port, 60) as client:
             client.create_topic("load", PARTITIONS)
         in_threads(*[lambda: produce(broker.port, "load")] * 2,
                    *[lambda: read(broker.port, "load")] * 3,
+                   *[lambda: scrape(broker)] * 2,
                    lambda: come_and_go(broker.port, "a"), lambda: come_and_go(broker.port, "b"),
                    *[lambda n=n: commit(broker.port, "g%d" % n, "load") for n in range(3)])
         broker.stop()

@@ -1,0 +1,82 @@
+# Prometheus alert rules for Ottla; see docs/monitoring.md. Scrape each cluster as a job of its own.
+# The rules with Kafka's metric names also apply to Apache Kafka brokers in the same Prometheus.
+groups:
+  - name: ottla
+    rules:
+      - alert: OttlaNodeDown
+        expr: up == 0 and on (job, instance) max_over_time(ottla_build_info[1d])
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+      - alert: OttlaNodeNotReady
+        expr: ottla_ready == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not serve clients; /health/ready gives the reason."
+      - alert: OttlaNoActiveController
+        expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) != 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has {{ $value }} active controllers. Start the voters that are down."
+      - alert: OttlaOfflinePartitions
+        expr: sum by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions have no leader: a majority of their replicas is down."
+      - alert: OttlaUnderMinIsrPartitions
+        expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions are below min.insync.replicas and reject acks=all."
+      - alert: OttlaUnderReplicatedPartitions
+        expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions have a replica outside the ISR."
+      - alert: OttlaStorageOffline
+        expr: >-
+          kafka_log_logmanager_offlinelogdirectorycount > 0
+          or kafka_server_replicamanager_offlinereplicacount > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a failed disk or offline replicas. See its log."
+      - alert: OttlaDiskAlmostFull
+        expr: ottla_disk_free_bytes / ottla_disk_size_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk free."
+      - alert: OttlaJournalStalls
+        expr: increase(ottla_journal_stalls_total[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The journal of {{ $labels.instance }} fills up repeatedly. Raise journal.size.bytes."
+      - alert: OttlaSlowDisk
+        expr: rate(ottla_journal_write_seconds_total[5m]) / rate(ottla_journal_writes_total[5m]) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A journal write on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average."
+      - alert: OttlaFileDescriptorsLow
+        expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) ottla_build_info
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is near its limit on open files. Raise ulimit -n."
+      - alert: OttlaConsumerLagGrowing
+        expr: >-
+          sum by (job, consumergroup, topic) (kafka_consumergroup_lag) > 1000
+          and sum by (job, consumergroup, topic) (kafka_consumergroup_lag)
+          > sum by (job, consumergroup, topic) (kafka_consumergroup_lag offset 10m)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.consumergroup }} is {{ $value }} records behind in {{ $labels.topic }} and falls further behind."

@@ -1,0 +1,281 @@
+#!/usr/bin/env python3
+"""/metrics: its values on one node and in a cluster, its format, and the shipped monitoring."""
+
+import json
+import os
+import random
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import toolchains
+import yaml
+from client import Client, batch, wait_for
+from cluster import Cluster
+from metrics import Scrape, get, listener, promtool
+from ottla import TOP, Broker
+
+MONITORING = Path(TOP, "packaging", "monitoring")
+METRIC_NAME = r"\b(?:kafka|ottla|process)_[a-z_]+"
+TRAFFIC = "kafka_server_brokertopicmetrics_"
+REPLICAS = "kafka_server_replicamanager_"
+CONTROLLER = "kafka_controller_kafkacontroller_"
+SMALL = {"offsets.topic.num.partitions": 3, "group.initial.rebalance.delay.ms": 0}
+
+
+def commit(client, group, offsets):
+    client.find_coordinator(group)
+    wait_for("a commit", lambda: not any(client.commit(group, offsets).values()))
+
+
+def used_broker_scrape():
+    with Broker({**SMALL, **listener()}) as broker, Client(broker.port) as client:
+        client.create_topic("t", 2)
+        client.produce("t", 0, batch([b"x"]))
+        client.fetch("t", 0, 0)
+        commit(client, "g", {("t", 0): 1})
+        commit(client, b'a\xff"\\\n\x00', {("t", 0): 0})
+        return Scrape(broker)
+
+
+def dashboard_queries():
+    dashboard = json.loads((MONITORING / "grafana-dashboard.json").read_text())
+    panels = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
+    return panels, [variable["query"] for variable in dashboard["templating"]["list"]]
+
+
+def test_lag_grows_with_produce_and_shrinks_with_commits():
+    with Broker({**SMALL, **listener()}) as broker, Client(broker.port) as client:
+        client.create_topic("t", 2)
+        commit(client, "g", {("t", 0): 0, ("t", 1): 0})
+        for count in range(1, 4):
+            client.produce("t", 1, batch([b"x"] * 5))
+            scrape = Scrape(broker)
+            assert scrape.values("kafka_consumergroup_lag", consumergroup="g") == [0, 5 * count]
+        commit(client, "g", {("t", 0): 99, ("t", 1): 11})
+        scrape = Scrape(broker)
+        assert scrape.values("kafka_consumergroup_lag", topic="t") == [0, 4]
+        assert scrape.values("kafka_consumergroup_lag_sum", topic="t") == [4]
+        assert scrape.values("kafka_consumergroup_current_offset", partition=1) == [11]
+        assert scrape.values("kafka_consumergroup_members") == [0]
+        _, generation, member = client.join("g")
+        assert client.sync("g", generation, member) == 0
+        assert Scrape(broker).values("kafka_consumergroup_members") == [1]
+
+
+def test_traffic_requests_and_logs_are_counted():
+    data = batch([b"value"] * 7)
+    with Broker({"ottla.shards": 3, **listener()}) as broker, Client(broker.port) as client:
+        client.create_topic("t", 3)
+        for partition in range(3):
+            with Client(broker.port) as other:  # connections go to the shards in turn
+                other.produce("t", partition, data)
+        assert client.produce("t", 0, data[:-1] + b"!")[0] != 0
+        client.fetch("t", 0, 0)
+        client.fetch("t", 0, 99)
+        client.delete_records("t", 2, 3)
+        scrape = Scrape(broker)
+        expected = {
+            TRAFFIC + "messagesin_total": [21],
+            TRAFFIC + "bytesin_total": [3 * len(data)],
+            TRAFFIC + "bytesout_total": [len(data)],
+            TRAFFIC + "totalproducerequests_total": [4],
+            TRAFFIC + "failedproducerequests_total": [1],
+            TRAFFIC + "totalfetchrequests_total": [2],
+            TRAFFIC + "failedfetchrequests_total": [1],
+            "kafka_topic_partitions": [3],
+            "kafka_topic_partition_current_offset": [7, 7, 7],
+            "kafka_topic_partition_oldest_offset": [0, 0, 3],
+            "kafka_log_log_size": [len(data)] * 3,
+        }
+        assert {name: scrape.values(name, topic="t") for name in expected} == expected
+        assert scrape.values("kafka_network_requestmetrics_requests_total", request="Produce") == [4]
+        buckets = scrape.values("ottla_request_duration_seconds_bucket", request="Produce")
+        assert buckets == sorted(buckets) and buckets[-1] == 4, buckets
+        assert scrape.total("kafka_network_requestmetrics_totaltimems", request="Produce") > 0
+        assert scrape.total("ottla_journal_written_bytes_total") > 3 * len(data)
+        status = Path(f"/proc/{broker.pid}/status").read_text()
+        resident = int(re.search(r"VmRSS:\s*(\d+)", status)[1]) * 1024
+        assert 0.5 < scrape.total("process_resident_memory_bytes") / resident < 2
+        client.delete_topics(["t"])
+        assert 'topic="t"' not in Scrape(broker).text
+        client.create_topic("t")
+        assert Scrape(broker).values(TRAFFIC + "messagesin_total") == [0]
+
+
+def original(label):
+    """The bytes of a group id, from its label."""
+    escape = "\ufffd".encode() + b"([0-9A-F]{2})"
+    return re.sub(escape, lambda found: bytes.fromhex(found[1].decode()), label.encode())
+
+
+def test_any_group_id_keeps_a_series_of_its_own():
+    rng = random.Random(globals()["OPTIONS"].seed)
+    pieces = [*(bytes([byte]) for byte in b'a"\\\n\r\x00\xff\xc3\xed\xa0\x80},'), b"FF"]
+    pieces += [text.encode() for text in "é😀\ufffd"]
+    groups = {b"".join(rng.choices(pieces, k=rng.randint(1, 5))) for _ in range(700)}
+    groups |= {b"\xff", "\ufffdFF".encode(), "é😀".encode()}
+    with Broker({**SMALL, **listener()}) as broker, Client(broker.port) as client:
+        client.create_topic("t")
+        for group in groups:
+            commit(client, group, {("t", 0): 0})
+        found = Scrape(broker).select("kafka_consumergroup_lag")
+        labels = [labels["consumergroup"] for labels, _ in found]
+        assert sorted(map(original, labels)) == sorted(groups) and "é😀" in labels
+
+
+def test_a_group_beyond_the_size_limit_is_left_out_and_counted():
+    offsets = {("t", partition): 0 for partition in range(2500)}
+    with Broker({**SMALL, **listener()}) as broker, Client(broker.port) as client:
+        client.create_topic("t", len(offsets))
+        for start in range(0, 500, 20):  # each escaped byte takes five
+            commit(client, b"\x01" * 30000, dict(list(offsets.items())[start : start + 20]))
+        commit(client, "g", offsets)
+        scrape = Scrape(broker)
+        assert scrape.values("ottla_scrape_omitted_consumer_groups") == [1]
+        assert len(scrape.values("kafka_consumergroup_lag")) == len(offsets)
+
+
+def scrape_all(cluster):
+    return Scrape(*(cluster[node] for node in cluster.running()))
+
+
+def wait_totals(cluster, expected):
+    seen = {}
+
+    def reached():
+        scrape = scrape_all(cluster)
+        seen.update({name: sum(scrape.values(name)) for name in expected})
+        return seen == expected and scrape
+
+    try:
+        return wait_for("the totals", reached, every_s=0.1)
+    except AssertionError as error:
+        raise AssertionError(seen) from error
+
+
+def commit_at_coordinator(cluster, group, offsets):
+    def committed():
+        for node in cluster.running():
+            with cluster.connect(node) as client:
+                client.find_coordinator(group)
+                if not any(client.commit(group, offsets).values()):
+                    return True
+        return False
+
+    wait_for("a commit", committed)
+
+
+def test_a_cluster_reports_each_series_once():
+    with Cluster(3, SMALL, each={node: listener() for node in (1, 2, 3)}) as cluster:
+        cluster.create_on("spread", [1], [2], [3])  # two of them are not on the coordinator
+        cluster.create_topic("wide", 1200, 3)  # several requests to a leader
+        offsets = {("spread", partition): 1 for partition in range(3)}
+        offsets.update({("wide", partition): 0 for partition in range(1200)})
+        commit_at_coordinator(cluster, "g", offsets)
+        for partition in range(3):
+            cluster.produce("spread", partition, batch([b"x"] * (partition + 2)))
+        cluster.produce("wide", 1199, batch([b"x"] * 10))
+        scrape = wait_totals(
+            cluster,
+            {
+                "kafka_brokers": 3,
+                "kafka_broker_info": 3,
+                "kafka_topic_partitions": 1206,
+                "kafka_topic_partition_in_sync_replica": 3 + 3 * 1203,
+                "kafka_consumergroup_lag": 16,
+                "kafka_consumergroup_lag_sum": 16,
+                TRAFFIC + "messagesin_total": 19,
+                CONTROLLER + "activecontrollercount": 1,
+                CONTROLLER + "offlinepartitionscount": 0,
+                REPLICAS + "leadercount": 1206,
+                REPLICAS + "partitioncount": 3 + 3 * 1203,
+                REPLICAS + "underreplicatedpartitions": 0,
+            },
+        )
+        assert scrape.values("kafka_consumergroup_lag", topic="spread") == [1, 2, 3]
+        assert len(scrape.values("kafka_consumergroup_lag", topic="wide")) == 1200
+        assert scrape.total("kafka_topic_partition_current_offset", topic="spread") == 9
+        cluster.kill(3)
+        scrape = wait_totals(
+            cluster,
+            {
+                "kafka_consumergroup_lag": 13,
+                "kafka_consumergroup_lag_sum": 10,  # that of spread is unknown
+                "kafka_topic_partition_under_replicated_partition": 1204,
+                CONTROLLER + "offlinepartitionscount": 1,
+                REPLICAS + "underreplicatedpartitions": 1203,
+            },
+        )
+        assert scrape.values("kafka_topic_partition_leader", topic="spread", partition=2) == [-1]
+        assert scrape.total(REPLICAS + "isrshrinks_total") > 0
+
+
+def test_a_controller_only_node_reports_the_cluster():
+    each = {node: listener() for node in (1, 2)}
+    cluster = Cluster(2, SMALL, each=each, voters=1)
+    settings = cluster[1].overrides
+    settings["process.roles"] = "controller"
+    settings["listeners"] = settings["listeners"].split(",")[1]
+    try:
+        cluster[1].spawn()
+        cluster.start(2)
+        with cluster.connect(2) as client:
+            client.create_topic("t", 4)
+        expected = {"kafka_brokers": 1, "kafka_topic_partitions": 4, "ottla_ready": 2}
+        wait_totals(cluster, {**expected, CONTROLLER + "offlinepartitionscount": 0})
+        assert get(cluster[1], "/health/ready") == (200, "ready\n")
+        cluster.kill(2)
+        wait_totals(cluster, {CONTROLLER + "offlinepartitionscount": 4, "ottla_ready": 1})
+        cluster.stop(1)
+    finally:
+        cluster.close()
+
+
+def run_promtool(*words, text=None):
+    try:
+        tool = promtool()
+    except toolchains.Unavailable as why:
+        raise cases.Skip(str(why)) from why
+    done = subprocess.run([tool, *words], input=text, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_promtool_accepts_the_metrics_the_alerts_and_the_dashboard():
+    run_promtool("check", "metrics", text=used_broker_scrape().text)
+    run_promtool("check", "rules", MONITORING / "alerts.yml")
+    rules = [
+        {"record": f"panel{number}", "expr": query.replace("$__rate_interval", "1m")}
+        for number, query in enumerate(dashboard_queries()[0])
+    ]
+    with tempfile.NamedTemporaryFile("w") as file:
+        yaml.safe_dump({"groups": [{"name": "dashboard", "rules": rules}]}, file)
+        file.flush()
+        run_promtool("check", "rules", file.name)
+
+
+def test_the_dashboard_the_alerts_and_the_docs_name_real_metrics():
+    scrape = used_broker_scrape()
+    real = {name for name, _, _ in scrape.samples}
+    panels, variables = dashboard_queries()
+    (group,) = yaml.safe_load((MONITORING / "alerts.yml").read_text())["groups"]
+    queries = [*panels, *variables, *(rule["expr"] for rule in group["rules"])]
+    named = set(re.findall(METRIC_NAME, " ".join(queries)))
+    assert len(named) > 25 and named <= real, named - real
+
+    documented = set()
+    for line in Path(TOP, "docs", "monitoring.md").read_text().splitlines():
+        if re.match(r"\| `(kafka|ottla|process)_", line):
+            prefix, names = (re.findall("`([a-z_]+)`", cell) for cell in line.split("|")[1:3])
+            documented |= {prefix[0] + name for name in names}
+    families = set(re.findall(r"^# TYPE (\S+)", scrape.text, re.M))
+    assert documented == families, documented ^ families
+
+
+if __name__ == "__main__":
+    cases.main("cluster", globals())
