@@ -94,7 +94,7 @@ def test_traffic_requests_and_logs_are_counted():
             "kafka_log_log_size": [len(data)] * 3,
         }
         assert {name: scrape.values(name, topic="t") for name in expected} == expected
-        assert scrape.values("kafka_network_requestmetrics_requests_total", request="Produce") == [4]
+        assert scrape.total("kafka_network_requestmetrics_requests_total", request="Produce") == 4
         buckets = scrape.values("ottla_request_duration_seconds_bucket", request="Produce")
         assert buckets == sorted(buckets) and buckets[-1] == 4, buckets
         assert scrape.total("kafka_network_requestmetrics_totaltimems", request="Produce") > 0

@@ -82,6 +82,6 @@ def promtool():
                 private = ["-o", f"Dir::State::lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
                 toolchains.run(["apt-get", "-qq", "update", *private])
                 toolchains.run(download + private, cwd=folder)
-            unpack = "dpkg-deb --fsys-tarfile *.deb | tar x ./usr/bin/promtool && rm -rf *.deb lists"
-            toolchains.run(["sh", "-c", unpack], cwd=folder)
+            unpack = "dpkg-deb --fsys-tarfile *.deb | tar x ./usr/bin/promtool"
+            toolchains.run(["sh", "-c", unpack + " && rm -rf *.deb lists"], cwd=folder)
     return f"{folder}/usr/bin/promtool"

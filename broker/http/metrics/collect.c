@@ -212,7 +212,10 @@ static bool consumers_slice(struct shard_sample *sample)
 {
     const struct topic_sample *offsets =
         snapshot_topic(sample->job.snapshot, view_text(TOPIC_CONSUMER_OFFSETS));
-    int32_t count = offsets != NULL ? offsets->image->partition_count : 0;
+    if (offsets == NULL) {
+        return false;
+    }
+    int32_t count = offsets->image->partition_count;
     for (size_t items = 0; items < SLICE_ITEMS && sample->next_coordinator < count; items++) {
         int32_t number = sample->next_coordinator;
         struct coordinator *coordinator = offsets_group_coordinator(
