@@ -216,6 +216,9 @@ static struct config *load(struct config_sources *sources, struct container *con
         return NULL;
     }
     log_set_level(level_of(config_string(config, CONFIG_OTTLA_LOG_LEVEL)));
+    if (strcmp(config_string(config, CONFIG_OTTLA_LOG_FORMAT), "json") == 0) {
+        log_use_json();
+    }
     if (container != NULL && container_configure(container, &config) != STATUS_OK) {
         config_free(config);
         return NULL;

@@ -62,9 +62,6 @@ int broker_run(const struct config *config, const struct ready_listener *listene
 {
     sigset_t signals;
     assert(config != NULL);
-    if (strcmp(config_string(config, CONFIG_OTTLA_LOG_FORMAT), "json") == 0) {
-        log_use_json();
-    }
     event_set_log_callback(log_libevent);
     log_info("server", "Starting Ottla " OTTLA_VERSION ".");
     if (config_check_rejected(config) != STATUS_OK) {

@@ -231,6 +231,9 @@ void rules_derive(struct plan *plan, const struct config *config)
     derive_ids(plan, config);
     derive_listeners(plan, config);
     drop_open_authorizer(plan, config);
+    if (config_origin(config, CONFIG_OTTLA_HTTP_LISTENER) == CONFIG_ORIGIN_DEFAULT) {
+        plan_set(plan, CONFIG_OTTLA_HTTP_LISTENER, ":9404");
+    }
 }
 
 /* The setting that only makes sense with other brokers; null when there is none. Stacks number
