@@ -51,6 +51,7 @@ foreach part : ['protocol', 'raft', 'storage', 'broker']
 endforeach
 subdir('cli')
 executable('ottla', cli_sources, version_header, dependencies: [cli_dep, broker_dep], install: true)
+subdir('packaging')
 if get_option('tests')
   subdir('tests')
 endif
