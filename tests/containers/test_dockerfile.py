@@ -1,0 +1,32 @@
+#!/usr/bin/env python3
+"""The Dockerfile, built from source as a user builds it."""
+import engine  # puts tests/lib on the path
+from engine import Container, inspect
+
+import cases
+from kcat import kcat
+from ottla import TOP
+
+IMAGE = "localhost/ottla:source"
+
+
+def test_it_serves_the_host():
+    with Container("-p", "9092:9092", image=IMAGE).ready():
+        kcat("localhost:9092", "-P", "-t", "t", lines=["a"])
+        assert kcat("localhost:9092", "-C", "-t", "t", "-e", "-q") == ["a"]
+
+
+def test_it_sets_no_kafka_variable():
+    names = [one.split("=")[0] for one in inspect(IMAGE)["Config"]["Env"]]
+    assert "PATH" in names and not [one for one in names if one.startswith(("KAFKA_", "CLUSTER_"))]
+
+
+def test_it_adds_at_most_25_mb():
+    added = inspect(IMAGE)["Size"] - inspect(engine.BASE)["Size"]
+    print(f"{added / 1e6:.1f} MB over the base image")
+    assert added <= 25_000_000, added
+
+
+if __name__ == "__main__":
+    engine.start(lambda: engine.build(IMAGE, TOP))
+    cases.main(engine.LAYER, globals())
