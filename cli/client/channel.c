@@ -245,7 +245,8 @@ static bool wait_once(struct channel *const *channels, int count, struct pollfd 
     bool is_polled =
         client_socket_poll(fds, fd_count, *has_event ? 0 : deadline, interrupt_fd, &failure);
     for (int i = 0; i < fd_count && is_polled; i++) {
-        if (fds[i].revents != 0 && (i >= count || transfer(channels[i], fds[i].revents))) {
+        struct channel *channel = i < count ? channels[i] : NULL;
+        if (fds[i].revents != 0 && (channel == NULL || transfer(channel, fds[i].revents))) {
             *has_event = true;
         }
     }

@@ -71,7 +71,7 @@ static int print_status(struct command *command, const struct quorum_description
     if (!admin_describe_cluster(command->client, command->arena, false, &cluster)) {
         return command_client_error(command);
     }
-    assert(quorum->voters.count > 0);
+    assert(quorum->leader != NULL && quorum->voters.items != NULL);
     const struct quorum_replica *leader = quorum->leader;
     const struct quorum_replica *last = quorum->voters.items;
     EACH(voter, quorum->voters) {

@@ -304,6 +304,7 @@ static bool fetch_described(struct command *command, struct strings *names,
             !(topic->is_internal && options_has(options, "exclude-internal"))) {
             strings_add(arena, names, topic->name);
             *topics = (struct topic_infos){topic, 1};
+            break;
         }
     }
     return names->count > 0 || options_has(options, "if-exists") ||
