@@ -170,8 +170,10 @@ static bool alter_topics(struct command *command)
     struct last_failure first = {0};
     EACH(topic, topics) {
         struct replica_lists added = {0};
-        for (int32_t i = topic->partitions.count; i < assignment.count; i++) {
-            *ARRAY_PUSH(command->arena, added) = assignment.items[i];
+        EACH(replicas, assignment) {
+            if (replicas - assignment.items >= topic->partitions.count) {
+                *ARRAY_PUSH(command->arena, added) = *replicas;
+            }
         }
         if (!admin_create_partitions(command->client, command->arena, topic->name, total,
                                      assignment.count > 0 ? &added : NULL) &&
