@@ -11,3 +11,5 @@ executable('fuzz_config', 'fuzz_config.c', dependencies: config_dep, c_args: '-f
 executable('fuzz_container', 'fuzz_container.c', '../../cli/image/mounts.c',
   '../../cli/image/topic_list.c', dependencies: [config_dep, protocol_dep],
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
+executable('fuzz_cli', 'fuzz_cli.c', dependencies: cli_dep, c_args: '-fsanitize=fuzzer',
+  link_args: '-fsanitize=fuzzer')

@@ -71,10 +71,19 @@ def container_seeds():
     yield b'a:3:1, b:1:1:compact,c\nd::-1'
 
 
+def cli_seeds():
+    for text in ('2025-01-31T08:00:00.5+01:00', '-P1DT2H3M4.5S', 'a=1,b=[c,d=e]', '[::1]:9092',
+                 'g,"a""b",1,2\r\nt,0,5', '--topic=a\n-part\n3\n--state\n--\nx',
+                 '{"topics":[{"topic":"a"}]}',
+                 '{"version":1,"partitions":[{"topic":"a","partition":0,"offset":1,'
+                 '"replicas":[1,2],"log_dirs":["any","/a"]}]}'):
+        yield text.encode()
+
+
 def main():
     makers = {'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
-              'container': container_seeds}
+              'container': container_seeds, 'cli': cli_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)
     for seed in makers[sys.argv[1]]():
         if len(seed) <= SEED_LIMIT_BYTES:

@@ -104,8 +104,8 @@ def test_what_the_broker_lacks():
 
 def test_loggers():
     needs_kafka()
-    configs("--alter", "--broker-logger", 1, "--add-config", "kafka.Kafka$=WARN")
-    assert "kafka.Kafka$=WARN" in configs("--describe", "--broker-logger", 1).out
+    configs("--alter", "--broker-logger", 1, "--add-config", "kafka.server.BrokerServer=WARN")
+    assert "kafka.server.BrokerServer=WARN" in configs("--describe", "--broker-logger", 1).out
     configs("--alter", "--broker-logger", 1, "--add-config", "no.such.logger=WARN", code=1)
 
 

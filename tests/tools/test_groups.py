@@ -18,8 +18,10 @@ from harness import (
     succeeds,
 )
 
+import cases
 import wire
 from client import batch, wait_for
+from ottla import REFERENCE
 
 TOOL = "kafka-consumer-groups"
 TOPIC = "orders-with-a-name-that-is-quoted"
@@ -189,6 +191,32 @@ def test_delete_groups_and_offsets():
     commit_twins("gone", p0=5)
     assert "was successful" in groups("--delete", *group).out
     assert "gone" not in groups("--list").out
+
+
+def test_consumer_protocol():
+    if not REFERENCE:
+        raise cases.Skip("Ottla has no KIP-848 groups")
+    commit("modern", p0=4)
+    with wire.Conn(broker().bootstrap) as client:
+        member = {"groupId": "modern", "memberId": "member-1"}
+        start = {
+            "rebalanceTimeoutMs": 60000,
+            "subscribedTopicNames": [TOPIC],
+            "topicPartitions": [],
+        }
+        epoch = client.call("ConsumerGroupHeartbeat", 1, **member, **start)["memberEpoch"]
+
+        def is_assigned():
+            nonlocal epoch
+            epoch = client.call("ConsumerGroupHeartbeat", 1, **member, memberEpoch=epoch)[
+                "memberEpoch"
+            ]
+            return "member-1" in succeeds(TOOL, *server(), "--describe", "--group", "modern")
+
+        wait_for("an assignment", is_assigned)
+    for view in ("--offsets", "--members", "--state"):
+        groups("--describe", "--group", "modern", view, "--verbose", normal=())
+    assert "modern" in groups("--list", "--type", "consumer").out
 
 
 def test_usage_and_patterns():

@@ -1,0 +1,23 @@
+#!/usr/bin/env python3
+"""The comparisons of the admin tools again, with Apache Kafka as the broker."""
+
+import os
+import subprocess
+import sys
+
+from harness import HERE, main
+
+
+def against_kafka(script):
+    env = {key: value for key, value in os.environ.items() if key != "OTTLA_RESULTS_TSV"}
+    command = [sys.executable, os.path.join(HERE, f"test_{script}.py")]
+    subprocess.run(command, env={**env, "OTTLA_TEST_REFERENCE": "kafka"}, check=True)
+
+
+def test_admin_tools():
+    for script in ("topics", "configs", "groups", "records", "cluster"):
+        against_kafka(script)
+
+
+if __name__ == "__main__":
+    main(globals())
