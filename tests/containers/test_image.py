@@ -182,7 +182,8 @@ def test_tools_as_commands():
         tool("cub", "zk-ready", HOST + "/chroot", "10")
         tool("dub", "wait", "localhost", "9092", "10")
         tool("create-topic", "-p", "2", "made")
-        assert tool("list-topics").stdout == "made\n"
+        listing = tool("list-topics").stdout
+        assert listing == "made\n", listing
         assert tool("kafka-topics.sh", "--zookeeper", "zk:2181", "--list").stdout.endswith("made\n")
         for words in (["kafka-ready", "-b", HOST, "2", "1"], ["zk-ready", "localhost:2181", "1"],
                       ["ensure", "NOT_SET"], ["path", "/nowhere", "writable"]):

@@ -24,7 +24,7 @@ PREFIX = WORK + "/prefix"
 IMAGE = "localhost/ottla:package"
 DOCKERFILE = f"""FROM {engine.BASE}
 RUN rm /etc/dpkg/dpkg.cfg.d/slim && apt-get update -qq && \\
-    apt-get install -y -qq --no-install-recommends systemd man-db
+    apt-get install -y -qq --no-install-recommends systemd
 COPY *.deb /ottla.deb
 RUN apt-get install -y -qq --no-install-recommends /ottla.deb
 """
@@ -97,8 +97,8 @@ def test_both_install_the_same_files():
 
 
 def test_the_unit_is_enabled_valid_and_hardened():
-    assert in_package_image("systemctl is-enabled ottla; systemd-analyze verify ottla.service") \
-        == "enabled\n"
+    script = "systemctl is-enabled ottla; systemd-analyze verify --man=no ottla.service"
+    assert in_package_image(script) == "enabled\n"
     in_package_image("systemd-analyze security --offline=true --threshold=20 ottla.service")
 
 

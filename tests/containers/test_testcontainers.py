@@ -13,7 +13,10 @@ MODULES = os.path.join(engine.HERE, "modules")
 # In KRaft mode, two of the modules read the tag as a Confluent Platform version.
 IMAGE = "localhost/ottla:7.6.0"
 # The reaper and the start-up checks need images from a registry.
-SETTINGS = {"TESTCONTAINERS_RYUK_DISABLED": "true", "TESTCONTAINERS_CHECKS_DISABLE": "true"}
+# The engine is local even if this machine is itself a container.
+SETTINGS = {"TESTCONTAINERS_RYUK_DISABLED": "true", "TESTCONTAINERS_CHECKS_DISABLE": "true",
+            "TESTCONTAINERS_CONNECTION_MODE": "docker_host",
+            "TESTCONTAINERS_HOST_OVERRIDE": "localhost"}
 
 
 def java():

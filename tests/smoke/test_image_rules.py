@@ -188,8 +188,9 @@ def test_log_levels():
 
 
 def test_commands():
-    found = settings(HOSTNAME_COMMAND="echo h | tr h H", PORT_COMMAND="echo 7", RACK_COMMAND="echo r",
-                     BROKER_ID_COMMAND="echo 4", KAFKA_LISTENER_SECURITY_PROTOCOL_MAP="B:PLAINTEXT",
+    found = settings(HOSTNAME_COMMAND="echo h | tr h H", PORT_COMMAND="echo 7",
+                     RACK_COMMAND="echo r", BROKER_ID_COMMAND="echo 4",
+                     KAFKA_LISTENER_SECURITY_PROTOCOL_MAP="B:PLAINTEXT",
                      KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://_{HOSTNAME_COMMAND}:1,"
                                                 "B://_{HOSTNAME_COMMAND}:_{PORT_COMMAND}")
     assert found["advertised.listeners"] == "PLAINTEXT://H:1,B://H:7"
