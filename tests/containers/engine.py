@@ -159,7 +159,8 @@ def configure():
     write("/run/docker/config.json", "{}")
     write("/run/storage.conf", STORAGE_CONF)
     os.environ.update(CONTAINERS_CONF="/run/containers.conf", DOCKER_HOST="unix://" + SOCKET,
-                      CONTAINERS_STORAGE_CONF="/run/storage.conf", DOCKER_CONFIG="/run/docker")
+                      CONTAINERS_STORAGE_CONF="/run/storage.conf", DOCKER_CONFIG="/run/docker",
+                      DISABLE_HC_SYSTEMD="true")
 
 
 def start(prepare=lambda: None):
