@@ -46,6 +46,13 @@ static const char node_commands[] =
     "      and replica of a new cluster, with its local data. Committed records can be lost.\n"
     "      Without --accept-loss it is a dry run. See docs/operations.md.\n"
     "\n"
+    "  ottla topic                     lists, describes, creates, alters and deletes topics\n"
+    "  ottla group                     shows consumer groups with their lag; moves their offsets\n"
+    "  ottla cluster                   shows brokers, the metadata quorum and reassignments\n"
+    "  ottla produce TOPIC [VALUE]...  produces the values, or the lines of stdin\n"
+    "  ottla consume TOPIC...          prints records\n"
+    "      These five connect to -b HOST:PORT (localhost:9092), and have --json and --help.\n"
+    "\n"
     "  ottla random-uuid               prints a new cluster id or directory id\n"
     "  ottla --help, -h                prints this text\n"
     "  ottla --version, -V             prints the version\n"
@@ -62,5 +69,5 @@ void help_print(void)
         printf("  %-32s%s\n", tool->name, tool->summary);
     }
     puts("\nConfiguration keys and defaults: docs/configuration.md.\n"
-         "Try it:  ottla server &  ottla kafka-topics --bootstrap-server localhost:9092 --list");
+         "Try it:  ottla server &  ottla produce greetings hello; ottla consume greetings -e");
 }

@@ -9,6 +9,7 @@
 #include "cli/help.h"
 #include "cli/image/container.h"
 #include "cli/node_command.h"
+#include "cli/people/people.h"
 #include "cli/tools/tools.h"
 
 static int list_tools(int count, char **words)
@@ -29,7 +30,12 @@ static const struct {
     int (*main)(int count, char **words);
 } commands[] = {
     {"--list-tools", list_tools},
+    {"cluster", people_cluster_main},
+    {"consume", people_consume_main},
     {"container-health", container_health_main},
+    {"group", people_group_main},
+    {"produce", people_produce_main},
+    {"topic", people_topic_main},
 };
 
 /* Threads give memory back in larger steps, and there are no more pools than threads that allocate

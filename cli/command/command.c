@@ -11,6 +11,11 @@
 
 #define BOOTSTRAP_VARIABLE "OTTLA_BOOTSTRAP_SERVER"
 
+static int usage_code(const struct command *command)
+{
+    return command->spec->usage_code != 0 ? command->spec->usage_code : 1;
+}
+
 int command_usage_error(const struct command *command, const char *format, ...)
 {
     va_list list;
@@ -18,7 +23,7 @@ int command_usage_error(const struct command *command, const char *format, ...)
     vfprintf(stderr, format, list);
     va_end(list);
     fprintf(stderr, "\nSee %s --help.\n", command->spec->name);
-    return 1;
+    return usage_code(command);
 }
 
 int command_error(const char *format, ...)
@@ -168,7 +173,7 @@ static int dispatch(struct command *command, struct options *options)
     if (spec->subcommands != NULL) {
         subcommand = take_subcommand(command, &options->words);
         if (subcommand == NULL) {
-            return 1;
+            return usage_code(command);
         }
     }
     const char *error = options_check_scopes(options, subcommand != NULL ? subcommand->name : NULL);

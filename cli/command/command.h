@@ -40,6 +40,7 @@ struct command_spec {
     const struct subcommand *subcommands; /* chosen by the first word */
     const char *words;  /* "<file>": the other words, for the help text; null: there are none */
     bool help_succeeds; /* --help goes to stdout with exit code 0, not to stderr with 1 */
+    int usage_code;     /* the exit code of a usage error; 0 stands for 1 */
 };
 
 struct command {
@@ -50,11 +51,11 @@ struct command {
     struct client *client;         /* set by command_connect */
 };
 
-/* Runs a command; words[0] is its name. Returns the exit code, which is 1 for a usage error and
- * when stdout cannot be written. */
+/* Runs a command; words[0] is its name. Returns the exit code, which is 1 when stdout cannot be
+ * written. */
 int command_main(const struct command_spec *spec, int count, char **words);
 
-/* Prints the message and a pointer to --help on stderr. Returns 1. */
+/* Prints the message and a pointer to --help on stderr. Returns the usage_code. */
 int command_usage_error(const struct command *command, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

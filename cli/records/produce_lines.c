@@ -50,7 +50,8 @@ static bool send_line(struct session *session, struct view line, int64_t number)
     struct producer_record record = run->base;
     struct arena arena;
     array_arena_init(&arena);
-    const char *error = line_parser_parse(&run->parser, &arena, line, &record);
+    const char *error = run->parse != NULL ? run->parse(&arena, line, &record)
+                                           : line_parser_parse(&run->parser, &arena, line, &record);
     bool goes_on = error == NULL;
     if (error != NULL) {
         command_error("%s on line number %" PRId64 ": '%.*s'", error, number, VIEW_PRINT(line));

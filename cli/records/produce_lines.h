@@ -8,6 +8,8 @@ struct produce_lines {
     const char *topic;
     struct producer_settings settings;
     struct line_parser parser;
+    /* Replaces the parser if it is not null. */
+    const char *(*parse)(struct arena *arena, struct view line, struct producer_record *record);
     struct producer_record base; /* the fields that a line does not set */
     struct strings values;       /* if there are any, they replace stdin */
     bool is_synchronous;         /* each record is acknowledged before the next is sent */

@@ -4,9 +4,9 @@
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 
-#include "base/buffer.h"
+#include "base/utf8.h"
+#include "cli/util/base64.h"
 #include "protocol/codec_fields.h"
 
 json_t *json_of_text(struct view text)
@@ -14,36 +14,26 @@ json_t *json_of_text(struct view text)
     if (text.data == NULL) {
         return json_null();
     }
-    json_t *string = json_stringn((const char *)text.data, text.length);
-    if (string == NULL) {
-        char *ascii = view_copy_text(text);
-        for (size_t i = 0; i < text.length; i++) {
-            ascii[i] = (char)(text.data[i] < 0x80 ? text.data[i] : '?');
-        }
-        string = json_stringn(ascii, text.length);
-        free(ascii);
+    struct buffer valid = {0};
+    for (size_t at = 0; at < text.length;) {
+        size_t length = utf8_character_length(text.data + at, text.length - at);
+        struct view part =
+            length > 0 ? view_slice(text, at, length) : VIEW_LITERAL(UTF8_REPLACEMENT);
+        buffer_append(&valid, part.data, part.length);
+        at += length > 0 ? length : 1;
     }
+    json_t *string = json_stringn_nocheck((const char *)buffer_view(&valid).data, valid.length);
+    buffer_free(&valid);
     return string;
 }
 
 json_t *json_of_bytes(struct view bytes)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     if (bytes.data == NULL) {
         return json_null();
     }
     struct buffer text = {0};
-    for (size_t at = 0; at < bytes.length; at += 3) {
-        size_t count = bytes.length - at < 3 ? bytes.length - at : 3;
-        uint32_t group = 0;
-        for (size_t i = 0; i < count; i++) {
-            group |= (uint32_t)bytes.data[at + i] << (16 - 8 * i);
-        }
-        uint8_t *out = buffer_extend(&text, 4);
-        for (size_t i = 0; i < 4; i++) {
-            out[i] = (uint8_t)(i <= count ? digits[(group >> (18 - 6 * i)) & 63] : '=');
-        }
-    }
+    base64_encode(bytes, &text);
     json_t *string = json_of_text(buffer_view(&text));
     buffer_free(&text);
     return string;
@@ -53,6 +43,7 @@ static json_t *of_struct(const struct message_struct *shape, int16_t version, co
 
 static json_t *of_value(const struct message_field *field, int16_t version, const void *from)
 {
+    _Static_assert(offsetof(struct message_records, bytes) == 0, "the view comes first");
     char id[UUID_TEXT_LENGTH + 1];
     switch ((enum field_kind)field->kind) {
     case FIELD_BOOL:
@@ -78,7 +69,6 @@ static json_t *of_value(const struct message_field *field, int16_t version, cons
         return json_of_text(*(const struct view *)from);
     case FIELD_BYTES:
     case FIELD_RECORDS:
-        _Static_assert(offsetof(struct message_records, bytes) == 0, "the view comes first");
         return json_of_bytes(*(const struct view *)from);
     default:
         assert(field->kind == FIELD_STRUCT);

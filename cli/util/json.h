@@ -6,7 +6,7 @@
 
 #include "protocol/descriptor.h"
 
-/* A string, or null for the null view. If the text is not UTF-8, its non-ASCII bytes become '?'. */
+/* A string, or null for the null view. Bytes that are not UTF-8 become U+FFFD. */
 json_t *json_of_text(struct view text);
 
 /* A base64 string, or null for the null view. */

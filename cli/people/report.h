@@ -1,0 +1,27 @@
+/* The output of a command: one JSON value, printed as it is with --json and as text without. */
+#ifndef OTTLA_CLI_PEOPLE_REPORT_H
+#define OTTLA_CLI_PEOPLE_REPORT_H
+
+#include "cli/command/command.h"
+#include "cli/util/json.h"
+
+/* As text, an array of objects is a table, and an object is a list of fields followed by its
+ * tables. Numbers whose key ends in _bytes get a unit. `if_empty` replaces an empty table. Drops
+ * the reference, and returns 0. */
+int report_print(const struct command *command, json_t *report, const char *if_empty);
+
+/* Prints the sentence, or with --json the value. Drops the reference, and returns 0. */
+int report_done(const struct command *command, json_t *report, const char *sentence);
+
+/* The text with control characters and invalid UTF-8 as \xNN, so that it is safe on a terminal. */
+const char *report_printable(struct arena *arena, struct view text);
+
+/* "1.5 MiB" */
+const char *report_bytes(struct arena *arena, int64_t bytes);
+
+/* New values: a string or null; a number, or null if it is negative; an array of numbers. */
+json_t *report_text(const char *text);
+json_t *report_number(int64_t number);
+json_t *report_ints(struct ints numbers);
+
+#endif
