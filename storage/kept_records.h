@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/status.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 struct kept_records {
     uint64_t group;

@@ -4,7 +4,7 @@
  *   .lock                          held while a broker uses the directory
  *   .incomplete                    see log_dir_is_incomplete
  *   meta.properties                version, cluster.id, node.id, directory.id
- *   journal/                       see storage/journal.h
+ *   journal/                       see storage/journal/journal.h
  *   groups/GROUP/checkpoint        see storage/checkpoint.h
  *   TOPIC-PARTITION/               see storage/partition_log.h
  *   TOPIC-PARTITION.ID-delete/     a deleted partition, on its way out; removed at the next start

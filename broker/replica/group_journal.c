@@ -12,7 +12,7 @@
 #include "broker/replica/group_members.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 struct group_write {
     struct journal_op op;

@@ -5,7 +5,7 @@
 
 #include "broker/replica/group.h"
 #include "raft/raft.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 /* Submits entries first..last of the group's window; RAFT_EVENT_PERSISTED follows. */
 void group_journal_append(struct group *group, uint64_t first, uint64_t last, uint64_t term);

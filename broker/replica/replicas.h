@@ -20,7 +20,7 @@
 #include "broker/replica/linger.h"
 #include "broker/net/shard.h"
 #include "raft/raft.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/log_writer.h"
 #include "storage/partition_log.h"
 

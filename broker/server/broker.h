@@ -27,7 +27,7 @@
 #include "broker/peer/resolver.h"
 #include "broker/replica/replicas.h"
 #include "broker/server/memory_budget.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/log_dir.h"
 #include "storage/log_writer.h"
 

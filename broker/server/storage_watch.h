@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/log_writer.h"
 
 struct broker;

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Large batches: followers write them to journal and log from the frames they came in
-(storage/journal_frame.h, storage/log_direct.h). All replicas have the same files, after every node
+(storage/journal/journal_frame.h, storage/log_direct.h). All replicas have the same files, after every node
 was killed too.
 """
 import os

@@ -1,7 +1,7 @@
 """Reads a broker's journal files as they are on the disk, for tests that damage them on purpose.
 
 frames(folder) gives the frames in the order of their sequences, each with its pieces. Only what the
-tests need is looked at; checks are not verified. The layout is storage/journal_format.h's.
+tests need is looked at; checks are not verified. The layout is storage/journal/journal_format.h's.
 """
 import os
 import struct

@@ -72,11 +72,11 @@ def layer_order(tree: Tree) -> Iterator[Violation]:
 
 
 def folder_sizes(tree: Tree) -> Iterator[Violation]:
-    """A folder of broker/ or cli/ stays small enough to read as a list."""
+    """A folder of broker/, storage/ or cli/ stays small enough to read as a list."""
     sizes = collections.Counter(
         posixpath.dirname(source.path)
         for source in tree.values()
-        if source.folder in ("broker", "cli")
+        if source.folder in ("broker", "storage", "cli")
     )
     for folder, size in sorted(sizes.items()):
         if size > MOST_FILES_IN_FOLDER:

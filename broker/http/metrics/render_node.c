@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "io/file.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 enum { ADDRESS_BYTES = 300 };
 

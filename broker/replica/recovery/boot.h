@@ -13,7 +13,7 @@
 
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 /* The tag of a vote in the journal: an enum boot_loss, and above it the turn (group_kept.h). */
 enum { BOOT_TURN_SHIFT = 2 };

@@ -24,7 +24,7 @@
 
 #include "broker/replica/group.h"
 #include "raft/raft.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 /* At the opening, when it is known whether there is a checkpoint (STATUS_NOT_FOUND, STATUS_CORRUPT:
  * none that can be used), and who would be the members without one. Whether the group's part is

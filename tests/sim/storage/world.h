@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "storage/checkpoint.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/log_dir.h"
 #include "storage/log_writer.h"
 #include "storage/partition_log.h"

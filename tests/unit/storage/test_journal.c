@@ -1,11 +1,11 @@
 /* The journal at work on a simulated disk: recycling, pressure, failures. */
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "io/file.h"
-#include "storage/journal_format.h"
+#include "storage/journal/journal_format.h"
 #include "tests/sim/sim_clock.h"
 #include "tests/sim/sim_file.h"
 #include "tests/unit/runner.h"

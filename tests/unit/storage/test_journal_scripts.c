@@ -14,14 +14,14 @@
  * The replay shows the same words; D? is damage of unknown groups, DG.I of one entry, DM a missing
  * file.
  */
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "io/file.h"
-#include "storage/journal_format.h"
+#include "storage/journal/journal_format.h"
 #include "tests/sim/sim_clock.h"
 #include "tests/sim/sim_file.h"
 #include "tests/unit/runner.h"

@@ -1,6 +1,6 @@
 /* Property test: with any file size and journal size, also changed between starts, the journal
  * opens, keeps its records and stores payloads of journal_max_payload_bytes. */
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 
 #include "base/memory.h"
 #include "io/clock.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/partition_log.h"
 #include "tests/unit/runner.h"
 #include "tests/unit/storage/support.h"

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "base/block.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"

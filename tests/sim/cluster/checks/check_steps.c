@@ -19,7 +19,7 @@
 #include "messages/errors.h"
 #include "protocol/records.h"
 #include "storage/checkpoint.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/kept_records.h"
 #include "storage/log_dir.h"
 #include "storage/producer_state.h"

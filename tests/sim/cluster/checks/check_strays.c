@@ -6,7 +6,7 @@
 
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/metadata_state.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/growing.h"

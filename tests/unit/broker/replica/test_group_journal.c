@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "tests/unit/broker/replica/bench.h"
 
 enum { BYTES = 1000 };

@@ -5,8 +5,8 @@
  *
  * Used by one thread at a time; the caller is the journal.
  */
-#ifndef OTTLA_STORAGE_JOURNAL_RING_H
-#define OTTLA_STORAGE_JOURNAL_RING_H
+#ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_RING_H
+#define OTTLA_STORAGE_JOURNAL_JOURNAL_RING_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@
 
 #include "base/status.h"
 #include "io/file.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 enum { JOURNAL_RING_FILES_MAX = 65536, JOURNAL_NAME_MAX = 32 };
 

@@ -1,14 +1,14 @@
 /* The frame that is being filled. Pieces are packed into one aligned buffer until it is written; a
  * large payload in a block that has its pages for itself is not copied but written from there. */
-#ifndef OTTLA_STORAGE_JOURNAL_FRAME_H
-#define OTTLA_STORAGE_JOURNAL_FRAME_H
+#ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_FRAME_H
+#define OTTLA_STORAGE_JOURNAL_JOURNAL_FRAME_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/uio.h>
 
-#include "storage/journal_format.h"
+#include "storage/journal/journal_format.h"
 
 enum { JOURNAL_FRAME_PARTS = 64 };
 

@@ -5,7 +5,7 @@
  * and looks at the list again. A failure ends all operations with its status, now and later. When
  * the ring is full the writer waits for journal_mark.
  */
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -16,9 +16,9 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
-#include "storage/journal_flush.h"
-#include "storage/journal_scan.h"
-#include "storage/journal_state.h"
+#include "storage/journal/journal_flush.h"
+#include "storage/journal/journal_scan.h"
+#include "storage/journal/journal_state.h"
 
 enum { DEFAULT_FLUSH_INTERVAL_MS = 1000, DEFAULT_SEAL_AFTER_MS = 100, STALL_LOOK_MS = 1000 };
 

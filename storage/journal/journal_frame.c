@@ -1,6 +1,6 @@
 /* Packs records into the frame's buffer. Owns the buffer; cannot fail: the caller asks for room
  * first. */
-#include "storage/journal_frame.h"
+#include "storage/journal/journal_frame.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
  * journal's thread, or whoever calls journal_run_once. The locks are never held together, nor
  * during input and output or callbacks.
  */
-#ifndef OTTLA_STORAGE_JOURNAL_STATE_H
-#define OTTLA_STORAGE_JOURNAL_STATE_H
+#ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_STATE_H
+#define OTTLA_STORAGE_JOURNAL_JOURNAL_STATE_H
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -14,10 +14,10 @@
 #include <stdint.h>
 
 #include "base/list.h"
-#include "storage/journal.h"
-#include "storage/journal_frame.h"
-#include "storage/journal_groups.h"
-#include "storage/journal_ring.h"
+#include "storage/journal/journal.h"
+#include "storage/journal/journal_frame.h"
+#include "storage/journal/journal_groups.h"
+#include "storage/journal/journal_ring.h"
 
 struct journal {
     pthread_mutex_t lock;

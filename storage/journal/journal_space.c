@@ -6,7 +6,7 @@
  * not needed), and those must find room when nothing else does. Growth that fails is tried again
  * when it is needed; only when freeing can never help does the journal give up.
  */
-#include "storage/journal_state.h"
+#include "storage/journal/journal_state.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* Flush rules (flush.messages, flush.ms): decide when a journal with the interval policy must sync
  * earlier than its interval. Internal to the journal; the rules are set with
  * journal_set_flush_rule. */
-#ifndef OTTLA_STORAGE_JOURNAL_FLUSH_H
-#define OTTLA_STORAGE_JOURNAL_FLUSH_H
+#ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_FLUSH_H
+#define OTTLA_STORAGE_JOURNAL_JOURNAL_FLUSH_H
 
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 /* Counts a record whose last byte is in the frame being filled, and lowers journal->sync_due_ms if
  * the rule of its group requires that. On the journal's thread. */

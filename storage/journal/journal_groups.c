@@ -2,7 +2,7 @@
  * with the last index in it; a mark takes spans off the front. Counts of spans by generation tell
  * in constant time which files are free; votes are kept in a list by age, since a vote always moves
  * to the newest generation. Memory only; cannot fail. */
-#include "storage/journal_groups.h"
+#include "storage/journal/journal_groups.h"
 
 #include <assert.h>
 #include <stdlib.h>

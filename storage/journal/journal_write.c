@@ -1,12 +1,12 @@
 /* Filling and writing frames, and what follows from a written one: operations are done, counters
  * move, older files may become free. A failed write or sync stops the journal for good. */
-#include "storage/journal_state.h"
+#include "storage/journal/journal_state.h"
 
 #include <assert.h>
 
 #include "base/log.h"
 #include "io/clock.h"
-#include "storage/journal_flush.h"
+#include "storage/journal/journal_flush.h"
 
 /* Notes and packs a record that the journal itself writes. */
 static void pack_own(struct journal *journal, const struct journal_record *record)

@@ -1,6 +1,6 @@
 /* Flush rules in a hash table by partition group, guarded by groups_lock. Messages are counted for
  * the whole partition group, so each of its partitions is synced at least as often as in Kafka. */
-#include "storage/journal_flush.h"
+#include "storage/journal/journal_flush.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include <uthash.h>
 
 #include "base/memory.h"
-#include "storage/journal_state.h"
+#include "storage/journal/journal_state.h"
 
 struct journal_flush_entry {
     uint64_t group;

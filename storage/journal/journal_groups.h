@@ -2,14 +2,14 @@
  * generations of the ring it has entries that are still needed. Not locked: the journal guards it.
  * Bounded by the number of groups that ever wrote, and per group by the files of the ring.
  */
-#ifndef OTTLA_STORAGE_JOURNAL_GROUPS_H
-#define OTTLA_STORAGE_JOURNAL_GROUPS_H
+#ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_GROUPS_H
+#define OTTLA_STORAGE_JOURNAL_JOURNAL_GROUPS_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 struct journal_groups;
 

@@ -2,7 +2,7 @@
  * frame of the newest one, which says what is live and what was on the disk. The second goes
  * through the live generations in order and hands out the records. A read that fails ends the open;
  * damage does not. */
-#include "storage/journal_scan.h"
+#include "storage/journal/journal_scan.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -12,8 +12,8 @@
 #include "base/buffer.h"
 #include "base/log.h"
 #include "base/planted.h"
-#include "storage/journal_format.h"
-#include "storage/journal_reader.h"
+#include "storage/journal/journal_format.h"
+#include "storage/journal/journal_reader.h"
 
 /* A record whose pieces are being put together. */
 struct assembly {

@@ -1,6 +1,6 @@
 /* Reads frames out of one file of the journal, through a window in memory. Used at open only. */
-#ifndef OTTLA_STORAGE_JOURNAL_READER_H
-#define OTTLA_STORAGE_JOURNAL_READER_H
+#ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_READER_H
+#define OTTLA_STORAGE_JOURNAL_JOURNAL_READER_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -8,7 +8,7 @@
 #include "base/status.h"
 #include "base/view.h"
 #include "io/file.h"
-#include "storage/journal_format.h"
+#include "storage/journal/journal_format.h"
 
 struct journal_reader {
     struct file *file;

@@ -1,6 +1,6 @@
 /* Frames and pieces to bytes and back. Pure: owns nothing; what does not fit is told by the result
  * and never trusted. */
-#include "storage/journal_format.h"
+#include "storage/journal/journal_format.h"
 
 #include <assert.h>
 #include <string.h>

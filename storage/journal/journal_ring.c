@@ -2,7 +2,7 @@
  * for durable writes through the page cache. A file's last page says whether it was filled once;
  * only then it never needs filling again. Every failed write is handed up as it is; the journal
  * then stops. A failed growth is remembered and tried again when the journal asks. */
-#include "storage/journal_ring.h"
+#include "storage/journal/journal_ring.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -14,7 +14,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "io/file_whole.h"
-#include "storage/journal_format.h"
+#include "storage/journal/journal_format.h"
 
 enum {
     FILL_STEP_BYTES = 64 * 1024, /* a frame that comes meanwhile waits for one step */

@@ -12,8 +12,8 @@
  * Integers are little endian. The check of a frame covers its header, that of a piece its header,
  * and that of a payload the payload: what is whole in a damaged frame can be told and used.
  */
-#ifndef OTTLA_STORAGE_JOURNAL_FORMAT_H
-#define OTTLA_STORAGE_JOURNAL_FORMAT_H
+#ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_FORMAT_H
+#define OTTLA_STORAGE_JOURNAL_JOURNAL_FORMAT_H
 
 #include <endian.h>
 #include <stdbool.h>
@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 #include "base/view.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 
 enum {
     JOURNAL_PAGE = 4096,               /* alignment of frames */

@@ -6,15 +6,15 @@
  * A hole or bad frame above that sequence is the torn tail: it and everything behind it is cut. One
  * at or below it is damage, reported and not cut.
  */
-#ifndef OTTLA_STORAGE_JOURNAL_SCAN_H
-#define OTTLA_STORAGE_JOURNAL_SCAN_H
+#ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_SCAN_H
+#define OTTLA_STORAGE_JOURNAL_JOURNAL_SCAN_H
 
 #include <stdint.h>
 
 #include "base/status.h"
-#include "storage/journal.h"
-#include "storage/journal_groups.h"
-#include "storage/journal_ring.h"
+#include "storage/journal/journal.h"
+#include "storage/journal/journal_groups.h"
+#include "storage/journal/journal_ring.h"
 
 /* Scans an opened ring. Sets its current file, generation, position and oldest generations;
  * `*sequence` becomes that of the last good frame, 0 when there is none. STATUS_UNSUPPORTED:

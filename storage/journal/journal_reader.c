@@ -1,6 +1,6 @@
 /* A window that can hold the longest frame slides over the file. What does not look like a frame is
  * skipped page by page, so that a damaged frame of unknown length does not hide what follows. */
-#include "storage/journal_reader.h"
+#include "storage/journal/journal_reader.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/file_whole.h"
-#include "storage/journal_ring.h"
+#include "storage/journal/journal_ring.h"
 
 /* A window grows up to what a processor's cache holds, and beyond that only for a frame that is
  * larger. */

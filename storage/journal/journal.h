@@ -17,8 +17,8 @@
  * acknowledged) is cut with a line in the log. Anything that is missing or fails its check although
  * a later frame vouches for it is reported and never cut.
  */
-#ifndef OTTLA_STORAGE_JOURNAL_H
-#define OTTLA_STORAGE_JOURNAL_H
+#ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_H
+#define OTTLA_STORAGE_JOURNAL_JOURNAL_H
 
 #include <stdbool.h>
 #include <stddef.h>
