@@ -54,6 +54,7 @@ static const char node_commands[] =
     "      These five connect to -b HOST:PORT (localhost:9092), and have --json and --help.\n"
     "\n"
     "  ottla random-uuid               prints a new cluster id or directory id\n"
+    "  ottla container-health          exits with 0 if the container's broker serves clients\n"
     "  ottla --help, -h                prints this text\n"
     "  ottla --version, -V             prints the version\n"
     "  ottla --list-tools              prints the names of Kafka's tools\n"

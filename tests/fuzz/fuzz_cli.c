@@ -1,10 +1,12 @@
-/* The text parsers of the command-line tools: options, times, lists, CSV and JSON plans. */
+/* The text parsers of the command-line tools: options, times, lists, CSV, JSON and records. */
 #include "tests/unit/cli/parser_properties.h"
+#include "tests/unit/cli/record_properties.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     check_parsers((struct view){data, size});
+    check_record_parsers((struct view){data, size});
     return 0;
 }
