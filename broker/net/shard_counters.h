@@ -1,4 +1,4 @@
-/* What a shard counts for metrics and health checks. Only the shard's thread writes them. */
+/* A shard's counters for metrics and health checks. Only the shard's thread writes them. */
 #ifndef OTTLA_BROKER_NET_SHARD_COUNTERS_H
 #define OTTLA_BROKER_NET_SHARD_COUNTERS_H
 

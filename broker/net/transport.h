@@ -63,7 +63,7 @@ void transport_await_writable(struct transport *transport);
 /* As readv: the number of bytes, 0 at the end of the stream, or -1. */
 ssize_t transport_read(struct transport *transport, const struct iovec *parts, int count);
 
-/* What a read would find, without consuming it. */
+/* The state of the input, without consuming it. */
 enum transport_input transport_peek(const struct transport *transport);
 
 /* Writes and drains the front of `out`, file ranges with sendfile. Returns the number of bytes.

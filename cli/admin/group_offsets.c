@@ -213,7 +213,7 @@ bool admin_execute_reset(struct client *client, struct arena *arena, const char 
     request.group_id = view_text(group);
     EACH(step, plan) {
         struct offset_commit_request_offset_commit_request_topic *topic =
-            ADMIN_TOPIC_ENTRY(arena, request.topics, name, step->key.topic);
+            REQUEST_TOPIC(arena, request.topics, name, step->key.topic);
         *ADMIN_PUSH(arena, topic->partitions) =
             (struct offset_commit_request_offset_commit_request_partition){
                 step->key.partition, step->offset, -1, VIEW_EMPTY};
@@ -244,7 +244,7 @@ bool admin_delete_offsets(struct client *client, struct arena *arena, const char
     struct offset_delete_response response;
     EACH(key, partitions) {
         struct offset_delete_request_offset_delete_request_topic *topic =
-            ADMIN_TOPIC_ENTRY(arena, request.topics, name, key->topic);
+            REQUEST_TOPIC(arena, request.topics, name, key->topic);
         ADMIN_PUSH(arena, topic->partitions)->partition_index = key->partition;
     }
     if (!client_request(client, TO_COORDINATOR(group), API_OFFSET_DELETE, &request, arena,

@@ -145,7 +145,7 @@ static bool send_list_offsets(struct round *round, int32_t leader, struct partit
     struct list_offsets_response response;
     EACH(row, batch) {
         struct list_offsets_request_list_offsets_topic *topic =
-            ADMIN_TOPIC_ENTRY(arena, request.topics, name, row->key.topic);
+            REQUEST_TOPIC(arena, request.topics, name, row->key.topic);
         *ADMIN_PUSH(arena, topic->partitions) =
             (struct list_offsets_request_list_offsets_partition){row->key.partition, -1,
                                                                  round->timestamp};
@@ -188,7 +188,7 @@ static bool send_delete_records(struct round *round, int32_t leader, struct part
     struct delete_records_response response;
     EACH(row, batch) {
         struct delete_records_request_delete_records_topic *topic =
-            ADMIN_TOPIC_ENTRY(arena, request.topics, name, row->key.topic);
+            REQUEST_TOPIC(arena, request.topics, name, row->key.topic);
         *ADMIN_PUSH(arena, topic->partitions) =
             (struct delete_records_request_delete_records_partition){row->key.partition,
                                                                      row->offset};

@@ -60,14 +60,6 @@ const char *admin_partition_name(struct arena *arena, struct topic_partition key
 void admin_add_result(struct arena *arena, struct partition_results *results, struct view topic,
                       int32_t partition, int code, struct view message);
 
-/* For building requests from sorted partitions: the last element of the request's topic array
- * `field` if its member `name` is the topic, otherwise a new element. */
-#define ADMIN_TOPIC_ENTRY(arena, field, name, topic)                                    \
-    (field##_count > 0 && view_is((field)[field##_count - 1].name, (topic))             \
-         ? (void)0                                                                      \
-         : (void)(ARRAY_PUSH_TO(arena, field, field##_count)->name = view_text(topic)), \
-     &(field)[field##_count - 1])
-
 /* Appends a zeroed element to an array field of a request. */
 #define ADMIN_PUSH(arena, field) ARRAY_PUSH_TO(arena, field, field##_count)
 

@@ -44,7 +44,7 @@ bool admin_alter_reassignments(struct client *client, struct arena *arena,
     EACH(target, targets) {
         assert(target == targets.items || admin_compare_partitions(target - 1, target) < 0);
         struct alter_partition_reassignments_request_reassignable_topic *topic =
-            ADMIN_TOPIC_ENTRY(arena, request.topics, name, target->key.topic);
+            REQUEST_TOPIC(arena, request.topics, name, target->key.topic);
         *ADMIN_PUSH(arena, topic->partitions) =
             (struct alter_partition_reassignments_request_reassignable_partition){
                 target->key.partition, target->replicas.items,
@@ -78,7 +78,7 @@ bool admin_elect_leaders(struct client *client, struct arena *arena, bool is_unc
     struct elect_leaders_response response;
     for (int32_t i = 0; partitions != NULL && i < partitions->count; i++) {
         struct elect_leaders_request_topic_partitions *entry =
-            ADMIN_TOPIC_ENTRY(arena, request.topic_partitions, topic, partitions->items[i].topic);
+            REQUEST_TOPIC(arena, request.topic_partitions, topic, partitions->items[i].topic);
         *ADMIN_PUSH(arena, entry->partitions) = partitions->items[i].partition;
     }
     if (!client_request(client, TO_CONTROLLER, API_ELECT_LEADERS, &request, arena, &response) ||

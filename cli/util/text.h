@@ -59,4 +59,12 @@ int text_width(const char *text);
 /* Views of the strings, for a protocol message. */
 struct view *text_views(struct arena *arena, struct strings strings);
 
+/* For building requests from sorted partitions: the last element of the request's topic array
+ * `field` if its member `name` is the topic, otherwise a new element. */
+#define REQUEST_TOPIC(arena, field, name, topic)                                        \
+    (field##_count > 0 && view_is((field)[field##_count - 1].name, (topic))             \
+         ? (void)0                                                                      \
+         : (void)(ARRAY_PUSH_TO(arena, field, field##_count)->name = view_text(topic)), \
+     &(field)[field##_count - 1])
+
 #endif

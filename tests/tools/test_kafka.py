@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The comparisons of the admin tools again, with Apache Kafka as the broker."""
+"""The comparisons of the tools again, with Apache Kafka as the broker."""
 
 import os
 import subprocess
@@ -17,6 +17,10 @@ def against_kafka(script):
 def test_admin_tools():
     for script in ("topics", "configs", "groups", "records", "cluster"):
         against_kafka(script)
+
+
+def test_record_tools():
+    against_kafka("console")
 
 
 if __name__ == "__main__":

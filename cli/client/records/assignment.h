@@ -36,12 +36,4 @@ void assignment_sort(struct assignment *assignment);
 struct assigned *assignment_find(const struct assignment *assignment, struct view topic,
                                  int32_t partition);
 
-/* In a request that lists partitions by topic, the entry for `topic`: the last one if it has that
- * name, else a new one. `name_field` is the member that holds the name. */
-#define REQUEST_TOPIC(arena, topics, name_field, topic)                                  \
-    (topics##_count > 0 && view_is((topics)[topics##_count - 1].name_field, topic)       \
-         ? &(topics)[topics##_count - 1]                                                 \
-         : (ARRAY_PUSH_TO(arena, topics, topics##_count)->name_field = view_text(topic), \
-            &(topics)[topics##_count - 1]))
-
 #endif

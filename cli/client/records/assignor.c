@@ -3,8 +3,6 @@
 
 #include <assert.h>
 
-#include "cli/client/records/assignment.h"
-
 /* The subscriber whose range holds the partition; the first ranges are longer by one. */
 static int32_t range_owner(int32_t partition, int32_t partition_count, int32_t subscriber_count)
 {
