@@ -66,8 +66,10 @@ static bool reject(enum config_key key, struct view name, struct view value)
         return false;
     }
     assert(info->type != CONFIG_TYPE_PASSWORD);
-    log_error("config", "%.*s=%.*s is not supported: this version cannot enforce it. Remove the "
-              "key to run without that protection.", VIEW_PRINT(name), VIEW_PRINT(value));
+    log_error("config",
+              "%.*s=%.*s is not supported: this version cannot enforce it. Remove the "
+              "key to run without that protection.",
+              VIEW_PRINT(name), VIEW_PRINT(value));
     return true;
 }
 

@@ -52,8 +52,10 @@ enum status connection_quota_configure(struct connection_quota *quota, struct vi
     struct address_limit limit;
     while (address_limit_next(&overrides, &limit) == STATUS_OK) {
         if (!add_host(&quota->configured, &limit, true)) {
-            log_error("config", "max.connections.per.ip.overrides: cannot resolve %s. Correct or "
-                      "remove the entry.", limit.host);
+            log_error("config",
+                      "max.connections.per.ip.overrides: cannot resolve %s. Correct or "
+                      "remove the entry.",
+                      limit.host);
             return STATUS_INVALID;
         }
     }
@@ -78,7 +80,7 @@ void connection_quota_update(struct connection_quota *quota, uint32_t rate, stru
     while ((status = address_limit_next(&overrides, &limit)) != STATUS_NOT_FOUND) {
         if (status != STATUS_OK || !add_host(&quota->dynamic, &limit, false)) {
             log_warn("config", "Skipped a dynamic entry of max.connections.per.ip.overrides that "
-                     "is not of the form IP:count.");
+                               "is not of the form IP:count.");
         }
     }
 }

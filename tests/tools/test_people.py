@@ -91,7 +91,8 @@ def test_any_record_survives_the_way_through_json():
 
     sent = [field("key") | field("value") | {"headers": headers()} for _ in range(300)]
     run("produce", "any", "--json", stdin="".join(json.dumps(r) + "\n" for r in sent).encode())
-    run("produce", "copy", "--json", "-z", "zstd", stdin=os.fsencode(run("consume", "any", "-e", "--json")))
+    printed = run("consume", "any", "-e", "--json").encode()
+    run("produce", "copy", "--json", "-z", "zstd", stdin=printed)
     for given, read in zip(sent, records("copy"), strict=True):
         assert given.items() <= read.items(), (given, read)
     rejects(1, 'Unknown member "id"', "produce", "any", "--json", '{"id": 1}')

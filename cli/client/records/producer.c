@@ -220,8 +220,10 @@ void producer_free(struct producer *producer)
 {
     const struct failure closed = {FAILURE_INTERRUPTED, "The producer was closed first."};
     for (int32_t i = 0; i < producer->queue_count; i++) {
-        struct list_link *link;
-        while ((link = list_first(&producer->queues[i]->batches)) != NULL) {
+        struct list *batches = &producer->queues[i]->batches;
+        struct list_link *next;
+        for (struct list_link *link = list_first(batches); link != NULL; link = next) {
+            next = list_next(batches, link);
             producer_finish_batch(producer, container_of(link, struct produce_batch, link), closed);
         }
         free(producer->queues[i]);
