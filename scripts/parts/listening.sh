@@ -12,10 +12,11 @@ listening_ports() {
 
 # wait_listening PID PORT: prints PORT once the process listens on it; fails if the process ends
 # first. If its settings name other ports instead, prints the lowest of them after a second.
+# 9404 is the HTTP listener.
 wait_listening() {
   local ports others=0
   while [ -e "/proc/$1/exe" ]; do
-    ports=$(listening_ports "$1" | sort -n)
+    ports=$(listening_ports "$1" | sort -n | awk -v own="$2" '$1 != 9404 || $1 == own')
     if grep -qx "$2" <<<"$ports"; then echo "$2"; return; fi
     if [ -n "$ports" ] && ((++others > 20)); then head -n 1 <<<"$ports"; return; fi
     sleep 0.05
