@@ -19,6 +19,10 @@ add_project_arguments(cc.get_supported_arguments(
   '-Wimplicit-fallthrough', '-Wno-missing-field-initializers', '-Wno-pedantic',
   '-fno-strict-aliasing', '-fstack-protector-strong', '-fstack-clash-protection',
   '-fcf-protection', '-fno-common', '-fvisibility=hidden'), language: 'c')
+if cc.get_id() == 'clang'
+  # Unlike gcc, clang does not accept the comments that mark the fall-throughs of uthash's macros.
+  add_project_arguments('-Wno-implicit-fallthrough', language: 'c')
+endif
 add_project_arguments('-D_GNU_SOURCE', language: 'c')
 if get_option('planted')
   add_project_arguments('-DOTTLA_PLANTED', language: 'c')

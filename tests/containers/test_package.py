@@ -97,7 +97,7 @@ def test_both_install_the_same_files():
 
 
 def test_the_unit_is_enabled_valid_and_hardened():
-    script = "systemctl is-enabled ottla; systemd-analyze verify ottla.service"
+    script = "systemctl is-enabled ottla; systemd-analyze verify --man=no ottla.service"
     assert in_package_image(script) == "enabled\n"
     in_package_image("systemd-analyze security --offline=true --threshold=20 ottla.service")
 

@@ -34,7 +34,7 @@ def test_negative_and_tiny_frame_sizes_are_refused():
     with Watched() as watched:
         for size in (-1, -2147483648, 0, 1, 7):
             data = struct.pack(">i", size) + bytes(max(size, 0))
-            watched.gone(watched.raw(data), "a frame of")
+            watched.gone(watched.raw(data), "the request size")
 
 
 def test_garbage_is_refused():
@@ -49,7 +49,7 @@ def test_garbage_is_refused():
 
 def test_http_request_is_refused_and_the_log_asks_what_it_is():
     with Watched() as watched:
-        watched.gone(watched.raw(b"GET / HTTP/1.1\r\nHost: broker\r\n\r\n"), "Kafka client")
+        watched.gone(watched.raw(b"GET / HTTP/1.1\r\nHost: broker\r\n\r\n"), "Kafka protocol")
 
 
 def test_tls_client_hello_is_refused_and_the_log_names_tls():

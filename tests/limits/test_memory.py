@@ -100,7 +100,7 @@ def test_a_stalled_frame_gives_way_to_requests_that_wait_for_memory():
         client.create_topic("t")
         stalled = watched.raw(struct.pack(">i", 50 * MIB) + bytes(20 * MIB))
         assert client.produce("t", 0, zero_batch(4 * MIB)) == (NONE, 0)
-        watched.gone(stalled, "other requests wait for memory")
+        watched.gone(stalled, "while others wait for memory")
 
 
 OPTIONS = None
