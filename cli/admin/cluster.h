@@ -79,7 +79,7 @@ struct quorum_description {
 MUST_USE bool admin_describe_cluster(struct client *client, struct arena *arena,
                                      bool includes_fenced, struct cluster_info *cluster);
 
-/* What the target reported in ApiVersions. Without `retries` there is one connection attempt. */
+/* The target's ApiVersions response. Without `retries` there is one connection attempt. */
 MUST_USE bool admin_node_versions(struct client *client, struct arena *arena, struct target target,
                                   bool retries, struct node_versions *versions);
 

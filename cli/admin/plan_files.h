@@ -5,7 +5,7 @@
 
 #include "cli/admin/partitions.h"
 
-/* What an entry has besides its topic and partition. */
+/* The fields of an entry besides its topic and partition. */
 enum plan_kind {
     PLAN_PARTITIONS, /* kafka-leader-election: nothing */
     PLAN_OFFSETS,    /* kafka-delete-records: "offset" */

@@ -1,4 +1,4 @@
-/* What must hold for the tools' parsers on any text; shared by the unit test and the fuzzer. */
+/* Properties of the tools' parsers on any text; shared by the unit test and the fuzzer. */
 #ifndef OTTLA_TESTS_UNIT_CLI_PARSER_PROPERTIES_H
 #define OTTLA_TESTS_UNIT_CLI_PARSER_PROPERTIES_H
 

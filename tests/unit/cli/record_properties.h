@@ -1,4 +1,4 @@
-/* What must hold for the record parsers on any bytes; shared by the unit test and the fuzzer. */
+/* Properties of the record parsers on any bytes; shared by the unit test and the fuzzer. */
 #ifndef OTTLA_TESTS_UNIT_CLI_RECORD_PROPERTIES_H
 #define OTTLA_TESTS_UNIT_CLI_RECORD_PROPERTIES_H
 
