@@ -13,6 +13,7 @@
 #include "base/uuid.h"
 #include "base/view.h"
 #include "broker/config/config.h"
+#include "broker/metadata/format_level.h"
 #include "broker/metadata/image.h"
 
 /* A broker registers this feature; its max version is the largest replicated batch that the
@@ -62,6 +63,7 @@ struct cluster_image {
     const struct quorum_voter *voters;    /* image_voters */
     int voter_count;
     size_t max_batch_bytes;      /* the lowest CLUSTER_BATCH_FEATURE of the registered brokers */
+    int16_t format_level;        /* of the cluster (format_level.h) */
 };
 
 /* A new picture with one reference: the brokers that the metadata has registered (null: none), and

@@ -1,0 +1,13 @@
+/* The cluster format level: which Raft entries, metadata records and files the nodes may write.
+ * Code that writes a format newer than FORMAT_LEVEL_FIRST first checks
+ * shard->replicas->cluster->format_level. The level of a cluster never decreases. */
+#ifndef OTTLA_BROKER_METADATA_FORMAT_LEVEL_H
+#define OTTLA_BROKER_METADATA_FORMAT_LEVEL_H
+
+enum {
+    FORMAT_LEVEL_FIRST = 1,        /* release 0.1.0 */
+    FORMAT_LEVEL_TRANSACTIONS = 2, /* transactions and compaction */
+    FORMAT_LEVEL_LATEST = FORMAT_LEVEL_TRANSACTIONS
+};
+
+#endif
