@@ -26,7 +26,7 @@ struct removal {
 };
 
 static const enum log_file_kind removed_kinds[] = {LOG_FILE_LOG, LOG_FILE_INDEX,
-    LOG_FILE_TIME_INDEX};
+    LOG_FILE_TIME_INDEX, LOG_FILE_TXN_INDEX};
 enum { REMOVED_KINDS = sizeof removed_kinds / sizeof removed_kinds[0] };
 
 static void deleted_path(const char *path, char deleted[FILE_PATH_MAX])
@@ -226,8 +226,7 @@ static size_t count_deletable(const struct partition_log *log, int64_t now_ms)
 /* Ends the active segment, so that it can go when its time comes. */
 static void roll(struct partition_log *log, int64_t now_ms)
 {
-    log_segment_end_times(log_active(log->content));
-    log_content_add(log->content, log->next_offset, now_ms);
+    log_roll(log, log->next_offset, now_ms);
     log_write_submit(log);
 }
 

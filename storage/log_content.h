@@ -27,6 +27,10 @@ struct log_segment {
     struct log_handle log;
     struct log_index offsets;
     struct log_index times;
+    struct log_index aborted;  /* see log_aborted.h */
+    int64_t aborted_below;     /* no abort marker of this segment is at or above this offset */
+    bool has_aborted_file;
+    bool is_aborted_unsynced;  /* entries were written since the file's last sync */
     uint64_t bytes_since_index;
     int64_t last_index_offset; /* relative, of the last offset entry; -1 without one */
     int64_t first_timestamp;   /* of its first batch, for segment.ms; negative: none */
@@ -113,7 +117,15 @@ struct partition_log {
 
 _Static_assert(sizeof(struct partition_log) <= 200, "a log that was never written costs little");
 
-enum log_file_kind { LOG_FILE_LOG, LOG_FILE_INDEX, LOG_FILE_TIME_INDEX, LOG_FILE_SNAPSHOT };
+/* A segment consists of the kinds below LOG_SEGMENT_FILES. */
+enum log_file_kind {
+    LOG_FILE_LOG,
+    LOG_FILE_INDEX,
+    LOG_FILE_TIME_INDEX,
+    LOG_FILE_TXN_INDEX,
+    LOG_FILE_SNAPSHOT,
+    LOG_SEGMENT_FILES = LOG_FILE_SNAPSHOT
+};
 
 /* <data>/<topic>-<partition>. */
 void log_directory_path(const struct log_identity *identity, char path[FILE_PATH_MAX]);
@@ -160,8 +172,13 @@ void log_content_drop_segments(struct partition_log *log, size_t count);
 void log_note_batch(struct partition_log *log, struct log_segment *segment, uint64_t position,
     const struct batch_header *header, bool with_index);
 
-/* The producers' part of it. */
-void log_note_producer(struct partition_log *log, const struct batch_header *header);
+/* The producers' part of it, and the aborted-transaction index. `batch` is read only if it is a
+ * control batch. */
+void log_note_producer(struct partition_log *log, struct log_segment *segment,
+    const struct batch_header *header, struct view batch);
+
+/* Ends the active segment and starts an empty one at `base_offset`. */
+struct log_segment *log_roll(struct partition_log *log, int64_t base_offset, int64_t now_ms);
 
 /* Adds the last entry of the time index of a segment that takes no more. */
 void log_segment_end_times(struct log_segment *segment);

@@ -9,7 +9,8 @@
 
 void log_index_init(struct log_index *index, uint32_t entry_bytes)
 {
-    assert(entry_bytes == LOG_OFFSET_ENTRY_BYTES || entry_bytes == LOG_TIME_ENTRY_BYTES);
+    assert(entry_bytes == LOG_OFFSET_ENTRY_BYTES || entry_bytes == LOG_TIME_ENTRY_BYTES
+        || entry_bytes == LOG_ABORTED_ENTRY_BYTES);
     *index = (struct log_index){.entry_bytes = entry_bytes};
 }
 
@@ -52,27 +53,38 @@ struct log_time_entry log_index_load_time(const uint8_t *bytes)
     return (struct log_time_entry){(int64_t)load_be64(bytes), (int32_t)load_be32(bytes + 8)};
 }
 
-enum status log_index_read(struct log_shard *shard, struct log_index *index, const char *path,
-    size_t number, uint8_t entry[LOG_TIME_ENTRY_BYTES])
+enum status log_index_read_many(struct log_shard *shard, struct log_index *index,
+    const char *path, size_t number, uint8_t *entries, size_t *count)
 {
-    assert(number < log_index_count(index));
+    assert(number < log_index_count(index) && *count > 0);
     uint64_t at = (uint64_t)number * index->entry_bytes;
-    if (at >= index->written_bytes + index->flying.length) {
-        at -= index->written_bytes + index->flying.length;
-        memcpy(entry, index->pending.data + at, index->entry_bytes);
-        return STATUS_OK;
-    }
+    size_t length = *count * index->entry_bytes;
     if (at >= index->written_bytes) {
-        memcpy(entry, index->flying.data + (at - index->written_bytes), index->entry_bytes);
+        at -= index->written_bytes;
+        const struct buffer *part = at < index->flying.length ? &index->flying : &index->pending;
+        at -= part == &index->pending ? index->flying.length : 0;
+        length = part->length - at < length ? (size_t)(part->length - at) : length;
+        memcpy(entries, part->data + at, length);
+        *count = length / index->entry_bytes;
         return STATUS_OK;
     }
+    length = index->written_bytes - at < length ? (size_t)(index->written_bytes - at) : length;
+    *count = length / index->entry_bytes;
     struct file *file;
     enum status status = log_handle_open(shard, &index->handle, path, FILE_WRITE, &file);
     size_t got = 0;
     if (status == STATUS_OK) {
-        status = log_prefetch_read(shard->prefetch, file, at, entry, index->entry_bytes, &got);
+        status = log_prefetch_read(shard->prefetch, file, at, entries, length, &got);
     }
-    return status == STATUS_OK && got != index->entry_bytes ? STATUS_CORRUPT : status;
+    return status == STATUS_OK && got != length ? STATUS_CORRUPT : status;
+}
+
+enum status log_index_read(struct log_shard *shard, struct log_index *index, const char *path,
+    size_t number, uint8_t entry[LOG_TIME_ENTRY_BYTES])
+{
+    size_t count = 1;
+    assert(index->entry_bytes <= LOG_TIME_ENTRY_BYTES);
+    return log_index_read_many(shard, index, path, number, entry, &count);
 }
 
 static int64_t offset_key(const uint8_t *entry)

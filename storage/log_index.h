@@ -16,7 +16,7 @@
 #include "base/status.h"
 #include "storage/log_shard.h"
 
-enum { LOG_OFFSET_ENTRY_BYTES = 8, LOG_TIME_ENTRY_BYTES = 12 };
+enum { LOG_OFFSET_ENTRY_BYTES = 8, LOG_TIME_ENTRY_BYTES = 12, LOG_ABORTED_ENTRY_BYTES = 34 };
 
 struct log_index {
     struct log_handle handle;
@@ -56,6 +56,10 @@ struct log_time_entry log_index_load_time(const uint8_t *bytes);
 /* The entry with this number. `path` is the index's file. */
 MUST_USE enum status log_index_read(struct log_shard *shard, struct log_index *index,
     const char *path, size_t number, uint8_t entry[LOG_TIME_ENTRY_BYTES]);
+
+/* Up to `*count` entries from this number on; sets `*count` to how many were read, at least one. */
+MUST_USE enum status log_index_read_many(struct log_shard *shard, struct log_index *index,
+    const char *path, size_t number, uint8_t *entries, size_t *count);
 
 /* The last entry whose key is <= `key`: relative offset, position or timestamp. STATUS_NOT_FOUND
  * when all are above. */

@@ -27,6 +27,8 @@ struct listing {
     char directory[FILE_PATH_MAX];
     struct offsets segments;
     struct offsets snapshots;
+    struct offsets txn_indexes;
+    bool rebuilds_producers; /* from the first segment on, without a snapshot */
     bool has_metadata;
     bool has_gaps;
 };
@@ -89,6 +91,8 @@ static bool list_entry(void *context, const char *name, bool is_directory)
         add_offset(&listing->segments, offset);
     } else if (log_file_offset(name, "snapshot", &offset)) {
         add_offset(&listing->snapshots, offset);
+    } else if (log_file_offset(name, "txnindex", &offset)) {
+        add_offset(&listing->txn_indexes, offset);
     } else if (strcmp(name, "partition.metadata") == 0) {
         listing->has_metadata = true;
     } else if (strcmp(name, LOG_GAPS_NAME) == 0) {
@@ -101,6 +105,30 @@ static void free_listing(struct listing *listing)
 {
     free(listing->segments.values);
     free(listing->snapshots.values);
+    free(listing->txn_indexes.values);
+}
+
+/* The offsets must be sorted. */
+static bool has_offset(const struct offsets *offsets, int64_t value)
+{
+    return offsets->count > 0
+        && bsearch(&value, offsets->values, offsets->count, sizeof value, compare_offsets) != NULL;
+}
+
+/* A later segment with the same base offset must not inherit such a file. */
+static enum status remove_stray_txn_indexes(const struct listing *listing)
+{
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < listing->txn_indexes.count && status == STATUS_OK; i++) {
+        char path[FILE_PATH_MAX];
+        int64_t offset = listing->txn_indexes.values[i];
+        if (!has_offset(&listing->segments, offset)) {
+            log_file_path(listing->directory, offset, LOG_FILE_TXN_INDEX, path);
+            status = file_remove(path);
+            status = status == STATUS_OK ? file_sync_directory(listing->directory) : status;
+        }
+    }
+    return status;
 }
 
 /* Small files ------------------------------------------------------------------------------- */
@@ -207,6 +235,10 @@ static enum status load_snapshot(struct partition_log *log, const struct listing
     const struct offsets *snapshots = &listing->snapshots;
     enum status status = STATUS_NOT_FOUND;
     *found = -1;
+    if (listing->rebuilds_producers) {
+        *broken = true;
+        return STATUS_OK;
+    }
     for (size_t i = snapshots->count; i > 0 && *found < 0 && !is_transient(status); i--) {
         if (snapshots->values[i - 1] <= recovery_point) {
             status = load_snapshot_at(log, listing, snapshots->values[i - 1]);
@@ -285,6 +317,7 @@ static enum status load_segments(struct partition_log *log, const struct listing
             return status;
         }
         segment->written_bytes = segment->size_bytes;
+        segment->has_aborted_file = has_offset(&listing->txn_indexes, segment->base_offset);
         log->content->size_bytes += segment->size_bytes;
     }
     return STATUS_OK;
@@ -292,7 +325,8 @@ static enum status load_segments(struct partition_log *log, const struct listing
 
 static void remove_segment_files(const struct listing *listing, int64_t base_offset)
 {
-    enum log_file_kind kinds[] = {LOG_FILE_LOG, LOG_FILE_INDEX, LOG_FILE_TIME_INDEX};
+    enum log_file_kind kinds[] = {LOG_FILE_LOG, LOG_FILE_INDEX, LOG_FILE_TIME_INDEX,
+        LOG_FILE_TXN_INDEX};
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         char path[FILE_PATH_MAX];
         log_file_path(listing->directory, base_offset, kinds[i], path);
@@ -537,6 +571,23 @@ static bool has_to_write(const struct log_content *content)
         || (active != NULL && active->offsets.pending.length + active->times.pending.length > 0);
 }
 
+/* Takes the place of the snapshots that were of no use, before they are removed. */
+static enum status save_rebuilt_producers(struct partition_log *log, struct listing *listing)
+{
+    char path[FILE_PATH_MAX];
+    struct buffer bytes = {0};
+    producer_state_save(partition_log_producers(log), INT64_MAX, &bytes);
+    log_file_path(listing->directory, log->next_offset, LOG_FILE_SNAPSHOT, path);
+    enum status status = file_replace(path, buffer_view(&bytes), true);
+    buffer_free(&bytes);
+    if (status == STATUS_OK && !has_offset(&listing->snapshots, log->next_offset)) {
+        add_offset(&listing->snapshots, log->next_offset);
+        sort_offsets(&listing->snapshots);
+    }
+    return status;
+}
+
+/* STATUS_OUT_OF_RANGE: the producer snapshot is ahead of the log; nothing else is wrong. */
 static enum status load(struct partition_log *log, const struct log_recovery *given,
     struct listing *listing)
 {
@@ -562,19 +613,40 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     if (status == STATUS_OK) {
         status = recover_segments(&recover, listing);
     }
+    if (status != STATUS_OK) {
+        return status;
+    }
+    settle(&recover, given);
+    if (log->status != STATUS_OK) {
+        return STATUS_OK;
+    }
+    if (recover.producers_from > log->next_offset) {
+        return STATUS_OUT_OF_RANGE;
+    }
+    if (listing->rebuilds_producers) {
+        status = save_rebuilt_producers(log, listing);
+    }
     if (status == STATUS_OK) {
-        settle(&recover, given);
         keep_snapshots(log, listing);
-        if (log->status == STATUS_OK && has_to_write(log->content)) {
-            log_mark_dirty(log, log->shard->now_ms);
-        }
+    }
+    if (status == STATUS_OK && has_to_write(log->content)) {
+        log_mark_dirty(log, log->shard->now_ms);
     }
     return status;
 }
 
-static enum status list_and_load(struct partition_log *log, const struct log_recovery *given)
+static void unload(struct partition_log *log)
 {
-    struct listing listing = {0};
+    log_content_free(log);
+    producer_state_free(log->producers);
+    log->producers = NULL;
+    log->status = STATUS_OK;
+}
+
+static enum status try_load(struct partition_log *log, const struct log_recovery *given,
+    bool rebuilds_producers)
+{
+    struct listing listing = {.rebuilds_producers = rebuilds_producers};
     log_directory_path(&log->identity, listing.directory);
     enum status status = STATUS_OK;
     if (file_exists(listing.directory)) {
@@ -582,13 +654,29 @@ static enum status list_and_load(struct partition_log *log, const struct log_rec
     }
     sort_offsets(&listing.segments);
     sort_offsets(&listing.snapshots);
+    sort_offsets(&listing.txn_indexes);
     if (status == STATUS_OK && listing.has_metadata) {
         status = check_metadata(log, &listing);
+    }
+    if (status == STATUS_OK) {
+        status = remove_stray_txn_indexes(&listing);
     }
     if (status == STATUS_OK) {
         status = load(log, given, &listing);
     }
     free_listing(&listing);
+    return status;
+}
+
+/* Batches that are applied again on top of a snapshot that already has them would reopen or end
+ * the wrong transactions, so a snapshot beyond the log end is not used. */
+static enum status list_and_load(struct partition_log *log, const struct log_recovery *given)
+{
+    enum status status = try_load(log, given, false);
+    if (status == STATUS_OUT_OF_RANGE) {
+        unload(log);
+        status = try_load(log, given, true);
+    }
     return status;
 }
 
@@ -637,10 +725,7 @@ enum status partition_log_cut_damage(struct partition_log *log)
     }
     free_listing(&listing);
     if (status == STATUS_OK) {
-        log_content_free(log);
-        producer_state_free(log->producers);
-        log->producers = NULL;
-        log->status = STATUS_OK;
+        unload(log);
         recovery.next_offset = recovery.next_offset > recovery.log_start ? recovery.next_offset
                                                                          : recovery.log_start;
         status = list_and_load(log, &recovery);

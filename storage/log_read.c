@@ -130,14 +130,16 @@ static void start_result(struct log_read *read)
     read->part_count = 0;
     read->total_bytes = 0;
     read->base_offset = -1;
+    read->next_offset = -1;
     read->available_bytes = 0;
     read->is_in_old_segment = false;
 }
 
 static void note_start(struct log_read *read, const struct log_content *content,
-    const struct log_segment *segment, uint64_t position)
+    const struct log_segment *segment, uint64_t position, uint64_t stop)
 {
-    read->available_bytes = segment->size_bytes - position;
+    assert(position <= stop && stop <= segment->size_bytes);
+    read->available_bytes = stop - position;
     read->is_in_old_segment = segment != log_active(content);
 }
 
@@ -188,35 +190,85 @@ static bool add_slice(struct log_read *read, struct slice slice)
     return true;
 }
 
-static void read_tail(struct log_content *content, size_t number, size_t max_bytes,
+/* Where the segment's batches that start below `below` end, by the tail; the tail must hold the
+ * batch at that offset, if there is one. */
+static uint64_t stop_in_tail(const struct log_tail *tail, const struct log_segment *segment,
+    int64_t below)
+{
+    size_t number = below > log_tail_at(tail, tail->count - 1)->last_offset
+        ? tail->count : log_tail_find(tail, below);
+    const struct tail_batch *batch = number == tail->count ? NULL : log_tail_at(tail, number);
+    if (batch == NULL || batch->segment != segment->base_offset) {
+        return segment->size_bytes;
+    }
+    return batch->position + (batch->base_offset < below ? batch->slice.length : 0);
+}
+
+static void read_tail(struct log_content *content, size_t number, int64_t below, size_t max_bytes,
     bool whole_first, struct log_read *read)
 {
     const struct log_tail *tail = &content->tail;
     assert(number < tail->count);
     const struct tail_batch *first = log_tail_at(tail, number);
+    const struct log_segment *segment = content->segments[log_segment_at(content, first->segment)];
+    if (first->base_offset >= below) {
+        return;
+    }
     read->base_offset = first->base_offset;
-    note_start(read, content, content->segments[log_segment_at(content, first->segment)],
-        first->position);
-    for (size_t i = number; i < tail->count; i++) {
+    note_start(read, content, segment, first->position, stop_in_tail(tail, segment, below));
+    for (size_t i = number; i < tail->count && log_tail_at(tail, i)->base_offset < below; i++) {
         struct slice slice = log_tail_at(tail, i)->slice;
         bool fits = slice.length <= max_bytes && read->total_bytes <= max_bytes - slice.length;
         bool forced = whole_first && i == number;
         if ((!fits && !forced) || !add_slice(read, slice)) {
             return;
         }
+        read->next_offset = log_tail_at(tail, i)->last_offset + 1;
     }
 }
 
 /* Files ------------------------------------------------------------------------------------- */
 
+/* No written batch of the segment reaches this offset. */
+static int64_t written_bound(const struct log_content *content, const struct log_segment *segment)
+{
+    size_t next = log_segment_at(content, segment->base_offset) + 1;
+    int64_t bound = next < content->segment_count ? content->segments[next]->base_offset
+                                                  : INT64_MAX;
+    return bound < content->written_offset ? bound : content->written_offset;
+}
+
+/* Where the segment's batches that start below `below` end. */
+static enum status find_stop(struct partition_log *log, struct log_segment *segment, int64_t below,
+    uint64_t *stop)
+{
+    const struct log_tail *tail = &log->content->tail;
+    struct batch_header header;
+    *stop = segment->size_bytes;
+    if (tail->count > 0 && below >= log_tail_at(tail, 0)->base_offset) {
+        *stop = stop_in_tail(tail, segment, below);
+        return STATUS_OK;
+    }
+    enum status status = below < written_bound(log->content, segment)
+        ? log_segment_locate(log, segment, below, stop, &header) : STATUS_NOT_FOUND;
+    if (status == STATUS_NOT_FOUND) {
+        *stop = segment->written_bytes;
+    } else if (status == STATUS_OK && header.base_offset < below) {
+        *stop += batch_size_bytes(&header);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 /* The end of a range that starts with the batch at `position`: as far as the limit allows. */
 static enum status range_end(struct partition_log *log, struct log_segment *segment,
-    uint64_t position, const struct batch_header *first, size_t max_bytes, uint64_t *end)
+    uint64_t position, const struct batch_header *first, size_t max_bytes, uint64_t stop,
+    uint64_t *end)
 {
     char path[FILE_PATH_MAX];
     struct log_offset_entry entry;
-    if (segment->written_bytes - position <= max_bytes) {
-        *end = segment->written_bytes;
+    stop = stop < segment->written_bytes ? stop : segment->written_bytes;
+    if (stop - position <= max_bytes) {
+        *end = stop;
         return STATUS_OK;
     }
     uint64_t limit = position + max_bytes;
@@ -248,21 +300,23 @@ static enum status range_end(struct partition_log *log, struct log_segment *segm
     return status == STATUS_IO || status == STATUS_BUSY ? status : STATUS_OK;
 }
 
-/* Remembers where a reader that got everything below `end` goes on. */
-static void put_cursor(struct partition_log *log, struct log_segment *segment, uint64_t end)
+/* Remembers where a reader that got everything below `end` goes on. Returns an offset at or
+ * above the end of what it got. */
+static int64_t put_cursor(struct partition_log *log, struct log_segment *segment, uint64_t end)
 {
     struct log_content *content = log->content;
     struct batch_header header;
     uint64_t position = end;
     if (end >= segment->written_bytes
         || locate_from(log, segment, INT64_MIN, &position, &header) != STATUS_OK) {
-        return;
+        return written_bound(content, segment);
     }
     struct log_cursor *cursor = find_cursor(content, header.base_offset);
     if (cursor == NULL) {
         cursor = &content->cursors[content->next_cursor++ % LOG_CURSORS];
     }
     *cursor = (struct log_cursor){header.base_offset, segment->base_offset, end};
+    return header.base_offset;
 }
 
 /* Requires the longest range that the read can return, and the header after it, to be cached. */
@@ -302,29 +356,34 @@ static enum status add_range(struct partition_log *log, struct log_segment *segm
 }
 
 static enum status read_range(struct partition_log *log, struct log_segment *segment,
-    uint64_t position, const struct batch_header *first, size_t max_bytes, bool whole_first,
-    struct log_read *read)
+    uint64_t position, const struct batch_header *first, int64_t below, size_t max_bytes,
+    bool whole_first, struct log_read *read)
 {
     size_t first_bytes = batch_size_bytes(first);
     uint64_t end = position + first_bytes;
+    uint64_t stop;
+    enum status status = find_stop(log, segment, below, &stop);
+    if (status != STATUS_OK || stop < end) {
+        return status == STATUS_OK ? STATUS_CORRUPT : status;
+    }
     read->base_offset = first->base_offset;
-    note_start(read, log->content, segment, position);
+    note_start(read, log->content, segment, position, stop);
     if (first_bytes > max_bytes && !whole_first) {
         return STATUS_OK;
     }
     bool copies = log_writer_is_short_of_files(log->shard->writer);
     size_t copy_bytes = whole_first ? MAX_FIRST_COPY_BYTES : MAX_COPY_BYTES;
     max_bytes = copies && copy_bytes < max_bytes ? copy_bytes : max_bytes;
-    enum status status = require_cached(log, segment, position,
+    status = require_cached(log, segment, position,
         first_bytes > max_bytes ? first_bytes : max_bytes);
     if (status == STATUS_OK && first_bytes < max_bytes) {
-        status = range_end(log, segment, position, first, max_bytes, &end);
+        status = range_end(log, segment, position, first, max_bytes, stop, &end);
     }
     if (status != STATUS_OK) {
         return status;
     }
     assert(end > position && end <= segment->written_bytes);
-    put_cursor(log, segment, end);
+    read->next_offset = put_cursor(log, segment, end);
     struct log_part part = {.position = position, .length_bytes = (size_t)(end - position)};
     return add_range(log, segment, part, copies, read);
 }
@@ -352,22 +411,30 @@ static enum status locate(struct partition_log *log, int64_t offset,
 enum status partition_log_read(struct partition_log *log, int64_t offset, size_t max_bytes,
     bool whole_first, struct log_read *read)
 {
+    return partition_log_read_below(log, offset, INT64_MAX, max_bytes, whole_first, read);
+}
+
+enum status partition_log_read_below(struct partition_log *log, int64_t offset, int64_t below,
+    size_t max_bytes, bool whole_first, struct log_read *read)
+{
     struct log_content *content = log->content;
     start_result(read);
+    read->next_offset = offset;
     if (offset < log->start_offset || offset > log->next_offset) {
         return STATUS_OUT_OF_RANGE;
     }
     if (content != NULL) {
         content->last_read_ms = log->shard->now_ms;
     }
-    if (offset == log->next_offset || content == NULL || content->segment_count == 0) {
+    if (offset == log->next_offset || offset >= below || content == NULL
+        || content->segment_count == 0) {
         return STATUS_OK;
     }
     const struct log_tail *tail = &content->tail;
     if (tail->count > 0 && offset >= log_tail_at(tail, 0)->base_offset) {
         size_t number = log_tail_find(tail, offset);
         if (number < tail->count) {
-            read_tail(content, number, max_bytes, whole_first, read);
+            read_tail(content, number, below, max_bytes, whole_first, read);
         }
         return STATUS_OK;
     }
@@ -376,7 +443,7 @@ enum status partition_log_read(struct partition_log *log, int64_t offset, size_t
     struct batch_header header;
     enum status status = locate(log, offset, &segment, &position, &header);
     if (status == STATUS_NOT_FOUND && tail->count > 0) {
-        read_tail(content, 0, max_bytes, whole_first, read); /* compaction left a gap before it */
+        read_tail(content, 0, below, max_bytes, whole_first, read); /* after a compaction gap */
         return STATUS_OK;
     }
     if (status == STATUS_NOT_FOUND) {
@@ -385,8 +452,8 @@ enum status partition_log_read(struct partition_log *log, int64_t offset, size_t
     if (status == STATUS_OK && header.base_offset > offset && !log_may_have_gaps(log)) {
         status = STATUS_CORRUPT;
     }
-    if (status == STATUS_OK) {
-        status = read_range(log, segment, position, &header, max_bytes, whole_first, read);
+    if (status == STATUS_OK && header.base_offset < below) {
+        status = read_range(log, segment, position, &header, below, max_bytes, whole_first, read);
     }
     if (status != STATUS_OK) {
         log_read_release(read);

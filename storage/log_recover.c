@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "storage/log_aborted.h"
 
 enum { INDEX_BYTES_MAX = 256 * 1024 * 1024, SEARCH_WINDOW_BYTES = 1024 * 1024 };
 
@@ -245,11 +246,12 @@ static bool offsets_fit(const struct log_recover *recover, const struct log_segm
         || header->base_offset == recover->expected;
 }
 
-/* One batch: its header is read; above the recovery point it is checked whole. */
+/* One batch: its header is read. A control batch, or one above the recovery point, is checked
+ * whole and returned in `bytes`. */
 static enum status check_batch(struct log_recover *recover, const struct log_segment *segment,
-    struct log_scan *scan, struct batch_header *header)
+    struct log_scan *scan, struct batch_header *header, struct view *bytes)
 {
-    struct view bytes;
+    *bytes = VIEW_NULL;
     enum status status = log_scan_header(scan, header);
     if (status != STATUS_OK) {
         return status;
@@ -258,15 +260,15 @@ static enum status check_batch(struct log_recover *recover, const struct log_seg
         || scan->position + batch_size_bytes(header) > INT32_MAX) {
         return STATUS_INVALID;
     }
-    if (header->base_offset < recover->recovery_point) {
+    if (header->base_offset < recover->recovery_point && !batch_has(header, BATCH_CONTROL)) {
         return STATUS_OK;
     }
-    status = log_scan_batch(scan, header, &bytes);
-    return status == STATUS_OK ? batch_validate(bytes, header) : status;
+    status = log_scan_batch(scan, header, bytes);
+    return status == STATUS_OK ? batch_validate(*bytes, header) : status;
 }
 
 static void take_batch(struct log_recover *recover, struct log_segment *segment, uint64_t position,
-    const struct batch_header *header)
+    const struct batch_header *header, struct view bytes)
 {
     int64_t relative = batch_last_offset(header) - segment->base_offset;
     if (relative <= segment->last_index_offset) {
@@ -274,7 +276,10 @@ static void take_batch(struct log_recover *recover, struct log_segment *segment,
     }
     log_note_batch(recover->log, segment, position, header, true);
     if (header->base_offset >= recover->producers_from) {
-        log_note_producer(recover->log, header);
+        log_note_producer(recover->log, segment, header, bytes);
+    }
+    if (recover->log->producers != NULL) {
+        producer_state_release_history(recover->log->producers, INT64_MAX);
     }
     recover->expected = batch_last_offset(header) + 1;
     recover->expected_is_exact = true;
@@ -355,8 +360,9 @@ static enum status scan_batches(struct log_recover *recover, struct log_segment 
         recover->expected = segment->base_offset;
     }
     struct batch_header header;
-    while ((status = check_batch(recover, segment, &scan, &header)) == STATUS_OK) {
-        take_batch(recover, segment, scan.position, &header);
+    struct view bytes;
+    while ((status = check_batch(recover, segment, &scan, &header, &bytes)) == STATUS_OK) {
+        take_batch(recover, segment, scan.position, &header, bytes);
         log_scan_skip(&scan, &header);
     }
     if (status == STATUS_UNSUPPORTED) {
@@ -406,6 +412,11 @@ enum status log_recover_segment(struct log_recover *recover, struct log_segment 
     }
     if (status == STATUS_OK) {
         status = cut_file(recover, segment, LOG_FILE_TIME_INDEX, segment->times.written_bytes);
+    }
+    if (status == STATUS_OK && *result != LOG_RECOVER_LOST && *result != LOG_RECOVER_CORRUPT) {
+        int64_t from = recover->producers_from;
+        status = log_aborted_recover(recover->log, segment,
+            from < recover->expected ? from : recover->expected);
     }
     segment->written_bytes = segment->size_bytes;
     segment->on_disk = true;
@@ -471,6 +482,9 @@ enum status log_recover_trust(struct log_recover *recover, struct log_segment *s
     enum status status = index_bytes(recover, segment, LOG_FILE_INDEX, &segment->offsets);
     if (status == STATUS_OK) {
         status = index_bytes(recover, segment, LOG_FILE_TIME_INDEX, &segment->times);
+    }
+    if (status == STATUS_OK && segment->has_aborted_file) {
+        status = log_aborted_trust(recover->log, segment);
     }
     log_content_path(recover->log, segment->base_offset, LOG_FILE_TIME_INDEX, path);
     if (status == STATUS_OK) {

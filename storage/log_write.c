@@ -51,6 +51,9 @@ struct log_write {
     uint64_t times_position;
     struct buffer offsets;
     struct buffer times;
+    uint64_t aborted_position;
+    struct buffer aborted;
+    bool sync_aborted;         /* the aborted-transaction index, before the snapshot is written */
     struct buffer epochs;      /* empty: nothing to replace */
     struct buffer snapshot;
     int64_t snapshot_offset;
@@ -134,6 +137,28 @@ static enum status write_batches(struct log_write *write)
         write->part_count, log_writer_pages(write->job.shard->writer));
 }
 
+/* Aborts are rare, so the file is opened for each job that needs it. */
+static enum status write_aborted(struct log_write *write)
+{
+    char path[FILE_PATH_MAX];
+    struct file *file;
+    if (write->aborted.length == 0 && !write->sync_aborted) {
+        return STATUS_OK;
+    }
+    log_file_path(write->directory, write->base_offset, LOG_FILE_TXN_INDEX, path);
+    enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    status = write_buffer(file, write->aborted_position, &write->aborted);
+    if (status == STATUS_OK && write->sync_aborted) {
+        status = file_sync(file);
+    }
+    file_unref(file);
+    return status == STATUS_OK && write->sync_aborted ? file_sync_directory(write->directory)
+                                                      : status;
+}
+
 static enum status write_files(struct log_write *write)
 {
     enum status status = write_batches(write);
@@ -143,7 +168,7 @@ static enum status write_files(struct log_write *write)
     if (status == STATUS_OK) {
         status = write_buffer(write->times_file, write->times_position, &write->times);
     }
-    return status;
+    return status == STATUS_OK ? write_aborted(write) : status;
 }
 
 static enum status write_small_files(struct log_write *write)
@@ -250,6 +275,7 @@ static void free_write(struct log_write *write)
     file_unref(write->times_file);
     buffer_free(&write->offsets);
     buffer_free(&write->times);
+    buffer_free(&write->aborted);
     buffer_free(&write->epochs);
     buffer_free(&write->snapshot);
     free(write->blocks);
@@ -307,6 +333,7 @@ static void note_segment_written(struct partition_log *log, struct log_segment *
     segment->finished = write->finishes;
     log_index_landed(&segment->offsets);
     log_index_landed(&segment->times);
+    log_index_landed(&segment->aborted);
 }
 
 /* A sync reaches up to where the segment's successor starts: after an open, batches of later
@@ -528,8 +555,12 @@ static void add_snapshot(struct partition_log *log, struct log_write *write)
     /* A flush is what a checkpoint waits for: it never vouches for offsets without a snapshot of
      * the producers as of them, although under load the table is ahead of what the job writes. */
     bool whole = write->end_offset == log->next_offset;
-    bool wanted = whole || !list_is_empty(&content->waiters);
-    if (write->sync && wanted && content->producers_changed) {
+    /* Recovery takes a log without snapshots to have no producers below its checkpoint, and the
+     * segments before a snapshot may be deleted. */
+    bool wanted = whole || !list_is_empty(&content->waiters) || content->snapshots[0] < 0
+        || write->finishes;
+    bool has_roll = content->roll_snapshot_offset == write->end_offset;
+    if (write->sync && wanted && content->producers_changed && !has_roll) {
         producer_state_save(partition_log_producers(log), write->end_offset, &write->snapshot);
         write->snapshot_offset = write->end_offset;
         content->producers_changed = !whole;
@@ -540,6 +571,9 @@ static void add_snapshot(struct partition_log *log, struct log_write *write)
         content->roll_snapshot = (struct buffer){0};
         content->roll_snapshot_offset = -1;
     }
+    if (log->producers != NULL) {
+        producer_state_release_history(log->producers, write->end_offset);
+    }
     if (write->snapshot.length == 0 || has_snapshot(content, write->snapshot_offset)) {
         return; /* the same again */
     }
@@ -548,6 +582,16 @@ static void add_snapshot(struct partition_log *log, struct log_write *write)
     } else {
         write->old_snapshot = content->snapshots[LOG_SNAPSHOTS_KEPT - 1];
     }
+}
+
+/* Entries may be ahead of the job's batches; recovery drops those. */
+static void add_aborted(struct log_segment *segment, struct log_write *write)
+{
+    launch_index(&segment->aborted, &write->aborted, &write->aborted_position);
+    bool is_unsynced = segment->is_aborted_unsynced || write->aborted.length > 0;
+    write->sync_aborted = is_unsynced && (write->sync || write->snapshot.length > 0);
+    segment->is_aborted_unsynced = is_unsynced && !write->sync_aborted;
+    segment->has_aborted_file = segment->has_aborted_file || is_unsynced;
 }
 
 /* Whether the job must sync: a flush waits, the segment ends, or enough is not synced. */
@@ -622,6 +666,7 @@ void log_write_submit(struct partition_log *log)
         content->epochs_changed = false;
     }
     add_snapshot(log, write);
+    add_aborted(segment, write);
     content->dirty_since_ms = log->shard->now_ms;
     content->flying = write;
     log_writer_submit(log->shard->writer, log->shard, &write->job);

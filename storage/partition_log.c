@@ -15,6 +15,8 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/random.h"
+#include "protocol/control.h"
+#include "storage/log_aborted.h"
 #include "storage/log_content.h"
 
 enum { DEFAULT_PRODUCER_LIMIT = 100000 };
@@ -40,7 +42,7 @@ void log_directory_path(const struct log_identity *identity, char path[FILE_PATH
 
 static const char *const suffixes[] = {
     [LOG_FILE_LOG] = "log", [LOG_FILE_INDEX] = "index", [LOG_FILE_TIME_INDEX] = "timeindex",
-    [LOG_FILE_SNAPSHOT] = "snapshot"};
+    [LOG_FILE_TXN_INDEX] = "txnindex", [LOG_FILE_SNAPSHOT] = "snapshot"};
 
 void log_file_path(const char *directory, int64_t offset, enum log_file_kind kind,
     char path[FILE_PATH_MAX])
@@ -82,6 +84,7 @@ struct log_segment *log_segment_new(int64_t base_offset, int64_t now_ms)
     segment->base_offset = base_offset;
     log_index_init(&segment->offsets, LOG_OFFSET_ENTRY_BYTES);
     log_index_init(&segment->times, LOG_TIME_ENTRY_BYTES);
+    log_index_init(&segment->aborted, LOG_ABORTED_ENTRY_BYTES);
     segment->last_index_offset = -1;
     segment->first_timestamp = -1;
     segment->max_timestamp = -1;
@@ -97,6 +100,7 @@ void log_segment_free(struct log_shard *shard, struct log_segment *segment)
     log_handle_close(shard, &segment->log);
     log_index_free(shard, &segment->offsets);
     log_index_free(shard, &segment->times);
+    log_index_free(shard, &segment->aborted);
     free(segment);
 }
 
@@ -293,19 +297,45 @@ void log_note_batch(struct partition_log *log, struct log_segment *segment, uint
     }
 }
 
-void log_note_producer(struct partition_log *log, const struct batch_header *header)
+/* The cleaner may have removed the marker's record, after all data of its transaction. */
+static void note_marker(struct producer_state *producers, struct log_segment *segment,
+    const struct batch_header *header, struct view batch)
 {
-    if (header->producer_id < 0 || header->record_count <= 0) {
+    bool commit = true;
+    struct producer_info before = {.coordinator_epoch = -1, .transaction_first_offset = -1};
+    producer_state_find(producers, header->producer_id, &before);
+    int32_t coordinator_epoch = before.coordinator_epoch;
+    if (header->record_count > 0
+        && batch_read_marker(batch, &commit, &coordinator_epoch) != STATUS_OK) {
+        return;
+    }
+    int64_t offset = batch_last_offset(header);
+    producer_state_end_transaction(producers, header->producer_id, header->producer_epoch,
+        coordinator_epoch, offset, header->max_timestamp);
+    if (commit || before.transaction_first_offset < 0
+        || before.transaction_first_offset >= offset) {
+        return;
+    }
+    int64_t open = producer_state_first_open_offset(producers);
+    struct aborted_txn txn = {header->producer_id, before.transaction_first_offset, offset,
+        open < 0 || open > offset ? offset + 1 : open};
+    aborted_txn_encode(&txn, &segment->aborted.pending);
+    segment->aborted_below = offset + 1;
+}
+
+void log_note_producer(struct partition_log *log, struct log_segment *segment,
+    const struct batch_header *header, struct view bytes)
+{
+    if (header->producer_id < 0 || header->producer_epoch < 0) {
         return;
     }
     struct producer_state *producers = partition_log_producers(log);
     log->content->producers_changed = true;
     if (batch_has(header, BATCH_CONTROL)) {
-        producer_state_end_transaction(producers, header->producer_id, header->producer_epoch, -1,
-            batch_last_offset(header), header->max_timestamp);
+        note_marker(producers, segment, header, bytes);
         return;
     }
-    if (header->base_sequence < 0) {
+    if (header->base_sequence < 0 && !batch_has(header, BATCH_TRANSACTIONAL)) {
         return;
     }
     struct producer_batch batch = {.producer_id = header->producer_id,
@@ -367,7 +397,14 @@ static void snapshot_for_roll(struct partition_log *log, int64_t offset)
     content->roll_snapshot.length = 0;
     producer_state_save(log->producers, INT64_MAX, &content->roll_snapshot);
     content->roll_snapshot_offset = offset;
-    content->producers_changed = false;
+}
+
+struct log_segment *log_roll(struct partition_log *log, int64_t base_offset, int64_t now_ms)
+{
+    assert(base_offset >= log->next_offset);
+    log_segment_end_times(log_active(log->content));
+    snapshot_for_roll(log, base_offset);
+    return log_content_add(log->content, base_offset, now_ms);
 }
 
 /* The segment the batch goes into. */
@@ -379,12 +416,8 @@ static struct log_segment *segment_for(struct partition_log *log,
     if (active == NULL) {
         return log_content_add(content, header->base_offset, now_ms);
     }
-    if (must_roll(log, active, header, now_ms)) {
-        log_segment_end_times(active);
-        snapshot_for_roll(log, header->base_offset);
-        return log_content_add(content, header->base_offset, now_ms);
-    }
-    return active;
+    return must_roll(log, active, header, now_ms) ? log_roll(log, header->base_offset, now_ms)
+                                                  : active;
 }
 
 static void touch_tail(struct partition_log *log, int64_t now_ms)
@@ -432,7 +465,7 @@ enum status partition_log_append(struct partition_log *log, struct slice batch, 
             .position = position});
     log->shard->tail_bytes += batch.length;
     log_note_batch(log, segment, position, &header, true);
-    log_note_producer(log, &header);
+    log_note_producer(log, segment, &header, slice_view(batch));
     segment->size_bytes += batch.length;
     segment->touched_ms = now_ms;
     content->size_bytes += batch.length;
@@ -455,6 +488,15 @@ int64_t partition_log_start(const struct partition_log *log)
 int64_t partition_log_end(const struct partition_log *log)
 {
     return log->next_offset;
+}
+
+int64_t partition_log_last_stable(const struct partition_log *log)
+{
+    int64_t open = log->producers == NULL ? -1 : producer_state_first_open_offset(log->producers);
+    if (open < 0 || open > log->next_offset) {
+        return log->next_offset;
+    }
+    return open > log->start_offset ? open : log->start_offset;
 }
 
 uint64_t partition_log_size_bytes(const struct partition_log *log)

@@ -130,7 +130,7 @@ MUST_USE enum status partition_log_reset(struct partition_log *log, int64_t star
 /* Appends a whole, valid batch (magic 2) whose base offset and leader epoch are final. Its base
  * offset must be the log's end (or above, when copying a compacted log: the log remembers that).
  * Takes a reference on the block; small batches are copied instead. Also updates epochs and
- * producer state.
+ * producer state: a transactional batch opens its producer's transaction, and a marker ends it.
  * STATUS_OUT_OF_RANGE: below the end. STATUS_CORRUPT: the log is damaged, or the bytes are not one
  * batch. Else the status of the writer, when it is offline. */
 MUST_USE enum status partition_log_append(struct partition_log *log, struct slice batch,
@@ -143,6 +143,10 @@ void partition_log_expect_readers(struct partition_log *log, bool expected);
 /* First offset that may be read, and the next one to be written (the high watermark). */
 int64_t partition_log_start(const struct partition_log *log);
 int64_t partition_log_end(const struct partition_log *log);
+
+/* The last stable offset: first offset of the oldest open transaction, at least the log start; else
+ * the log end. O(1). */
+int64_t partition_log_last_stable(const struct partition_log *log);
 
 /* Bytes of all segments, with what is not yet in a file. */
 uint64_t partition_log_size_bytes(const struct partition_log *log);
@@ -174,6 +178,7 @@ struct log_read {
     size_t part_count;
     size_t total_bytes;
     int64_t base_offset; /* of the first batch; it may be below the offset asked for */
+    int64_t next_offset; /* at or above the end of the last batch; if none, the offset asked for */
     uint64_t available_bytes; /* from that batch to the end of its segment, whatever the limit */
     bool is_in_old_segment;   /* that batch is not in the active segment */
     struct log_part few[LOG_READ_PARTS_INLINE];
@@ -187,6 +192,17 @@ struct log_read {
  * be read. Release the result in every case of STATUS_OK. */
 MUST_USE enum status partition_log_read(struct partition_log *log, int64_t offset,
     size_t max_bytes, bool whole_first, struct log_read *read);
+
+/* partition_log_read, but only batches that start below `below`; empty when offset >= below.
+ * available_bytes also stops at `below`. */
+MUST_USE enum status partition_log_read_below(struct partition_log *log, int64_t offset,
+    int64_t below, size_t max_bytes, bool whole_first, struct log_read *read);
+
+/* Calls `each` for every aborted transaction that overlaps [from, to), in the order of their
+ * markers. Takes part in the shard's non-blocking read (log_prefetch.h) like index reads: after an
+ * error, discard what `each` got. */
+MUST_USE enum status partition_log_aborted(struct partition_log *log, int64_t from, int64_t to,
+    void (*each)(void *context, int64_t producer_id, int64_t first_offset), void *context);
 
 /* Gives back the references. From any thread. */
 void log_read_release(struct log_read *read);

@@ -23,6 +23,17 @@ struct kept_batch {
     int64_t timestamp_ms;
 };
 
+/* A marker, with the state that it replaced: a snapshot below the marker needs that. */
+struct marker_undo {
+    struct list_link by_offset;   /* in the state's history */
+    struct list_link of_producer;
+    struct producer *producer;
+    int64_t offset;
+    int64_t transaction_first_offset;
+    int32_t coordinator_epoch;
+    int16_t epoch;
+};
+
 struct producer {
     int64_t id;
     int16_t epoch;
@@ -35,12 +46,16 @@ struct producer {
     struct kept_batch kept[PRODUCER_BATCHES_KEPT]; /* oldest first */
     struct kept_batch *proposed;                   /* oldest first */
     struct list_link by_use;
+    struct list_link by_first_offset; /* while a transaction is open */
+    struct list history;              /* struct marker_undo, oldest first */
     UT_hash_handle hh;
 };
 
 struct producer_state {
     struct producer *by_id;
     struct list by_use; /* longest silent first */
+    struct list open;   /* producers with an open transaction, oldest transaction first */
+    struct list history;
     size_t limit;
     size_t proposed_count;
     size_t open_transactions;
@@ -53,6 +68,8 @@ struct producer_state *producer_state_new(size_t entry_limit)
     assert(entry_limit > 0);
     struct producer_state *state = memory_new_zero(1, sizeof *state);
     list_init(&state->by_use);
+    list_init(&state->open);
+    list_init(&state->history);
     state->limit = entry_limit;
     return state;
 }
@@ -64,15 +81,47 @@ static struct producer *find(const struct producer_state *state, int64_t id)
     return producer;
 }
 
+static int64_t first_offset_of(struct list_link *link)
+{
+    return container_of(link, struct producer, by_first_offset)->transaction_first_offset;
+}
+
+/* Transactions open in offset order, so the search ends at once, except while a snapshot loads. */
 static void set_transaction(struct producer_state *state, struct producer *producer, int64_t first)
 {
-    state->open_transactions -= producer->transaction_first_offset >= 0 ? 1 : 0;
+    if (producer->transaction_first_offset >= 0) {
+        list_remove(&producer->by_first_offset);
+        state->open_transactions--;
+    }
     producer->transaction_first_offset = first;
-    state->open_transactions += first >= 0 ? 1 : 0;
+    if (first < 0) {
+        return;
+    }
+    struct list_link *before = state->open.head.previous;
+    while (before != &state->open.head && first_offset_of(before) > first) {
+        before = before->previous;
+    }
+    producer->by_first_offset = (struct list_link){.next = before->next, .previous = before};
+    before->next->previous = &producer->by_first_offset;
+    before->next = &producer->by_first_offset;
+    state->open_transactions++;
+}
+
+void producer_state_release_history(struct producer_state *state, int64_t offset)
+{
+    struct list_link *link = list_first(&state->history);
+    while (link != NULL && container_of(link, struct marker_undo, by_offset)->offset < offset) {
+        struct marker_undo *undo = container_of(link, struct marker_undo, by_offset);
+        link = list_next(&state->history, link);
+        list_remove(&undo->by_offset);
+        list_remove(&undo->of_producer);
+        free(undo);
+    }
 }
 
 static void remove_producer(struct producer_state *state, struct producer *producer)
 {
+    assert(list_is_empty(&producer->history));
     set_transaction(state, producer, -1);
     state->proposed_count -= producer->proposed_count;
     list_remove(&producer->by_use);
@@ -85,6 +134,7 @@ static void remove_all(struct producer_state *state)
 {
     struct producer *producer;
     struct producer *next;
+    producer_state_release_history(state, INT64_MAX);
     HASH_ITER(hh, state->by_id, producer, next) {
         remove_producer(state, producer);
     }
@@ -101,7 +151,8 @@ void producer_state_free(struct producer_state *state)
 
 static bool is_busy(const struct producer *producer)
 {
-    return producer->proposed_count > 0 || producer->transaction_first_offset >= 0;
+    return producer->proposed_count > 0 || producer->transaction_first_offset >= 0
+        || !list_is_empty(&producer->history);
 }
 
 /* Keeps the bound: the longest silent producer without open business goes. */
@@ -132,6 +183,7 @@ static struct producer *use(struct producer_state *state, int64_t id)
         producer->coordinator_epoch = -1;
         producer->transaction_first_offset = -1;
         producer->last_timestamp_ms = -1;
+        list_init(&producer->history);
         HASH_ADD(hh, state->by_id, id, sizeof producer->id, producer);
     }
     list_push_back(&state->by_use, &producer->by_use);
@@ -310,8 +362,10 @@ void producer_state_update(struct producer_state *state, const struct producer_b
         producer->kept_count = 0;
         producer->epoch = batch->epoch;
     }
-    struct kept_batch kept = kept_of(batch);
-    keep(producer, &kept);
+    if (batch->base_sequence >= 0) {
+        struct kept_batch kept = kept_of(batch);
+        keep(producer, &kept);
+    }
     producer->last_timestamp_ms = batch->timestamp_ms;
     if (batch->is_transactional && producer->transaction_first_offset < 0) {
         set_transaction(state, producer, batch->base_offset);
@@ -323,6 +377,12 @@ void producer_state_end_transaction(struct producer_state *state, int64_t produc
     int16_t epoch, int32_t coordinator_epoch, int64_t offset, int64_t timestamp_ms)
 {
     struct producer *producer = use(state, producer_id);
+    struct marker_undo *undo = memory_new(sizeof *undo);
+    *undo = (struct marker_undo){.producer = producer, .offset = offset,
+        .transaction_first_offset = producer->transaction_first_offset,
+        .coordinator_epoch = producer->coordinator_epoch, .epoch = producer->epoch};
+    list_push_back(&state->history, &undo->by_offset);
+    list_push_back(&producer->history, &undo->of_producer);
     if (epoch != producer->epoch) {
         producer->kept_count = 0;
         producer->epoch = epoch;
@@ -335,20 +395,14 @@ void producer_state_end_transaction(struct producer_state *state, int64_t produc
 
 int64_t producer_state_first_open_offset(const struct producer_state *state)
 {
-    int64_t first = -1;
-    struct producer *producer;
-    struct producer *next;
-    if (state->open_transactions == 0) {
-        return -1;
-    }
-    HASH_ITER(hh, state->by_id, producer, next) {
-        int64_t open = producer->transaction_first_offset;
-        if (open >= 0 && (first < 0 || open < first)) {
-            first = open;
-        }
-    }
-    assert(first >= 0);
-    return first;
+    struct list_link *first = list_first(&state->open);
+    assert((first == NULL) == (state->open_transactions == 0));
+    return first == NULL ? -1 : first_offset_of(first);
+}
+
+size_t producer_state_open_count(const struct producer_state *state)
+{
+    return state->open_transactions;
 }
 
 size_t producer_state_expire(struct producer_state *state, int64_t now_ms, int64_t expire_ms)
@@ -385,6 +439,27 @@ void producer_state_forget_from(struct producer_state *state, int64_t offset)
 {
     for (struct producer *each = state->by_id; each != NULL; each = each->hh.next) {
         each->kept_count = kept_below(each, offset);
+        if (each->transaction_first_offset >= offset) {
+            set_transaction(state, each, -1);
+        }
+    }
+}
+
+/* Takes back the markers, and the start of a transaction, at or above the offset. */
+static void undo_from(const struct producer *producer, int64_t offset, struct producer_info *info)
+{
+    for (struct list_link *link = list_first(&producer->history); link != NULL;
+         link = list_next(&producer->history, link)) {
+        const struct marker_undo *undo = container_of(link, struct marker_undo, of_producer);
+        if (undo->offset >= offset) {
+            info->epoch = undo->epoch;
+            info->coordinator_epoch = undo->coordinator_epoch;
+            info->transaction_first_offset = undo->transaction_first_offset;
+            break;
+        }
+    }
+    if (info->transaction_first_offset >= offset) {
+        info->transaction_first_offset = -1;
     }
 }
 
@@ -392,7 +467,7 @@ static struct producer_info info_of(const struct producer *producer, int64_t bel
 {
     uint16_t count = kept_below(producer, below);
     const struct kept_batch *last = count == 0 ? NULL : &producer->kept[count - 1];
-    return (struct producer_info){
+    struct producer_info info = {
         .producer_id = producer->id, .epoch = producer->epoch,
         .last_sequence = last == NULL ? -1 : last->last_sequence,
         .last_offset = last == NULL ? -1 : last->last_offset,
@@ -400,6 +475,19 @@ static struct producer_info info_of(const struct producer *producer, int64_t bel
         .timestamp_ms = producer->last_timestamp_ms,
         .coordinator_epoch = producer->coordinator_epoch,
         .transaction_first_offset = producer->transaction_first_offset};
+    undo_from(producer, below, &info);
+    return info;
+}
+
+bool producer_state_find(const struct producer_state *state, int64_t producer_id,
+    struct producer_info *info)
+{
+    const struct producer *producer = find(state, producer_id);
+    if (producer == NULL || producer->epoch < 0) {
+        return false;
+    }
+    *info = info_of(producer, INT64_MAX);
+    return true;
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -417,8 +505,10 @@ static void each_below(const struct producer_state *state, int64_t below,
     struct producer *producer;
     struct producer *next;
     HASH_ITER(hh, state->by_id, producer, next) {
-        bool is_later = producer->kept_count > 0 && kept_below(producer, below) == 0;
-        if (producer->epoch >= 0 && !is_later) { /* epoch -1: proposals only */
+        struct producer_info info = info_of(producer, below);
+        bool is_later = producer->kept_count > 0 && kept_below(producer, below) == 0
+            && info.transaction_first_offset < 0;
+        if (info.epoch >= 0 && !is_later) { /* epoch -1: proposals only */
             sorted[count++] = producer;
         }
     }

@@ -26,7 +26,7 @@ enum { PRODUCER_BATCHES_KEPT = 5 };
 struct producer_batch {
     int64_t producer_id;
     int16_t epoch;
-    int32_t base_sequence;
+    int32_t base_sequence; /* -1: a coordinator's batch in a transaction; only for update */
     int32_t record_count;
     int64_t base_offset;
     int64_t last_offset;
@@ -86,6 +86,12 @@ void producer_state_forget_from(struct producer_state *state, int64_t offset);
 void producer_state_end_transaction(struct producer_state *state, int64_t producer_id,
     int16_t epoch, int32_t coordinator_epoch, int64_t offset, int64_t timestamp_ms);
 
+/* No snapshot will be taken as of an offset below this one: releases what was kept for that. */
+void producer_state_release_history(struct producer_state *state, int64_t offset);
+
+/* The number of open transactions. */
+size_t producer_state_open_count(const struct producer_state *state);
+
 /* First offset of the oldest open transaction; -1 when there is none (the last stable offset is
  * then the high watermark). */
 int64_t producer_state_first_open_offset(const struct producer_state *state);
@@ -109,6 +115,10 @@ struct producer_info {
     int64_t transaction_first_offset; /* -1 when none is open */
 };
 
+/* The committed state of one producer; false when unknown, and `info` is then unchanged. */
+bool producer_state_find(const struct producer_state *state, int64_t producer_id,
+    struct producer_info *info);
+
 /* Calls `each` for every producer, committed state only, in order of producer id. */
 void producer_state_each(const struct producer_state *state,
     void (*each)(void *context, const struct producer_info *info), void *context);
@@ -118,7 +128,8 @@ void producer_state_put(struct producer_state *state, const struct producer_info
 
 /* Appends the committed state as of `below` in Kafka's .snapshot format (ProducerSnapshot version
  * 1: one entry for each producer, with its last batch), and behind it the batches before the last
- * ones. Batches that reach `below` or lie beyond are left out; INT64_MAX leaves out none. */
+ * ones. Batches that reach `below` or lie beyond are left out; INT64_MAX leaves out none.
+ * The open transactions are exactly those that were open at `below`. */
 void producer_state_save(const struct producer_state *state, int64_t below,
     struct buffer *out);
 
