@@ -60,8 +60,6 @@
     BUG(BATCH_HALF_FOLLOWED, "others than the controller take only the first record of a batch") \
     BUG(OFFSET_BEFORE_COMMIT, "a committed offset is acknowledged before it is in the log") \
     BUG(LOAD_LACKS_LAST, "a coordinator is loaded without the last batch") \
-    BUG(OFFSETS_CUT_AWAY, "old consumer offsets are cut off and not written once more") \
-    BUG(RENEWED_OVER_LATER, "an offset is written once more behind a later one that is under way") \
     BUG(COORDINATOR_KEPT, "a coordinator is not unloaded when its leadership ends") \
     BUG(ELECTION_NOT_ENDED, "an election that is over keeps its place among those that run") \
     BUG(LAG_KEPT, "a replica that keeps up again is not told as in sync") \

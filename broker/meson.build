@@ -1,5 +1,5 @@
 # The pure layers are libraries of their own, in the order in which they use each other.
-foreach part : ['config', 'metadata', 'controller', 'coordinator/group']
+foreach part : ['config', 'metadata', 'controller', 'coordinator/common', 'coordinator/group']
   subdir(part)
 endforeach
 
@@ -59,6 +59,9 @@ broker_lib = static_library('broker',
   'api/records/produce_forward.c',
   'api/records/validation.c',
   'coordinator/offsets_group.c',
+  'coordinator/runtime.c',
+  'coordinator/runtime_append.c',
+  'coordinator/runtime_load.c',
   'http/connections.c',
   'http/health.c',
   'http/listen.c',

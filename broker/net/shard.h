@@ -50,6 +50,7 @@ struct shard {
     struct peers *peers;             /* broker/peer/peers.h: links to the other nodes */
     struct controller_calls *controller_calls; /* broker/quorum/controller_call.h */
     struct producer_ids *producer_ids; /* broker/api/records/producer_ids.h */
+    struct coordinators *coordinators; /* broker/coordinator/runtime.h */
     struct validator *validator;     /* broker/api/records/validation.h */
     struct shard_health health;
     struct shard_counters counters;

@@ -55,6 +55,9 @@ struct proposal {
 struct group_machine {
     /* A committed batch was put into the partition's log. */
     void (*applied)(struct group *group, struct partition *partition, struct view batch);
+    /* A transaction marker that this leader proposed was committed. It is told in log order with
+     * the leader's other proposals. May be null. */
+    void (*marked)(struct partition *partition, int64_t producer_id, bool commit);
     /* This node became or ceased to be the leader; as leader, everything before is applied. */
     void (*led)(struct group *group, bool leads);
     /* The group has got partitions that it had not. May be null. */

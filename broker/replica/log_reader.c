@@ -25,7 +25,7 @@ enum status log_reader_batch(struct log_reader *reader, struct view batch)
     if (status != STATUS_OK) {
         return STATUS_CORRUPT;
     }
-    if (batch_has(&header, BATCH_CONTROL)) {
+    if (batch_has(&header, BATCH_CONTROL) && !reader->reads_control) {
         return STATUS_OK;
     }
     struct view records;

@@ -15,7 +15,8 @@ struct log_reader {
     int64_t offset;              /* next one to be read */
     struct buffer bytes;         /* of file ranges */
     struct buffer scratch;       /* of unpacked batches */
-    /* Gets each record; control batches are passed over. */
+    bool reads_control;          /* set after the start; else control batches are passed over */
+    /* Gets each record. */
     void (*each)(void *context, const struct batch_header *header, const struct record *record);
     void *context;
 };

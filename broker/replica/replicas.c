@@ -115,7 +115,6 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
     list_init(&replicas->writes);
     replicas->submit.run = group_journal_submit;
     list_init(&replicas->dirty);
-    list_init(&replicas->offsets_groups);
     for (int i = 0; i < REPLICAS_STEP_DEPTH; i++) {
         raft_actions_init(&replicas->actions[i]);
     }
@@ -126,9 +125,7 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
         .context = shard,
     };
     replicas->logs = log_shard_new(parts->writer, &settings);
-    for (size_t i = 0; i < replicas->listener->machine_count; i++) {
-        replicas->listener->machines[i].open(shard);
-    }
+    replicas->listener->open(shard);
     replicas->next_retention_ms =
         clock_monotonic_ms() + (uint64_t)config_long(config, CONFIG_LOG_INITIAL_TASK_DELAY_MS);
     replicas->lag_ms = (uint64_t)config_long(config, CONFIG_REPLICA_LAG_TIME_MAX_MS);
@@ -154,9 +151,7 @@ void replicas_close_groups(struct replicas *replicas)
 void replicas_close(struct replicas *replicas)
 {
     assert(replicas->groups == NULL);
-    for (size_t i = 0; i < replicas->listener->machine_count; i++) {
-        replicas->listener->machines[i].close(replicas->shard);
-    }
+    replicas->listener->close(replicas->shard);
     topic_traffic_free(replicas);
     topic_index_free(&replicas->topics_by_name);
     topic_index_free(&replicas->topics_by_id);
@@ -266,16 +261,10 @@ static bool is_mine(const struct replicas *replicas, uint64_t group_id)
     return group_id % shard_count == (unsigned)replicas->shard->number;
 }
 
-static void open_from(struct replicas *replicas, struct topic_image *topic,
-                      const struct group_start *from)
+static void open_from(struct replicas *replicas, const struct group_start *from)
 {
     struct group_start start = *from;
-    for (size_t i = 0; i < replicas->listener->machine_count; i++) {
-        const struct topic_machine *machine = &replicas->listener->machines[i];
-        if (view_is(topic->name, machine->topic)) {
-            machine->prepare(replicas->shard, &start);
-        }
-    }
+    replicas->listener->prepare(replicas->shard, &start);
     struct group *group;
     enum status status = group_open(replicas->shard, &start, &group);
     assert(status == STATUS_OK);
@@ -291,7 +280,7 @@ static void open_group(struct replicas *replicas, struct topic_image *topic, uin
         .boot = replicas->has_image ? NULL : boot_find(replicas->shard->broker->boot, id),
         .existed = !replicas->has_image && id < replicas->shard->broker->groups_before,
     };
-    open_from(replicas, topic, &start);
+    open_from(replicas, &start);
 }
 
 /* The group has moved away: who asks for it here is told who leads it there. */
@@ -334,9 +323,7 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
             group_close(group, true);
         }
     }
-    for (size_t i = 0; i < replicas->listener->machine_count; i++) {
-        replicas->listener->machines[i].topic_deleted(replicas->shard, topic);
-    }
+    replicas->listener->topic_deleted(replicas->shard, topic);
     topic_traffic_drop(replicas, topic->id);
 }
 

@@ -42,21 +42,14 @@ enum replicas_log {
     REPLICAS_LOGS
 };
 
-/* The state machine of an internal topic. All functions run on the shard. */
-struct topic_machine {
-    const char *topic;
+/* The layers above the replicas. All functions run on the shard. */
+struct replicas_listener {
     void (*open)(struct shard *shard);
     void (*close)(struct shard *shard);
-    /* Gives a partition group of the topic its group_machine, before the group opens. */
+    /* Gives a partition group of an internal topic its group_machine, before the group opens. */
     void (*prepare)(struct shard *shard, struct group_start *start);
     /* Any topic was deleted. */
     void (*topic_deleted)(struct shard *shard, const struct topic_image *topic);
-};
-
-/* The layers above the replicas. */
-struct replicas_listener {
-    const struct topic_machine *machines;
-    size_t machine_count;
     /* No partition group of the shard is starting any more. */
     void (*groups_started)(struct shard *shard);
 };
@@ -81,10 +74,6 @@ struct replicas {
     struct log_shard *logs;
     struct log_writer *writer;        /* the process's; not owned */
     struct journal *journal;          /* the process's; not owned; null when it is closed */
-    struct list offsets_groups;       /* broker/coordinator/offsets_group.h */
-    struct shard_timer offsets_timer; /* the earliest deadline of a coordinator */
-    int64_t offsets_deadline_ms;      /* wall clock; INT64_MAX: none */
-    int64_t wall_ahead_ms;            /* of the monotonic clock, as the coordinators know it */
     struct list writes;               /* of this turn, on their way to the journal */
     struct shard_task submit;         /* hands them over (group_journal.h) */
     uint64_t written_ms;              /* when one of a group with peers was done */

@@ -4,8 +4,8 @@
 
 #include "broker/api/connection_handler.h"
 #include "broker/api/dispatch.h"
-#include "broker/config/topic_name.h"
 #include "broker/coordinator/offsets_group.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
@@ -35,18 +35,24 @@ static void each_led(struct shard *shard,
 
 static const struct peer_listener replica_listener = {node_lost, node_back, each_led};
 
-/* The state machines of the internal topics. */
-static const struct topic_machine machines[] = {
-    {.topic = TOPIC_CONSUMER_OFFSETS,
-     .open = offsets_groups_open,
-     .close = offsets_groups_close,
-     .prepare = offsets_group_prepare,
-     .topic_deleted = offsets_groups_topic_deleted},
-};
+/* The coordinators of the internal topics. */
+static const struct coordinator_type *const coordinator_types[] = {&group_coordinator_type,
+                                                                   &transaction_coordinator_type};
+
+static void prepare_group(struct shard *shard, struct group_start *start)
+{
+    for (size_t i = 0; i < sizeof coordinator_types / sizeof *coordinator_types; i++) {
+        if (view_is(start->topic->name, coordinator_types[i]->topic)) {
+            coordinators_prepare(shard, start, coordinator_types[i]);
+        }
+    }
+}
 
 const struct replicas_listener server_replicas_listener = {
-    .machines = machines,
-    .machine_count = sizeof machines / sizeof *machines,
+    .open = coordinators_open,
+    .close = coordinators_close,
+    .prepare = prepare_group,
+    .topic_deleted = coordinators_topic_deleted,
     .groups_started = metadata_log_groups_started,
 };
 

@@ -25,7 +25,6 @@
 
 struct group_request {
     struct coordinator_call call;
-    struct coordinator_context context;
     struct request *request;
     struct shard *shard;        /* of the group's partition */
     uint64_t partition_group;
@@ -73,9 +72,7 @@ static void arrived(struct shard *shard, struct mail *mail)
     struct group_request *group = request->state;
     assert(shard == group->shard);
     assert(group->request == request);
-    group->context.now_ms = clock_wall_ms();
-    offsets_group_call(shard, group->partition_group, group->partition, &group->context,
-                       (enum api_key)request->api_key, request->message, &group->call);
+    coordinators_call(shard, group->partition_group, group->partition, &group->call);
 }
 
 static void refuse(struct request *request, enum kafka_error error)
@@ -97,9 +94,13 @@ void group_call(struct request *request, struct view group_id)
     struct group_request *group = request_take(request, 1, sizeof *group);
     assert(request->state == NULL);
     group->request = request;
-    group->context = group_call_context(request);
-    group->call = (struct coordinator_call){.arena = &request->arena, .answered = answered};
-    group->partition = offsets_partition_for(group_id, topic->partition_count);
+    group->call = (struct coordinator_call){.type = &group_coordinator_type,
+                                            .api = (enum api_key)request->api_key,
+                                            .request = request->message,
+                                            .context = group_call_context(request),
+                                            .arena = &request->arena,
+                                            .answered = answered};
+    group->partition = coordinator_partition_for(group_id, topic->partition_count);
     group->partition_group = topic_image_group(topic, group->partition)->id;
     group->shard = broker_shard_of(broker, group->partition_group);
     request->state = group;

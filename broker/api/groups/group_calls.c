@@ -13,7 +13,6 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/coordinator/offsets_group.h"
 #include "broker/replica/replicas.h"
-#include "io/clock.h"
 #include "messages/delete_groups.h"
 #include "messages/describe_groups.h"
 #include "messages/list_groups.h"
@@ -29,7 +28,6 @@ struct calls_part {
     struct part part;
     struct coordinator_call call;
     struct arena arena;             /* the shard's while it is there */
-    struct coordinator_context context;
     struct shard *shard;
     const void *message;            /* this part's own request */
     void *response;                 /* a copy of the response struct */
@@ -58,9 +56,8 @@ static void calls_run(struct shard *shard, struct part *base)
 {
     struct calls_part *part = container_of(base, struct calls_part, part);
     part->shard = shard;
-    part->context.now_ms = clock_wall_ms();
-    offsets_group_call(shard, base->group_id, base->partition, &part->context,
-                       (enum api_key)part_request(base)->api_key, part->message, &part->call);
+    part->call.request = part->message;
+    coordinators_call(shard, base->group_id, base->partition, &part->call);
 }
 
 static void calls_done(struct request *request)
@@ -104,8 +101,11 @@ static struct calls *calls_begin(struct request *request, int32_t count,
     for (int32_t i = 0; i < calls->count; i++) {
         struct calls_part *part = &calls->parts[i];
         arena_init(&part->arena, PART_ARENA_BYTES);
-        part->context = context;
-        part->call = (struct coordinator_call){.arena = &part->arena, .answered = part_answered};
+        part->call = (struct coordinator_call){.type = &group_coordinator_type,
+                                               .api = (enum api_key)request->api_key,
+                                               .context = context,
+                                               .arena = &part->arena,
+                                               .answered = part_answered};
     }
     return calls;
 }
@@ -128,7 +128,7 @@ static int32_t partition_of(const struct request *request, struct view group_id)
 {
     struct topic_image *topic = group_call_topic(request);
     return topic == NULL ? 0
-                         : offsets_partition_for(group_id, topic->partition_count);
+                         : coordinator_partition_for(group_id, topic->partition_count);
 }
 
 static void merge_fetched(struct request *request, struct calls *calls)

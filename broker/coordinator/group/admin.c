@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "broker/coordinator/group/answers.h"
 #include "broker/coordinator/group/machine.h"
-#include "broker/coordinator/group/texts.h"
+#include "broker/coordinator/common/texts.h"
 #include "messages/delete_groups.h"
 #include "messages/describe_groups.h"
 #include "messages/list_groups.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/coordinator/group/texts.h"
+#include "broker/coordinator/common/texts.h"
 
 struct batch *coordinator_batch_new(enum batch_kind kind, struct view group)
 {

@@ -22,8 +22,7 @@ enum batch_kind {
     BATCH_OFFSETS,       /* committed offsets */
     BATCH_DELETE_OFFSETS,
     BATCH_DELETE_GROUPS,
-    BATCH_EXPIRY,        /* offsets and groups past their retention */
-    BATCH_RENEWAL        /* what is stored, once more */
+    BATCH_EXPIRY         /* offsets and groups past their retention */
 };
 
 /* An answer that waits for a batch. The response lies in the request's arena. */

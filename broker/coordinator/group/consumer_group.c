@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/coordinator/group/subscriptions.h"
-#include "broker/coordinator/group/texts.h"
+#include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/votes.h"
 
 struct consumer_group *consumer_group_new(struct view id, int64_t now_ms)

@@ -11,10 +11,20 @@
 #include "base/arena.h"
 #include "base/list.h"
 #include "base/view.h"
-#include "broker/coordinator/group/timers.h"
+#include "broker/coordinator/common/timers.h"
 #include "messages/coordinator_group.h"
 #include "messages/errors.h"
 #include "messages/join_group.h"
+
+/* What the owner of the timer is told by it. */
+enum group_timer_kind {
+    TIMER_MEMBER_SESSION,  /* a member's heartbeat is overdue */
+    TIMER_PENDING_MEMBER,  /* an id was handed out and its owner never joined */
+    TIMER_INITIAL_DELAY,   /* the first rebalance of an empty group may be completed */
+    TIMER_REBALANCE,       /* the time to join has run out */
+    TIMER_SYNC,            /* the time to sync has run out */
+    TIMER_RETENTION        /* look for expired offsets */
+};
 
 enum consumer_group_state {
     GROUP_EMPTY,                /* no members; offsets may be there */

@@ -83,8 +83,8 @@ static void check_readable(struct coordinator *coordinator, struct view key, str
     if (name.kind == COORDINATOR_KEY_OTHER) {
         if (!coordinator->has_unknown_records) {
             log_warn("coordinator", "A partition of __consumer_offsets has records of unknown type "
-                     "%d, probably from a newer version. They are skipped but kept, so its log is "
-                     "no longer truncated.", prefix_of(key));
+                     "%d, probably from a newer version. They are skipped but kept.",
+                     prefix_of(key));
         }
         coordinator->has_unknown_records = true;
     } else if (!coordinator->is_unavailable && !coordinator_value_is_readable(name.kind, value)) {
@@ -173,7 +173,6 @@ void coordinator_resign(struct coordinator *coordinator)
     }
     coordinator_timer_stop(&coordinator->timers, &coordinator->retention);
     assert(coordinator->timers.count == 0);
-    coordinator->renewal.state = RENEWAL_NONE;
     coordinator->active = false;
 }
 
@@ -269,7 +268,6 @@ void coordinator_committed(struct coordinator *coordinator, uint64_t batch_id, i
     struct batch *batch = container_of(first, struct batch, link);
     coordinator_batch_committed(coordinator, batch);
     coordinator_batch_free(batch);
-    coordinator_renewal_continue(coordinator);
 }
 
 void coordinator_failed(struct coordinator *coordinator, uint64_t batch_id, enum kafka_error error,
@@ -281,7 +279,6 @@ void coordinator_failed(struct coordinator *coordinator, uint64_t batch_id, enum
     assert(batch != NULL);
     coordinator_batch_failed(coordinator, batch, error);
     coordinator_batch_free(batch);
-    coordinator_renewal_continue(coordinator);
 }
 
 void coordinator_topic_deleted(struct coordinator *coordinator, struct view name, struct uuid id,
@@ -295,7 +292,7 @@ void coordinator_topic_deleted(struct coordinator *coordinator, struct view name
 
 static void fire(struct coordinator *coordinator, struct coordinator_timer *timer)
 {
-    switch (timer->kind) {
+    switch ((enum group_timer_kind)timer->kind) {
     case TIMER_MEMBER_SESSION:
         coordinator_session_expired(coordinator,
                                     container_of(timer, struct consumer_member, session));

@@ -29,6 +29,7 @@
 #include "base/buffer.h"
 #include "base/uuid.h"
 #include "base/view.h"
+#include "broker/coordinator/common/exchange.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 
@@ -47,26 +48,6 @@ struct coordinator_config {
 
 /* Kafka's defaults. */
 void coordinator_config_init(struct coordinator_config *config);
-
-/* One record for __consumer_offsets. A null value (data == NULL) is a tombstone. */
-struct coordinator_record {
-    struct view key;
-    struct view value;
-};
-
-/* The limit of a batch unless max.message.bytes is higher: several times Kafka's default.
- * Each record repeats the group's id, so that a small request may ask for very many. */
-enum { COORDINATOR_BATCH_MOST_BYTES = 8 * 1024 * 1024 };
-
-/* Records that are appended together. Inside a transaction (TxnOffsetCommit) the batch carries the
- * producer and is transactional; else producer_id is -1. */
-struct coordinator_batch {
-    uint64_t id; /* counts up from 1 */
-    const struct coordinator_record *records;
-    size_t count; /* at least 1 */
-    int64_t producer_id;
-    int16_t producer_epoch;
-};
 
 /* What the caller's metadata knows of a topic. */
 struct coordinator_topic {
@@ -102,16 +83,6 @@ struct coordinator_host {
     size_t (*max_batch_bytes)(void *owner);
 };
 
-/* Who asks, when, and where the answer's memory comes from. */
-struct coordinator_context {
-    int64_t now_ms;
-    int16_t version;         /* of the request */
-    struct view client_id;
-    struct view client_host; /* as Kafka stores it: "/127.0.0.1" */
-    void *token;             /* opaque, given back with the answer */
-    struct arena *arena;     /* the request's own; alive until the answer was given */
-};
-
 /* A follower's machine: it replays and answers nothing. `config` and `host` are copied. */
 struct coordinator *coordinator_new(const struct coordinator_config *config,
                                     const struct coordinator_host *host);
@@ -125,8 +96,7 @@ void coordinator_configure(struct coordinator *coordinator,
 
 /* Applies one committed record of the log, in log order, while not active. A record of an unknown
  * type is skipped with a warning. An offset or group value of an unknown version is logged as an
- * error, and every request then gets COORDINATOR_NOT_AVAILABLE. Either stops renewals, so the
- * record stays in the log for a version that can read it. */
+ * error, and every request then gets COORDINATOR_NOT_AVAILABLE. */
 void coordinator_replay(struct coordinator *coordinator, struct view key, struct view value);
 
 /* Replay of a record inside a transactional batch: it counts once the marker of the producer
@@ -188,26 +158,6 @@ void coordinator_clock_set(struct coordinator *coordinator, int64_t by_ms);
 
 /* When the next timer is due, INT64_MAX when none runs. */
 int64_t coordinator_next_deadline_ms(const struct coordinator *coordinator);
-
-/* About how many bytes the live records take, as they are written. */
-uint64_t coordinator_live_bytes(const struct coordinator *coordinator);
-
-/* What became of coordinator_renew. */
-enum coordinator_renewal {
-    RENEWAL_NONE, /* it did not begin, or a batch of it failed */
-    RENEWAL_RUNS,
-    RENEWAL_DONE
-};
-
-/* Appends once more, batch after batch, each live record among those committed until now that no
- * later one replaces. When it is done the log is not needed any more up to the last batch that was
- * committed before this call. It does not begin while a transaction holds offsets. The machine must
- * be active; a renewal that runs begins anew. */
-void coordinator_renew(struct coordinator *coordinator);
-
-/* Changes only in coordinator_renew, coordinator_committed, coordinator_failed and
- * coordinator_resign. */
-enum coordinator_renewal coordinator_renewal(const struct coordinator *coordinator);
 
 /* Sizes for metrics. Group states are counted while active only. */
 struct coordinator_counts {

@@ -6,7 +6,7 @@
 
 #include "base/memory.h"
 #include "broker/coordinator/group/machine.h"
-#include "broker/coordinator/group/texts.h"
+#include "broker/coordinator/common/texts.h"
 
 enum { GROUP_VALUE_LIMIT_BYTES = 256 * 1024 * 1024 };
 

@@ -7,7 +7,7 @@
 
 #include "base/uuid.h"
 #include "broker/coordinator/group/machine.h"
-#include "broker/coordinator/group/texts.h"
+#include "broker/coordinator/common/texts.h"
 #include "messages/join_group.h"
 
 enum {

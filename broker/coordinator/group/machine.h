@@ -12,15 +12,7 @@
 #include "broker/coordinator/group/consumer_group.h"
 #include "broker/coordinator/group/coordinator.h"
 #include "broker/coordinator/group/offset_store.h"
-#include "broker/coordinator/group/timers.h"
-
-/* Live records being appended once more, see renewal.c. */
-struct renewal {
-    enum coordinator_renewal state;
-    uint64_t last_order; /* of the records that are to be renewed */
-    uint64_t last_batch; /* goes on when this one and all before have ended */
-    bool is_round_clean; /* no such record was met since the first group */
-};
+#include "broker/coordinator/common/timers.h"
 
 enum { REBALANCE_REASON_BYTES = 400 }; /* of the reason in a log line */
 
@@ -33,12 +25,11 @@ struct coordinator {
     struct coordinator_timer retention;
     struct list batches;              /* emitted, in order, fate unknown */
     uint64_t batch_id;                /* of the batch emitted last */
-    struct renewal renewal;
     int64_t now_ms;                   /* of the event in work; never goes back */
     uint64_t rebalances;
     uint64_t expired_offsets;
     bool has_unknown_records;         /* the log has record types or versions that this build cannot
-                                       * read, so no part of it may be deleted */
+                                       * read */
     bool is_unavailable;              /* one of them is an offset or a group: nothing is served */
     bool active;
     bool in_host;                     /* the host is being called: no event may come in */
@@ -206,9 +197,6 @@ void coordinator_drop_topic(struct coordinator *coordinator, struct view name, s
 /* Adds tombstones for everything the group has, offsets on their way included. */
 void coordinator_put_group_tombstones(const struct coordinator *coordinator, struct batch *batch,
                                       struct view group);
-
-/* renewal.c: a batch has ended, whichever way. */
-void coordinator_renewal_continue(struct coordinator *coordinator);
 
 /* The request handlers. */
 void coordinator_handle_join(const struct request_context *request, const void *message);

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/coordinator/group/texts.h"
+#include "broker/coordinator/common/texts.h"
 
 struct open_record {
     struct open_record *next;
@@ -139,7 +139,6 @@ static void group_free(struct offset_store *store, struct stored_group *group)
         store->offset_count -= topic->count;
         topic_free(group, topic);
     }
-    store->next = store->next == group ? group->hh.next : store->next;
     store->next_sampled = store->next_sampled == group ? group->hh.next : store->next_sampled;
     HASH_DEL(store->groups, group);
     coordinator_text_free(&group->id);
@@ -159,7 +158,6 @@ static void apply_group(struct offset_store *store, struct view id, struct view 
     struct stored_group *group = group_make(store, id);
     coordinator_text_free(&group->value);
     group->value = coordinator_text_copy(value);
-    group->order = store->order;
     group_free_if_void(store, group);
 }
 
@@ -226,25 +224,6 @@ void offset_store_apply(struct offset_store *store, struct view key, struct view
         if (value.data == NULL) {
             drop_open(store, key);
         }
-    }
-}
-
-void offset_store_replace(struct offset_store *store, struct view key, bool is_replaced)
-{
-    struct coordinator_key name = coordinator_read_key(key);
-    struct stored_group *group =
-        name.kind == COORDINATOR_KEY_OTHER ? NULL : offset_store_group(store, name.group);
-    if (group == NULL) {
-        return;
-    }
-    if (name.kind == COORDINATOR_KEY_GROUP) {
-        group->is_replaced = is_replaced;
-        return;
-    }
-    struct stored_topic *topic = topic_find(group, name.topic);
-    size_t index = topic == NULL ? 0 : offset_place(topic, name.partition);
-    if (topic != NULL && offset_is_at(topic, index, name.partition)) {
-        topic->offsets[index].is_replaced = is_replaced;
     }
 }
 

@@ -17,7 +17,6 @@ struct stored_offset {
     struct coordinator_offset value; /* metadata owned */
     uint64_t order;                  /* of the record among all applied ones */
     int32_t partition;
-    bool is_replaced;                /* see offset_store_replace */
 };
 
 struct stored_topic {
@@ -33,8 +32,6 @@ struct stored_group {
     UT_hash_handle hh;
     struct view id;              /* owned */
     struct view value;           /* owned GroupMetadata value; null: none (a simple group) */
-    uint64_t order;              /* of the value's record, as of an offset's */
-    bool is_replaced;            /* the value, see offset_store_replace */
     struct stored_topic *topics; /* hash by name */
 };
 
@@ -47,8 +44,7 @@ struct offset_store {
     struct open_offset *open_offsets;       /* hash by key: how many transactions hold it */
     size_t offset_count;
     uint64_t order; /* of the record applied last */
-    struct stored_group *next; /* for who walks over the groups event by event; null: none left */
-    struct stored_group *next_sampled; /* the same for coordinator_next_group */
+    struct stored_group *next_sampled; /* the cursor of coordinator_next_group */
 };
 
 /* Releases everything; the store is empty and may be used again. */
@@ -83,10 +79,6 @@ const struct stored_offset *offset_store_find(const struct stored_group *group, 
 /* Whether an open transaction holds an offset for this partition. */
 bool offset_store_is_open(const struct offset_store *store, struct view group, struct view topic,
                           int32_t partition);
-
-/* Notes whether a record that is not committed yet is to replace what is stored for its key, if
- * anything is. */
-void offset_store_replace(struct offset_store *store, struct view key, bool is_replaced);
 
 /* Told of a partition. */
 typedef void offset_store_key_visitor(void *owner, const struct coordinator_key *key);

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "broker/coordinator/group/machine.h"
-#include "broker/coordinator/group/texts.h"
+#include "broker/coordinator/common/texts.h"
 #include "messages/delete_groups.h"
 #include "messages/leave_group.h"
 #include "messages/offset_commit.h"
@@ -272,9 +272,6 @@ void coordinator_batch_failed(struct coordinator *coordinator, struct batch *bat
     case BATCH_DELETE_GROUPS:
     case BATCH_EXPIRY:
         revive_groups(coordinator, batch);
-        break;
-    case BATCH_RENEWAL:
-        coordinator->renewal.state = RENEWAL_NONE;
         break;
     default:
         break;

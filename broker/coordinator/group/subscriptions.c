@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
-#include "broker/coordinator/group/texts.h"
+#include "broker/coordinator/common/texts.h"
 #include "messages/consumer_protocol.h"
 #include "protocol/codec.h"
 

@@ -61,8 +61,7 @@ void unread_end(struct group *group)
 }
 
 static void open_again(struct replicas *replicas, struct group *group,
-                       void (*open)(struct replicas *replicas, struct topic_image *topic,
-                                    const struct group_start *start))
+                       void (*open)(struct replicas *replicas, const struct group_start *start))
 {
     assert(group->topic != NULL && group->io_pending == 0);
     struct topic_image *topic = topic_image_ref(group->topic);
@@ -72,13 +71,12 @@ static void open_again(struct replicas *replicas, struct group *group,
     if (start.boot != NULL) {
         start.boot->used = false; /* it has all that the journal had */
     }
-    open(replicas, topic, &start);
+    open(replicas, &start);
     topic_image_unref(topic);
 }
 
 void unread_tick(struct replicas *replicas, uint64_t now_ms,
-                 void (*open)(struct replicas *replicas, struct topic_image *topic,
-                              const struct group_start *start))
+                 void (*open)(struct replicas *replicas, const struct group_start *start))
 {
     struct list_link *link;
     while ((link = list_first(&replicas->unread)) != NULL) {

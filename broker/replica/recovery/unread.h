@@ -25,8 +25,7 @@ void unread_end(struct group *group);
 
 /* Time passes: opens the groups again whose time has come. */
 void unread_tick(struct replicas *replicas, uint64_t now_ms,
-                 void (*open)(struct replicas *replicas, struct topic_image *topic,
-                              const struct group_start *start));
+                 void (*open)(struct replicas *replicas, const struct group_start *start));
 
 /* A read of one of the group's logs has failed: whoever is nearest shall lead it. */
 void unread_log(struct group *group, enum status status);

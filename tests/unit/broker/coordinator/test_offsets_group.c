@@ -6,13 +6,13 @@
 /* Expected: (s.hashCode() & 0x7fffffff) % 50, computed with a JDK. */
 START_TEST(partition_is_javas)
 {
-    ck_assert_int_eq(offsets_partition_for(view_text(""), 50), 0);
-    ck_assert_int_eq(offsets_partition_for(view_text("a"), 50), 97 % 50);
-    ck_assert_int_eq(offsets_partition_for(view_text("my-group"), 50), 36);
-    ck_assert_int_eq(offsets_partition_for(view_text("console-consumer-12345"), 50), 6);
-    ck_assert_int_eq(offsets_partition_for(view_text("gr\xc3\xbc\xc3\x9f-\xe2\x82\xac"), 50),
+    ck_assert_int_eq(coordinator_partition_for(view_text(""), 50), 0);
+    ck_assert_int_eq(coordinator_partition_for(view_text("a"), 50), 97 % 50);
+    ck_assert_int_eq(coordinator_partition_for(view_text("my-group"), 50), 36);
+    ck_assert_int_eq(coordinator_partition_for(view_text("console-consumer-12345"), 50), 6);
+    ck_assert_int_eq(coordinator_partition_for(view_text("gr\xc3\xbc\xc3\x9f-\xe2\x82\xac"), 50),
                      43);
-    ck_assert_int_eq(offsets_partition_for(view_text("\xf0\x9f\x98\x80"), 50), 49);
+    ck_assert_int_eq(coordinator_partition_for(view_text("\xf0\x9f\x98\x80"), 50), 49);
 }
 END_TEST
 

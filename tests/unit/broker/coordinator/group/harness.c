@@ -145,7 +145,6 @@ static struct harness_batch *pop_batch(struct harness *harness)
 void harness_resign(struct harness *harness)
 {
     coordinator_resign(harness->machine);
-    harness->renews = false;
     for (struct harness_batch *batch = pop_batch(harness); batch != NULL;
          batch = pop_batch(harness)) {
         batch_free(batch, true);
@@ -214,24 +213,6 @@ static void log_add(struct harness *harness, struct harness_record record)
     harness->log[harness->log_count++] = record;
 }
 
-/* Cuts the log when the renewal is done. */
-static void look_at_renewal(struct harness *harness)
-{
-    enum coordinator_renewal renewal = coordinator_renewal(harness->machine);
-    if (harness->renews && renewal != RENEWAL_RUNS) {
-        harness->renews = false;
-        harness->log_start = renewal == RENEWAL_DONE ? harness->renewed_from : harness->log_start;
-    }
-}
-
-void harness_renew(struct harness *harness)
-{
-    harness->renews = true;
-    harness->renewed_from = harness->log_count;
-    coordinator_renew(harness->machine);
-    look_at_renewal(harness);
-}
-
 bool harness_commit_one(struct harness *harness)
 {
     struct harness_batch *batch = pop_batch(harness);
@@ -244,7 +225,6 @@ bool harness_commit_one(struct harness *harness)
     uint64_t id = batch->id;
     batch_free(batch, false);
     coordinator_committed(harness->machine, id, harness->now_ms);
-    look_at_renewal(harness);
     return true;
 }
 
@@ -257,7 +237,6 @@ bool harness_fail_one(struct harness *harness, enum kafka_error error)
     uint64_t id = batch->id;
     batch_free(batch, true);
     coordinator_failed(harness->machine, id, error, harness->now_ms);
-    look_at_renewal(harness);
     return true;
 }
 
@@ -309,7 +288,7 @@ static void replay_one(struct coordinator *machine, const struct harness_record 
 struct coordinator *harness_replay(const struct harness *harness)
 {
     struct coordinator *machine = new_machine(harness);
-    for (size_t i = harness->log_start; i < harness->log_count; i++) {
+    for (size_t i = 0; i < harness->log_count; i++) {
         replay_one(machine, &harness->log[i]);
     }
     return machine;

@@ -50,9 +50,6 @@ struct harness {
     struct harness_record *log;    /* committed */
     size_t log_count;
     size_t log_capacity;
-    size_t log_start;              /* replays begin here */
-    size_t renewed_from;           /* where they will, when the renewal is done */
-    bool renews;
     struct coordinator_topic topics[HARNESS_TOPICS_MAX];
     size_t topic_count;
     int64_t now_ms;
@@ -86,9 +83,6 @@ bool harness_fail_one(struct harness *harness, enum kafka_error error);
 
 /* Commits until nothing is open. */
 void harness_commit_all(struct harness *harness);
-
-/* Lets the machine renew its live records; once it has, the log begins where it ended now. */
-void harness_renew(struct harness *harness);
 
 /* A marker of the producer goes into the log. */
 void harness_marker(struct harness *harness, int64_t producer_id, bool commit);

@@ -11,7 +11,7 @@ endforeach
 sim_coordinator = executable('sim_coordinator', 'sim_coordinator.c', 'sim_clients.c',
   link_with: coordinator_harness, dependencies: coordinator_dep)
 test('sim_coordinator', sim_coordinator, args: ['1', '500'], suite: ['sim', 'broker'], timeout: 300)
-foreach name : ['consumer_group', 'coordinator', 'offset_store', 'records', 'renewal', 'timers']
+foreach name : ['consumer_group', 'coordinator', 'offset_store', 'records', 'timers']
   test('coordinator_' + name, executable('test_coordinator_' + name, 'test_' + name + '.c',
     link_with: coordinator_harness, dependencies: [coordinator_dep, check]),
     suite: ['unit', 'broker'], protocol: 'tap')

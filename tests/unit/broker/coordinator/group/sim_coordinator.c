@@ -1,6 +1,6 @@
 /* sim_coordinator SEED COUNT [STEPS]: runs COUNT seeds from SEED on. After every step a replica
  * that replays the committed records must have the leader's durable state, and groups at rest their
- * live one, also when the replay begins where a renewal of the live records lets the log begin; one
+ * live one; one
  * event raises a group's generation at most once; at the end every request was answered once,
  * without the help of a change of leader. A failure prints the seed and aborts. */
 #include <assert.h>
@@ -125,10 +125,8 @@ static void step(struct sim *sim)
     struct generations before = read_generations(sim);
     uint64_t dice = sim_below(sim, 1000);
     bool is_event = true;
-    if (dice < 445) {
+    if (dice < 450) {
         sim_client_step(sim);
-    } else if (dice < 450) {
-        harness_renew(&sim->harness);
     } else if (dice < 500) {
         sim_admin_step(sim);
     } else if (dice < 750) {

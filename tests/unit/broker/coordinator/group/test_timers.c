@@ -1,6 +1,7 @@
 /* The timer heap: order, ties, moving and stopping, and the bound that keeps a timer that restarts
  * itself from looping. */
-#include "broker/coordinator/group/timers.h"
+#include "broker/coordinator/common/timers.h"
+#include "broker/coordinator/group/consumer_group.h"
 
 #include <stdlib.h>
 

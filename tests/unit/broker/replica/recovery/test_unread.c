@@ -38,10 +38,8 @@ void __wrap_group_close(struct group *group, bool deleted)
     group->is_unread = false;
 }
 
-static void open_again(struct replicas *replicas, struct topic_image *topic,
-                       const struct group_start *start)
+static void open_again(struct replicas *replicas, const struct group_start *start)
 {
-    ck_assert_ptr_eq(topic, start->topic);
     ck_assert(list_is_empty(&replicas->unread));
     opened = *start;
     opened_times++;

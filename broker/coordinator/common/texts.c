@@ -1,5 +1,5 @@
 /* Owned strings and the little text output the dumps need. Nothing here can fail. */
-#include "broker/coordinator/group/texts.h"
+#include "broker/coordinator/common/texts.h"
 
 #include <assert.h>
 #include <stdarg.h>

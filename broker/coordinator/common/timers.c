@@ -1,6 +1,6 @@
 /* A binary min-heap over (deadline, sequence). Each timer knows its place, so that stopping is
  * O(log n). Nothing here can fail. */
-#include "broker/coordinator/group/timers.h"
+#include "broker/coordinator/common/timers.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -58,7 +58,7 @@ static void sift_down(struct coordinator_timers *timers, size_t index)
 }
 
 void coordinator_timer_start(struct coordinator_timers *timers, struct coordinator_timer *timer,
-                             enum coordinator_timer_kind kind, int64_t deadline_ms)
+                             int kind, int64_t deadline_ms)
 {
     coordinator_timer_stop(timers, timer);
     timer->kind = kind;

@@ -1,29 +1,19 @@
 /* The coordinator's timers: a binary heap of timers that live inside their owners, so that
  * starting, stopping and moving one allocates nothing but the heap's own array. Equal deadlines
  * fire in the order in which they were started, which keeps the machine deterministic. */
-#ifndef OTTLA_BROKER_COORDINATOR_GROUP_TIMERS_H
-#define OTTLA_BROKER_COORDINATOR_GROUP_TIMERS_H
+#ifndef OTTLA_BROKER_COORDINATOR_COMMON_TIMERS_H
+#define OTTLA_BROKER_COORDINATOR_COMMON_TIMERS_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-/* What the owner of the timer is told by it. */
-enum coordinator_timer_kind {
-    TIMER_MEMBER_SESSION,  /* a member's heartbeat is overdue */
-    TIMER_PENDING_MEMBER,  /* an id was handed out and its owner never joined */
-    TIMER_INITIAL_DELAY,   /* the first rebalance of an empty group may be completed */
-    TIMER_REBALANCE,       /* the time to join has run out */
-    TIMER_SYNC,            /* the time to sync has run out */
-    TIMER_RETENTION        /* look for expired offsets */
-};
 
 /* Zeroed: not running. */
 struct coordinator_timer {
     int64_t deadline_ms;
     uint64_t sequence;
     size_t place; /* index in the heap + 1; 0 = not running */
-    enum coordinator_timer_kind kind;
+    int kind;     /* the state machine's own */
 };
 
 struct coordinator_timers {
@@ -35,7 +25,7 @@ struct coordinator_timers {
 
 /* Starts the timer, or moves it when it runs. */
 void coordinator_timer_start(struct coordinator_timers *timers, struct coordinator_timer *timer,
-                             enum coordinator_timer_kind kind, int64_t deadline_ms);
+                             int kind, int64_t deadline_ms);
 
 /* Stops the timer; nothing when it does not run. */
 void coordinator_timer_stop(struct coordinator_timers *timers, struct coordinator_timer *timer);

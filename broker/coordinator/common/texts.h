@@ -1,7 +1,7 @@
 /* Owned byte strings: a view whose bytes were allocated for it alone. Null stays null, and an owned
  * empty string is not null. */
-#ifndef OTTLA_BROKER_COORDINATOR_GROUP_TEXTS_H
-#define OTTLA_BROKER_COORDINATOR_GROUP_TEXTS_H
+#ifndef OTTLA_BROKER_COORDINATOR_COMMON_TEXTS_H
+#define OTTLA_BROKER_COORDINATOR_COMMON_TEXTS_H
 
 #include "base/buffer.h"
 #include "base/view.h"

@@ -1,0 +1,48 @@
+/* The runtime's state for one partition, shared by runtime.c (requests and timers), runtime_load.c
+ * (the life of a machine) and runtime_append.c. */
+#ifndef OTTLA_BROKER_COORDINATOR_HOSTED_H
+#define OTTLA_BROKER_COORDINATOR_HOSTED_H
+
+#include "broker/coordinator/runtime.h"
+#include "broker/replica/log_reader.h"
+#include "storage/log_prefetch.h"
+
+enum hosted_state {
+    HOSTED_IDLE,
+    HOSTED_RESTARTING, /* an append failed: the load begins when no other is in flight */
+    HOSTED_LOADING,
+    HOSTED_READY,
+};
+
+struct hosted {
+    const struct coordinator_type *type;
+    struct shard *shard;
+    struct partition *partition;
+    void *machine; /* while loading or ready */
+    enum hosted_state state;
+    struct log_reader reader;
+    struct shard_task load;
+    struct log_prefetch prefetch; /* of a load step that missed the page cache */
+    struct shard_timer reload;
+    struct shard_task flush;
+    uint64_t generation; /* counts the machines, so that none gets the results of another */
+    uint64_t appended_batch_id;
+    uint64_t committed_batch_id;
+    unsigned appends; /* in flight */
+    bool has_failed;  /* an append of a machine without `failed` did; it appends no more */
+    bool is_closed;   /* freed when no append is in flight */
+};
+
+/* Creates the machine and starts to load it. */
+void hosted_start(struct hosted *hosted);
+
+/* Destroys the machine, if there is one. */
+void hosted_stop(struct hosted *hosted);
+
+/* Destroys the machine and loads a new one when the appends in flight have ended. */
+void hosted_restart(struct hosted *hosted);
+
+/* Frees a closed one unless an append is in flight. */
+void hosted_release(struct hosted *hosted);
+
+#endif

@@ -1,0 +1,379 @@
+/* Keeps the shard's hosted machines in step with their partition groups, routes calls to them, and
+ * runs their deadlines from one timer. */
+#include "broker/coordinator/runtime.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "base/planted.h"
+#include "broker/coordinator/hosted.h"
+#include "broker/replica/partition.h"
+#include "broker/replica/replicas.h"
+#include "io/clock.h"
+
+enum { LONGEST_WAIT_MS = 1000, CLOCK_JUMP_MS = 500 };
+
+struct coordinators {
+    struct list groups; /* struct hosting_group */
+    struct shard_timer timer;
+    int64_t deadline_ms;   /* that the timer waits for; INT64_MAX: none */
+    int64_t wall_ahead_ms; /* of the monotonic clock, as the machines know it */
+};
+
+/* The machine state of a partition group. */
+struct hosting_group {
+    struct list_link link;
+    const struct coordinator_type *type;
+    struct hosted **partitions; /* in the group's order, once it has led */
+    int32_t count;
+};
+
+int32_t coordinator_partition_for(struct view key, int32_t partition_count)
+{
+    assert(partition_count > 0);
+    uint32_t hash = 0;
+    size_t i = 0;
+    while (i < key.length) {
+        /* Java hashes UTF-16 units. */
+        uint32_t code = key.data[i];
+        size_t extra = code >= 0xf0 ? 3 : code >= 0xe0 ? 2 : code >= 0xc0 ? 1 : 0;
+        code = extra == 0 ? code : code & (0x3fu >> extra);
+        for (i++; extra > 0 && i < key.length; extra--, i++) {
+            code = code << 6 | (key.data[i] & 0x3fu);
+        }
+        if (code >= 0x10000) {
+            hash = hash * 31 + (0xd800 + ((code - 0x10000) >> 10));
+            code = 0xdc00 + ((code - 0x10000) & 0x3ff);
+        }
+        hash = hash * 31 + code;
+    }
+    return (int32_t)((hash & 0x7fffffff) % (uint32_t)partition_count);
+}
+
+static void each_ready(struct shard *shard,
+                       void (*visit)(struct hosted *hosted, const void *context),
+                       const void *context)
+{
+    struct list *groups = &shard->coordinators->groups;
+    for (struct list_link *at = list_first(groups); at != NULL; at = list_next(groups, at)) {
+        struct hosting_group *hosting = container_of(at, struct hosting_group, link);
+        for (int32_t i = 0; i < hosting->count; i++) {
+            if (hosting->partitions[i]->state == HOSTED_READY) {
+                visit(hosting->partitions[i], context);
+            }
+        }
+    }
+}
+
+static void move_deadlines(struct hosted *hosted, const void *by_ms)
+{
+    hosted->type->clock_set(hosted->machine, *(const int64_t *)by_ms);
+}
+
+/* The wall clock, as records carry it. When it jumps, all deadlines move with it. */
+static int64_t now_of(struct shard *shard)
+{
+    struct coordinators *coordinators = shard->coordinators;
+    int64_t wall_ms = clock_wall_ms();
+    int64_t ahead_ms = wall_ms - (int64_t)clock_monotonic_ms();
+    int64_t moved_ms = ahead_ms - coordinators->wall_ahead_ms;
+    if (moved_ms <= -CLOCK_JUMP_MS || moved_ms >= CLOCK_JUMP_MS) {
+        coordinators->wall_ahead_ms = ahead_ms;
+        if (coordinators->deadline_ms != INT64_MAX) {
+            coordinators->deadline_ms += moved_ms;
+        }
+        each_ready(shard, move_deadlines, &moved_ms);
+    }
+    return wall_ms;
+}
+
+static void watch_deadline(struct hosted *hosted)
+{
+    struct coordinators *coordinators = hosted->shard->coordinators;
+    int64_t deadline_ms = hosted->type->next_deadline_ms(hosted->machine);
+    if (deadline_ms >= coordinators->deadline_ms) {
+        return;
+    }
+    /* A far deadline is checked on the way, because the wall clock may jump. */
+    int64_t wait_ms = deadline_ms - clock_wall_ms();
+    wait_ms = wait_ms < 0 ? 0 : wait_ms;
+    wait_ms = wait_ms > LONGEST_WAIT_MS ? LONGEST_WAIT_MS : wait_ms;
+    coordinators->deadline_ms = deadline_ms;
+    shard_timer_set(hosted->shard, &coordinators->timer, (uint64_t)wait_ms);
+}
+
+static void flush(struct shard_task *task)
+{
+    struct hosted *hosted = container_of(task, struct hosted, flush);
+    assert(hosted->state == HOSTED_READY);
+    hosted->type->flush(hosted->machine);
+}
+
+int64_t hosted_begin_event(struct hosted *hosted)
+{
+    assert(hosted->machine != NULL);
+    return now_of(hosted->shard);
+}
+
+void hosted_end_event(struct hosted *hosted)
+{
+    if (hosted->state != HOSTED_READY) {
+        return;
+    }
+    if (hosted->type->flush != NULL) {
+        hosted->flush.run = flush;
+        shard_defer(hosted->shard, &hosted->flush);
+    }
+    watch_deadline(hosted);
+}
+
+static void tick_if_due(struct hosted *hosted, const void *context)
+{
+    int64_t now_ms = *(const int64_t *)context;
+    if (hosted->type->next_deadline_ms(hosted->machine) <= now_ms) {
+        hosted->type->tick(hosted->machine, now_ms);
+        hosted_end_event(hosted);
+    } else {
+        watch_deadline(hosted);
+    }
+}
+
+static void deadline_due(struct shard_timer *timer)
+{
+    struct shard *shard = timer->shard;
+    shard->coordinators->deadline_ms = INT64_MAX;
+    int64_t now_ms = now_of(shard);
+    each_ready(shard, tick_if_due, &now_ms);
+}
+
+static void report_deletion(struct hosted *hosted, const void *topic)
+{
+    if (hosted->type->topic_deleted != NULL) {
+        hosted->type->topic_deleted(hosted->machine, topic, hosted_begin_event(hosted));
+        hosted_end_event(hosted);
+    }
+}
+
+void coordinators_topic_deleted(struct shard *shard, const struct topic_image *topic)
+{
+    each_ready(shard, report_deletion, topic);
+}
+
+void coordinators_open(struct shard *shard)
+{
+    assert(shard->coordinators == NULL);
+    struct coordinators *coordinators = memory_new_zero(1, sizeof *coordinators);
+    list_init(&coordinators->groups);
+    coordinators->timer.run = deadline_due;
+    coordinators->deadline_ms = INT64_MAX;
+    coordinators->wall_ahead_ms = clock_wall_ms() - (int64_t)clock_monotonic_ms();
+    shard->coordinators = coordinators;
+}
+
+void coordinators_close(struct shard *shard)
+{
+    assert(list_is_empty(&shard->coordinators->groups));
+    shard_timer_stop(&shard->coordinators->timer);
+    free(shard->coordinators);
+    shard->coordinators = NULL;
+}
+
+/* Starts a machine for each partition that has none. */
+static void start_all(struct group *group)
+{
+    struct hosting_group *hosting = group->machine_state;
+    assert(group->leads);
+    if (hosting->count < group->partition_count) {
+        hosting->partitions = memory_resize(hosting->partitions, (size_t)group->partition_count,
+                                            sizeof(struct hosted *));
+    }
+    while (hosting->count < group->partition_count) {
+        struct hosted *hosted = memory_new_zero(1, sizeof *hosted);
+        hosted->type = hosting->type;
+        hosted->shard = group->shard;
+        hosted->partition = group->partitions[hosting->count];
+        hosting->partitions[hosting->count++] = hosted;
+    }
+    for (int32_t i = 0; i < hosting->count; i++) {
+        struct hosted *hosted = hosting->partitions[i];
+        if (hosted->state == HOSTED_IDLE && !hosted->reload.set) {
+            hosted_start(hosted);
+        }
+    }
+}
+
+static void group_led(struct group *group, bool leads)
+{
+    struct hosting_group *hosting = group->machine_state;
+    if (leads) {
+        start_all(group);
+        return;
+    }
+    for (int32_t i = 0; i < hosting->count && !planted(PLANT_COORDINATOR_KEPT); i++) {
+        hosted_stop(hosting->partitions[i]);
+    }
+}
+
+static void group_grown(struct group *group)
+{
+    if (group->leads) {
+        start_all(group);
+    }
+}
+
+/* A leader's machine learns of its batches from their appends, and a follower has no machine. */
+static void group_applied(struct group *group, struct partition *partition, struct view batch)
+{
+    (void)group;
+    (void)partition;
+    (void)batch;
+}
+
+static struct hosted *hosted_of(const struct group *group, int32_t partition)
+{
+    const struct hosting_group *hosting = group->machine_state;
+    for (int32_t i = 0; i < hosting->count; i++) {
+        if (hosting->partitions[i]->partition->number == partition) {
+            return hosting->partitions[i];
+        }
+    }
+    return NULL;
+}
+
+/* A machine that is still loading reads the marker from the log. */
+static void group_marked(struct partition *partition, int64_t producer_id, bool commit)
+{
+    struct hosted *hosted = hosted_of(partition->group, partition->number);
+    if (hosted != NULL && hosted->state == HOSTED_READY && hosted->type->marker != NULL) {
+        hosted->type->marker(hosted->machine, producer_id, commit);
+        hosted_end_event(hosted);
+    }
+}
+
+static void group_closed(struct group *group)
+{
+    struct hosting_group *hosting = group->machine_state;
+    for (int32_t i = 0; i < hosting->count; i++) {
+        hosted_stop(hosting->partitions[i]);
+    }
+    list_remove(&hosting->link);
+    for (int32_t i = 0; i < hosting->count; i++) {
+        hosting->partitions[i]->is_closed = true;
+        hosted_release(hosting->partitions[i]);
+    }
+    free((void *)hosting->partitions);
+    free(hosting);
+    group->machine_state = NULL;
+}
+
+static const struct group_machine hosting_machine = {
+    .applied = group_applied,
+    .marked = group_marked,
+    .led = group_led,
+    .grown = group_grown,
+    .close = group_closed,
+};
+
+void coordinators_prepare(struct shard *shard, struct group_start *start,
+                          const struct coordinator_type *type)
+{
+    assert(start->machine == NULL);
+    struct hosting_group *hosting = memory_new_zero(1, sizeof *hosting);
+    hosting->type = type;
+    list_push_back(&shard->coordinators->groups, &hosting->link);
+    start->machine = &hosting_machine;
+    start->machine_state = hosting;
+}
+
+static struct hosted *find(struct shard *shard, const struct coordinator_type *type,
+                           uint64_t group_id, int32_t partition)
+{
+    const struct group *group = replicas_group(shard->replicas, group_id);
+    if (group == NULL || group->machine != &hosting_machine || group->machine_state == NULL) {
+        return NULL;
+    }
+    struct hosted *hosted = hosted_of(group, partition);
+    return hosted != NULL && hosted->type == type ? hosted : NULL;
+}
+
+void *coordinators_machine(struct shard *shard, const struct coordinator_type *type,
+                           uint64_t group_id, int32_t partition)
+{
+    struct hosted *hosted = find(shard, type, group_id, partition);
+    return hosted != NULL && hosted->state == HOSTED_READY ? hosted->machine : NULL;
+}
+
+static void run_call(struct coordinator_call *call)
+{
+    struct hosted *hosted = find(call->shard, call->type, call->group_id, call->partition);
+    if (hosted == NULL || hosted->state != HOSTED_READY) {
+        bool is_loading = hosted != NULL && hosted->state != HOSTED_IDLE;
+        call->type->reject(call,
+                           is_loading ? KAFKA_COORDINATOR_LOAD_IN_PROGRESS : KAFKA_NOT_COORDINATOR);
+        return;
+    }
+    int64_t now_ms = hosted_begin_event(hosted);
+    if (hosted->type->next_deadline_ms(hosted->machine) <= now_ms) {
+        /* Deadlines that have passed come first, however late the timer is. */
+        hosted->type->tick(hosted->machine, now_ms);
+    }
+    call->context.now_ms = now_ms;
+    call->context.token = call;
+    call->context.arena = call->arena;
+    call->earlier_batch_id = hosted->appended_batch_id;
+    hosted->type->request(hosted->machine, call);
+    hosted_end_event(hosted);
+}
+
+static void confirmed(struct confirm *confirm, bool leads)
+{
+    struct coordinator_call *call = container_of(confirm, struct coordinator_call, confirm);
+    if (!leads) {
+        call->type->reject(call, KAFKA_NOT_COORDINATOR);
+    } else if (call->response != NULL) {
+        call->answered(call, call->api, call->response);
+    } else {
+        run_call(call);
+    }
+}
+
+void coordinators_call(struct shard *shard, uint64_t group_id, int32_t partition,
+                       struct coordinator_call *call)
+{
+    assert(call->answered != NULL && call->request != NULL && call->response == NULL);
+    struct group *group = replicas_group(shard->replicas, group_id);
+    call->shard = shard;
+    call->group_id = group_id;
+    call->partition = partition;
+    call->confirm.done = confirmed;
+    if (group != NULL && call->type->confirmation(call) == CONFIRM_BEFORE) {
+        group_confirm(group, &call->confirm);
+    } else {
+        run_call(call);
+    }
+}
+
+void hosted_answer(void *owner, void *token, enum api_key api, const void *response)
+{
+    struct hosted *hosted = owner;
+    struct coordinator_call *call = token;
+    assert(response != NULL && call->type == hosted->type);
+    if (hosted->state == HOSTED_READY && call->type->confirmation(call) == CONFIRM_AFTER &&
+        hosted->committed_batch_id <= call->earlier_batch_id) {
+        call->response = response;
+        group_confirm(hosted->partition->group, &call->confirm);
+    } else {
+        call->answered(call, api, response);
+    }
+}
+
+struct shard *hosted_shard(const struct hosted *hosted)
+{
+    return hosted->shard;
+}
+
+int32_t hosted_epoch(const struct hosted *hosted)
+{
+    return partition_epoch(hosted->partition);
+}
