@@ -19,6 +19,7 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/transactions/gate.h"
 #include "broker/peer/peers.h"
 
 void group_tell_role(struct group *group)
@@ -139,6 +140,7 @@ void group_stop_leading(struct group *group)
         if (!planted(PLANT_PROPOSED_KEPT)) {
             producer_state_drop_proposed(partition_log_producers(partition->log), 0);
         }
+        transaction_gate_reset(partition);
         partition_wake(partition);
     }
     if (group->machine != NULL) {

@@ -18,6 +18,7 @@
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"
+#include "broker/replica/transactions/gate.h"
 #include "broker/peer/peers.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -73,7 +74,7 @@ struct log_deletion *partition_remove(struct partition *partition,
 
 void partition_free(struct partition *partition)
 {
-    assert(list_is_empty(&partition->watches));
+    assert(list_is_empty(&partition->watches) && partition->gate == NULL);
     if (partition->log != NULL) {
         partition_log_close(partition->log);
     }
@@ -336,6 +337,20 @@ static bool check_producer(struct append *append, const struct producer_batch *b
     return true;
 }
 
+static bool check_transaction(struct append *append, const struct batch_header *header)
+{
+    if (header->producer_id < 0 || batch_has(header, BATCH_CONTROL)) {
+        return true;
+    }
+    int16_t error = transaction_gate_check(append->partition, header, append->starts_at_zero);
+    if (error != KAFKA_NONE && append->is_client) {
+        refuse_producer(append, error);
+    } else if (error != KAFKA_NONE) {
+        refuse_append(append, error); /* at once: a coordinator's batches keep their order */
+    }
+    return error == KAFKA_NONE;
+}
+
 static int16_t append_error(const struct partition *partition, const struct append *append)
 {
     int16_t error = partition_error(partition);
@@ -367,7 +382,7 @@ void partition_append(struct partition *partition, struct append *append)
     struct producer_batch producer = producer_batch_of(&header, partition->next_offset);
     bool is_idempotent = append->is_client && header.producer_id >= 0;
     bool checks = is_idempotent && !planted(PLANT_DUPLICATES_TAKEN);
-    if (checks && !check_producer(append, &producer)) {
+    if ((checks && !check_producer(append, &producer)) || !check_transaction(append, &header)) {
         return;
     }
     store_be32(payload, (uint32_t)partition->number | (uint32_t)PAYLOAD_BATCH << 24);
@@ -416,7 +431,7 @@ static void end_refusal(struct partition *partition, struct view batch)
     enum status status = batch_read_header(batch, &header);
     assert(status == STATUS_OK);
     (void)status;
-    if (header.producer_id >= 0) {
+    if (header.producer_id >= 0 && header.base_sequence >= 0) {
         struct producer_batch producer = producer_batch_of(&header, header.base_offset);
         refused_taken(&partition->refused, &producer);
     }

@@ -31,6 +31,7 @@ struct partition {
     int64_t lead_offset;      /* leader: where it began */
     struct list watches;      /* struct watch */
     struct refused *refused;  /* what producers are to send again; null as a rule */
+    struct gated_producer *gate; /* transactions/gate.h; null as a rule */
     bool damaged;
 };
 
@@ -44,6 +45,7 @@ struct append {
     bool is_confirmed;        /* likewise: this node led when a refusal was thought of */
     bool is_admitted;         /* likewise: it may have had to wait (admission.h) */
     bool is_client;           /* producer rules apply; false for the broker's own records */
+    bool starts_at_zero;      /* an unknown producer's first sequence must be 0 (KIP-890) */
     int32_t least_in_sync;    /* refused when fewer are in sync (min.insync.replicas), and answered
                                * when so many have it */
     void (*done)(struct append *append);

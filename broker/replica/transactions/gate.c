@@ -1,0 +1,243 @@
+/* A hash table of the producers that have a verification or a proposed marker in the partition. */
+#include "broker/replica/transactions/gate.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <uthash.h>
+
+#include "base/memory.h"
+#include "broker/replica/partition.h"
+#include "messages/errors.h"
+
+struct gated_producer {
+    UT_hash_handle hh;
+    int64_t id;
+    struct list writes;     /* the first is being verified */
+    int16_t verified_epoch; /* of the transaction that is open or may open; -1: none */
+    bool has_batch;         /* one of that transaction was proposed */
+    unsigned markers;       /* proposed and not committed */
+    struct transaction_marker last_marker;
+};
+
+/* What the leader knows of a producer, committed or not. Each is -1 if there is none. */
+struct producer_view {
+    int16_t epoch;
+    int16_t open_epoch;
+    int32_t coordinator_epoch;
+    bool is_in_log; /* it has a batch or marker there, or proposed */
+};
+
+static struct gated_producer *find(const struct partition *partition, int64_t id)
+{
+    struct gated_producer *producer;
+    HASH_FIND(hh, partition->gate, &id, sizeof id, producer);
+    return producer;
+}
+
+static struct gated_producer *find_or_add(struct partition *partition, int64_t id)
+{
+    struct gated_producer *producer = find(partition, id);
+    if (producer == NULL) {
+        producer = memory_new_zero(1, sizeof *producer);
+        producer->id = id;
+        producer->verified_epoch = -1;
+        list_init(&producer->writes);
+        HASH_ADD(hh, partition->gate, id, sizeof producer->id, producer);
+    }
+    return producer;
+}
+
+static void remove_if_unused(struct partition *partition, struct gated_producer *producer)
+{
+    if (list_is_empty(&producer->writes) && producer->verified_epoch < 0 &&
+        producer->markers == 0) {
+        HASH_DEL(partition->gate, producer);
+        free(producer);
+    }
+}
+
+static struct producer_view view_of(const struct partition *partition, int64_t id)
+{
+    struct producer_view view = {.epoch = -1, .open_epoch = -1, .coordinator_epoch = -1};
+    struct producer_info info;
+    if (producer_state_find(partition_log_producers(partition->log), id, &info)) {
+        view.epoch = info.epoch;
+        view.open_epoch = (int16_t)(info.transaction_first_offset >= 0 ? info.epoch : -1);
+        view.coordinator_epoch = info.coordinator_epoch;
+        view.is_in_log = true;
+    }
+    const struct gated_producer *producer = find(partition, id);
+    if (producer != NULL && producer->markers > 0) {
+        view.epoch = producer->last_marker.epoch;
+        view.open_epoch = -1;
+        view.coordinator_epoch = producer->last_marker.coordinator_epoch;
+        view.is_in_log = true;
+    }
+    if (producer != NULL && producer->verified_epoch >= 0) {
+        view.open_epoch = producer->verified_epoch;
+        view.epoch = (int16_t)(view.open_epoch > view.epoch ? view.open_epoch : view.epoch);
+        view.is_in_log |= producer->has_batch;
+    }
+    return view;
+}
+
+static bool may_pass(const struct transaction_write *write)
+{
+    return write->epoch >= 0 &&
+           view_of(write->partition, write->producer_id).open_epoch == write->epoch;
+}
+
+static struct transaction_write *first_write(const struct gated_producer *producer)
+{
+    struct list_link *link = list_first(&producer->writes);
+    return link == NULL ? NULL : container_of(link, struct transaction_write, link);
+}
+
+static void verify(struct transaction_write *write)
+{
+    write->is_stale = false;
+    write->verify(write);
+}
+
+void transaction_gate_enter(struct partition *partition, struct transaction_write *write)
+{
+    assert(partition->group->leads && !list_contains(&write->link));
+    write->partition = partition;
+    const struct gated_producer *known = find(partition, write->producer_id);
+    bool is_first = known == NULL || list_is_empty(&known->writes);
+    if (is_first && may_pass(write)) {
+        write->done(write, KAFKA_NONE);
+        return;
+    }
+    list_push_back(&find_or_add(partition, write->producer_id)->writes, &write->link);
+    if (is_first) {
+        verify(write);
+    }
+}
+
+/* Lets the writes pass that need no verification, and verifies the next one. */
+static void run_queue(struct partition *partition, int64_t id)
+{
+    struct gated_producer *producer;
+    /* An append may end the leadership, and with it the table. */
+    while ((producer = find(partition, id)) != NULL) {
+        struct transaction_write *write = first_write(producer);
+        if (write == NULL) {
+            remove_if_unused(partition, producer);
+            return;
+        }
+        if (!may_pass(write)) {
+            verify(write);
+            return;
+        }
+        list_remove(&write->link);
+        write->done(write, KAFKA_NONE);
+    }
+}
+
+void transaction_gate_verified(struct transaction_write *write, int16_t error)
+{
+    struct partition *partition = write->partition;
+    if (partition == NULL) {
+        write->done(write, KAFKA_NOT_LEADER_OR_FOLLOWER);
+        return;
+    }
+    int64_t id = write->producer_id;
+    struct gated_producer *producer = find(partition, id);
+    assert(producer != NULL && first_write(producer) == write);
+    if (error == KAFKA_NONE && write->is_stale) {
+        verify(write);
+        return;
+    }
+    if (error == KAFKA_NONE && write->epoch < view_of(partition, id).epoch) {
+        error = KAFKA_INVALID_PRODUCER_EPOCH;
+    }
+    if (error == KAFKA_NONE) {
+        producer->verified_epoch = write->epoch;
+    }
+    list_remove(&write->link);
+    write->done(write, error);
+    run_queue(partition, id);
+}
+
+int16_t transaction_gate_check(struct partition *partition, const struct batch_header *header,
+                               bool starts_at_zero)
+{
+    assert(header->producer_id >= 0 && !batch_has(header, BATCH_CONTROL));
+    bool is_transactional = batch_has(header, BATCH_TRANSACTIONAL);
+    if (!is_transactional && partition->gate == NULL &&
+        producer_state_open_count(partition_log_producers(partition->log)) == 0) {
+        return KAFKA_NONE;
+    }
+    struct producer_view view = view_of(partition, header->producer_id);
+    if (header->producer_epoch < view.epoch) {
+        return KAFKA_INVALID_PRODUCER_EPOCH;
+    }
+    if (!is_transactional) {
+        return view.open_epoch < 0 ? KAFKA_NONE : KAFKA_INVALID_TXN_STATE;
+    }
+    if (view.open_epoch < 0 || view.open_epoch != header->producer_epoch) {
+        return KAFKA_INVALID_TXN_STATE; /* a marker came while the batch waited for admission */
+    }
+    if (starts_at_zero && !view.is_in_log && header->base_sequence != 0) {
+        return KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER;
+    }
+    struct gated_producer *producer = find(partition, header->producer_id);
+    if (producer != NULL) {
+        producer->has_batch = true;
+    }
+    return KAFKA_NONE;
+}
+
+int16_t transaction_gate_begin_marker(struct partition *partition,
+                                      const struct transaction_marker *marker)
+{
+    assert(marker->producer_id >= 0 && marker->epoch >= 0);
+    struct producer_view view = view_of(partition, marker->producer_id);
+    /* In version 2 a marker with the epoch of the open transaction is a late copy of the last. */
+    bool is_late =
+        marker->raises_epoch && marker->epoch == view.open_epoch && marker->epoch < INT16_MAX;
+    if (marker->epoch < view.epoch || is_late) {
+        return KAFKA_INVALID_PRODUCER_EPOCH;
+    }
+    if (marker->coordinator_epoch < view.coordinator_epoch) {
+        return KAFKA_TRANSACTION_COORDINATOR_FENCED;
+    }
+    struct gated_producer *producer = find_or_add(partition, marker->producer_id);
+    producer->markers++;
+    producer->last_marker = *marker;
+    producer->verified_epoch = -1;
+    producer->has_batch = false;
+    struct transaction_write *write = first_write(producer);
+    if (write != NULL && !(marker->raises_epoch && marker->epoch <= write->epoch)) {
+        write->is_stale = true; /* the marker may end the very transaction that is verified */
+    }
+    return KAFKA_NONE;
+}
+
+void transaction_gate_end_marker(struct partition *partition, int64_t producer_id)
+{
+    struct gated_producer *producer = find(partition, producer_id);
+    assert(producer != NULL && producer->markers > 0);
+    producer->markers--;
+    remove_if_unused(partition, producer);
+}
+
+void transaction_gate_reset(struct partition *partition)
+{
+    assert(!partition->group->leads);
+    while (partition->gate != NULL) {
+        struct gated_producer *producer = partition->gate;
+        HASH_DEL(partition->gate, producer);
+        struct transaction_write *verified = first_write(producer);
+        struct transaction_write *write;
+        while ((write = first_write(producer)) != NULL) {
+            list_remove(&write->link);
+            write->partition = NULL;
+            if (write != verified) { /* that one ends with its verification */
+                write->done(write, KAFKA_NOT_LEADER_OR_FOLLOWER);
+            }
+        }
+        free(producer);
+    }
+}

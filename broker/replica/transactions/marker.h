@@ -1,0 +1,19 @@
+/* Appends a transaction marker to a partition, through Raft like any batch. */
+#ifndef OTTLA_BROKER_REPLICA_TRANSACTIONS_MARKER_H
+#define OTTLA_BROKER_REPLICA_TRANSACTIONS_MARKER_H
+
+#include "broker/replica/partition.h"
+#include "broker/replica/transactions/gate.h"
+
+/* The caller zeroes it and sets the first two fields. */
+struct marker_append {
+    struct transaction_marker marker;
+    /* Runs once, at once or after the commit, with a Kafka error code. */
+    void (*done)(struct marker_append *append, int16_t error);
+    struct append append;
+};
+
+/* The marker's producer id and epoch are not negative. */
+void partition_append_marker(struct partition *partition, struct marker_append *append);
+
+#endif
