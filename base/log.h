@@ -36,6 +36,7 @@ enum log_event {
     LOG_EVENT_ISR,
     LOG_EVENT_REBALANCE,
     LOG_EVENT_TOPIC,
+    LOG_EVENT_TRANSACTION,
     LOG_EVENTS
 };
 

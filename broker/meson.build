@@ -1,5 +1,6 @@
 # The pure layers are libraries of their own, in the order in which they use each other.
-foreach part : ['config', 'metadata', 'controller', 'coordinator/common', 'coordinator/group']
+foreach part : ['config', 'metadata', 'controller', 'coordinator/common', 'coordinator/group',
+    'coordinator/transaction']
   subdir(part)
 endforeach
 
