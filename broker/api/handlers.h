@@ -27,7 +27,16 @@ void create_topics_handle(struct request *request);
 void delete_topics_handle(struct request *request);
 void delete_records_handle(struct request *request);
 void init_producer_id_handle(struct request *request);
+void init_transactional_producer_handle(struct request *request); /* with a transactional id */
 void offset_for_leader_epoch_handle(struct request *request);
+void add_partitions_to_txn_handle(struct request *request);
+void add_offsets_to_txn_handle(struct request *request);
+void end_txn_handle(struct request *request);
+void write_txn_markers_handle(struct request *request);
+void txn_offset_commit_handle(struct request *request);
+void describe_producers_handle(struct request *request);
+void describe_transactions_handle(struct request *request);
+void list_transactions_handle(struct request *request);
 void describe_configs_handle(struct request *request);
 void create_partitions_handle(struct request *request);
 void alter_configs_handle(struct request *request);

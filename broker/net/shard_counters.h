@@ -15,6 +15,9 @@ struct shard_counters {
     uint64_t elections_won;                      /* by partition groups */
     uint64_t isr_shrinks;                        /* in partitions */
     uint64_t isr_expands;
+    uint64_t transactions_committed; /* as the coordinators here decided */
+    uint64_t transactions_aborted;
+    uint64_t transactions_timed_out; /* these are among the aborted */
 };
 
 /* Any thread may read these. */

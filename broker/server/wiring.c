@@ -4,6 +4,7 @@
 
 #include "broker/api/connection_handler.h"
 #include "broker/api/dispatch.h"
+#include "broker/api/transactions/host.h"
 #include "broker/coordinator/offsets_group.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/metadata_log.h"

@@ -1,12 +1,13 @@
-/* FindCoordinator: on which node a group's coordinator is: who leads the group's partition of
- * __consumer_offsets, a topic that is made when it is not there yet. COORDINATOR_NOT_AVAILABLE
- * while nobody leads it; clients ask again. */
+/* FindCoordinator: the leader of the key's partition of __consumer_offsets or __transaction_state.
+ * The topic is created if it does not exist yet. COORDINATOR_NOT_AVAILABLE while the partition has
+ * no leader; clients ask again. */
 #include <assert.h>
 
 #include "broker/api/auto_create.h"
 #include "broker/api/groups/group_call.h"
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
+#include "broker/api/transactions/host.h"
 #include "broker/request/request.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
@@ -25,15 +26,17 @@ static int16_t find(const struct request *request, struct view key,
                     struct node_endpoint *endpoint, struct view *message)
 {
     const struct find_coordinator_request *asked = request->message;
-    if (asked->key_type == KEY_TRANSACTION) {
-        *message = VIEW_LITERAL("Transactions are not offered by this broker");
-        return KAFKA_INVALID_REQUEST;
+    bool is_transaction = asked->key_type == KEY_TRANSACTION;
+    if (is_transaction && !transactions_are_enabled(request->home)) {
+        *message = VIEW_LITERAL("Transactions are off until every node has been upgraded.");
+        return KAFKA_COORDINATOR_NOT_AVAILABLE;
     }
-    if (asked->key_type != KEY_GROUP) {
+    if (asked->key_type != KEY_GROUP && !is_transaction) {
         *message = VIEW_LITERAL("Coordinators of this type are not offered by this broker");
         return KAFKA_INVALID_REQUEST;
     }
-    const struct topic_image *topic = group_call_topic(request);
+    const struct topic_image *topic =
+        is_transaction ? transaction_topic(request->home) : group_call_topic(request);
     if (topic != NULL) {
         int32_t partition = coordinator_partition_for(key, topic->partition_count);
         uint64_t group_id = topic_image_group(topic, partition)->id;
@@ -97,9 +100,12 @@ void find_coordinator_handle(struct request *request)
     assert(request->message != NULL);
     request->state = state;
     auto_create_begin(&state->create, request);
-    struct view name = VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS);
     if (asked->key_type == KEY_GROUP && group_call_topic(request) == NULL) {
-        auto_create_add(&state->create, name);
+        auto_create_add(&state->create, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
+    }
+    if (asked->key_type == KEY_TRANSACTION && transactions_are_enabled(request->home) &&
+        transaction_topic(request->home) == NULL) {
+        auto_create_add(&state->create, VIEW_LITERAL(TOPIC_TRANSACTION_STATE));
     }
     auto_create_go(&state->create, answer);
 }

@@ -1,6 +1,6 @@
 /* Requests that concern one group: JoinGroup, SyncGroup, Heartbeat, LeaveGroup, OffsetCommit,
- * OffsetDelete. The request travels to the group's shard, stays there while the coordinator thinks,
- * and is answered from there. */
+ * TxnOffsetCommit, OffsetDelete. The request travels to the group's shard, stays there while the
+ * coordinator thinks, and is answered from there. */
 #include "broker/api/groups/group_call.h"
 
 #include <assert.h>
@@ -8,11 +8,13 @@
 #include <string.h>
 
 #include "broker/api/handlers.h"
+#include "broker/api/transactions/verification.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/coordinator/offsets_group.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
+#include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/heartbeat.h"
@@ -21,7 +23,10 @@
 #include "messages/offset_commit.h"
 #include "messages/offset_delete.h"
 #include "messages/sync_group.h"
+#include "messages/txn_offset_commit.h"
 #include "protocol/api_table.h"
+
+enum { TXN_COMMIT_ABORTABLE_VERSION = 4, TXN_COMMIT_ADDING_VERSION = 5 };
 
 struct group_request {
     struct coordinator_call call;
@@ -29,6 +34,11 @@ struct group_request {
     struct shard *shard;        /* of the group's partition */
     uint64_t partition_group;
     int32_t partition;
+};
+
+struct commit_verification {
+    struct verification base;
+    struct group_request *group;
 };
 
 /* "/127.0.0.1", as Kafka keeps it. */
@@ -66,13 +76,55 @@ static void answered(struct coordinator_call *call, enum api_key api, const void
     request_answer(group->request, group->shard, response);
 }
 
+static void verified(struct transaction_write *write, int16_t error)
+{
+    struct group_request *group =
+        container_of(write, struct commit_verification, base.write)->group;
+    if (error == KAFKA_NONE) {
+        coordinators_call(group->shard, group->partition_group, group->partition, &group->call);
+        return;
+    }
+    if (error == KAFKA_COORDINATOR_NOT_AVAILABLE) {
+        error = KAFKA_COORDINATOR_LOAD_IN_PROGRESS; /* the client retries at this broker */
+    } else if (error == KAFKA_NOT_LEADER_OR_FOLLOWER) {
+        error = KAFKA_NOT_COORDINATOR;
+    }
+    group_coordinator_type.reject(&group->call, (enum kafka_error)error);
+}
+
+/* Offsets in a transaction are a transactional write to the group's partition. */
+static void verify_commit(struct group_request *group, struct partition *partition)
+{
+    struct request *request = group->request;
+    const struct txn_offset_commit_request *message = request->message;
+    struct commit_verification *verification = request_take(request, 1, sizeof *verification);
+    verification->group = group;
+    verification->base = (struct verification){
+        .write = {.producer_id = message->producer_id, .epoch = message->producer_epoch,
+                  .done = verified},
+        .transactional_id = message->transactional_id,
+        .adds = request->api_version >= TXN_COMMIT_ADDING_VERSION,
+        .knows_abortable = request->api_version >= TXN_COMMIT_ABORTABLE_VERSION,
+    };
+    if (partition == NULL || partition_error(partition) != KAFKA_NONE) {
+        verified(&verification->base.write, KAFKA_NOT_LEADER_OR_FOLLOWER);
+    } else {
+        verification_start(&verification->base, partition);
+    }
+}
+
 static void arrived(struct shard *shard, struct mail *mail)
 {
     struct request *request = request_of_mail(mail);
     struct group_request *group = request->state;
     assert(shard == group->shard);
     assert(group->request == request);
-    coordinators_call(shard, group->partition_group, group->partition, &group->call);
+    if (request->api_key == API_TXN_OFFSET_COMMIT) {
+        verify_commit(
+            group, replicas_partition(shard->replicas, group->partition_group, group->partition));
+    } else {
+        coordinators_call(shard, group->partition_group, group->partition, &group->call);
+    }
 }
 
 static void refuse(struct request *request, enum kafka_error error)
@@ -138,6 +190,16 @@ void leave_group_handle(struct request *request)
 void offset_commit_handle(struct request *request)
 {
     group_call(request, ((const struct offset_commit_request *)request->message)->group_id);
+}
+
+void txn_offset_commit_handle(struct request *request)
+{
+    const struct txn_offset_commit_request *message = request->message;
+    if (message->group_id.length == 0) {
+        refuse(request, KAFKA_INVALID_GROUP_ID);
+    } else {
+        group_call(request, message->group_id);
+    }
 }
 
 void offset_delete_handle(struct request *request)

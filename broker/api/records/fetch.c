@@ -9,6 +9,7 @@
  * partitions on that shard queue behind it, so no more is loaded than fits the response.
  */
 #include <assert.h>
+#include <stdlib.h>
 
 #include "broker/api/records/fetch_replica.h"
 #include "base/planted.h"
@@ -31,6 +32,7 @@ static void release_read(struct fetch_part *part)
         log_read_release(&part->read);
         part->has_read = false;
     }
+    buffer_free(&part->aborted);
 }
 
 /* KIP-595: a reader whose last batch is of an epoch that ended earlier here is told where. One
@@ -64,6 +66,40 @@ static size_t bytes_of(int32_t limit)
     return limit > 0 ? (size_t)limit : 0;
 }
 
+static void add_aborted(void *context, int64_t producer_id, int64_t first_offset)
+{
+    const struct fetch_response_aborted_transaction aborted = {producer_id, first_offset};
+    buffer_append(context, &aborted, sizeof aborted);
+}
+
+static int by_first_offset(const void *left, const void *right)
+{
+    const struct fetch_response_aborted_transaction *a = left;
+    const struct fetch_response_aborted_transaction *b = right;
+    return (a->first_offset > b->first_offset) - (a->first_offset < b->first_offset);
+}
+
+/* Reads below the last stable offset, with the aborted transactions that the client has to skip. */
+static enum status read_committed(struct fetch_part *part, struct partition_log *log,
+                                  size_t max_bytes, bool whole_first)
+{
+    int64_t offset = part->asked.fetch_offset;
+    enum status status = partition_log_read_below(log, offset, partition_log_last_stable(log),
+                                                  max_bytes, whole_first, &part->read);
+    if (status != STATUS_OK || part->read.total_bytes == 0) {
+        return status;
+    }
+    size_t size = sizeof(struct fetch_response_aborted_transaction);
+    status = partition_log_aborted(log, offset, part->read.next_offset, add_aborted,
+                                   &part->aborted);
+    if (status != STATUS_OK) {
+        log_read_release(&part->read);
+    } else if (part->aborted.length > size) {
+        qsort(part->aborted.data, part->aborted.length / size, size, by_first_offset);
+    }
+    return status;
+}
+
 static int16_t read_log(struct fetch_part *part, struct partition *partition,
                         const struct fetch_leg *leg, enum status *failure)
 {
@@ -80,8 +116,11 @@ static int16_t read_log(struct fetch_part *part, struct partition *partition,
                    ? KAFKA_NONE
                    : fetch_replica_out_of_range(part, partition);
     }
-    enum status status = partition_log_read(partition->log, part->asked.fetch_offset,
-                                            limit < left ? limit : left, whole_first, &part->read);
+    limit = limit < left ? limit : left;
+    enum status status = part->fetch->reads_committed
+                             ? read_committed(part, partition->log, limit, whole_first)
+                             : partition_log_read(partition->log, part->asked.fetch_offset, limit,
+                                                  whole_first, &part->read);
     switch (status) {
     case STATUS_OK:
         part->has_read = true;
@@ -171,6 +210,7 @@ static void read_now(struct shard *shard, struct fetch_leg *leg, struct fetch_pa
     struct part *base = &part->part;
     struct partition *partition = part_partition(shard, base);
     part->high_watermark = -1;
+    part->last_stable = -1;
     part->log_start = -1;
     part->preferred_replica = -1;
     if (partition != NULL) {
@@ -190,6 +230,7 @@ static void read_now(struct shard *shard, struct fetch_leg *leg, struct fetch_pa
     if (base->error == KAFKA_NONE) {
         part->high_watermark = planted(PLANT_END_BEYOND_COMMIT) ? partition->next_offset
                                                                 : part->seen_end;
+        part->last_stable = partition_log_last_stable(partition->log);
         part->log_start = partition_log_start(partition->log);
     }
     part_done(shard, base);
@@ -422,6 +463,7 @@ static struct fetch_part *next_part(struct fetch *fetch,
     part->max_bytes = bytes_of(asked->partition_max_bytes);
     part->part.partition = asked->partition;
     part->high_watermark = -1;
+    part->last_stable = -1;
     part->log_start = -1;
     part->preferred_replica = -1;
     return part;
@@ -565,6 +607,7 @@ void fetch_handle(struct request *request)
     int32_t broker_max = config_int(request->home->broker->config, CONFIG_FETCH_MAX_BYTES);
     fetch->max_bytes = bytes_of(message->max_bytes < broker_max ? message->max_bytes : broker_max);
     fetch->request = request;
+    fetch->reads_committed = message->isolation_level == READ_COMMITTED;
     fetch->wake.run = wake_deferred;
     request->state = fetch;
     request->release = fetch_release;

@@ -19,7 +19,7 @@
 #include "messages/errors.h"
 #include "protocol/records.h"
 
-enum { COPY_BELOW_BYTES = 1024, READ_COMMITTED = 1 };
+enum { COPY_BELOW_BYTES = 1024 };
 enum { FIRST_LEADER_VERSION = 12, FIRST_ENDPOINTS_VERSION = 16 };
 
 static void give_back_block(const void *data, size_t length, void *argument)
@@ -144,20 +144,24 @@ static void remember(struct fetch *fetch, struct fetch_part *part)
 static void fill_partition(struct fetch *fetch, const struct fetch_part *part,
                            struct fetch_response_partition_data *out)
 {
-    const struct fetch_request *message = fetch->request->message;
     *out = fetch_response_partition_data_default;
     out->partition_index = part->asked.partition;
     out->error_code = part->part.error;
     out->high_watermark = part->high_watermark;
-    out->last_stable_offset = part->high_watermark;
+    out->last_stable_offset = part->last_stable;
     out->log_start_offset = part->log_start;
     out->preferred_read_replica = part->preferred_replica;
-    out->aborted_transactions_count = message->isolation_level == READ_COMMITTED ? 0 : -1;
+    out->aborted_transactions_count = fetch->reads_committed ? 0 : -1;
     out->records.bytes = VIEW_EMPTY;
     out->diverging_epoch.epoch = part->diverging.epoch;
     out->diverging_epoch.end_offset = part->diverging.epoch >= 0 ? part->diverging.end_offset : -1;
     if (part->has_read) {
         out->records.external_length = (uint32_t)part->read.total_bytes;
+    }
+    if (part->has_read && fetch->reads_committed) {
+        out->aborted_transactions = (void *)part->aborted.data;
+        out->aborted_transactions_count =
+            (int32_t)(part->aborted.length / sizeof *out->aborted_transactions);
     }
     bool moved = part->part.error == KAFKA_NOT_LEADER_OR_FOLLOWER ||
                  part->part.error == KAFKA_FENCED_LEADER_EPOCH;

@@ -19,6 +19,8 @@
 
 struct fetch;
 
+enum { READ_COMMITTED = 1 };
+
 /* One partition that is asked for. Filled at home, read on the group's shard. */
 struct fetch_part {
     struct part part;
@@ -35,11 +37,13 @@ struct fetch_part {
     struct uuid topic_id;
     struct session_partition *remembered; /* in the session; null without one */
     int64_t high_watermark;
+    int64_t last_stable;
     int64_t log_start;
     int32_t preferred_replica;           /* where it shall be read instead; -1: here */
     int64_t seen_end;                    /* the log's end when it was read last */
     struct log_epoch_end diverging;      /* epoch -1: it does not diverge */
     struct log_read read;
+    struct buffer aborted;               /* of `read`: struct fetch_response_aborted_transaction */
     bool has_read;                       /* `read` holds references */
 };
 
@@ -61,6 +65,7 @@ struct fetch {
     size_t max_bytes;                    /* of the response: the request's limit or the broker's */
     bool any_replica;                    /* a follower may serve it (fetch_replica.h) */
     bool nearer;                         /* it wants a replica in its own rack */
+    bool reads_committed;                /* the isolation level */
     bool new_session;
     bool waiting;
     bool timed_out;

@@ -1,5 +1,5 @@
 /* InitProducerId for idempotent producers (KIP-98): a fresh id with epoch 0, whatever id the client
- * had before; any broker may answer. Transactional ids are refused with a reason. */
+ * had before; any broker may answer. A transactional id goes to its coordinator. */
 #include "broker/api/records/producer_ids.h"
 
 #include <assert.h>
@@ -101,6 +101,15 @@ void producer_ids_take(struct shard *shard, struct producer_ids *ids,
     }
 }
 
+int64_t producer_ids_poll(struct shard *shard, struct producer_ids *ids)
+{
+    if (ids->next < ids->end) {
+        return ids->next++;
+    }
+    ask(shard, ids);
+    return -1;
+}
+
 static void id_came(struct producer_id_wait *wait, int16_t error, int64_t id)
 {
     struct init_state *state = container_of(wait, struct init_state, wait);
@@ -116,11 +125,15 @@ void init_producer_id_handle(struct request *request)
     const struct init_producer_id_request *message = request->message;
     assert(request->message != NULL);
     bool is_half_given = (message->producer_id == -1) != (message->producer_epoch == -1);
-    if (message->transactional_id.data != NULL || is_half_given) {
+    if (is_half_given) {
         struct init_producer_id_response response = init_producer_id_response_default;
-        response.error_code = KAFKA_INVALID_REQUEST; /* transactions are not offered */
+        response.error_code = KAFKA_INVALID_REQUEST;
         response.producer_epoch = -1;
         request_answer(request, request->home, &response);
+        return;
+    }
+    if (message->transactional_id.data != NULL) {
+        init_transactional_producer_handle(request);
         return;
     }
     struct init_state *state = request_take(request, 1, sizeof *state);

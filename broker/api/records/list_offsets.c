@@ -24,7 +24,7 @@ enum special_time {
     TIME_EARLIEST_PENDING_UPLOAD = -6,
 };
 
-enum { FIRST_EPOCH_VERSION = 4 };
+enum { FIRST_EPOCH_VERSION = 4, READ_COMMITTED = 1 };
 
 struct list_part {
     struct confirmed_part confirmed;
@@ -42,6 +42,14 @@ struct list_state {
     struct fan_out *fan;
     struct list_offsets_response response;
 };
+
+/* The offset from which on the client may not read. */
+static int64_t end_for(const struct list_part *part, const struct partition_log *log)
+{
+    const struct list_offsets_request *message = part_request(&part->confirmed.part)->message;
+    return message->isolation_level == READ_COMMITTED ? partition_log_last_stable(log)
+                                                      : partition_log_end(log);
+}
 
 static void set_time(struct list_part *part, enum status status,
                      const struct log_time_offset *found)
@@ -68,7 +76,7 @@ static void look_up(struct confirmed_part *confirmed, struct partition *partitio
                                       : partition_log_epoch_at(log, part->out->offset);
         break;
     case TIME_LATEST:
-        part->out->offset = partition_log_end(log);
+        part->out->offset = end_for(part, log);
         part->out->leader_epoch = partition_epoch(partition);
         break;
     case TIME_LATEST_TIERED:
@@ -108,6 +116,9 @@ static void search(struct shard *shard, struct part *base)
                              ? partition_log_find_max_time(partition->log, &found)
                              : partition_log_find_time(partition->log, timestamp, &found);
     if (!log_prefetch_submit(&part->prefetch)) {
+        if (status == STATUS_OK && found.offset >= end_for(part, partition->log)) {
+            found.offset = -1;
+        }
         set_time(part, status, &found);
         part_done(shard, base);
     }

@@ -15,6 +15,7 @@
 #include "broker/api/node_endpoint.h"
 #include "broker/api/records/produce_forward.h"
 #include "broker/api/records/validation.h"
+#include "broker/api/transactions/verification.h"
 #include "broker/request/request.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/batch_limit.h"
@@ -27,6 +28,7 @@
 
 enum { ACKS_NONE = 0, ACKS_LEADER = 1, ACKS_ALL = -1 };
 enum { FIRST_ZSTD_VERSION = 7, FIRST_LEADER_VERSION = 10 };
+enum { FIRST_ABORTABLE_VERSION = 11, FIRST_ADDING_VERSION = 12 };
 
 struct produce_part {
     struct part part;
@@ -34,7 +36,13 @@ struct produce_part {
     struct topic_image *topic;
     struct batch_check *check;   /* in the state's validation */
     struct produce_forward *forward; /* to who leads now; null: no need */
+    struct produce_verification *verification; /* of a transactional batch; else null */
     int64_t log_start_offset;
+};
+
+struct produce_verification {
+    struct verification base;
+    struct produce_part *part;
 };
 
 struct produce_state {
@@ -51,9 +59,11 @@ struct produce_state {
 static int16_t check_header(const struct request *request, struct produce_part *part)
 {
     const struct batch_header *header = &part->check->header;
-    if (batch_has(header, BATCH_TRANSACTIONAL)) {
-        part->check->refusal.why = "Transactions are not offered by this broker";
-        return KAFKA_INVALID_TXN_STATE;
+    const struct produce_request *message = request->message;
+    if (batch_has(header, BATCH_TRANSACTIONAL) && !batch_has(header, BATCH_CONTROL) &&
+        message->transactional_id.data == NULL) {
+        part->check->refusal.why = "A transactional batch needs a transactional id in its request";
+        return KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }
     if (batch_compression(header) == COMPRESSION_ZSTD &&
         request->api_version < FIRST_ZSTD_VERSION) {
@@ -124,6 +134,27 @@ static void append_done(struct append *append)
     part_done(shard, &part->part);
 }
 
+static void verified(struct transaction_write *write, int16_t error)
+{
+    struct produce_verification *verification =
+        container_of(write, struct produce_verification, base.write);
+    struct produce_part *part = verification->part;
+    if (error == KAFKA_NONE) {
+        partition_append(write->partition, &part->append);
+    } else if (error == KAFKA_COORDINATOR_NOT_AVAILABLE) {
+        /* As in Kafka: every producer retries this error. */
+        part->check->refusal.why = "The transaction coordinator cannot verify the partition yet";
+        part->append.partition = write->partition;
+        partition_refuse(&part->append, KAFKA_NOT_ENOUGH_REPLICAS);
+    } else {
+        if (error == KAFKA_INVALID_TXN_STATE || error == KAFKA_TRANSACTION_ABORTABLE) {
+            part->check->refusal.why = "The partition was not added to the transaction";
+        }
+        part->part.error = error;
+        part_done(verification->base.shard, &part->part);
+    }
+}
+
 static void produce_run(struct shard *shard, struct part *base)
 {
     struct produce_part *part = container_of(base, struct produce_part, part);
@@ -138,7 +169,11 @@ static void produce_run(struct shard *shard, struct part *base)
         batch_set_append_time(bytes + GROUP_PAYLOAD_PREFIX, &part->check->header, clock_wall_ms());
     }
     assert(part->append.payload.length > GROUP_PAYLOAD_PREFIX + BATCH_HEADER_BYTES);
-    partition_append(partition, &part->append);
+    if (part->verification != NULL && partition_error(partition) == KAFKA_NONE) {
+        verification_start(&part->verification->base, partition);
+    } else {
+        partition_append(partition, &part->append);
+    }
 }
 
 static void fill_part(struct request *request, const struct produce_part *part,
@@ -247,10 +282,11 @@ static void client_gone(struct request *request)
     request_finish_silently(request, request->home, true);
 }
 
-/* A batch is out of order here when the one before was passed on. */
+/* A batch is out of order here when the one before was passed on. A transactional batch is not
+ * forwarded: its producer retries it. */
 static bool is_elsewhere(const struct produce_part *part)
 {
-    return part->append.payload.length > 0 &&
+    return part->append.payload.length > 0 && part->verification == NULL &&
            (part->part.error == KAFKA_NOT_LEADER_OR_FOLLOWER ||
             part->part.error == KAFKA_NOT_ENOUGH_REPLICAS ||
             part->part.error == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER);
@@ -397,11 +433,30 @@ static void begin_part(struct request *request, struct produce_part *part,
     }
 }
 
+static void prepare_verification(struct request *request, struct produce_part *part)
+{
+    const struct produce_request *message = request->message;
+    const struct batch_header *header = &part->check->header;
+    part->verification = request_take(request, 1, sizeof *part->verification);
+    part->verification->part = part;
+    part->verification->base = (struct verification){
+        .write = {.producer_id = header->producer_id, .epoch = header->producer_epoch,
+                  .done = verified},
+        .transactional_id = message->transactional_id,
+        .adds = request->api_version >= FIRST_ADDING_VERSION,
+        .knows_abortable = request->api_version >= FIRST_ABORTABLE_VERSION,
+    };
+    part->append.starts_at_zero = part->verification->base.adds;
+}
+
 static void add_part(struct request *request, struct produce_part *part)
 {
     const struct produce_request *message = request->message;
     struct produce_state *state = request->state;
     set_payload(request, part);
+    if (batch_has(&part->check->header, BATCH_TRANSACTIONAL)) {
+        prepare_verification(request, part);
+    }
     part->append.is_client = true;
     part->append.least_in_sync =
         message->acks == ACKS_ALL ? topic_image_settings(part->topic)->min_insync_replicas : 0;

@@ -36,4 +36,7 @@ void producer_ids_free(struct producer_ids *ids);
 void producer_ids_take(struct shard *shard, struct producer_ids *ids,
                        struct producer_id_wait *wait);
 
+/* The next id if the block has one; else -1, and the next block is requested. */
+int64_t producer_ids_poll(struct shard *shard, struct producer_ids *ids);
+
 #endif

@@ -36,7 +36,7 @@ END_TEST
 
 START_TEST(what_is_not_served_is_not_found)
 {
-    ck_assert_ptr_null(service_find(API_ADD_PARTITIONS_TO_TXN));
+    ck_assert_ptr_null(service_find(API_SHARE_FETCH));
     ck_assert_ptr_null(service_find(API_CONSUMER_GROUP_HEARTBEAT));
     ck_assert_ptr_null(service_find(-1));
     ck_assert_ptr_null(service_find(INT16_MAX));

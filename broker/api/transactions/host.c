@@ -1,0 +1,199 @@
+/* Adapts the transaction coordinator's functions to the runtime's, and gives it producer ids and a
+ * writer of markers. */
+#include "broker/api/transactions/host.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "broker/api/records/producer_ids.h"
+#include "broker/api/transactions/marker_writer.h"
+#include "broker/config/topic_name.h"
+#include "broker/metadata/format_level.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/node.h"
+#include "broker/replica/replicas.h"
+
+struct host {
+    struct hosted *hosted;
+    struct transaction_coordinator *coordinator;
+    struct marker_writer markers;
+};
+
+bool transactions_are_enabled(const struct shard *shard)
+{
+    return shard->replicas->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS;
+}
+
+struct topic_image *transaction_topic(const struct shard *shard)
+{
+    struct topic_image *topic =
+        replicas_topic(shard->replicas, VIEW_LITERAL(TOPIC_TRANSACTION_STATE));
+    return topic != NULL && topic->partition_count > 0 && transactions_are_enabled(shard) ? topic
+                                                                                          : NULL;
+}
+
+static struct hosted *hosted_of(void *owner)
+{
+    return ((struct host *)owner)->hosted;
+}
+
+static struct transaction_coordinator *coordinator_of(const void *machine)
+{
+    return ((const struct host *)machine)->coordinator;
+}
+
+static void append(void *owner, const struct coordinator_batch *batch)
+{
+    hosted_append(hosted_of(owner), batch);
+}
+
+static size_t max_batch_bytes(void *owner)
+{
+    return hosted_max_batch_bytes(hosted_of(owner));
+}
+
+static void respond(void *owner, struct transaction_request *request)
+{
+    struct coordinator_call *call = &container_of(request, struct transaction_call, request)->call;
+    hosted_answer(hosted_of(owner), call, call->api, request);
+}
+
+static void write_markers(void *owner, const struct transaction_markers *markers)
+{
+    marker_writer_write(&((struct host *)owner)->markers, markers);
+}
+
+static void markers_written(struct marker_writer *writer, struct view id)
+{
+    struct host *host = container_of(writer, struct host, markers);
+    transaction_coordinator_marked(host->coordinator, id, hosted_begin_event(host->hosted));
+    hosted_end_event(host->hosted);
+}
+
+static int64_t new_producer_id(void *owner)
+{
+    struct shard *shard = hosted_shard(hosted_of(owner));
+    return producer_ids_poll(shard, shard->producer_ids);
+}
+
+static void count(void *owner, enum transaction_outcome outcome)
+{
+    struct shard_counters *counters = &hosted_shard(hosted_of(owner))->counters;
+    counters->transactions_committed += outcome == OUTCOME_COMMITTED;
+    counters->transactions_aborted += outcome != OUTCOME_COMMITTED;
+    counters->transactions_timed_out += outcome == OUTCOME_TIMED_OUT;
+}
+
+static void *create(struct hosted *hosted)
+{
+    struct shard *shard = hosted_shard(hosted);
+    const struct config *settings = shard->broker->config;
+    struct host *host = memory_new_zero(1, sizeof *host);
+    const struct transaction_config config = {
+        .id_expiration_ms = config_int(settings, CONFIG_TRANSACTIONAL_ID_EXPIRATION_MS),
+        .max_ids = (size_t)config_int(settings, CONFIG_OTTLA_TRANSACTIONAL_IDS_MAX),
+    };
+    const struct transaction_host services = {.owner = host,
+                                              .append = append,
+                                              .max_batch_bytes = max_batch_bytes,
+                                              .respond = respond,
+                                              .write_markers = write_markers,
+                                              .new_producer_id = new_producer_id,
+                                              .count = count};
+    host->hosted = hosted;
+    host->coordinator = transaction_coordinator_new(&config, &services);
+    marker_writer_open(&host->markers, shard, hosted_epoch(hosted), markers_written);
+    return host;
+}
+
+static void destroy(void *machine)
+{
+    struct host *host = machine;
+    marker_writer_close(&host->markers);
+    transaction_coordinator_free(host->coordinator);
+    free(host);
+}
+
+static void replay(void *machine, int64_t producer_id, struct view key, struct view value)
+{
+    (void)producer_id; /* no transaction writes to this topic */
+    transaction_coordinator_replay(coordinator_of(machine), key, value);
+}
+
+static void loaded(void *machine, int64_t now_ms)
+{
+    transaction_coordinator_loaded(coordinator_of(machine), now_ms);
+}
+
+static void request(void *machine, struct coordinator_call *call)
+{
+    struct transaction_request *asked = &container_of(call, struct transaction_call, call)->request;
+    assert(call->request == asked);
+    asked->arena = call->arena;
+    transaction_coordinator_request(coordinator_of(machine), asked, call->context.now_ms);
+}
+
+static void reject(struct coordinator_call *call, enum kafka_error error)
+{
+    struct transaction_request *asked = &container_of(call, struct transaction_call, call)->request;
+    assert(error != KAFKA_NONE);
+    asked->error = error;
+    call->answered(call, call->api, asked);
+}
+
+/* A deposed coordinator could fence a live producer, or verify a write for an ended transaction. */
+static enum coordinator_confirmation confirmation(const struct coordinator_call *call)
+{
+    (void)call;
+    return CONFIRM_AFTER;
+}
+
+static void flush(void *machine)
+{
+    transaction_coordinator_flush(coordinator_of(machine));
+}
+
+static void committed(void *machine, uint64_t batch_id, int64_t now_ms)
+{
+    transaction_coordinator_committed(coordinator_of(machine), batch_id, now_ms);
+}
+
+static void tick(void *machine, int64_t now_ms)
+{
+    transaction_coordinator_tick(coordinator_of(machine), now_ms);
+}
+
+static int64_t next_deadline_ms(const void *machine)
+{
+    return transaction_coordinator_next_deadline_ms(coordinator_of(machine));
+}
+
+static void clock_set(void *machine, int64_t by_ms)
+{
+    transaction_coordinator_clock_set(coordinator_of(machine), by_ms);
+}
+
+const struct coordinator_type transaction_coordinator_type = {
+    .topic = TOPIC_TRANSACTION_STATE,
+    .subjects = "transactions",
+    .create = create,
+    .destroy = destroy,
+    .replay = replay,
+    .loaded = loaded,
+    .request = request,
+    .reject = reject,
+    .confirmation = confirmation,
+    .flush = flush,
+    .committed = committed,
+    .tick = tick,
+    .next_deadline_ms = next_deadline_ms,
+    .clock_set = clock_set,
+};
+
+struct transaction_coordinator *transaction_coordinator_at(struct shard *shard, uint64_t group_id,
+                                                           int32_t partition)
+{
+    void *machine = coordinators_machine(shard, &transaction_coordinator_type, group_id, partition);
+    return machine != NULL ? coordinator_of(machine) : NULL;
+}

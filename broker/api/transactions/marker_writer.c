@@ -1,0 +1,287 @@
+/* A job works in rounds: one request to each node that leads a remaining partition. When all have
+ * returned and partitions remain, the next round follows after a growing delay. */
+#include "broker/api/transactions/marker_writer.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/config/topic_name.h"
+#include "broker/coordinator/common/texts.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/quorum/controller_call.h"
+#include "broker/replica/replicas.h"
+#include "broker/request/node_call.h"
+#include "io/clock.h"
+#include "messages/api_keys.h"
+#include "messages/peer_controller.h"
+#include "messages/write_txn_markers.h"
+
+#define MARKER_TOPIC write_txn_markers_request_writable_txn_marker_topic
+
+enum { MARKERS_VERSION = 2, CALL_TIMEOUT_MS = 2000, CALL_MOST_PARTITIONS = 10000 };
+enum { FIRST_DELAY_MS = 5, LONGEST_DELAY_MS = 200, WARN_AFTER_MS = 30000 };
+
+struct marker_job {
+    struct list_link link;
+    struct marker_writer *writer; /* null: given up */
+    struct shard *shard;
+    struct view id;                                              /* owned */
+    struct write_txn_markers_request_writable_txn_marker marker; /* without its topics */
+    struct partition_set remaining;
+    unsigned calls; /* in flight */
+    struct shard_timer timer;
+    uint64_t delay_ms;
+    uint64_t warn_ms; /* monotonic; UINT64_MAX: it has warned */
+    struct controller_call catch_up;
+    struct buffer catch_up_body;
+    bool has_caught_up; /* the local metadata is newer than the transaction */
+};
+
+struct marker_call {
+    struct node_call call;
+    struct marker_job *job;
+};
+
+void marker_writer_open(struct marker_writer *writer, struct shard *shard,
+                        int32_t coordinator_epoch,
+                        void (*done)(struct marker_writer *writer, struct view id))
+{
+    *writer = (struct marker_writer){
+        .shard = shard, .coordinator_epoch = coordinator_epoch, .done = done};
+    list_init(&writer->jobs);
+}
+
+static void job_free(struct marker_job *job)
+{
+    assert(job->calls == 0 && !list_contains(&job->link));
+    shard_timer_stop(&job->timer);
+    partition_set_clear(&job->remaining);
+    coordinator_text_free(&job->id);
+    buffer_free(&job->catch_up_body);
+    free(job);
+}
+
+static void warn_if_late(struct marker_job *job)
+{
+    if (clock_monotonic_ms() < job->warn_ms) {
+        return;
+    }
+    const struct TRANSACTION_TOPIC *first = &job->remaining.topics[0];
+    job->warn_ms = UINT64_MAX;
+    log_warn("coordinator",
+             "Cannot write the marker of transactional id %.*s to %.*s-%d for %d s. "
+             "The transaction ends when that partition has a leader.",
+             VIEW_PRINT(job->id), VIEW_PRINT(first->topic), first->partition_ids[0],
+             WARN_AFTER_MS / 1000);
+}
+
+static void end_call(struct marker_job *job)
+{
+    assert(job->calls > 0);
+    if (--job->calls > 0) {
+        return;
+    }
+    if (job->writer != NULL && job->remaining.topic_count > 0) {
+        warn_if_late(job);
+        shard_timer_set(job->shard, &job->timer, job->delay_ms);
+        job->delay_ms = job->delay_ms * 2 < LONGEST_DELAY_MS ? job->delay_ms * 2 : LONGEST_DELAY_MS;
+        return;
+    }
+    if (job->writer != NULL) {
+        list_remove(&job->link);
+        job->writer->done(job->writer, job->id);
+    }
+    job_free(job);
+}
+
+/* A partition that knows a later epoch or transaction of the producer has had this marker. */
+static bool is_written(int16_t error)
+{
+    return error == KAFKA_NONE || error == KAFKA_INVALID_PRODUCER_EPOCH;
+}
+
+/* Goes backwards, because removing the last element of the set moves nothing. */
+static void
+remove_written(struct marker_job *job,
+               const struct write_txn_markers_response_writable_txn_marker_result *result)
+{
+    for (int32_t t = result->topics_count - 1; t >= 0; t--) {
+        const struct write_txn_markers_response_writable_txn_marker_topic_result *topic =
+            &result->topics[t];
+        for (int32_t p = topic->partitions_count - 1; p >= 0; p--) {
+            if (is_written(topic->partitions[p].error_code)) {
+                partition_set_remove(&job->remaining, topic->name,
+                                     topic->partitions[p].partition_index);
+            }
+        }
+    }
+}
+
+static void responded(struct node_call *base, const void *message)
+{
+    struct marker_call *call = container_of(base, struct marker_call, call);
+    const struct write_txn_markers_response *response = message;
+    struct marker_job *job = call->job;
+    free(call);
+    if (response != NULL && response->markers_count == 1) {
+        remove_written(job, &response->markers[0]);
+    }
+    end_call(job);
+}
+
+/* Sends the partitions whose entry in `leaders` is `node`, and sets those entries to -1. */
+static void send_to(struct marker_job *job, int32_t node, int32_t *leaders, size_t count)
+{
+    const struct partition_set *set = &job->remaining;
+    struct write_txn_markers_request_writable_txn_marker marker = job->marker;
+    marker.topics = memory_new_zero((size_t)set->topic_count, sizeof *marker.topics);
+    int32_t *numbers = memory_new_zero(count, sizeof *numbers);
+    int32_t taken = 0;
+    for (int32_t t = 0; t < set->topic_count; t++) {
+        struct MARKER_TOPIC topic = {.name = set->topics[t].topic,
+                                     .partition_indexes = numbers + taken};
+        for (int32_t p = 0; p < set->topics[t].partition_ids_count; p++, leaders++) {
+            if (*leaders == node && taken < CALL_MOST_PARTITIONS) {
+                numbers[taken++] = set->topics[t].partition_ids[p];
+                topic.partition_indexes_count++;
+                *leaders = -1;
+            }
+        }
+        if (topic.partition_indexes_count > 0) {
+            marker.topics[marker.topics_count++] = topic;
+        }
+    }
+    assert(taken > 0);
+    struct marker_call *call = memory_new_zero(1, sizeof *call);
+    call->job = job;
+    call->call = (struct node_call){.node = node,
+                                    .api_key = API_WRITE_TXN_MARKERS,
+                                    .api_version = MARKERS_VERSION,
+                                    .timeout_ms = CALL_TIMEOUT_MS,
+                                    .done = responded};
+    job->calls++;
+    node_call(job->shard, &call->call,
+              &(struct write_txn_markers_request){.markers = &marker, .markers_count = 1});
+    free(numbers);
+    free(marker.topics);
+}
+
+static void caught_up(struct controller_call *call, int16_t error, struct view body)
+{
+    struct marker_job *job = container_of(call, struct marker_job, catch_up);
+    struct peer_auto_create_response response;
+    struct arena arena;
+    arena_init(&arena, body.length * 2 + 4096);
+    job->has_caught_up =
+        error == KAFKA_NONE &&
+        message_decode(&peer_auto_create_response_type, 0, &body, &arena, &response) == STATUS_OK &&
+        response.error_codes_count == 1 && response.error_codes[0] != KAFKA_LEADER_NOT_AVAILABLE;
+    arena_free(&arena);
+    end_call(job);
+}
+
+/* A partition that is unknown here may be deleted, or newer than this node's metadata. A controller
+ * command returns when the local metadata is current; creating an existing topic is harmless. */
+static void catch_up(struct marker_job *job)
+{
+    struct view name = VIEW_LITERAL(TOPIC_TRANSACTION_STATE);
+    const struct peer_auto_create_request message = {.names = &name, .names_count = 1};
+    job->catch_up = (struct controller_call){
+        .api_key = API_PEER_AUTO_CREATE, .repeatable = true, .done = caught_up};
+    job->calls++;
+    controller_call_message(job->shard, &job->catch_up, &peer_auto_create_request_type, &message,
+                            &job->catch_up_body);
+}
+
+/* The image of the topic if it has the partition; else null. */
+static const struct topic_image *image_of(const struct marker_job *job, struct view name,
+                                          int32_t partition)
+{
+    const struct topic_image *image = replicas_topic(job->shard->replicas, name);
+    return image != NULL && topic_image_has(image, partition) ? image : NULL;
+}
+
+static void remove_deleted(struct marker_job *job)
+{
+    struct partition_set *set = &job->remaining;
+    for (int32_t t = set->topic_count - 1; t >= 0; t--) {
+        for (int32_t p = set->topics[t].partition_ids_count - 1; p >= 0; p--) {
+            const struct TRANSACTION_TOPIC *topic = &set->topics[t];
+            if (image_of(job, topic->topic, topic->partition_ids[p]) == NULL) {
+                partition_set_remove(set, topic->topic, topic->partition_ids[p]);
+            }
+        }
+    }
+}
+
+static void run_round(struct marker_job *job)
+{
+    const struct partition_set *set = &job->remaining;
+    assert(job->calls == 0 && job->writer != NULL);
+    job->calls++; /* the round's own, so that it cannot end before all are sent */
+    if (job->has_caught_up) {
+        remove_deleted(job);
+    }
+    int32_t *leaders =
+        memory_new_zero(set->record_bytes / PARTITION_SET_PARTITION_BYTES + 1, sizeof *leaders);
+    size_t count = 0;
+    bool has_unknown = false;
+    for (int32_t t = 0; t < set->topic_count; t++) {
+        for (int32_t p = 0; p < set->topics[t].partition_ids_count; p++) {
+            int32_t number = set->topics[t].partition_ids[p];
+            const struct topic_image *image = image_of(job, set->topics[t].topic, number);
+            has_unknown |= image == NULL;
+            leaders[count++] = image != NULL ? node_call_leader(job->shard, image, number) : -1;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (leaders[i] >= 0) {
+            send_to(job, leaders[i], leaders, count);
+        }
+    }
+    free(leaders);
+    if (has_unknown) {
+        catch_up(job);
+    }
+    end_call(job);
+}
+
+static void round_due(struct shard_timer *timer)
+{
+    run_round(container_of(timer, struct marker_job, timer));
+}
+
+void marker_writer_write(struct marker_writer *writer, const struct transaction_markers *markers)
+{
+    assert(markers->partitions->topic_count > 0);
+    struct marker_job *job = memory_new_zero(1, sizeof *job);
+    job->writer = writer;
+    job->shard = writer->shard;
+    job->id = coordinator_text_copy(markers->id);
+    job->marker.producer_id = markers->producer_id;
+    job->marker.producer_epoch = markers->epoch;
+    job->marker.transaction_result = markers->commit;
+    job->marker.coordinator_epoch = writer->coordinator_epoch;
+    job->marker.transaction_version = (int8_t)markers->version;
+    partition_set_add(&job->remaining, markers->partitions->topics,
+                      markers->partitions->topic_count);
+    job->timer.run = round_due;
+    job->delay_ms = FIRST_DELAY_MS;
+    job->warn_ms = clock_monotonic_ms() + WARN_AFTER_MS;
+    list_push_back(&writer->jobs, &job->link);
+    run_round(job);
+}
+
+void marker_writer_close(struct marker_writer *writer)
+{
+    struct list_link *link;
+    while ((link = list_pop_front(&writer->jobs)) != NULL) {
+        struct marker_job *job = container_of(link, struct marker_job, link);
+        job->writer = NULL;
+        if (job->calls == 0) {
+            job_free(job);
+        }
+    }
+}

@@ -1,0 +1,126 @@
+/* A local call is a request without a connection. Its start and its end are deferred, so that
+ * neither side runs inside the other. */
+#include "broker/request/node_call.h"
+
+#include <assert.h>
+
+#include "broker/metadata/topic_image.h"
+#include "broker/node.h"
+#include "broker/peer/directory.h"
+#include "broker/request/request.h"
+#include "messages/api_keys.h"
+#include "messages/errors.h"
+#include "messages/peer_controller.h"
+#include "protocol/api_table.h"
+
+enum { RESPONSE_LIMIT_BYTES = 64 * 1024 * 1024 };
+
+int32_t node_call_leader(const struct shard *shard, const struct topic_image *topic,
+                         int32_t partition)
+{
+    const struct broker *broker = shard->broker;
+    int32_t leader =
+        directory_get(broker->directory, topic_image_group(topic, partition)->id).leader;
+    return leader >= 0 && peers_is_alive(broker, leader) ? leader : -1;
+}
+
+/* `body` is null if no response came. */
+static void finish(struct node_call *call, struct view body)
+{
+    const struct message_type *type = api_find(call->api_key)->response;
+    struct arena arena;
+    arena_init(&arena, RESPONSE_LIMIT_BYTES);
+    void *response = arena_take(&arena, 1, type->body->size_bytes);
+    assert(response != NULL);
+    bool is_read = body.data != NULL &&
+                   message_decode(type, call->api_version, &body, &arena, response) == STATUS_OK;
+    call->done(call, is_read ? response : NULL);
+    arena_free(&arena);
+}
+
+static void peer_answered(struct peer_call *peer, enum status status, struct slice frame)
+{
+    struct peer_forward_response outer;
+    struct view bytes = slice_view(frame);
+    struct arena arena;
+    arena_init(&arena, RESPONSE_LIMIT_BYTES);
+    bool is_read =
+        status == STATUS_OK &&
+        message_decode(&peer_forward_response_type, 0, &bytes, &arena, &outer) == STATUS_OK &&
+        outer.error_code == KAFKA_NONE;
+    finish(container_of(peer, struct node_call, peer), is_read ? outer.body : VIEW_NULL);
+    arena_free(&arena);
+}
+
+static void send_to_peer(struct node_call *call)
+{
+    const struct peer_forward_request outer = {.api_key = call->api_key,
+                                               .api_version = call->api_version,
+                                               .body = buffer_view(&call->body)};
+    struct buffer bytes = {0};
+    enum status status = message_encode_to(&peer_forward_request_type, 0, &outer, &bytes);
+    assert(status == STATUS_OK);
+    (void)status;
+    call->peer = (struct peer_call){.node = call->node,
+                                    .api_key = API_PEER_FORWARD,
+                                    .timeout_ms = call->timeout_ms,
+                                    .done = peer_answered};
+    peers_call(call->shard, &call->peer, buffer_view(&bytes));
+    buffer_free(&bytes);
+}
+
+static void finish_local(struct shard_task *task)
+{
+    struct node_call *call = container_of(task, struct node_call, task);
+    struct request *request = call->local;
+    finish(call, request->silent ? VIEW_NULL : request_answer_body(request));
+    request_free(request);
+}
+
+static void came_home(struct request *request)
+{
+    struct node_call *call = request->asker;
+    assert(request->home == call->shard);
+    call->local = request;
+    call->task.run = finish_local;
+    shard_defer(call->shard, &call->task);
+}
+
+static bool run_here(struct node_call *call)
+{
+    const struct inside_request inside = {.api_key = call->api_key,
+                                          .api_version = call->api_version,
+                                          .body = buffer_view(&call->body),
+                                          .came_home = came_home,
+                                          .asker = call};
+    return request_run_inside(call->shard, &inside);
+}
+
+static void start(struct shard_task *task)
+{
+    struct node_call *call = container_of(task, struct node_call, task);
+    bool is_started = false;
+    if (call->node == call->shard->broker->node_id) {
+        is_started = run_here(call);
+    } else if (call->node >= 0 && call->shard->peers != NULL) {
+        send_to_peer(call);
+        is_started = true;
+    }
+    buffer_free(&call->body);
+    if (!is_started) {
+        finish(call, VIEW_NULL);
+    }
+}
+
+void node_call(struct shard *shard, struct node_call *call, const void *message)
+{
+    assert(call->done != NULL && call->timeout_ms > 0);
+    call->shard = shard;
+    call->body = (struct buffer){0};
+    enum status status = message_encode_to(api_find(call->api_key)->request, call->api_version,
+                                           message, &call->body);
+    assert(status == STATUS_OK);
+    (void)status;
+    call->task = (struct shard_task){.run = start};
+    shard_defer(shard, &call->task);
+}

@@ -1,0 +1,39 @@
+/* A Kafka request from this broker to the leader of a partition, which may be this broker. Another
+ * node gets it inside PeerForward. There is one attempt; the caller repeats it if it wants to. */
+#ifndef OTTLA_BROKER_REQUEST_NODE_CALL_H
+#define OTTLA_BROKER_REQUEST_NODE_CALL_H
+
+#include <stdint.h>
+
+#include "base/buffer.h"
+#include "broker/net/shard.h"
+#include "broker/peer/peers.h"
+
+struct request;
+struct topic_image;
+
+struct node_call {
+    int32_t node;
+    int16_t api_key;
+    int16_t api_version;
+    uint64_t timeout_ms; /* for another node */
+    /* Runs once, on the shard, never inside node_call or another callback. `response` is the API's
+     * response struct, valid during the call. Null: none came, and the effect is unknown. */
+    void (*done)(struct node_call *call, const void *response);
+
+    /* Private. */
+    struct shard *shard;
+    struct shard_task task;
+    struct buffer body;
+    struct peer_call peer;
+    struct request *local;
+};
+
+/* The live node that leads the partition, as far as is known here; -1: none. */
+int32_t node_call_leader(const struct shard *shard, const struct topic_image *topic,
+                         int32_t partition);
+
+/* Encodes `message`, the API's request struct, and sends it at the end of this turn. */
+void node_call(struct shard *shard, struct node_call *call, const void *message);
+
+#endif
