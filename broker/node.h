@@ -71,6 +71,7 @@ struct broker {
     struct place *own_place;               /* port 0: not advertised in PeerHello */
     struct meeting_places *meeting_places; /* the bootstrap servers */
     struct only_voter *only_voter;
+    struct node_level *node_level;
     struct directory *directory;
     const struct peer_listener *peer_listener;
 

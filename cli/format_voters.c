@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "broker/metadata/feature_levels.h"
+#include "broker/metadata/format_level.h"
 #include "broker/config/endpoint.h"
 #include "broker/config/value.h"
 #include "broker/quorum/cluster.h"
@@ -159,6 +160,11 @@ static bool check_feature(const char *text, const struct feature features[FEATUR
     }
     const struct feature *feature = features_find(features, name);
     int64_t fixed = feature == NULL ? 0 : feature->level;
+    if (level < fixed && view_is(name, "transaction.version")) { /* release 0.1.0 took level 0 */
+        fprintf(stderr, "ottla: --feature %s has no effect: the level is %d, and clients of the "
+                "older transaction protocol work with it\n", text, feature->level);
+        return true;
+    }
     if (level != fixed) {
         fprintf(stderr, "ottla: --feature %s: %s\n", text,
                 feature == NULL ? "this feature is not supported, so its level must be 0"
@@ -186,7 +192,8 @@ bool format_check_features(const struct config *config, const struct format_sett
         fprintf(stderr, "ottla: --release-version %s: only " FEATURES_RELEASE " is supported\n",
                 settings->release);
     }
-    features_list(!is_given(config, CONFIG_CONTROLLER_QUORUM_VOTERS), features);
+    features_list(!is_given(config, CONFIG_CONTROLLER_QUORUM_VOTERS), FORMAT_LEVEL_LATEST,
+                  features);
     for (int i = 0; i < settings->feature_count && is_good; i++) {
         is_good = check_feature(settings->features[i], features);
     }

@@ -12,6 +12,8 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/image.h"
+#include "broker/metadata/format_level.h"
+#include "broker/peer/node_level.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/server/broker.h"
 #include "broker/server/data_directory.h"
@@ -26,6 +28,7 @@ struct recovery {
     const struct recover_settings *settings;
     struct quorum_list self;     /* this node, at its listener of controllers */
     struct log_dir *dir;
+    int16_t format_level;
     struct journal *journal;
     struct boot boot;
     struct slice members;        /* the entry's payload: this node alone */
@@ -222,7 +225,8 @@ static bool open_directory(struct recovery *recovery)
     if (!is_there) {
         fprintf(stderr, "ottla: %s has no broker data; check log.dirs\n", path);
     }
-    is_there = is_there && log_dir_open(&settings, &recovery->dir) == STATUS_OK;
+    is_there = is_there && log_dir_open(&settings, &recovery->dir) == STATUS_OK &&
+               node_level_read(path, &recovery->format_level) == STATUS_OK;
     free(path);
     return is_there &&
            (strcmp(log_dir_identity(recovery->dir)->cluster_id, recovery->settings->cluster_id) ||
@@ -256,6 +260,9 @@ static bool leave_cluster(struct recovery *recovery)
     }
     if (status == STATUS_OK) {
         status = log_dir_change_cluster(recovery->dir, recovery->settings->cluster_id);
+    }
+    if (status == STATUS_OK && recovery->format_level > FORMAT_LEVEL_FIRST) {
+        status = node_level_write(log_dir_path(recovery->dir), recovery->format_level);
     }
     if (status != STATUS_OK) {
         fprintf(stderr, "ottla: cannot write to %s: %s. Run this again before starting the node\n",

@@ -83,6 +83,7 @@ static const struct service services[] = {
     {API_PEER_RAFT, ON_BOTH, peer_raft_handle},
     {API_PEER_LEADERS, ON_BOTH, peer_leaders_handle},
     {API_PEER_CONFIRM, ON_BOTH, peer_confirm_handle},
+    {API_PEER_FORMAT_LEVEL, ON_BOTH, peer_format_level_handle},
     {API_PEER_INSTALL, ON_BOTH, peer_install_handle},
     {API_PEER_READ, ON_BOTH, peer_read_handle},
     {API_PEER_FORWARD, ON_BOTH, peer_forward_handle},
@@ -186,6 +187,10 @@ static void dispatch(struct request *request)
     }
     if (is_private && api->key != API_PEER_HELLO && request->connection->peer == NULL) {
         request_refuse(request, "this API is for peers, which must send PeerHello first");
+        return;
+    }
+    if (!peer_access_allows_level(request->home->broker, request->connection->peer)) {
+        request_refuse(request, "this node cannot read the cluster format level");
         return;
     }
     if (request->api_version < api->first_version ||

@@ -57,6 +57,7 @@ void add_raft_voter_handle(struct request *request);
 void remove_raft_voter_handle(struct request *request);
 void update_raft_voter_handle(struct request *request);
 void peer_hello_handle(struct request *request);
+void peer_format_level_handle(struct request *request);
 void peer_raft_handle(struct request *request);
 void peer_leaders_handle(struct request *request);
 void peer_confirm_handle(struct request *request);

@@ -175,7 +175,7 @@ struct cluster_image *cluster_image_new(const struct image *metadata,
     atomic_init(&image->references, 1);
     arena_init(&image->arena, SIZE_MAX / 2);
     image->max_batch_bytes = lowest_batch_limit(metadata);
-    image->format_level = FORMAT_LEVEL_LATEST;
+    image->format_level = metadata == NULL ? FORMAT_LEVEL_FIRST : image_format_level(metadata);
     struct cluster_broker *brokers = take(image, (size_t)registered + 1, sizeof *brokers);
     bool has_self = false;
     for (int i = 0; i < registered; i++) {

@@ -1,5 +1,6 @@
 /* The features that Kafka's clients and tools know by level (KIP-584), as far as there are any
- * here. Their levels follow from the version and the configuration; nothing changes them. */
+ * here. Their levels follow from the build, the configuration and the cluster format level; no
+ * request changes them. */
 #ifndef OTTLA_BROKER_METADATA_FEATURE_LEVELS_H
 #define OTTLA_BROKER_METADATA_FEATURE_LEVELS_H
 
@@ -8,7 +9,7 @@
 
 #include "base/view.h"
 
-enum { FEATURE_COUNT = 2 };
+enum { FEATURE_COUNT = 4 };
 
 /* The release of Kafka whose levels these are. */
 #define FEATURES_RELEASE "4.4-IV2"
@@ -18,10 +19,12 @@ struct feature {
     int16_t lowest;              /* that this version supports */
     int16_t highest;
     int16_t level;               /* in force; 0: off */
+    const char *source;          /* a sentence that says what determines the level */
 };
 
 /* Fills in all of them, sorted by name, for a node whose voters on metadata change or not. */
-void features_list(bool changes_voters, struct feature features[FEATURE_COUNT]);
+void features_list(bool changes_voters, int16_t format_level,
+                   struct feature features[FEATURE_COUNT]);
 
 /* The one with that name among them; null: there is none. */
 const struct feature *features_find(const struct feature features[FEATURE_COUNT],

@@ -1,13 +1,16 @@
 /* The cluster format level: which Raft entries, metadata records and files the nodes may write.
  * Code that writes a format newer than FORMAT_LEVEL_FIRST first checks
- * shard->replicas->cluster->format_level. The level of a cluster never decreases. */
+ * shard->replicas->cluster->format_level. The level of a cluster never decreases.
+ *
+ * A new level is one more line before FORMAT_LEVEL_END; nothing else names the latest one. */
 #ifndef OTTLA_BROKER_METADATA_FORMAT_LEVEL_H
 #define OTTLA_BROKER_METADATA_FORMAT_LEVEL_H
 
 enum {
     FORMAT_LEVEL_FIRST = 1,        /* release 0.1.0 */
     FORMAT_LEVEL_TRANSACTIONS = 2, /* transactions and compaction */
-    FORMAT_LEVEL_LATEST = FORMAT_LEVEL_TRANSACTIONS
+    FORMAT_LEVEL_END,
+    FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };
 
 #endif

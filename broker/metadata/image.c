@@ -22,6 +22,7 @@ struct image *image_new(const struct config *config)
     topic_index_init(&image->by_id, TOPIC_INDEX_ID);
     topic_index_init(&image->by_collision, TOPIC_INDEX_COLLISION);
     image->next_group_id = METADATA_GROUP_ID + 1;
+    image->format_level = FORMAT_LEVEL_FIRST;
     return image;
 }
 
@@ -103,6 +104,7 @@ void image_difference(const struct image *before, const struct image *after,
     /* Dynamic broker settings travel in the cluster image, also where no broker is registered. */
     changes->brokers_changed |=
         after->config_count > 0 || (before != NULL && before->config_count > 0);
+    changes->brokers_changed |= after->format_level > FORMAT_LEVEL_FIRST;
 }
 
 void image_changes_apply(const struct image_changes *changes, struct topic_index *index)
@@ -230,6 +232,12 @@ uint64_t image_next_group_id(const struct image *image)
 int64_t image_next_producer_id(const struct image *image)
 {
     return image->next_producer_id;
+}
+
+int16_t image_format_level(const struct image *image)
+{
+    assert(image->format_level >= FORMAT_LEVEL_FIRST && image->format_level <= FORMAT_LEVEL_LATEST);
+    return image->format_level;
 }
 
 struct view image_cluster_id(const struct image *image)

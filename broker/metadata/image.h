@@ -33,7 +33,7 @@ struct image_changes {
     struct image_change *items; /* in the order in which they happened */
     size_t count;
     size_t capacity;
-    bool brokers_changed; /* or the voters */
+    bool brokers_changed; /* or anything else in the cluster image */
 };
 
 /* Lets go of the changes; the struct is empty and may be used again. */
@@ -126,6 +126,9 @@ const struct quorum_voter *image_voters(const struct image *image, int *count);
 /* The lowest group id that was never given out, and the next producer id. */
 uint64_t image_next_group_id(const struct image *image);
 int64_t image_next_producer_id(const struct image *image);
+
+/* The cluster format level (format_level.h). */
+int16_t image_format_level(const struct image *image);
 
 /* The cluster id as recorded; the null view before there is one. */
 struct view image_cluster_id(const struct image *image);

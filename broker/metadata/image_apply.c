@@ -441,6 +441,21 @@ static enum status apply_cluster(struct image *image, const void *message,
     return STATUS_OK;
 }
 
+static enum status apply_format_level(struct image *image, const void *message,
+                                      struct image_changes *changes)
+{
+    const struct format_level_record *record = message;
+    if (record->level > FORMAT_LEVEL_LATEST) {
+        return STATUS_UNSUPPORTED;
+    }
+    if (record->level < image->format_level) {
+        return STATUS_INVALID;
+    }
+    image->format_level = record->level;
+    changes->brokers_changed = true;
+    return STATUS_OK;
+}
+
 /* Every kind of record that changes the image. */
 static const struct {
     const struct message_type *type;
@@ -461,6 +476,7 @@ static const struct {
     {&producer_ids_record_type, apply_producer_ids},
     {&next_group_record_type, apply_next_group},
     {&cluster_record_type, apply_cluster},
+    {&format_level_record_type, apply_format_level},
 };
 
 enum { HANDLER_COUNT = sizeof handlers / sizeof *handlers };

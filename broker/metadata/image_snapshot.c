@@ -96,8 +96,18 @@ static void add_nodes(const struct image *image, struct record_list *records)
     }
 }
 
+/* Release 0.1.0 cannot read the record, so a snapshot of the first level has none. */
+static void add_format_level(const struct image *image, struct record_list *records)
+{
+    if (image->format_level > FORMAT_LEVEL_FIRST) {
+        struct format_level_record record = {.level = image->format_level};
+        record_list_add(records, &format_level_record_type, 0, &record);
+    }
+}
+
 void image_snapshot_nodes(const struct image *image, struct record_list *records)
 {
+    add_format_level(image, records);
     add_nodes(image, records);
     add_counters(image, records);
 }
@@ -106,6 +116,7 @@ void image_snapshot(const struct image *image, struct record_list *records)
 {
     assert(image != NULL && records != NULL);
     assert(!image->draft.is_active);
+    add_format_level(image, records);
     if (image->cluster_id.data != NULL) {
         struct cluster_record cluster = {.cluster_id = image->cluster_id};
         record_list_add(records, &cluster_record_type, 0, &cluster);

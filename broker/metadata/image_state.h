@@ -4,6 +4,7 @@
 #define OTTLA_BROKER_METADATA_IMAGE_STATE_H
 
 #include "base/arena.h"
+#include "broker/metadata/format_level.h"
 #include "broker/metadata/image.h"
 
 /* A broker's registration, kept as its record with the bytes that it points into. */
@@ -58,6 +59,7 @@ struct image {
     uint64_t next_group_id;
     int64_t next_producer_id;
     int64_t partition_count;
+    int16_t format_level;
     uint8_t deleted_names[DELETED_NAME_BITS / 8]; /* a Bloom filter with one hash */
     bool is_trial; /* a scratch image that validates proposed records; it repairs nothing */
 };
@@ -65,7 +67,7 @@ struct image {
 /* Adds a topic of the real image to a trial image, unless it is null or already there. */
 void image_borrow_topic(struct image *trial, struct topic_image *topic);
 
-/* Appends the records of a snapshot that describe brokers, voters and counters. */
+/* Appends the records of a snapshot that describe the format level, the nodes and the counters. */
 void image_snapshot_nodes(const struct image *image, struct record_list *records);
 
 /* Makes a fresh topic the draft; there must be none of that name or id. */

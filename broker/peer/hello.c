@@ -8,14 +8,18 @@
 
 #include "broker/node.h"
 #include "broker/peer/link.h"
+#include "broker/peer/node_level.h"
 #include "broker/peer/only_voter.h"
 #include "messages/errors.h"
 
 void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *body)
 {
     const struct broker *broker = shard->broker;
+    int16_t level = node_level(broker);
+    /* Release 0.1.0 knows no format levels, but rejects a min version that it does not support. */
     struct peer_hello_request hello = {
-        .least_version = HELLO_VERSION_LEAST,
+        .least_version =
+            level > FORMAT_LEVEL_FIRST ? HELLO_VERSION_FORMAT_LEVELS : HELLO_VERSION_LEAST,
         .last_version = HELLO_VERSION_LAST,
         .cluster_id = view_text(broker->cluster_id),
         .node_id = broker->node_id,
@@ -26,10 +30,40 @@ void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *bo
         .host = view_text(broker->own_place->host),
         .port = broker->own_place->port,
         .controller_directory_id = broker->controller_directory,
+        .format_level = level,
+        .max_format_level = FORMAT_LEVEL_LATEST,
     };
-    enum status status = message_encode_to(&peer_hello_request_type, 0, &hello, body);
+    enum status status =
+        message_encode_to(&peer_hello_request_type, HELLO_BODY_FORMAT_LEVELS, &hello, body);
     assert(status == STATUS_OK);
     (void)status;
+}
+
+enum status hello_read_response(struct view body, struct arena *arena,
+                                struct peer_hello_response *response)
+{
+    struct view rest = body;
+    enum status status = message_decode(&peer_hello_response_type, 0, &rest, arena, response);
+    if (status == STATUS_OK && rest.length > 0) {
+        status = message_decode(&peer_hello_response_type, HELLO_BODY_FORMAT_LEVELS, &body, arena,
+                                response);
+    }
+    return status;
+}
+
+const char *hello_level_objection(const struct broker *broker, int32_t node, int16_t level,
+                                  int16_t max_level, char *text, size_t size)
+{
+    int16_t own = node_level(broker);
+    bool is_peer_older = max_level < own;
+    if (!is_peer_older && level <= FORMAT_LEVEL_LATEST) {
+        return NULL;
+    }
+    snprintf(text, size, "the cluster format level is %d, but node %d reads levels up to %d: "
+             "upgrade that node", is_peer_older ? own : level,
+             is_peer_older ? node : broker->node_id,
+             is_peer_older ? max_level : FORMAT_LEVEL_LATEST);
+    return text;
 }
 
 const char *hello_objection(struct broker *broker, int32_t wanted_id,
@@ -40,6 +74,11 @@ const char *hello_objection(struct broker *broker, int32_t wanted_id,
         snprintf(text, size, "that address belongs to node %d", answer->node_id);
         return text;
     }
+    if (is_ours && answer->node_id == wanted_id &&
+        hello_level_objection(broker, wanted_id, answer->format_level, answer->max_format_level,
+                              text, size) != NULL) {
+        return text;
+    }
     if (answer->error_code != KAFKA_NONE) {
         snprintf(text, size, "it rejected this node: %.*s (%s)", VIEW_PRINT(answer->error_message),
                  kafka_error_name(answer->error_code));
@@ -48,6 +87,10 @@ const char *hello_objection(struct broker *broker, int32_t wanted_id,
     if (!is_ours) {
         snprintf(text, size, "it belongs to cluster %.*s, not to %s",
                  VIEW_PRINT(answer->cluster_id), broker->cluster_id);
+        return text;
+    }
+    if (answer->version < HELLO_VERSION_LEAST || answer->version > HELLO_VERSION_LAST) {
+        snprintf(text, size, "it chose the unsupported peer protocol version %d", answer->version);
         return text;
     }
     if (!only_voter_is_known(broker, wanted_id, answer->controller_directory_id)) {

@@ -5,7 +5,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/arena.h"
 #include "base/buffer.h"
+#include "base/status.h"
 #include "messages/peer.h"
 
 struct broker;
@@ -15,10 +17,22 @@ struct shard;
 /* Versions of peer.schema that this program speaks with other nodes. Who changes that page raises
  * the last one, and goes on speaking the one before with nodes that know no better: so a cluster is
  * upgraded node by node. */
-enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 1 };
+enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 2 };
+
+/* The protocol version that added format levels, and the message version of its PeerHello. */
+enum { HELLO_VERSION_FORMAT_LEVELS = 2, HELLO_BODY_FORMAT_LEVELS = 1 };
 
 /* Appends the body of this shard's hello to node `wanted_id`, or LINK_ANYBODY. */
 void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *body);
+
+/* Decodes the body of a response of either message version. */
+MUST_USE enum status hello_read_response(struct view body, struct arena *arena,
+                                         struct peer_hello_response *response);
+
+/* Null if this node and `node` each read the other's format level; else the reason, made in `text`.
+ * Both nodes log it. */
+const char *hello_level_objection(const struct broker *broker, int32_t node, int16_t level,
+                                  int16_t max_level, char *text, size_t size);
 
 /* Null when the answer is the wanted node's, in this cluster, and takes this one in; else why not,
  * made in `text`. */

@@ -16,6 +16,7 @@
 #include "broker/node.h"
 #include "broker/peer/hello.h"
 #include "broker/peer/liveness.h"
+#include "broker/peer/node_level.h"
 #include "broker/peer/peer_table.h"
 #include "io/clock.h"
 #include "io/random.h"
@@ -117,7 +118,14 @@ static void broken(struct peer_link *link, const char *why)
 
 static void write_out(struct peer_link *link)
 {
+    char text[160];
     assert(link->transport != NULL);
+    if (link->state == LINK_UP &&
+        hello_level_objection(link->shard->broker, link->node, FORMAT_LEVEL_FIRST,
+                              link->max_format_level, text, sizeof text) != NULL) {
+        broken_for(link, text, BACKOFF_REFUSED_MS);
+        return;
+    }
     while (evbuffer_get_length(link->out) > 0) {
         int sent = transport_write(link->transport, link->out);
         if (sent <= 0 && (errno == EAGAIN || errno == EINTR)) {
@@ -131,8 +139,8 @@ static void write_out(struct peer_link *link)
     }
 }
 
-int32_t link_request(struct peer_link *link, int16_t api_key, int16_t api_version,
-                     struct view body)
+static int32_t write_request(struct peer_link *link, int16_t api_key, int16_t api_version,
+                             struct view body)
 {
     assert(link->state == LINK_UP || link->state == LINK_GREETING);
     struct buffer frame = {0};
@@ -147,12 +155,41 @@ int32_t link_request(struct peer_link *link, int16_t api_key, int16_t api_versio
     return link->correlation_id;
 }
 
+/* Sends this node's format level if it has risen, ahead of the data that follows. Returns false if
+ * the other node cannot read that level; write_out then breaks the link without writing. */
+static bool announce_level(struct peer_link *link)
+{
+    struct peer_format_level_request request = {.level = node_level(link->shard->broker)};
+    assert(link->state == LINK_UP && request.level >= link->announced_level);
+    if (request.level > link->max_format_level) {
+        peers_due(link);
+        return false;
+    }
+    if (request.level > link->announced_level && link->version >= HELLO_VERSION_FORMAT_LEVELS) {
+        struct buffer body = {0};
+        enum status status = message_encode_to(&peer_format_level_request_type, 0, &request, &body);
+        assert(status == STATUS_OK);
+        write_request(link, API_PEER_FORMAT_LEVEL, 0, buffer_view(&body));
+        buffer_free(&body);
+        link->announced_level = request.level;
+    }
+    return true;
+}
+
+int32_t link_request(struct peer_link *link, int16_t api_key, int16_t api_version,
+                     struct view body)
+{
+    announce_level(link);
+    return write_request(link, api_key, api_version, body);
+}
+
 static void greet(struct peer_link *link)
 {
     struct buffer body = {0};
+    link->announced_level = node_level(link->shard->broker); /* PeerHello has at least this one */
     hello_write(link->shard, link->node, &body);
     link->state = LINK_GREETING;
-    link_request(link, API_PEER_HELLO, 0, buffer_view(&body));
+    write_request(link, API_PEER_HELLO, 0, buffer_view(&body));
     buffer_free(&body);
     arm(link, HELLO_MS);
 }
@@ -180,7 +217,7 @@ static void hello_answered(struct peer_link *link, struct slice frame)
     }
     rest = view_slice(rest, 4, rest.length - 4);
     arena_init(&arena, 1024);
-    if (message_decode(&peer_hello_response_type, 0, &rest, &arena, &hello) != STATUS_OK) {
+    if (hello_read_response(rest, &arena, &hello) != STATUS_OK) {
         broken_for(link, "its PeerHello response is malformed", BACKOFF_REFUSED_MS);
     } else if (hello_objection(link->shard->broker, link->node, &hello, text, sizeof text) !=
                NULL) {
@@ -192,6 +229,11 @@ static void hello_answered(struct peer_link *link, struct slice frame)
         }
     } else {
         liveness_told(link->shard->broker, link->node, hello.incarnation, hello.keeps_metadata);
+        liveness_set_max_format_level(link->shard->broker->liveness, link->node,
+                                      hello.max_format_level);
+        node_level_raise(link->shard->broker, hello.format_level);
+        link->version = hello.version;
+        link->max_format_level = hello.max_format_level;
         come_up(link);
     }
     arena_free(&arena);
@@ -466,7 +508,7 @@ static void tell_dropped(struct peer_link *link)
 void link_send_raft(struct peer_link *link, uint64_t group, const struct raft_message *message,
                     struct payload_place place)
 {
-    if (link->state != LINK_UP) {
+    if (link->state != LINK_UP || !announce_level(link)) {
         return;
     }
     if (evbuffer_get_length(link->out) + link->outbox.bytes > UNSENT_BYTES) {

@@ -64,6 +64,20 @@ int32_t liveness_id(const struct liveness_node *node)
     return atomic_load_explicit(&node->key, memory_order_relaxed) - 1;
 }
 
+void liveness_set_max_format_level(struct liveness *liveness, int32_t node, int16_t level)
+{
+    struct liveness_node *found = find(liveness, node, node + 1);
+    assert(level > 0);
+    if (found != NULL) {
+        atomic_store(&found->max_format_level, level);
+    }
+}
+
+int16_t liveness_max_format_level(const struct liveness_node *node)
+{
+    return node == NULL ? 0 : atomic_load_explicit(&node->max_format_level, memory_order_relaxed);
+}
+
 void liveness_heard(struct liveness_node *node, uint64_t now_ms)
 {
     assert(node != NULL);

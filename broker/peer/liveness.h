@@ -44,6 +44,7 @@ struct liveness_node {
     atomic_int incoming;         /* connections on which the node said hello */
     _Atomic uint64_t heard_ms;   /* monotonic */
     atomic_int metadata;         /* enum liveness_metadata */
+    _Atomic int16_t max_format_level; /* from its last accepted PeerHello; 0: there was none */
     atomic_bool alive;           /* not lost since it was last heard */
     atomic_bool back_told;       /* and the shards were told so */
     uint32_t silent_ms;          /* nothing came for so long: it is lost */
@@ -73,6 +74,12 @@ void liveness_told(struct broker *broker, int32_t node, struct uuid incarnation,
 
 /* The node's place, or null. Any thread. */
 const struct liveness_node *liveness_find(const struct liveness *liveness, int32_t node);
+
+/* Records the highest format level that the node reads, after an accepted PeerHello. Any thread. */
+void liveness_set_max_format_level(struct liveness *liveness, int32_t node, int16_t level);
+
+/* That level; 0 if it is unknown or `node` is null. Any thread. */
+int16_t liveness_max_format_level(const struct liveness_node *node);
 
 /* The node whose place it is. */
 int32_t liveness_id(const struct liveness_node *node);

@@ -151,6 +151,7 @@ void metadata_commands_go(struct metadata_log *log)
     if (log->current != NULL || (!log->announced && !log->closed)) {
         return;
     }
+    format_upgrade_consider(log);
     metadata_snapshot_consider(log);
     while (log->current == NULL && (link = list_pop_front(&log->commands)) != NULL) {
         log->current = container_of(link, struct metadata_command, wait.link);
@@ -178,6 +179,14 @@ void metadata_commands_add(struct metadata_log *log, struct shard *from,
     command->wait.from = from;
     command->wait.done = command_done;
     list_push_back(&log->commands, &command->wait.link);
+}
+
+void metadata_commands_add_first(struct metadata_log *log, struct metadata_command *command)
+{
+    metadata_commands_add(log, &log->broker->shards[0], command);
+    while (list_first(&log->commands) != &command->wait.link) {
+        list_push_back(&log->commands, list_pop_front(&log->commands));
+    }
 }
 
 static void command_arrived(struct shard *shard, struct mail *mail)

@@ -76,6 +76,7 @@ static void apply_record(void *context, const struct batch_header *header,
 static void finish(struct metadata_log *log)
 {
     image_finish(log->image, &log->changes);
+    format_upgrade_applied(log);
     const struct config *config = image_broker_config(log->image);
     connection_register_bound(log->broker->connection_register,
                               (uint32_t)config_int(config, CONFIG_MAX_CONNECTIONS),
@@ -309,6 +310,7 @@ void metadata_log_tick(struct broker *broker, uint64_t now_ms)
     voter_address_tick(log, now_ms);
     voter_join_tick(log, now_ms);
     fencing_tick(log, now_ms);
+    format_upgrade_tick(log, now_ms);
 }
 
 uint64_t metadata_log_had_ms(const struct broker *broker, int32_t node)

@@ -11,6 +11,7 @@
 #include "broker/node.h"
 #include "broker/replica/log_reader.h"
 #include "broker/quorum/controller_call.h"
+#include "broker/quorum/format_upgrade.h"
 #include "broker/replica/partition.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/quorum/quorum_times.h"
@@ -88,6 +89,7 @@ struct metadata_log {
     struct metadata_command *current;    /* its records are not committed yet */
     struct append append;                /* of the current command */
 
+    struct format_upgrade upgrade;
     struct fencing fencing;
     struct quorum_times times;           /* of the other members */
 
@@ -132,6 +134,9 @@ void metadata_wait_end(struct metadata_wait *wait, int16_t error);
 /* Puts a command at the end of the queue. */
 void metadata_commands_add(struct metadata_log *log, struct shard *from,
                            struct metadata_command *command);
+
+/* Puts a command of shard 0 at the head of the queue. */
+void metadata_commands_add_first(struct metadata_log *log, struct metadata_command *command);
 
 /* Runs the commands whose turn it is. */
 void metadata_commands_go(struct metadata_log *log);

@@ -31,6 +31,7 @@
 #include "broker/server/data_directory.h"
 #include "broker/quorum/departure.h"
 #include "broker/quorum/first_start.h"
+#include "broker/quorum/format_upgrade.h"
 #include "broker/quorum/history.h"
 #include "broker/server/machine.h"
 #include "broker/quorum/metadata_log.h"
@@ -314,6 +315,7 @@ static enum status open_directory(struct broker *broker)
     }
     if (status == STATUS_OK) {
         broker->cluster_id = log_dir_identity(broker->log_dir)->cluster_id;
+        status = node_level_open(broker);
     }
     return status;
 }
@@ -475,7 +477,9 @@ static void broker_ready(struct broker *broker)
 static void broker_opened(struct broker *broker)
 {
     journal_running(broker->journal);
-    if (broker->registration == NULL) {
+    if (!broker->in_cluster) {
+        format_upgrade_before(broker, broker_ready);
+    } else if (broker->registration == NULL) {
         broker_ready(broker);
     }
 }

@@ -22,6 +22,7 @@
 #include "broker/net/connection_quota.h"
 #include "broker/net/shard.h"
 #include "broker/peer/liveness.h"
+#include "broker/peer/node_level.h"
 #include "broker/peer/only_voter.h"
 #include "broker/peer/places.h"
 #include "broker/peer/resolver.h"
@@ -50,6 +51,7 @@ struct server {
     struct place own_place;
     struct meeting_places meeting_places;
     struct only_voter only_voter;
+    struct node_level node_level;
     struct directory directory;
     struct boot boot;
     struct admission admission;

@@ -69,6 +69,8 @@ void server_wire(struct server *server)
     node->own_place = &server->own_place;
     node->meeting_places = &server->meeting_places;
     node->only_voter = &server->only_voter;
+    node->node_level = &server->node_level;
+    node_level_init(node->node_level);
     node->directory = &server->directory;
     node->peer_listener = &replica_listener;
     node->boot = &server->boot;

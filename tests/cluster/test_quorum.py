@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases  # noqa: E402
 import wire  # noqa: E402
 from client import NONE, Client, batch, wait_for  # noqa: E402
+from format_level import FORMAT_LEVEL, PEER_VERSIONS
 from cluster import Cluster, new_cluster_id  # noqa: E402
 from ottla import TOP, answers, free_port  # noqa: E402
 
@@ -501,7 +502,7 @@ class Stranger:
         self.listener = socket.create_server(("127.0.0.1", 0))
         threading.Thread(target=self.take, daemon=True).start()
         self.link = wire.Conn(controller)
-        assert self.link.call("PeerHello", 0, **self.itself, leastVersion=1, lastVersion=1, shard=0,
+        assert self.link.call("PeerHello", 1, **self.itself, **PEER_VERSIONS, shard=0,
                               shardCount=1, wantedId=1, host="127.0.0.1",
                               port=self.listener.getsockname()[1])["errorCode"] == NONE
         threading.Thread(target=self.beat, daemon=True).start()
@@ -529,8 +530,9 @@ class Stranger:
         self.accepted.append(link)
         correlation = link.recv(4096)[8:12]
         answer = correlation + wire.encode_fields(
-            {**self.itself, "errorCode": NONE, "errorMessage": None, "keepsMetadata": True},
-            wire.MESSAGES["PeerHelloResponse"].fields, 0, False)
+            {**self.itself, "errorCode": NONE, "errorMessage": None, "keepsMetadata": True,
+             "version": 2, "maxFormatLevel": FORMAT_LEVEL},
+            wire.MESSAGES["PeerHelloResponse"].fields, 1, False)
         link.sendall(struct.pack(">i", len(answer)) + answer)
         with contextlib.suppress(OSError):
             while link.recv(4096):
@@ -658,19 +660,23 @@ def update(client, feature, level, kind=1, version=2):
 
 
 def test_features_are_told_and_stay_as_they_are():
+    supported = {"metadata.version": (33, 33), "ottla.format.level": (1, FORMAT_LEVEL)}
+    finalized = {"metadata.version": 33, "ottla.format.level": FORMAT_LEVEL,
+                 "transaction.version": 2}
     cluster = growing_cluster(1)
     try:
         cluster.start_all()
         with cluster.connect(1) as client:
-            assert features(client) == ({"metadata.version": (33, 33), "kraft.version": (0, 1)},
-                                        {"metadata.version": 33, "kraft.version": 1})
+            assert features(client) == (
+                {**supported, "kraft.version": (0, 1), "transaction.version": (0, 2)},
+                {**finalized, "kraft.version": 1})
             assert update(client, "kraft.version", 1)[0] == NONE
         cluster.stop(1)
     finally:
         cluster.close()
     with Cluster(1) as cluster, cluster.connect(1) as client:
-        assert features(client)[1] == {"metadata.version": 33}
-        assert features(client, 3)[0] == {"metadata.version": (33, 33)}
+        assert features(client)[1] == finalized
+        assert features(client, 3)[0] == supported
         error, why, results = update(client, "metadata.version", 33, version=1)
         assert error == NONE and why is None, (error, why)
         assert [one["feature"] for one in results] == ["metadata.version"], results
@@ -681,6 +687,9 @@ def test_features_are_told_and_stay_as_they_are():
                 ("metadata.version", 33, 0,
                  "The controller does not support the given upgrade type."),
                 ("kraft.version", 1, 2, "Can't downgrade to a newer version."),
+                ("transaction.version", 3, 1, "Local controller 1 only supports versions 0-2"),
+                ("transaction.version", 0, 2, "It rises by itself when every node has been "
+                 "upgraded, and cannot be lowered."),
                 ("no.feature", 1, 1, "Local controller 1 does not support this feature.")]:
             found = update(client, feature, level, kind)
             assert found[:2] == (INVALID_UPDATE, start % (level, feature) + why), found

@@ -10,6 +10,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import wire
 from client import LOST, NONE, Client, batch, read_batches, wait_for
+from format_level import PEER_VERSIONS
 from cluster import Cluster, log_bytes
 from ottla import free_port
 
@@ -22,7 +23,7 @@ def hello(client, cluster, node):
     """The error of a PeerHello to `node`; None if the connection is closed instead."""
     try:
         return client.call(
-            "PeerHello", 0, leastVersion=1, lastVersion=1, clusterId=cluster.cluster_id,
+            "PeerHello", 1, **PEER_VERSIONS, clusterId=cluster.cluster_id,
             nodeId=STRANGER, incarnation=b"x" * 16, shard=0, shardCount=1, wantedId=node, host="",
             port=0,
         )["errorCode"]  # fmt: skip

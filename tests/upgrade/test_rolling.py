@@ -16,6 +16,7 @@ import releases
 import toolchains
 from client import NONE, wait_for
 from cluster import Cluster
+from format_level import FORMAT_LEVEL, finalized, level_of, stored_level
 from kcat import kcat
 from leash import on_leash
 from state import SETTINGS, State, at_leader
@@ -52,6 +53,20 @@ def spread_leaders(cluster, shift=0):
         cluster.give_lead(TOPIC, partition, (partition + shift) % 3 + 1)
 
 
+def check_features_off(cluster, upgraded):
+    for node in upgraded:
+        features = finalized(cluster, node)[0]
+        assert features["ottla.format.level"] == stored_level(cluster[node]) == 1, (node, features)
+        assert "transaction.version" not in features, (node, features)
+
+
+def check_features_on(cluster):
+    wait_for("the latest format level",
+             lambda: all(level_of(cluster, node) == FORMAT_LEVEL for node in cluster))
+    assert all(stored_level(cluster[node]) == FORMAT_LEVEL for node in cluster)
+    wait_progress(cluster)
+
+
 def roll(cluster, states):
     wait_progress(cluster)
     for node in cluster:
@@ -65,6 +80,8 @@ def roll(cluster, states):
         wait_progress(cluster)
         if node < 3:  # metadata and groups change while the versions are mixed
             states.append(State(cluster, node).write())
+            check_features_off(cluster, range(1, node + 1))
+    check_features_on(cluster)
 
 
 def check_load(cluster, report):

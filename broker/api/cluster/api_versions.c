@@ -14,6 +14,7 @@
 #include "broker/api/dispatch.h"
 #include "broker/config/listeners.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/replica/replicas.h"
 #include "messages/api_versions.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"
@@ -61,7 +62,7 @@ static void list_features(struct request *request, struct api_versions_response 
 {
     const struct broker *broker = request->home->broker;
     struct feature features[FEATURE_COUNT];
-    features_list(broker->changes_voters, features);
+    features_list(broker->changes_voters, request->home->replicas->cluster->format_level, features);
     response->supported_features =
         request_take(request, FEATURE_COUNT, sizeof *response->supported_features);
     response->finalized_features =

@@ -5,6 +5,7 @@
 #include "broker/metadata/feature_levels.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
+#include "broker/replica/replicas.h"
 #include "broker/request/request.h"
 #include "messages/errors.h"
 #include "messages/update_features.h"
@@ -54,7 +55,7 @@ static struct view judge(struct request *request, const struct UPDATE *update,
     if (level > feature->level && type != UPGRADE) {
         return VIEW_LITERAL("Can't downgrade to a newer version.");
     }
-    return VIEW_LITERAL("It follows from the configuration (controller.quorum.voters).");
+    return view_text(feature->source);
 }
 
 static void refuse(struct request *request, const struct UPDATE *update, struct view why,
@@ -92,7 +93,8 @@ void update_features_handle(struct request *request)
     struct update_features_response response = update_features_response_default;
     struct feature features[FEATURE_COUNT];
     response.error_message = VIEW_NULL;
-    features_list(request->home->broker->changes_voters, features);
+    features_list(request->home->broker->changes_voters,
+                  request->home->replicas->cluster->format_level, features);
     for (int32_t i = 0; i < message->feature_updates_count; i++) {
         const struct UPDATE *update = &message->feature_updates[i];
         struct view why = judge(request, update, features_find(features, update->feature));

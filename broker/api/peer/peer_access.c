@@ -7,6 +7,8 @@
 #include "broker/config/listeners.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
+#include "broker/peer/liveness.h"
+#include "broker/peer/node_level.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 
@@ -85,4 +87,9 @@ bool peer_access_allows_node(struct shard *shard, const struct listener *listene
     assert(peer_access_allows_listener(broker, listener));
     return listener->is_controller || voter != NULL || lacks_metadata(broker) ||
            replicas_knows_node(shard->replicas, node) || holds_replica(shard->replicas, node);
+}
+
+bool peer_access_allows_level(const struct broker *broker, const struct liveness_node *peer)
+{
+    return peer == NULL || liveness_max_format_level(peer) >= node_level(broker);
 }

@@ -7,6 +7,7 @@
 
 struct broker;
 struct listener;
+struct liveness_node;
 struct shard;
 
 /* Whether other nodes connect through this listener. They reach a voter of a static quorum on its
@@ -17,5 +18,9 @@ bool peer_access_allows_listener(const struct broker *broker, const struct liste
  * the cluster id, because brokers register there. The inter-broker listener, which clients may
  * share, takes only nodes that the metadata names. */
 bool peer_access_allows_node(struct shard *shard, const struct listener *listener, int32_t node);
+
+/* Whether the peer of a connection still reads this node's format level, which may have risen since
+ * PeerHello. True for a client, whose `peer` is null. */
+bool peer_access_allows_level(const struct broker *broker, const struct liveness_node *peer);
 
 #endif

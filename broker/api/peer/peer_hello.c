@@ -7,6 +7,7 @@
 #include "broker/api/peer/peer_access.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
+#include "broker/peer/node_level.h"
 #include "broker/peer/only_voter.h"
 #include "broker/request/request.h"
 #include "broker/peer/hello.h"
@@ -23,6 +24,7 @@ static void judge(struct request *request, const struct peer_hello_request *hell
 {
     struct broker *broker = request->home->broker;
     struct arena *arena = &request->arena;
+    char text[160];
     if (hello->last_version < HELLO_VERSION_LEAST || hello->least_version > HELLO_VERSION_LAST) {
         response->error_code = KAFKA_UNSUPPORTED_VERSION;
         response->error_message =
@@ -48,6 +50,10 @@ static void judge(struct request *request, const struct peer_hello_request *hell
                hello->shard_count < 1 || request->connection->peer != NULL) {
         response->error_code = KAFKA_INVALID_REQUEST;
         response->error_message = VIEW_LITERAL("the PeerHello request is invalid");
+    } else if (hello_level_objection(broker, hello->node_id, hello->format_level,
+                                     hello->max_format_level, text, sizeof text) != NULL) {
+        response->error_code = KAFKA_UNSUPPORTED_VERSION;
+        response->error_message = arena_copy(arena, view_text(text));
     } else if (!broker->in_cluster && cluster_may_be_joined(broker)) {
         response->error_code = KAFKA_BROKER_NOT_AVAILABLE;
         response->error_message = arena_format(
@@ -85,6 +91,8 @@ static void let_in(struct request *request, const struct peer_hello_request *hel
             &request->arena, "another process with node.id %d is connected", hello->node_id);
         return;
     }
+    liveness_set_max_format_level(broker->liveness, hello->node_id, hello->max_format_level);
+    node_level_raise(broker, hello->format_level);
     liveness_is_controller(broker->liveness, node, hello->controller_directory_id);
     uint32_t home = (uint32_t)hello->shard % (uint32_t)broker->shard_count;
     connection_becomes_peer(request->connection, node, &broker->shards[home]);
@@ -92,10 +100,25 @@ static void let_in(struct request *request, const struct peer_hello_request *hel
     peers_came(broker, hello->node_id, hello->shard, hello->shard_count, &place);
 }
 
+/* The header says message version 0 whatever the body has (peer.schema). */
+static const struct peer_hello_request *read_hello(struct request *request)
+{
+    struct peer_hello_request *hello = request->message;
+    struct peer_hello_request longer;
+    struct view body = request->body;
+    if (hello->last_version >= HELLO_VERSION_FORMAT_LEVELS &&
+        message_decode(&peer_hello_request_type, HELLO_BODY_FORMAT_LEVELS, &body, &request->arena,
+                       &longer) == STATUS_OK) {
+        *hello = longer;
+        request->api_version = HELLO_BODY_FORMAT_LEVELS;
+    }
+    return hello;
+}
+
 void peer_hello_handle(struct request *request)
 {
     const struct broker *broker = request->home->broker;
-    const struct peer_hello_request *hello = request->message;
+    const struct peer_hello_request *hello = read_hello(request);
     struct peer_hello_response response = peer_hello_response_default;
     assert(request->api_key == API_PEER_HELLO);
     response.error_message = VIEW_NULL;
@@ -103,6 +126,10 @@ void peer_hello_handle(struct request *request)
     response.node_id = broker->node_id;
     response.controller_directory_id = broker->controller_directory;
     response.keeps_metadata = atomic_load(&broker->keeps_metadata);
+    response.version =
+        hello->last_version < HELLO_VERSION_LAST ? hello->last_version : HELLO_VERSION_LAST;
+    response.format_level = node_level(broker);
+    response.max_format_level = FORMAT_LEVEL_LATEST;
     judge(request, hello, &response);
     if (response.error_code == KAFKA_NONE) {
         let_in(request, hello, &response);

@@ -55,6 +55,10 @@ static void render_brokers(struct exposition *out, const struct snapshot *snapsh
                  "Fenced brokers; 0 except on the active controller.");
     metric_counter(out, "kafka_controller_controllerstats_uncleanleaderelections_total", 0,
                    "Always 0: Raft elects only replicas that have all committed records.");
+    metric_gauge(out, "ottla_cluster_format_level", cluster->format_level,
+                 "The cluster format level, as this node knows it.");
+    metric_gauge(out, "ottla_max_format_level", FORMAT_LEVEL_LATEST,
+                 "The highest format level that this build reads.");
 }
 
 static void render_quorum(struct exposition *out, const struct quorum_sample *quorum)

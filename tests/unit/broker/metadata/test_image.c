@@ -619,6 +619,35 @@ START_TEST(ten_thousand_topics_are_cheap)
 }
 END_TEST
 
+static enum status apply_format_level(struct image *image, int level)
+{
+    struct record_list records = {0};
+    struct image_changes changes = {0};
+    struct format_level_record record = {(int16_t)level};
+    record_list_add(&records, &format_level_record_type, 0, &record);
+    enum status status = image_apply(image, record_list_get(&records, 0), &changes);
+    ck_assert(changes.brokers_changed == (status == STATUS_OK));
+    record_list_free(&records);
+    return status;
+}
+
+START_TEST(the_format_level_only_rises_and_is_in_snapshots_above_the_first)
+{
+    struct record_list first = {0};
+    struct record_list latest = {0};
+    ck_assert_int_eq(image_format_level(world.image), FORMAT_LEVEL_FIRST);
+    image_snapshot(world.image, &first);
+    ck_assert_int_eq(apply_format_level(world.image, FORMAT_LEVEL_LATEST), STATUS_OK);
+    ck_assert_int_eq(apply_format_level(world.image, FORMAT_LEVEL_FIRST), STATUS_INVALID);
+    ck_assert_int_eq(apply_format_level(world.image, FORMAT_LEVEL_END), STATUS_UNSUPPORTED);
+    ck_assert_int_eq(image_format_level(world.image), FORMAT_LEVEL_LATEST);
+    image_snapshot(world.image, &latest);
+    ck_assert_uint_eq(latest.count, first.count + 1);
+    record_list_free(&first);
+    record_list_free(&latest);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("image");
@@ -642,6 +671,7 @@ int main(void)
     tcase_add_test(tests, proposed_records_are_checked_against_the_topics_they_name);
     tcase_add_test(tests, bytes_that_are_no_record_are_corrupt_and_later_kinds_unsupported);
     tcase_add_test(tests, a_snapshot_makes_the_same_image);
+    tcase_add_test(tests, the_format_level_only_rises_and_is_in_snapshots_above_the_first);
     tcase_add_test(tests, producer_ids_are_given_out_once);
     tcase_add_test(tests, ten_thousand_partitions_are_cheap);
     tcase_add_test(tests, ten_thousand_topics_are_cheap);

@@ -1,0 +1,178 @@
+/* The level is one more key in meta.properties. Its `version` stays 1: Kafka's tools reject any
+ * other, and ignore keys that they do not know. */
+#include "broker/peer/node_level.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/properties.h"
+#include "broker/config/value.h"
+#include "broker/metadata/format_level.h"
+#include "broker/node.h"
+#include "io/file_whole.h"
+#include "storage/log_dir.h"
+
+#define LEVEL_KEY "ottla.format.level"
+
+enum { PROPERTIES_MAX_BYTES = 1024 * 1024, RETRY_MS = 10000 };
+
+static void path_of(const char *directory, char path[FILE_PATH_MAX])
+{
+    int length = snprintf(path, FILE_PATH_MAX, "%s/meta.properties", directory);
+    assert(length > 0 && length < FILE_PATH_MAX);
+}
+
+/* Returns whether the text is valid. `level` is unchanged if the key is absent. */
+static bool parse_level(struct view text, int64_t *level)
+{
+    struct properties_reader reader;
+    struct arena arena;
+    struct view key;
+    struct view value;
+    enum status status = STATUS_OK;
+    bool is_valid = true;
+    arena_init(&arena, SIZE_MAX / 2);
+    properties_init(&reader, text);
+    while (is_valid && (status = properties_next(&reader, &arena, &key, &value)) == STATUS_OK) {
+        is_valid = !view_is(key, LEVEL_KEY) ||
+                   (config_number_parse(config_trim(value), level) && *level >= FORMAT_LEVEL_FIRST);
+    }
+    arena_free(&arena);
+    return is_valid && status == STATUS_NOT_FOUND;
+}
+
+enum status node_level_read(const char *directory, int16_t *level)
+{
+    char path[FILE_PATH_MAX];
+    struct buffer text = {0};
+    int64_t found = FORMAT_LEVEL_FIRST;
+    path_of(directory, path);
+    enum status status = file_read_whole(path, PROPERTIES_MAX_BYTES, &text);
+    if (status != STATUS_OK) {
+        log_error("storage", "Cannot read %s: %s. Check the disk.", path, status_text(status));
+    } else if (!parse_level(buffer_view(&text), &found)) {
+        log_error("storage",
+                  "%s is invalid: it must be a properties file, and " LEVEL_KEY
+                  " a positive number. Restore it from a backup.",
+                  path);
+        status = STATUS_INVALID;
+    } else if (found > FORMAT_LEVEL_LATEST) {
+        log_error("storage",
+                  "%s has format level %lld, but this build reads levels up to %d. Run the release "
+                  "that wrote it, or a newer one.",
+                  directory, (long long)found, FORMAT_LEVEL_LATEST);
+        status = STATUS_UNSUPPORTED;
+    } else {
+        *level = (int16_t)found;
+    }
+    buffer_free(&text);
+    return status;
+}
+
+static bool starts_with(struct view line, const char *prefix)
+{
+    return line.length >= strlen(prefix) && memcmp(line.data, prefix, strlen(prefix)) == 0;
+}
+
+/* Copies the lines that node_level_write did not write. */
+static void copy_other_lines(struct view text, struct buffer *out)
+{
+    while (text.length > 0) {
+        const uint8_t *end = memchr(text.data, '\n', text.length);
+        struct view line = {text.data, end == NULL ? text.length : (size_t)(end - text.data)};
+        size_t taken = end == NULL ? line.length : line.length + 1;
+        if (!starts_with(line, LEVEL_KEY)) {
+            buffer_append(out, line.data, line.length);
+            buffer_append(out, "\n", 1);
+        }
+        text = view_slice(text, taken, text.length - taken);
+    }
+}
+
+enum status node_level_write(const char *directory, int16_t level)
+{
+    char path[FILE_PATH_MAX];
+    char line[sizeof LEVEL_KEY "=32767\n"];
+    struct buffer before = {0};
+    struct buffer after = {0};
+    assert(level > FORMAT_LEVEL_FIRST && level <= FORMAT_LEVEL_LATEST);
+    path_of(directory, path);
+    enum status status = file_read_whole(path, PROPERTIES_MAX_BYTES, &before);
+    if (status == STATUS_OK) {
+        copy_other_lines(buffer_view(&before), &after);
+        buffer_append(&after, line, (size_t)snprintf(line, sizeof line, LEVEL_KEY "=%d\n", level));
+        status = file_replace(path, buffer_view(&after), true);
+    }
+    buffer_free(&before);
+    buffer_free(&after);
+    return status;
+}
+
+void node_level_init(struct node_level *own)
+{
+    *own = (struct node_level){.level = FORMAT_LEVEL_FIRST, .stored = FORMAT_LEVEL_FIRST};
+    pthread_mutex_init(&own->lock, NULL);
+}
+
+enum status node_level_open(struct broker *broker)
+{
+    int16_t level = FORMAT_LEVEL_FIRST;
+    enum status status = node_level_read(log_dir_path(broker->log_dir), &level);
+    assert(node_level(broker) == FORMAT_LEVEL_FIRST);
+    atomic_store(&broker->node_level->level, level);
+    atomic_store(&broker->node_level->stored, level);
+    return status;
+}
+
+int16_t node_level(const struct broker *broker)
+{
+    int16_t level = atomic_load_explicit(&broker->node_level->level, memory_order_acquire);
+    assert(level >= FORMAT_LEVEL_FIRST);
+    return level;
+}
+
+/* With the lock. A node whose disk is full goes on replicating: the stored level only guards
+ * against a downgrade. */
+static void store(struct broker *broker, int16_t level)
+{
+    const char *directory = log_dir_path(broker->log_dir);
+    assert(level >= atomic_load(&broker->node_level->stored));
+    enum status status = node_level_write(directory, level);
+    if (status == STATUS_OK) {
+        atomic_store(&broker->node_level->stored, level);
+    } else {
+        log_warn("storage",
+                 "Cannot record format level %d in %s/meta.properties: %s. Retrying; check the "
+                 "disk, and do not start an older release on this directory.",
+                 level, directory, status_text(status));
+    }
+}
+
+void node_level_raise(struct broker *broker, int16_t level)
+{
+    struct node_level *own = broker->node_level;
+    assert(level <= FORMAT_LEVEL_LATEST);
+    if (level <= node_level(broker)) {
+        return;
+    }
+    pthread_mutex_lock(&own->lock);
+    if (level > node_level(broker)) {
+        store(broker, level);
+        atomic_store_explicit(&own->level, level, memory_order_release);
+    }
+    pthread_mutex_unlock(&own->lock);
+}
+
+void node_level_tick(struct broker *broker, uint64_t now_ms)
+{
+    struct node_level *own = broker->node_level;
+    if (atomic_load(&own->stored) >= node_level(broker) || now_ms < own->retry_ms) {
+        return;
+    }
+    own->retry_ms = now_ms + RETRY_MS;
+    pthread_mutex_lock(&own->lock);
+    store(broker, node_level(broker));
+    pthread_mutex_unlock(&own->lock);
+}
