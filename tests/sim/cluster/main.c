@@ -11,7 +11,7 @@
  * first seed is run twice to see that). Seeds are divided among N processes: as many as there are
  * processors, unless there are few seeds. About every second cluster changes who votes on metadata:
  * the first node begins alone, others come and go, and nodes move. Every fourth of the other ones
- * has a single voter.
+ * has a single voter. Even seeds also run exactly-once pipelines (transactions/ledger.h).
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -26,6 +26,7 @@
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/workers.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_clock.h"
@@ -70,7 +71,7 @@ static bool is_whole(void)
 
 static bool is_over(void)
 {
-    return clients_are_done();
+    return clients_are_done() && ledger_is_done();
 }
 
 static void require_soon(bool (*holds)(void), void (*tell)(void), const char *what)
@@ -91,6 +92,7 @@ static void tell_whole(void)
 static void tell_over(void)
 {
     clients_are_done();
+    ledger_is_done();
     check_is_whole(true);
 }
 
@@ -177,6 +179,7 @@ static struct outcome run(uint64_t seed, bool tell)
     crowd.movers = world_chance(2) ? 0 : 1;
     crowd.voters = changes_voters ? 1 : 0;
     admin_hurry(0);
+    ledger_start(seed % 2 == 0);
     clients_start(&crowd);
     run_for(CALM_MS);
     if (!world_chance(10)) {

@@ -21,6 +21,7 @@ enum { LINE = 200, OWN = 11, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
     "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=2",
+    "transaction.state.log.num.partitions=2", "transaction.state.log.segment.bytes=3000",
     "offsets.topic.replication.factor=3", "default.replication.factor=3",
     "journal.file.bytes=1048576", "journal.size.bytes=33554432",
     "log.segment.bytes=1048576", "group.initial.rebalance.delay.ms=0",
