@@ -1,5 +1,6 @@
 # The folders mirror broker/; one executable for each source file under test.
-foreach part : ['config', 'controller', 'metadata', 'coordinator/group']
+foreach part : ['config', 'controller', 'metadata', 'coordinator/group',
+    'coordinator/transaction']
   subdir(part)
 endforeach
 
