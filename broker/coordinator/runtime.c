@@ -29,9 +29,9 @@ struct hosting_group {
     int32_t count;
 };
 
-int32_t coordinator_partition_for(struct view key, int32_t partition_count)
+/* Java's String.hashCode. */
+static uint32_t hash_of(struct view key)
 {
-    assert(partition_count > 0);
     uint32_t hash = 0;
     size_t i = 0;
     while (i < key.length) {
@@ -48,7 +48,21 @@ int32_t coordinator_partition_for(struct view key, int32_t partition_count)
         }
         hash = hash * 31 + code;
     }
-    return (int32_t)((hash & 0x7fffffff) % (uint32_t)partition_count);
+    return hash;
+}
+
+int32_t coordinator_partition_for(struct view group_id, int32_t partition_count)
+{
+    assert(partition_count > 0);
+    return (int32_t)((hash_of(group_id) & INT32_MAX) % (uint32_t)partition_count);
+}
+
+int32_t coordinator_partition_for_transaction(struct view id, int32_t partition_count)
+{
+    assert(partition_count > 0);
+    uint32_t hash = hash_of(id);
+    uint32_t absolute = (hash > INT32_MAX ? 0 - hash : hash) & INT32_MAX;
+    return (int32_t)(absolute % (uint32_t)partition_count);
 }
 
 static void each_ready(struct shard *shard,

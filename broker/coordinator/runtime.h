@@ -83,9 +83,12 @@ struct coordinator_call {
     const void *response;
 };
 
-/* The partition that coordinates a group id or transactional id: Java's String.hashCode without its
- * sign, modulo the partition count, as in Kafka. */
-int32_t coordinator_partition_for(struct view key, int32_t partition_count);
+/* The partition that coordinates a consumer group: Java's String.hashCode without its sign bit,
+ * modulo the partition count. Kafka takes the absolute value, but stored offsets depend on this. */
+int32_t coordinator_partition_for(struct view group_id, int32_t partition_count);
+
+/* The same for a transactional id, with the absolute value as in Kafka. */
+int32_t coordinator_partition_for_transaction(struct view id, int32_t partition_count);
 
 /* Creates and releases the shard's runtime. */
 void coordinators_open(struct shard *shard);

@@ -75,8 +75,10 @@ void transaction_calls_go(struct request *request)
         } else if (topic == NULL) {
             asked->error = KAFKA_NOT_COORDINATOR;
         } else {
-            fan_out_add(calls->fan, &calls->parts[i].part, topic,
-                        is_list ? i : coordinator_partition_for(asked->id, topic->partition_count));
+            fan_out_add(
+                calls->fan, &calls->parts[i].part, topic,
+                is_list ? i
+                        : coordinator_partition_for_transaction(asked->id, topic->partition_count));
         }
     }
     fan_out_go(calls->fan);

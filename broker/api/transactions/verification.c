@@ -54,8 +54,8 @@ static int32_t coordinator_node(const struct verification *verification)
     if (topic == NULL) {
         return -1;
     }
-    int32_t partition =
-        coordinator_partition_for(verification->transactional_id, topic->partition_count);
+    int32_t partition = coordinator_partition_for_transaction(verification->transactional_id,
+                                                              topic->partition_count);
     return node_call_leader(verification->shard, topic, partition);
 }
 

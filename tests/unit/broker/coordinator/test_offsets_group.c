@@ -16,11 +16,21 @@ START_TEST(partition_is_javas)
 }
 END_TEST
 
+/* The hashes are -1906497762 and INT32_MIN. */
+START_TEST(a_transactional_id_goes_by_the_absolute_value)
+{
+    ck_assert_int_eq(coordinator_partition_for_transaction(view_text("my-group"), 50), 12);
+    ck_assert_int_eq(coordinator_partition_for_transaction(view_text("polygenelubricants"), 50), 0);
+    ck_assert_int_eq(coordinator_partition_for_transaction(view_text("a"), 50), 97 % 50);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("offsets_group");
     TCase *tests = tcase_create("offsets_group");
     tcase_add_test(tests, partition_is_javas);
+    tcase_add_test(tests, a_transactional_id_goes_by_the_absolute_value);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
