@@ -45,6 +45,8 @@ lz4 = dependency('liblz4')
 zstd = dependency('libzstd')
 snappy = dependency('snappy')
 zlib = dependency('zlib')
+# Only the header is used, so the binary does not depend on the library.
+xxhash = dependency('libxxhash').partial_dependency(compile_args: true)
 pcre2 = dependency('libpcre2-8')
 check = dependency('check', required: get_option('tests'))
 

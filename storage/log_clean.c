@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/random.h"
+#include "storage/compaction/cleaner_state.h"
 #include "storage/log_content.h"
 #include "storage/log_dir.h"
 
@@ -121,7 +122,8 @@ void log_remove_files(struct partition_log *log, int64_t base_offset, int64_t no
 static bool can_drop_first(struct partition_log *log)
 {
     struct log_content *content = log->content;
-    if (content->segment_count < 2 || !content->segments[0]->finished) {
+    if (content->segment_count < 2 || !content->segments[0]->finished
+        || (content->cleaner != NULL && content->cleaner->cleaning != NULL)) {
         return false;
     }
     if (content->segments[1]->finished
@@ -194,7 +196,7 @@ static bool is_expired(const struct partition_log *log, const struct log_segment
     int64_t now_ms)
 {
     int64_t keep = log->settings->retention_ms;
-    return keep >= 0 && segment->size_bytes > 0 && now_ms - newest_ms(segment) > keep;
+    return keep >= 0 && (segment->size_bytes == 0 || now_ms - newest_ms(segment) > keep);
 }
 
 /* Whether a log of `size_bytes` is still as large as retention.bytes without its first segment. */

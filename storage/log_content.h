@@ -97,6 +97,8 @@ struct log_content {
     struct buffer roll_snapshot; /* producers as they were when a segment was begun */
     int64_t roll_snapshot_offset; /* -1: none waits */
     int64_t snapshots[LOG_SNAPSHOTS_KEPT]; /* offsets of those on the disk, newest first; -1 none */
+    struct cleaner_state *cleaner; /* null until the log is cleaned */
+    struct list pins;          /* struct log_pin */
     struct log_cursor cursors[LOG_CURSORS];
     unsigned next_cursor;
     struct log_damage damage;  /* file empty when there is none */
@@ -130,6 +132,12 @@ enum log_file_kind {
 /* <data>/<topic>-<partition>. */
 void log_directory_path(const struct log_identity *identity, char path[FILE_PATH_MAX]);
 
+/* "log", "index" and so on. */
+const char *log_file_suffix(enum log_file_kind kind);
+
+/* Creates LOG_GAPS_NAME in the directory. Blocks. */
+MUST_USE enum status log_note_gaps(const char *directory);
+
 /* <directory>/<offset, 20 digits>.<kind>. */
 void log_file_path(const char *directory, int64_t offset, enum log_file_kind kind,
     char path[FILE_PATH_MAX]);
@@ -151,6 +159,12 @@ struct log_segment *log_segment_new(int64_t base_offset, int64_t now_ms);
 /* Closes and releases it; its files stay. */
 void log_segment_free(struct log_shard *shard, struct log_segment *segment);
 
+/* The index of that kind. */
+struct log_index *log_segment_index(struct log_segment *segment, enum log_file_kind kind);
+
+/* The first offset of the oldest open transaction, even below the log start; else the log end. */
+int64_t log_first_unstable(const struct partition_log *log);
+
 /* Whether offsets may be missing between batches. In other logs that is damage. */
 bool log_may_have_gaps(const struct partition_log *log);
 
@@ -168,9 +182,13 @@ size_t log_segment_at(const struct log_content *content, int64_t offset);
 void log_content_drop_segments(struct partition_log *log, size_t count);
 
 /* What appending and recovery do with a batch at `position` of the segment: indexes, timestamps,
- * epochs, producers. `with_index` false: the index has it already. */
+ * epochs. */
 void log_note_batch(struct partition_log *log, struct log_segment *segment, uint64_t position,
-    const struct batch_header *header, bool with_index);
+    const struct batch_header *header);
+
+/* The segment's part of it; touches nothing else. */
+void log_segment_index_batch(struct log_segment *segment, int64_t interval_bytes,
+    uint64_t position, const struct batch_header *header);
 
 /* The producers' part of it, and the aborted-transaction index. `batch` is read only if it is a
  * control batch. */

@@ -9,6 +9,9 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "storage/compaction/cleaned_segment.h"
+#include "storage/compaction/cleaner_state.h"
+#include "storage/compaction/log_cleaner.h"
 #include "storage/log_content.h"
 #include "storage/log_dir.h"
 #include "storage/log_recover.h"
@@ -31,6 +34,8 @@ struct listing {
     bool rebuilds_producers; /* from the first segment on, without a snapshot */
     bool has_metadata;
     bool has_gaps;
+    bool has_swap;
+    bool has_cleaner_checkpoint;
 };
 
 static void add_offset(struct offsets *offsets, int64_t value)
@@ -97,6 +102,10 @@ static bool list_entry(void *context, const char *name, bool is_directory)
         listing->has_metadata = true;
     } else if (strcmp(name, LOG_GAPS_NAME) == 0) {
         listing->has_gaps = true;
+    } else if (strcmp(name, CLEANER_CHECKPOINT_NAME) == 0) {
+        listing->has_cleaner_checkpoint = true;
+    } else if (ends_with(name, ".swap")) {
+        listing->has_swap = true;
     }
     return true;
 }
@@ -234,12 +243,18 @@ static enum status load_snapshot(struct partition_log *log, const struct listing
 {
     const struct offsets *snapshots = &listing->snapshots;
     enum status status = STATUS_NOT_FOUND;
+    size_t oldest = 0;
     *found = -1;
     if (listing->rebuilds_producers) {
         *broken = true;
         return STATUS_OK;
     }
-    for (size_t i = snapshots->count; i > 0 && *found < 0 && !is_transient(status); i--) {
+    /* A replay from below the clean offset could miss a marker that was purged. */
+    while (oldest < snapshots->count && snapshots->values[oldest] < log_cleaner_clean_offset(log)) {
+        oldest++;
+    }
+    *broken = oldest > 0 && oldest == snapshots->count;
+    for (size_t i = snapshots->count; i > oldest && *found < 0 && !is_transient(status); i--) {
         if (snapshots->values[i - 1] <= recovery_point) {
             status = load_snapshot_at(log, listing, snapshots->values[i - 1]);
             *found = status == STATUS_OK ? snapshots->values[i - 1] : -1;
@@ -247,8 +262,8 @@ static enum status load_snapshot(struct partition_log *log, const struct listing
         }
     }
     if (*found < 0 && !*broken && recovery_point >= 0 && snapshots->count > 0) {
-        status = load_snapshot_at(log, listing, snapshots->values[0]);
-        *found = status == STATUS_OK ? snapshots->values[0] : -1;
+        status = load_snapshot_at(log, listing, snapshots->values[oldest]);
+        *found = status == STATUS_OK ? snapshots->values[oldest] : -1;
         *broken = status != STATUS_OK;
     }
     return is_transient(status) ? status : STATUS_OK;
@@ -587,7 +602,25 @@ static enum status save_rebuilt_producers(struct partition_log *log, struct list
     return status;
 }
 
-/* STATUS_OUT_OF_RANGE: the producer snapshot is ahead of the log; nothing else is wrong. */
+static enum status remove_cleaner_checkpoint(const struct listing *listing)
+{
+    char path[FILE_PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s/" CLEANER_CHECKPOINT_NAME, listing->directory);
+    enum status status = listing->has_cleaner_checkpoint ? file_remove(path) : STATUS_NOT_FOUND;
+    status = status == STATUS_OK ? file_sync_directory(listing->directory) : status;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Without the clean offset, no snapshot is known to be above it. */
+static enum status load_cleaner_checkpoint(struct partition_log *log, struct listing *listing)
+{
+    enum status status = listing->has_cleaner_checkpoint ? cleaner_state_load(log) : STATUS_OK;
+    listing->rebuilds_producers = listing->rebuilds_producers || status == STATUS_CORRUPT;
+    return status == STATUS_CORRUPT ? STATUS_OK : status;
+}
+
+/* STATUS_OUT_OF_RANGE: the producer snapshot or the cleaner checkpoint is ahead of the log; nothing
+ * else is wrong. */
 static enum status load(struct partition_log *log, const struct log_recovery *given,
     struct listing *listing)
 {
@@ -598,7 +631,7 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
         if (log->content != NULL) {
             log->content->directory_made = listing->has_metadata;
         }
-        return STATUS_OK;
+        return remove_cleaner_checkpoint(listing);
     }
     remove_snapshots_below(listing, listing->segments.values[0]);
     log_content_of(log);
@@ -606,10 +639,8 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     log->content->has_gaps = listing->has_gaps;
     log->content->gaps_noted = listing->has_gaps;
     enum status status = load_segments(log, listing, clock_wall_ms());
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = plan(&recover, listing);
+    status = status == STATUS_OK ? load_cleaner_checkpoint(log, listing) : status;
+    status = status == STATUS_OK ? plan(&recover, listing) : status;
     if (status == STATUS_OK) {
         status = recover_segments(&recover, listing);
     }
@@ -619,6 +650,10 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     settle(&recover, given);
     if (log->status != STATUS_OK) {
         return STATUS_OK;
+    }
+    if (log_cleaner_clean_offset(log) > log_active(log->content)->base_offset) {
+        status = remove_cleaner_checkpoint(listing); /* the log was truncated */
+        return status == STATUS_OK ? STATUS_OUT_OF_RANGE : status;
     }
     if (recover.producers_from > log->next_offset) {
         return STATUS_OUT_OF_RANGE;
@@ -652,6 +687,13 @@ static enum status try_load(struct partition_log *log, const struct log_recovery
     if (file_exists(listing.directory)) {
         status = file_list(listing.directory, list_entry, &listing);
     }
+    if (status == STATUS_OK && listing.has_swap) {
+        status = cleaned_segment_recover(listing.directory);
+        listing.segments.count = 0;
+        listing.snapshots.count = 0;
+        listing.txn_indexes.count = 0;
+        status = status == STATUS_OK ? file_list(listing.directory, list_entry, &listing) : status;
+    }
     sort_offsets(&listing.segments);
     sort_offsets(&listing.snapshots);
     sort_offsets(&listing.txn_indexes);
@@ -673,7 +715,7 @@ static enum status try_load(struct partition_log *log, const struct log_recovery
 static enum status list_and_load(struct partition_log *log, const struct log_recovery *given)
 {
     enum status status = try_load(log, given, false);
-    if (status == STATUS_OUT_OF_RANGE) {
+    while (status == STATUS_OUT_OF_RANGE) {
         unload(log);
         status = try_load(log, given, true);
     }

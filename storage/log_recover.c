@@ -274,7 +274,7 @@ static void take_batch(struct log_recover *recover, struct log_segment *segment,
     if (relative <= segment->last_index_offset) {
         segment->bytes_since_index = 0; /* it has its entry, or a later one has */
     }
-    log_note_batch(recover->log, segment, position, header, true);
+    log_note_batch(recover->log, segment, position, header);
     if (header->base_offset >= recover->producers_from) {
         log_note_producer(recover->log, segment, header, bytes);
     }
@@ -482,6 +482,9 @@ enum status log_recover_trust(struct log_recover *recover, struct log_segment *s
     enum status status = index_bytes(recover, segment, LOG_FILE_INDEX, &segment->offsets);
     if (status == STATUS_OK) {
         status = index_bytes(recover, segment, LOG_FILE_TIME_INDEX, &segment->times);
+    }
+    if (status == STATUS_OK && recover->log->settings->compact) {
+        status = load_first_timestamp(recover, segment); /* for max.compaction.lag.ms */
     }
     if (status == STATUS_OK && segment->has_aborted_file) {
         status = log_aborted_trust(recover->log, segment);

@@ -13,6 +13,14 @@ void log_scan_start(struct log_scan *scan, struct file *file, uint64_t position,
     *scan = (struct log_scan){.file = file, .position = position, .end = end};
 }
 
+void log_scan_reserve(struct log_scan *scan, size_t window_bytes)
+{
+    assert(scan->window == NULL);
+    uint64_t left = scan->end - scan->position;
+    scan->window_capacity = left < window_bytes ? (size_t)left : window_bytes;
+    scan->window = memory_new(scan->window_capacity);
+}
+
 void log_scan_free(struct log_scan *scan)
 {
     free(scan->window);

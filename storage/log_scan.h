@@ -27,6 +27,9 @@ struct log_scan {
 /* Starts at `position`; nothing is read yet. */
 void log_scan_start(struct log_scan *scan, struct file *file, uint64_t position, uint64_t end);
 
+/* Reads this much at a time instead of LOG_SCAN_WINDOW_BYTES; before the first read. */
+void log_scan_reserve(struct log_scan *scan, size_t window_bytes);
+
 /* Releases memory. */
 void log_scan_free(struct log_scan *scan);
 

@@ -24,6 +24,7 @@ struct log_shard {
     struct list dirty;         /* log_content.dirty, longest waiting first */
     struct list gathering;     /* likewise: logs without readers that wait for longer */
     struct list tails;         /* log_content.tail_use, longest silent first */
+    struct list paused_cleanings; /* see cleaner_state_resume */
     size_t tail_bytes;
     size_t unwritten_bytes;    /* of those, not in files yet */
     int64_t now_ms;            /* of the last tick or append */
@@ -43,6 +44,10 @@ MUST_USE enum status log_handle_open(struct log_shard *shard, struct log_handle 
 
 /* Gives the handle a file that was opened elsewhere (takes the reference), unless it has one. */
 void log_handle_put(struct log_shard *shard, struct log_handle *handle, struct file *file);
+
+/* Gives an empty handle a file (takes the reference) that stays open until log_handle_close,
+ * because it cannot be opened again by its path. */
+void log_handle_pin(struct log_handle *handle, struct file *file);
 
 /* Lets go of the file. */
 void log_handle_close(struct log_shard *shard, struct log_handle *handle);

@@ -85,11 +85,11 @@ static enum status make_directory(struct log_write *write)
     return file_replace(path, view_text(text), sync_each(write));
 }
 
-static enum status note_gaps(struct log_write *write)
+enum status log_note_gaps(const char *directory)
 {
     char path[FILE_PATH_MAX];
     struct file *file;
-    int length = snprintf(path, sizeof path, "%s/%s", write->directory, LOG_GAPS_NAME);
+    int length = snprintf(path, sizeof path, "%s/%s", directory, LOG_GAPS_NAME);
     assert(length > 0 && (size_t)length < sizeof path);
     enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
     if (status == STATUS_OK) {
@@ -246,7 +246,7 @@ static enum status run_write(struct log_job *job)
         status = make_directory(write);
     }
     if (status == STATUS_OK && write->note_gaps) {
-        status = note_gaps(write);
+        status = log_note_gaps(write->directory);
     }
     if (status == STATUS_OK) {
         status = open_missing(write);
@@ -331,6 +331,7 @@ static void note_segment_written(struct partition_log *log, struct log_segment *
     assert(segment->written_bytes <= segment->size_bytes);
     segment->synced_bytes = write->sync ? segment->written_bytes : segment->synced_bytes;
     segment->finished = write->finishes;
+    log->shard->stats.compacted_rolls += write->finishes && log->settings->compact ? 1 : 0;
     log_index_landed(&segment->offsets);
     log_index_landed(&segment->times);
     log_index_landed(&segment->aborted);

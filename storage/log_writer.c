@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "storage/compaction/cleaner_state.h"
 #include "storage/log_direct.h"
 #include "storage/log_read_pool.h"
 #include "storage/log_shard.h"
@@ -31,6 +32,7 @@ struct log_writer {
     int turns; /* of delayed jobs: one for each other job that ran; the writer thread's */
     struct log_read_pool *readers; /* null when not threaded */
     struct pending_deletions *deletions;
+    atomic_int cleanings;        /* see log_writer_claim_cleaning */
     atomic_size_t open_files;    /* see log_writer_count_file */
     atomic_bool is_out_of_files; /* the running job has had to wait for a descriptor */
     uint64_t next_warning_ms;    /* about that; the writer thread's */
@@ -373,6 +375,22 @@ bool log_writer_is_short_of_files(struct log_writer *writer)
         || (max > 0 && atomic_load(&writer->open_files) > max);
 }
 
+bool log_writer_claim_cleaning(struct log_writer *writer, int max)
+{
+    atomic_int *count = &writer->cleanings;
+    int seen = atomic_load(count);
+    while (seen < max && !atomic_compare_exchange_weak(count, &seen, seen + 1)) {
+    }
+    return seen < max;
+}
+
+void log_writer_release_cleaning(struct log_writer *writer)
+{
+    int before = atomic_fetch_sub(&writer->cleanings, 1);
+    assert(before > 0);
+    (void)before;
+}
+
 struct pending_deletions *log_writer_deletions(struct log_writer *writer)
 {
     return writer->deletions;
@@ -427,6 +445,7 @@ struct log_shard *log_shard_new(struct log_writer *writer,
     list_init(&shard->dirty);
     list_init(&shard->gathering);
     list_init(&shard->tails);
+    list_init(&shard->paused_cleanings);
     return shard;
 }
 
@@ -485,6 +504,7 @@ void log_shard_tick(struct log_shard *shard, int64_t now_ms)
     shard->now_ms = now_ms;
     partition_log_write_due(shard);
     partition_log_trim(shard);
+    cleaner_state_resume(shard);
 }
 
 size_t log_shard_jobs(const struct log_shard *shard)
@@ -525,7 +545,7 @@ enum status log_handle_open(struct log_shard *shard, struct log_handle *handle, 
         }
         log_writer_count_file(shard->writer, opened);
         log_handle_put(shard, handle, opened);
-    } else {
+    } else if (list_contains(&handle->use)) {
         list_remove(&handle->use);
         list_push_back(&shard->open_handles, &handle->use);
     }
@@ -546,13 +566,19 @@ void log_handle_put(struct log_shard *shard, struct log_handle *handle, struct f
     assert(handle->file != NULL);
 }
 
+void log_handle_pin(struct log_handle *handle, struct file *file)
+{
+    assert(handle->file == NULL && file != NULL);
+    handle->file = file;
+}
+
 void log_handle_close(struct log_shard *shard, struct log_handle *handle)
 {
-    if (handle->file != NULL) {
+    if (list_contains(&handle->use)) {
         list_remove(&handle->use);
-        file_unref(handle->file);
-        handle->file = NULL;
         assert(shard->open_count > 0);
         shard->open_count--;
     }
+    file_unref(handle->file);
+    handle->file = NULL;
 }

@@ -88,6 +88,13 @@ void log_writer_count_file(struct log_writer *writer, struct file *file);
  * thread. */
 bool log_writer_is_short_of_files(struct log_writer *writer);
 
+/* Takes one of `max` slots for a cleaning; false if all are taken. The shards of a data directory
+ * share the slots. From any thread. */
+bool log_writer_claim_cleaning(struct log_writer *writer, int max);
+
+/* Returns the slot. */
+void log_writer_release_cleaning(struct log_writer *writer);
+
 /* The deleted topics whose directories this writer has yet to rename; owned by the writer. */
 struct pending_deletions *log_writer_deletions(struct log_writer *writer);
 
@@ -150,6 +157,9 @@ struct log_shard_stats {
     uint64_t written_bytes;
     uint64_t writes;
     uint64_t syncs;
+    uint64_t compacted_rolls; /* segments of compacted logs that were finished */
+    uint64_t cleaner_read_bytes;
+    uint64_t cleaner_written_bytes;
 };
 
 /* A snapshot of the counters. */

@@ -1,6 +1,14 @@
 # Users link io_dep too, or a simulation's files in its place.
 storage_lib = static_library('storage',
   'checkpoint.c',
+  'compaction/aborted_window.c',
+  'compaction/batch_filter.c',
+  'compaction/cleaned_segment.c',
+  'compaction/cleaner_checkpoint.c',
+  'compaction/cleaning_plan.c',
+  'compaction/log_cleaner.c',
+  'compaction/log_rewrite.c',
+  'compaction/offset_map.c',
   'journal/journal.c',
   'journal/journal_flush.c',
   'journal/journal_format.c',
@@ -17,6 +25,7 @@ storage_lib = static_library('storage',
   'log_prefetch.c', 'log_read.c', 'log_read_pool.c', 'log_recover.c', 'log_scan.c', 'log_tail.c',
   'log_time.c', 'log_write.c', 'log_writer.c', 'partition_log.c', 'pending_deletions.c',
   'producer_state.c',
-  include_directories: root, dependencies: [base_dep, protocol_dep, io_pure_dep, jansson, threads])
+  include_directories: root,
+  dependencies: [base_dep, protocol_dep, io_pure_dep, jansson, threads, xxhash])
 storage_dep = declare_dependency(link_with: storage_lib,
   dependencies: [base_dep, protocol_dep, io_pure_dep, jansson, threads])

@@ -16,6 +16,7 @@
 #include "base/memory.h"
 #include "io/random.h"
 #include "protocol/control.h"
+#include "storage/compaction/cleaner_state.h"
 #include "storage/log_aborted.h"
 #include "storage/log_content.h"
 
@@ -28,7 +29,8 @@ struct log_settings log_settings_default(void)
         .index_interval_bytes = 4096, .retention_ms = 604800000, .retention_bytes = -1,
         .file_delete_delay_ms = 60000, .flush_messages = INT64_MAX, .flush_ms = INT64_MAX,
         .producer_expire_ms = 86400000, .producer_limit = DEFAULT_PRODUCER_LIMIT,
-        .delete_old = true};
+        .delete_retention_ms = 86400000, .max_compaction_lag_ms = INT64_MAX,
+        .min_cleanable_ratio = 0.5, .delete_old = true};
 }
 
 /* Paths ------------------------------------------------------------------------------------- */
@@ -43,6 +45,11 @@ void log_directory_path(const struct log_identity *identity, char path[FILE_PATH
 static const char *const suffixes[] = {
     [LOG_FILE_LOG] = "log", [LOG_FILE_INDEX] = "index", [LOG_FILE_TIME_INDEX] = "timeindex",
     [LOG_FILE_TXN_INDEX] = "txnindex", [LOG_FILE_SNAPSHOT] = "snapshot"};
+
+const char *log_file_suffix(enum log_file_kind kind)
+{
+    return suffixes[kind];
+}
 
 void log_file_path(const char *directory, int64_t offset, enum log_file_kind kind,
     char path[FILE_PATH_MAX])
@@ -104,6 +111,13 @@ void log_segment_free(struct log_shard *shard, struct log_segment *segment)
     free(segment);
 }
 
+struct log_index *log_segment_index(struct log_segment *segment, enum log_file_kind kind)
+{
+    assert(kind >= LOG_FILE_INDEX && kind < LOG_SEGMENT_FILES);
+    return kind == LOG_FILE_INDEX ? &segment->offsets
+        : kind == LOG_FILE_TIME_INDEX ? &segment->times : &segment->aborted;
+}
+
 struct log_content *log_content_of(struct partition_log *log)
 {
     if (log->content == NULL) {
@@ -115,6 +129,7 @@ struct log_content *log_content_of(struct partition_log *log)
         content->last_read_ms = -1;
         content->roll_snapshot_offset = -1;
         list_init(&content->waiters);
+        list_init(&content->pins);
         for (size_t i = 0; i < LOG_SNAPSHOTS_KEPT; i++) {
             content->snapshots[i] = -1;
         }
@@ -204,6 +219,7 @@ void log_content_free(struct partition_log *log)
         return;
     }
     log_write_orphan(log);
+    cleaner_state_free(log);
     log_end_waiters(log, STATUS_CLOSED);
     log->shard->tail_bytes -= content->tail.bytes;
     log->shard->unwritten_bytes -= content->unwritten_bytes;
@@ -247,7 +263,7 @@ static void note_times(struct log_segment *segment, uint64_t position,
     if (position == 0) {
         segment->first_timestamp = header->max_timestamp;
     }
-    if (header->max_timestamp > segment->max_timestamp) {
+    if (header->max_timestamp > segment->max_timestamp && header->record_count > 0) {
         segment->max_timestamp = header->max_timestamp;
         segment->max_timestamp_offset = batch_last_offset(header);
     }
@@ -268,11 +284,11 @@ void log_segment_end_times(struct log_segment *segment)
 }
 
 /* Kafka's rule: a batch gets an entry when more than index.interval.bytes came since the last. */
-static void note_indexes(const struct partition_log *log, struct log_segment *segment,
-    uint64_t position, const struct batch_header *header)
+static void note_indexes(struct log_segment *segment, int64_t interval_bytes, uint64_t position,
+    const struct batch_header *header)
 {
     int64_t relative = batch_last_offset(header) - segment->base_offset;
-    if (segment->bytes_since_index > (uint64_t)log->settings->index_interval_bytes
+    if (segment->bytes_since_index > (uint64_t)interval_bytes
         && relative > segment->last_index_offset) {
         log_index_add_offset(&segment->offsets,
             (struct log_offset_entry){(int32_t)relative, (int32_t)position});
@@ -282,16 +298,20 @@ static void note_indexes(const struct partition_log *log, struct log_segment *se
     }
 }
 
-void log_note_batch(struct partition_log *log, struct log_segment *segment, uint64_t position,
-    const struct batch_header *header, bool with_index)
+void log_segment_index_batch(struct log_segment *segment, int64_t interval_bytes,
+    uint64_t position, const struct batch_header *header)
 {
-    struct log_content *content = log->content;
     assert(position <= INT32_MAX);
     note_times(segment, position, header);
-    if (with_index) {
-        note_indexes(log, segment, position, header);
-    }
+    note_indexes(segment, interval_bytes, position, header);
     segment->bytes_since_index += batch_size_bytes(header);
+}
+
+void log_note_batch(struct partition_log *log, struct log_segment *segment, uint64_t position,
+    const struct batch_header *header)
+{
+    struct log_content *content = log->content;
+    log_segment_index_batch(segment, log->settings->index_interval_bytes, position, header);
     if (log_epochs_note(&content->epochs, header->leader_epoch, header->base_offset)) {
         content->epochs_changed = true;
     }
@@ -378,9 +398,6 @@ static bool must_roll(const struct partition_log *log, struct log_segment *segme
 {
     const struct log_settings *settings = log->settings;
     uint64_t size = segment->size_bytes + batch_size_bytes(header);
-    if (segment->size_bytes == 0) {
-        return batch_last_offset(header) - segment->base_offset > INT32_MAX;
-    }
     return size > (uint64_t)settings->segment_bytes || size > INT32_MAX
         || batch_last_offset(header) - segment->base_offset > INT32_MAX
         || has_full_index(settings, segment)
@@ -407,17 +424,20 @@ struct log_segment *log_roll(struct partition_log *log, int64_t base_offset, int
     return log_content_add(log->content, base_offset, now_ms);
 }
 
-/* The segment the batch goes into. */
+/* The segment the batch goes into. A new one starts at the log end, not behind a compaction gap,
+ * so that losing the batch or restarting changes neither end of the log. */
 static struct log_segment *segment_for(struct partition_log *log,
     const struct batch_header *header, int64_t now_ms)
 {
     struct log_content *content = log_content_of(log);
     struct log_segment *active = log_active(content);
     if (active == NULL) {
-        return log_content_add(content, header->base_offset, now_ms);
+        active = log_content_add(content, log->next_offset, now_ms);
+    } else if (active->size_bytes > 0 && must_roll(log, active, header, now_ms)) {
+        active = log_roll(log, log->next_offset, now_ms);
     }
-    return must_roll(log, active, header, now_ms) ? log_roll(log, header->base_offset, now_ms)
-                                                  : active;
+    bool overflows = batch_last_offset(header) - active->base_offset > INT32_MAX;
+    return overflows ? log_roll(log, header->base_offset, now_ms) : active;
 }
 
 static void touch_tail(struct partition_log *log, int64_t now_ms)
@@ -464,7 +484,7 @@ enum status partition_log_append(struct partition_log *log, struct slice batch, 
             .last_offset = batch_last_offset(&header), .segment = segment->base_offset,
             .position = position});
     log->shard->tail_bytes += batch.length;
-    log_note_batch(log, segment, position, &header, true);
+    log_note_batch(log, segment, position, &header);
     log_note_producer(log, segment, &header, slice_view(batch));
     segment->size_bytes += batch.length;
     segment->touched_ms = now_ms;
@@ -490,13 +510,16 @@ int64_t partition_log_end(const struct partition_log *log)
     return log->next_offset;
 }
 
-int64_t partition_log_last_stable(const struct partition_log *log)
+int64_t log_first_unstable(const struct partition_log *log)
 {
     int64_t open = log->producers == NULL ? -1 : producer_state_first_open_offset(log->producers);
-    if (open < 0 || open > log->next_offset) {
-        return log->next_offset;
-    }
-    return open > log->start_offset ? open : log->start_offset;
+    return open < 0 || open > log->next_offset ? log->next_offset : open;
+}
+
+int64_t partition_log_last_stable(const struct partition_log *log)
+{
+    int64_t unstable = log_first_unstable(log);
+    return unstable > log->start_offset ? unstable : log->start_offset;
 }
 
 uint64_t partition_log_size_bytes(const struct partition_log *log)

@@ -54,6 +54,11 @@ struct log_settings {
     int64_t flush_messages; /* sync after so many records; INT64_MAX: when the writer thinks so */
     int64_t flush_ms;
     int64_t producer_expire_ms; /* producer.id.expiration.ms */
+    int64_t delete_retention_ms;
+    int64_t min_compaction_lag_ms;
+    int64_t max_compaction_lag_ms;
+    double min_cleanable_ratio;
+    int64_t merged_segment_bytes; /* the max size of a cleaned segment; 0 means segment_bytes */
     size_t producer_limit;      /* producer ids kept; 0 means 100000 */
     bool delete_old;            /* cleanup.policy contains delete */
     bool compact;               /* cleanup.policy contains compact */

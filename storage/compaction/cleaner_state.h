@@ -1,0 +1,36 @@
+/* The cleaner's part of a partition log, for the files that implement the log. */
+#ifndef OTTLA_STORAGE_COMPACTION_CLEANER_STATE_H
+#define OTTLA_STORAGE_COMPACTION_CLEANER_STATE_H
+
+#include <stdint.h>
+
+#include "base/status.h"
+#include "storage/compaction/cleaner_checkpoint.h"
+
+struct cleaning;
+struct log_shard;
+struct partition_log;
+
+struct cleaner_state {
+    struct cleaner_checkpoint checkpoint; /* as on the disk */
+    int64_t allowed_offset;
+    int64_t wanted_offset;
+    struct cleaning *cleaning; /* in progress, or null */
+    enum status failure;
+    uint64_t backoff_ms;
+    uint64_t retry_ms; /* monotonic; no cleaning starts before it */
+};
+
+/* The state of a log that has content; created at the first call. */
+struct cleaner_state *cleaner_state_of(struct partition_log *log);
+
+/* Reads the log's cleaner checkpoint. STATUS_CORRUPT: the file is unusable and counts as absent. */
+MUST_USE enum status cleaner_state_load(struct partition_log *log);
+
+/* Cancels the log's cleaning, releases its pins and frees the state. */
+void cleaner_state_free(struct partition_log *log);
+
+/* Continues the shard's cleanings that wait for the throttle or for a pin. */
+void cleaner_state_resume(struct log_shard *shard);
+
+#endif

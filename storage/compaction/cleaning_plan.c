@@ -1,0 +1,201 @@
+/* When a log is cleaned, and up to where: Kafka's rules for the dirty ratio and the lags, plus the
+ * offsets that the replicas agree on before tombstones are purged. */
+#include <assert.h>
+#include <stdio.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "io/clock.h"
+#include "storage/compaction/cleaner_state.h"
+#include "storage/compaction/log_cleaner.h"
+#include "storage/log_content.h"
+
+enum { CHECKPOINT_MAX_BYTES = 64 * 1024 };
+
+static const struct cleaner_state never_cleaned;
+
+static const struct cleaner_state *state_of(const struct partition_log *log)
+{
+    return log->content == NULL || log->content->cleaner == NULL ? &never_cleaned
+                                                                 : log->content->cleaner;
+}
+
+struct cleaner_state *cleaner_state_of(struct partition_log *log)
+{
+    assert(log->content != NULL);
+    if (log->content->cleaner == NULL) {
+        log->content->cleaner = memory_new_zero(1, sizeof *log->content->cleaner);
+    }
+    return log->content->cleaner;
+}
+
+enum status cleaner_state_load(struct partition_log *log)
+{
+    char directory[FILE_PATH_MAX];
+    char path[FILE_PATH_MAX];
+    struct buffer bytes = {0};
+    log_directory_path(&log->identity, directory);
+    snprintf(path, sizeof path, "%.4000s/" CLEANER_CHECKPOINT_NAME, directory);
+    enum status status = file_read_whole(path, CHECKPOINT_MAX_BYTES, &bytes);
+    if (status == STATUS_OK) {
+        status = cleaner_checkpoint_decode(buffer_view(&bytes), &cleaner_state_of(log)->checkpoint);
+    }
+    buffer_free(&bytes);
+    if (status != STATUS_CORRUPT && status != STATUS_UNSUPPORTED && status != STATUS_LIMIT) {
+        return status;
+    }
+    log_warn("cleaner", "%s %s; the log will be cleaned from its start.", path,
+             status == STATUS_UNSUPPORTED ? "has a newer version than 1" : "is corrupt");
+    return STATUS_CORRUPT;
+}
+
+int64_t log_cleaner_clean_offset(const struct partition_log *log)
+{
+    return state_of(log)->checkpoint.clean_offset;
+}
+
+int64_t log_cleaner_expired_offset(const struct partition_log *log, int64_t now_ms)
+{
+    const struct cleaner_checkpoint *checkpoint = &state_of(log)->checkpoint;
+    int64_t offset = cleaner_checkpoint_expired(checkpoint, INT64_MAX,
+                                                log->settings->delete_retention_ms, now_ms);
+    return offset > checkpoint->purged_offset ? offset : 0;
+}
+
+void log_cleaner_want(struct partition_log *log, int64_t offset)
+{
+    if (log->content != NULL && offset > state_of(log)->wanted_offset &&
+        offset <= log->next_offset) {
+        cleaner_state_of(log)->wanted_offset = offset;
+    }
+}
+
+int64_t log_cleaner_wanted_offset(const struct partition_log *log)
+{
+    return state_of(log)->wanted_offset;
+}
+
+void log_cleaner_allow_purge(struct partition_log *log, int64_t offset)
+{
+    if (log->content != NULL && offset > state_of(log)->allowed_offset) {
+        cleaner_state_of(log)->allowed_offset = offset;
+    }
+}
+
+int64_t log_cleaner_allowed_offset(const struct partition_log *log)
+{
+    return state_of(log)->allowed_offset;
+}
+
+enum status log_cleaner_failure(const struct partition_log *log)
+{
+    return state_of(log)->failure;
+}
+
+static int64_t age_ms(const struct log_segment *segment, int64_t now_ms)
+{
+    return now_ms - (segment->first_timestamp < 0 ? segment->created_ms : segment->first_timestamp);
+}
+
+/* Records with old timestamps alone do not roll a segment for segment.ms, as they would roll each
+ * new one at once. */
+static bool must_roll(const struct partition_log *log, int64_t now_ms)
+{
+    const struct log_settings *settings = log->settings;
+    const struct log_segment *active = log_active(log->content);
+    int64_t wanted = state_of(log)->wanted_offset;
+    int64_t opened_ms =
+        active->created_ms < active->touched_ms ? active->created_ms : active->touched_ms;
+    bool is_old =
+        age_ms(active, now_ms) > settings->segment_ms && now_ms - opened_ms > settings->segment_ms;
+    return active->size_bytes > 0 &&
+           (is_old || age_ms(active, now_ms) > settings->max_compaction_lag_ms ||
+            wanted > active->base_offset);
+}
+
+static bool is_too_new(const struct log_settings *settings, const struct log_segment *segment,
+                       int64_t now_ms)
+{
+    int64_t newest_ms = segment->max_timestamp >= 0 ? segment->max_timestamp : segment->touched_ms;
+    return settings->min_compaction_lag_ms > 0 &&
+           now_ms - newest_ms < settings->min_compaction_lag_ms;
+}
+
+/* The cleanable part of a log. */
+struct extent {
+    int64_t end_offset;
+    uint64_t total_bytes;
+    uint64_t dirty_bytes;
+    int64_t dirty_age_ms; /* of its oldest dirty segment */
+};
+
+static struct extent measure(const struct partition_log *log, int64_t now_ms)
+{
+    const struct log_content *content = log->content;
+    const struct cleaner_checkpoint *checkpoint = &state_of(log)->checkpoint;
+    struct extent extent = {.end_offset = content->segments[0]->base_offset};
+    for (size_t i = 0; i + 1 < content->segment_count; i++) {
+        const struct log_segment *segment = content->segments[i];
+        int64_t next = content->segments[i + 1]->base_offset;
+        bool is_dirty = next > checkpoint->clean_offset;
+        if (!segment->finished || (is_dirty && is_too_new(log->settings, segment, now_ms))) {
+            break;
+        }
+        uint64_t clean =
+            segment->base_offset < checkpoint->clean_offset ? checkpoint->clean_position : 0;
+        if (is_dirty && clean < segment->size_bytes) {
+            int64_t age = age_ms(segment, now_ms);
+            extent.dirty_bytes += segment->size_bytes - clean;
+            extent.dirty_age_ms = age > extent.dirty_age_ms ? age : extent.dirty_age_ms;
+        }
+        extent.total_bytes += segment->size_bytes;
+        extent.end_offset = next;
+        if (next > log_first_unstable(log)) {
+            extent.end_offset = log_first_unstable(log);
+            break;
+        }
+    }
+    assert(extent.dirty_bytes <= extent.total_bytes);
+    assert(extent.end_offset <= log_active(content)->base_offset);
+    return extent;
+}
+
+struct cleaning_plan log_cleaner_plan(struct partition_log *log, int64_t now_ms)
+{
+    struct cleaning_plan plan = {0};
+    struct log_content *content = log->content;
+    const struct cleaner_state *state = state_of(log);
+    if (content == NULL || content->segment_count == 0 || !log->settings->compact ||
+        log->status != STATUS_OK || state->cleaning != NULL ||
+        (state->failure != STATUS_OK && clock_monotonic_ms() < state->retry_ms)) {
+        return plan;
+    }
+    if (must_roll(log, now_ms)) {
+        log_roll(log, log->next_offset, now_ms);
+    }
+    size_t count = content->segment_count;
+    if (count > 1 && !content->segments[count - 2]->finished) {
+        log_write_submit(log);
+    }
+    struct extent extent = measure(log, now_ms);
+    int64_t clean = state->checkpoint.clean_offset;
+    if (extent.end_offset < clean &&
+        !content->segments[log_segment_at(content, clean - 1)]->finished) {
+        return plan; /* just opened: the writer has yet to finish the segments that were replayed */
+    }
+    if (extent.end_offset > clean && extent.dirty_bytes > 0) {
+        plan.dirty_ratio = (double)extent.dirty_bytes / (double)extent.total_bytes;
+        int64_t overdue_ms = extent.dirty_age_ms - log->settings->max_compaction_lag_ms;
+        plan.overdue_ms = overdue_ms > 0 ? overdue_ms : 0;
+    }
+    bool is_dirty = plan.dirty_ratio > log->settings->min_cleanable_ratio || plan.overdue_ms > 0;
+    bool is_wanted = state->wanted_offset > clean && state->wanted_offset <= extent.end_offset;
+    plan.end_offset = is_dirty ? extent.end_offset : is_wanted ? state->wanted_offset : clean;
+    plan.purge_below = cleaner_checkpoint_expired(&state->checkpoint, state->allowed_offset,
+                                                  log->settings->delete_retention_ms, now_ms);
+    plan.is_due = content->directory_made &&
+                  (plan.end_offset > clean || plan.purge_below > state->checkpoint.purged_offset);
+    plan.is_for_purge = plan.is_due && !is_dirty;
+    assert(plan.purge_below <= clean && plan.end_offset >= clean);
+    return plan;
+}
