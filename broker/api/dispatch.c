@@ -86,6 +86,7 @@ static const struct service services[] = {
     {API_PEER_FORMAT_LEVEL, ON_BOTH, peer_format_level_handle},
     {API_PEER_INSTALL, ON_BOTH, peer_install_handle},
     {API_PEER_READ, ON_BOTH, peer_read_handle},
+    {API_PEER_CLEAN, ON_BOTH, peer_clean_handle},
     {API_PEER_FORWARD, ON_BOTH, peer_forward_handle},
     {API_PEER_AUTO_CREATE, INSIDE, peer_auto_create_handle},
     {API_PEER_MOVED, INSIDE, peer_moved_handle},

@@ -60,6 +60,7 @@ void peer_hello_handle(struct request *request);
 void peer_format_level_handle(struct request *request);
 void peer_raft_handle(struct request *request);
 void peer_leaders_handle(struct request *request);
+void peer_clean_handle(struct request *request);
 void peer_confirm_handle(struct request *request);
 void peer_install_handle(struct request *request);
 void peer_read_handle(struct request *request);

@@ -2,6 +2,7 @@
 #include "broker/config/settings.h"
 
 #include <assert.h>
+#include <string.h>
 
 bool setting_is_key(enum config_key key)
 {
@@ -32,7 +33,8 @@ bool setting_is_for_all(enum config_key key)
 
 bool setting_is_for_topics(enum config_key key)
 {
-    bool found = key == CONFIG_PRODUCER_ID_EXPIRATION_MS;
+    bool found = key == CONFIG_PRODUCER_ID_EXPIRATION_MS ||
+                 strncmp(config_keys[key].name, "log.cleaner.", strlen("log.cleaner.")) == 0;
     for (int i = TOPIC_CONFIG_FIRST; i < TOPIC_CONFIG_FIRST + TOPIC_CONFIG_COUNT; i++) {
         for (int j = 0; j < config_keys[i].synonym_count; j++) {
             found = found || config_keys[i].synonyms[j].key == key;

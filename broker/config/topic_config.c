@@ -244,6 +244,19 @@ static void store_internal(const struct resolver *from, struct topic_settings *s
     }
 }
 
+static void store_cleaner(const struct config *config, struct topic_settings *settings)
+{
+    settings->cleaner_load_factor = config_double(config, CONFIG_LOG_CLEANER_IO_BUFFER_LOAD_FACTOR);
+    settings->cleaner_bytes_per_second =
+        config_double(config, CONFIG_LOG_CLEANER_IO_MAX_BYTES_PER_SECOND);
+    settings->cleaner_map_bytes = config_long(config, CONFIG_LOG_CLEANER_DEDUPE_BUFFER_SIZE);
+    settings->cleaner_backoff_ms = config_long(config, CONFIG_LOG_CLEANER_BACKOFF_MS);
+    settings->cleaner_step_bytes = config_int(config, CONFIG_LOG_CLEANER_IO_BUFFER_SIZE);
+    settings->cleaner_threads = config_bool(config, CONFIG_LOG_CLEANER_ENABLE)
+                                    ? config_int(config, CONFIG_LOG_CLEANER_THREADS)
+                                    : 0;
+}
+
 void topic_settings_resolve(const struct config *config, const struct topic_override *overrides,
                             uint32_t count, struct topic_settings *settings)
 {
@@ -255,6 +268,7 @@ void topic_settings_resolve(const struct config *config, const struct topic_over
         store(&from, &targets[i], settings);
     }
     store_internal(&from, settings);
+    store_cleaner(config, settings);
     struct view policy = text_of(&from, TOPIC_CONFIG_CLEANUP_POLICY);
     settings->compacts = policy_has(policy, "compact");
     settings->deletes = policy_has(policy, "delete");

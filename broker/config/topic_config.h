@@ -46,6 +46,12 @@ struct topic_settings {
     int64_t flush_ms;
     int64_t file_delete_delay_ms;
     double min_cleanable_ratio;
+    double cleaner_load_factor;       /* the log.cleaner keys are the same for all topics */
+    double cleaner_bytes_per_second;
+    int64_t cleaner_map_bytes;
+    int64_t cleaner_backoff_ms;
+    int32_t cleaner_step_bytes;
+    int32_t cleaner_threads;          /* 0 also for log.cleaner.enable=false */
     int32_t max_message_bytes;
     int32_t max_decompressed_bytes;   /* of one batch */
     int32_t segment_bytes;

@@ -115,11 +115,6 @@ static void renew_topics(struct image *image, struct image_changes *changes)
     free(topics);
 }
 
-static bool is_compacted(const struct topic_image *topic)
-{
-    return topic != NULL && topic_image_settings(topic)->compacts;
-}
-
 static bool has_override(const struct topic_image *topic, enum config_key key)
 {
     return topic != NULL &&
@@ -134,11 +129,6 @@ static void log_ignored_of_topic(const struct image_change *change,
     char title[KEY_LIST_BYTES / 2];
     struct key_list list = {.title = title};
     assert(change->after != NULL && current != NULL);
-    if (is_compacted(change->after) && !is_compacted(change->before) && is_compacted(current)) {
-        log_warn("config", "Topic %.*s has cleanup.policy=compact, but this version does not "
-                 "compact logs: records with the same key are all kept.",
-                 VIEW_PRINT(current->name));
-    }
     snprintf(title, sizeof title, "Ignored keys of topic %.*s, which have no effect",
              VIEW_PRINT(current->name));
     for (uint32_t i = 0; i < change->after->override_count; i++) {

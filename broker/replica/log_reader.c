@@ -77,9 +77,11 @@ static enum status take_part(struct log_reader *reader, const struct log_part *p
 enum status log_reader_step(struct log_reader *reader, size_t bytes)
 {
     if (reader->offset >= partition_log_end(reader->log)) {
+        log_pin_release(&reader->pin);
         return STATUS_NOT_FOUND;
     }
     assert(bytes > 0);
+    log_pin_take(&reader->pin, reader->log);
     struct log_read read;
     int64_t before = reader->offset;
     enum status status = partition_log_read(reader->log, reader->offset, bytes, true, &read);
@@ -98,6 +100,7 @@ enum status log_reader_step(struct log_reader *reader, size_t bytes)
 
 void log_reader_free(struct log_reader *reader)
 {
+    log_pin_release(&reader->pin);
     buffer_free(&reader->bytes);
     buffer_free(&reader->scratch);
 }

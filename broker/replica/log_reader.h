@@ -8,11 +8,13 @@
 #include "base/buffer.h"
 #include "base/status.h"
 #include "protocol/records.h"
+#include "storage/compaction/log_cleaner.h"
 #include "storage/partition_log.h"
 
 struct log_reader {
     struct partition_log *log;
     int64_t offset;              /* next one to be read */
+    struct log_pin pin;          /* held from the first step until the end is reached */
     struct buffer bytes;         /* of file ranges */
     struct buffer scratch;       /* of unpacked batches */
     bool reads_control;          /* set after the start; else control batches are passed over */
@@ -21,7 +23,7 @@ struct log_reader {
     void *context;
 };
 
-/* Starts at the log's first offset. */
+/* Starts at the log's first offset. The reader must be new or freed, and must not be moved. */
 void log_reader_start(struct log_reader *reader, struct partition_log *log,
                       void (*each)(void *context, const struct batch_header *header,
                                    const struct record *record),

@@ -14,6 +14,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/awaited.h"
+#include "broker/replica/compaction/purge_poll.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
@@ -110,6 +111,7 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
     list_init(&replicas->paused);
     early_init(&replicas->early);
     admission_init(replicas);
+    cleaner_init(&replicas->cleaner);
     elections_init(&replicas->elections, (int)config_long(config, CONFIG_OTTLA_ELECTIONS_MAX));
     linger_init(&replicas->linger, (uint32_t)config_int(config, CONFIG_OTTLA_REPLICA_LINGER_MS));
     list_init(&replicas->writes);
@@ -140,6 +142,7 @@ void replicas_close_groups(struct replicas *replicas)
         replicas_group_started(replicas);
     }
     awaited_end_all(replicas);
+    purge_poll_cancel_all(replicas);
     struct group *group;
     struct group *next;
     HASH_ITER(by_id, replicas->groups, group, next) {
@@ -434,6 +437,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     checkpoint_due(replicas, now_ms);
     checkpoint_ahead(replicas);
     run_retention(replicas, now_ms);
+    cleaner_tick(replicas, now_ms);
     unread_tick(replicas, now_ms, open_from);
 }
 

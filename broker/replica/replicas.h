@@ -14,6 +14,7 @@
 #include "broker/metadata/image.h"
 #include "broker/metadata/topic_index.h"
 #include "broker/replica/admission.h"
+#include "broker/replica/compaction/cleaner.h"
 #include "broker/replica/early.h"
 #include "broker/replica/elections.h"
 #include "broker/replica/group.h"
@@ -91,6 +92,7 @@ struct replicas {
     struct list paused;               /* installs here that wait, held to a rate (install.h) */
     unsigned installs_sent;           /* replicas that groups led here bring up to date */
     struct admissions admissions;
+    struct cleaner cleaner;
     uint64_t window_bytes;            /* of entries that all groups keep for peers */
     uint64_t window_max_bytes;        /* their share of the memory budget */
     uint64_t lag_ms;                  /* replica.lag.time.max.ms (in_sync.h) */

@@ -15,6 +15,28 @@
 /* Small, so that what a snapshot replaces leaves the disk. */
 enum { METADATA_SEGMENT_BYTES = 1024 * 1024 };
 
+/* A coordinator reads its whole partition when it becomes the leader, so an internal topic is
+ * rolled and cleaned early, and its tombstones and markers do not stay long. */
+enum { INTERNAL_SEGMENT_BYTES = 1024 * 1024, INTERNAL_DELETE_RETENTION_MS = 10000 };
+
+static void resolve_compaction(struct group *group, const struct topic_settings *settings)
+{
+    struct log_settings *logs = &group->log_settings;
+    logs->delete_retention_ms = settings->delete_retention_ms;
+    logs->min_compaction_lag_ms = settings->min_compaction_lag_ms;
+    logs->max_compaction_lag_ms = settings->max_compaction_lag_ms;
+    logs->min_cleanable_ratio = settings->min_cleanable_ratio;
+    if (topic_is_internal(group->topic->name)) {
+        logs->merged_segment_bytes = logs->segment_bytes;
+        logs->segment_bytes = logs->segment_bytes < INTERNAL_SEGMENT_BYTES ? logs->segment_bytes
+                                                                           : INTERNAL_SEGMENT_BYTES;
+        logs->delete_retention_ms = logs->delete_retention_ms < INTERNAL_DELETE_RETENTION_MS
+                                        ? logs->delete_retention_ms
+                                        : INTERNAL_DELETE_RETENTION_MS;
+    }
+    cleaner_wake(&group->shard->replicas->cleaner);
+}
+
 static void resolve_settings(struct group *group)
 {
     struct log_settings *logs = &group->log_settings;
@@ -41,6 +63,9 @@ static void resolve_settings(struct group *group)
     logs->flush_ms = settings->flush_ms;
     logs->delete_old = settings->deletes;
     logs->compact = settings->compacts;
+    if (settings->compacts) {
+        resolve_compaction(group, settings);
+    }
 }
 
 /* A DeleteRecords entry counts as one message, a Raft entry without data as none. */

@@ -142,26 +142,6 @@ def test_a_broker_without_topics_writes_its_checkpoint_once():
         assert checkpoint.stat().st_mtime_ns == written.st_mtime_ns
 
 
-def test_a_compacted_topic_logs_one_warning():
-    def warned():
-        return [line.split()[4] for line in lines(broker, "does not compact")]
-
-    with Broker() as broker:
-        with Client(broker.port) as client:
-            for name in ("kept", "deleted", "reverted"):
-                client.create_topic(name, 4, cleanup_policy="compact")
-            client.create_topic("altered")
-            client.create_topic("plain")
-            wait_for("__consumer_offsets", lambda: client.find_coordinator("g") == NONE)
-            assert alter(client, TOPIC, "kept", "retention.ms", "5") == NONE
-            assert alter(client, TOPIC, "altered", "cleanup.policy", "compact,delete") == NONE
-            assert alter(client, TOPIC, "reverted", "cleanup.policy", "delete") == NONE
-            client.delete_topics(["deleted"])
-        assert warned() == ["kept", "deleted", "reverted", "altered"], warned()
-        broker.restart()
-        assert sorted(warned()[4:]) == ["altered", "kept"], warned()
-
-
 def test_config_providers_are_resolved():
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "rack").write_text("zone-a\n")

@@ -251,6 +251,7 @@ static bool shard_slice(struct shard_job *job)
     sample->counters = job->shard->counters;
     sample->connections = atomic_load(&job->shard->connections->count);
     sample->raft_log_bytes = job->shard->replicas->window_bytes;
+    sample->cleaner = cleaner_read_stats(job->shard->replicas);
     return false;
 }
 

@@ -36,6 +36,9 @@ void render_load(struct exposition *out, const struct snapshot *snapshot, struct
 /* Topics and partitions, and their totals. */
 void render_topics(struct exposition *out, const struct snapshot *snapshot);
 
+/* The log cleaner. */
+void render_cleaner(struct exposition *out, const struct snapshot *snapshot);
+
 /* Consumer groups and their lag. */
 void render_consumers(struct exposition *out, const struct snapshot *snapshot);
 

@@ -72,6 +72,7 @@ static void respond_to_all(struct scraper *scraper)
     render_process(&out, scraper->broker, scraper->started_wall_ms);
     if (scraper->snapshot != NULL) {
         render_node(&out, scraper->snapshot);
+        render_cleaner(&out, scraper->snapshot);
         render_load(&out, scraper->snapshot, &scraper->load);
         render_topics(&out, scraper->snapshot);
         render_consumers(&out, scraper->snapshot);

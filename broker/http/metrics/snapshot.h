@@ -17,6 +17,7 @@
 #include "base/buffer.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/shard.h"
+#include "broker/replica/compaction/cleaner.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "raft/raft.h"
 
@@ -93,6 +94,7 @@ struct shard_sample {
     uint64_t cpu_ns;
     uint64_t connections;
     uint64_t raft_log_bytes;
+    struct cleaner_stats cleaner;
 };
 
 struct quorum_sample {

@@ -196,8 +196,9 @@ static void written(void *context, enum status status, int64_t synced_offset)
     }
 }
 
-/* The log goes on where the leader's begins: with the whole batch, in whose middle that may be. */
-static bool begin_anew(struct partition *partition, struct view batches)
+/* The log goes on where the leader's begins: with the whole batch, in whose middle that may be. In
+ * a compacted log the first batch may also start later. */
+static bool begin_anew(struct partition *partition, int64_t log_start, struct view batches)
 {
     struct view batch;
     struct batch_header header;
@@ -205,11 +206,12 @@ static bool begin_anew(struct partition *partition, struct view batches)
     if (batch_next(&batches, &batch, &header) != STATUS_OK || header.base_offset < end_offset) {
         return false;
     }
-    return header.base_offset == end_offset ||
-           partition_restart(partition, header.base_offset) == STATUS_OK;
+    int64_t start = header.base_offset < log_start ? header.base_offset : log_start;
+    return start == end_offset || partition_restart(partition, start) == STATUS_OK;
 }
 
-/* Appends what the log lacks, up to where the order says. False when the bytes are not good. */
+/* Appends what the log lacks, up to where the order says, or one batch further if the leader has
+ * compacted the last ones away. False when the bytes are not good. */
 static bool take_batches(struct install *install, struct partition *partition, struct slice batches)
 {
     const struct install_partition *wanted = &install->order->partitions[install->at];
@@ -222,7 +224,7 @@ static bool take_batches(struct install *install, struct partition *partition, s
         if (header.base_offset < end_offset) {
             continue;
         }
-        if (header.base_offset >= wanted->end_offset) {
+        if (end_offset >= wanted->end_offset) {
             return true;
         }
         struct slice slice = {batches.block, batch.data, batch.length};
@@ -284,7 +286,8 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
     throttle_count(group, wanted->number, THROTTLE_FOLLOWER, response.batches.length);
     int64_t before = partition_log_end(partition->log);
     struct slice batches = {body.block, response.batches.data, response.batches.length};
-    bool fits = before >= wanted->log_start || begin_anew(partition, slice_view(batches));
+    bool fits = before >= wanted->log_start ||
+                begin_anew(partition, wanted->log_start, slice_view(batches));
     if (!fits || !take_batches(install, partition, batches) ||
         partition_log_end(partition->log) == before) {
         end(install, KAFKA_CORRUPT_MESSAGE);

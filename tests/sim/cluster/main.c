@@ -24,6 +24,7 @@
 #include "base/planted.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/compaction/keyed_writer.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/transactions/ledger.h"
@@ -132,6 +133,7 @@ static void finish(void)
     for (int i = 0; i < MODEL_PARTITIONS; i++) {
         model_check_read(i, model_end_offset(i));
     }
+    require_soon(check_compaction_is_purged, tell_whole, "expired tombstones are not purged");
     require_soon(is_whole, tell_whole, "the cluster does not become whole");
     if (world_chance(4)) {
         fence_one();
@@ -181,6 +183,9 @@ static struct outcome run(uint64_t seed, bool tell)
     admin_hurry(0);
     ledger_start(seed % 2 == 0);
     clients_start(&crowd);
+    if (seed % 2 == 1) {
+        keyed_writer_start();
+    }
     run_for(CALM_MS);
     if (!world_chance(10)) {
         faults_start();

@@ -123,6 +123,15 @@ void __wrap_log_writer_submit(struct log_writer *writer, struct log_shard *shard
     __real_log_writer_submit(writer, shard, job);
 }
 
+/* Without threads, the reader pool's jobs are the writer's. */
+void __wrap_log_writer_submit_read(struct log_writer *writer, struct log_shard *shard,
+                                   struct log_job *job);
+void __wrap_log_writer_submit_read(struct log_writer *writer, struct log_shard *shard,
+                                   struct log_job *job)
+{
+    __wrap_log_writer_submit(writer, shard, job);
+}
+
 static bool run_loops(struct sim_node *node)
 {
     bool any = false;

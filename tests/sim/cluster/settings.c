@@ -27,6 +27,7 @@ static const char *const fixed[] = {
     "log.segment.bytes=1048576", "group.initial.rebalance.delay.ms=0",
     "broker.session.timeout.ms=3000", "replica.lag.time.max.ms=1000",
     "ottla.fetch.tail.bytes=1048576", "checkpoint.interval.ms=5000",
+    "log.cleaner.backoff.ms=300",
     "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
 };
 

@@ -100,6 +100,7 @@ void check_end(void)
     check_strays_forget();
     check_steps_forget();
     check_losses_forget();
+    check_compaction_forget();
     struct term_leader *leader;
     struct term_leader *next_leader;
     HASH_ITER(hh, leaders, leader, next_leader) {
@@ -434,7 +435,11 @@ static void note_batch(const struct partition *partition, struct view batch)
                                                         (uint32_t)batch.length, node};
     }
     const struct committed *known = &history->batches[place];
-    world_require(known->crc == crc && known->length == batch.length,
+    bool may_be_cleaned = partition->group->log_settings.compact && partition->group->installing;
+    if (partition->group->log_settings.compact) {
+        check_compaction_appended(partition, batch, is_new);
+    }
+    world_require(may_be_cleaned || (known->crc == crc && known->length == batch.length),
                   "%s-%d offset %" PRId64 " on node %d differs from what node %d committed",
                   topic_log_name(partition->group), partition->number, header.base_offset, node,
                   known->node);
@@ -663,6 +668,9 @@ static void compare_logs(const struct partition *a, const struct partition *b)
     world_require(partition_log_start(a->log) == partition_log_start(b->log),
                   "%s-%d begins at %" PRId64 " and %" PRId64, topic_log_name(a->group), a->number,
                   partition_log_start(a->log), partition_log_start(b->log));
+    if (a->group->log_settings.compact) {
+        return; /* a copy of a compacted log lacks the batches with which some epochs began */
+    }
     struct epoch_list lists[2] = {epochs_of(a->log), epochs_of(b->log)};
     bool same = lists[0].count == lists[1].count;
     for (size_t i = 0; same && i < lists[0].count; i++) {
@@ -688,6 +696,7 @@ static const struct group *group_before(int node, uint64_t id)
 
 void check_replicas(void)
 {
+    check_compaction();
     for (int n = 1; n < cluster.count; n++) {
         const struct sim_node *node = &cluster.nodes[n];
         for (int i = 0; i < node->broker->shard_count; i++) {

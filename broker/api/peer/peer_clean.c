@@ -1,0 +1,39 @@
+/* PeerClean: a replica asks how far this one has compacted a partition, and below which offset
+ * tombstones may be purged (broker/replica/compaction/purge_poll.h). */
+#include <assert.h>
+
+#include "broker/api/handlers.h"
+#include "broker/node.h"
+#include "broker/peer/liveness.h"
+#include "broker/replica/compaction/purge_poll.h"
+#include "broker/replica/group_members.h"
+#include "broker/replica/partition.h"
+#include "broker/replica/replicas.h"
+#include "broker/request/request.h"
+#include "messages/errors.h"
+
+static void arrived(struct shard *shard, struct mail *mail)
+{
+    struct request *request = request_of_mail(mail);
+    const struct peer_clean_request *wire = request->message;
+    const int32_t *sender = request->state;
+    struct peer_clean_response response = {.error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION};
+    struct partition *partition =
+        replicas_partition(shard->replicas, (uint64_t)wire->group, wire->partition_index);
+    if (partition != NULL && !group_has_member(partition->group, *sender)) {
+        response.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    } else if (partition != NULL) {
+        response = purge_poll_respond(partition, wire);
+    }
+    request_answer(request, shard, &response);
+}
+
+void peer_clean_handle(struct request *request)
+{
+    const struct peer_clean_request *wire = request->message;
+    assert(request->connection->peer != NULL);
+    int32_t *sender = request_take(request, 1, sizeof *sender);
+    *sender = liveness_id(request->connection->peer);
+    request->state = sender;
+    request_send(request, broker_shard_of(request->home->broker, (uint64_t)wire->group), arrived);
+}

@@ -1,0 +1,114 @@
+/* Every replica of every compacted partition, internal ones included, against the history of what
+ * was committed (tests/sim/log_oracle.h). */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "broker/replica/partition.h"
+#include "broker/replica/replicas.h"
+#include "broker/replica/topic_logs.h"
+#include "io/clock.h"
+#include "storage/compaction/log_cleaner.h"
+#include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/world.h"
+#include "tests/sim/log_oracle.h"
+#include "tests/sim/sim_clock.h"
+
+struct history {
+    struct history *next;
+    uint64_t group;
+    int32_t partition;
+    struct log_oracle oracle;
+};
+
+static struct history *histories;
+
+static struct log_oracle *oracle_of(const struct partition *partition)
+{
+    struct history *history = histories;
+    while (history != NULL &&
+           (history->group != partition->group->id || history->partition != partition->number)) {
+        history = history->next;
+    }
+    if (history == NULL) {
+        history = memory_new(sizeof *history);
+        *history = (struct history){histories, partition->group->id, partition->number};
+        histories = history;
+    }
+    return &history->oracle;
+}
+
+void check_compaction_appended(const struct partition *partition, struct view batch, bool is_new)
+{
+    if (is_new) {
+        log_oracle_add(oracle_of(partition), batch);
+    }
+}
+
+void check_compaction_forget(void)
+{
+    while (histories != NULL) {
+        struct history *next = histories->next;
+        log_oracle_free(&histories->oracle);
+        free(histories);
+        histories = next;
+    }
+}
+
+/* Whether `holds` is true of all replicas of compacted partitions. */
+static bool all_replicas(bool (*holds)(const struct partition *partition))
+{
+    bool all = true;
+    for (int n = 0; n < cluster.count; n++) {
+        const struct sim_node *node = &cluster.nodes[n];
+        for (int i = 0; node->broker != NULL && i < node->broker->shard_count; i++) {
+            const struct group *group = node->broker->shards[i].replicas->groups;
+            for (; group != NULL; group = group->by_id.next) {
+                for (int32_t k = 0; group->log_settings.compact && k < group->partition_count;
+                     k++) {
+                    all = holds(group->partitions[k]) && all;
+                }
+            }
+        }
+    }
+    return all;
+}
+
+static bool is_sound(const struct partition *partition)
+{
+    int32_t node = partition->group->shard->broker->node_id;
+    node_enter_place(node);
+    const char *why = log_oracle_check(oracle_of(partition), partition->log);
+    why = log_cleaner_failure(partition->log) == STATUS_CORRUPT ? "it cannot be cleaned" : why;
+    world_require(why == NULL, "%s-%d on node %d: %s", topic_log_name(partition->group),
+                  partition->number, node, why);
+    node_leave_place(node);
+    return true;
+}
+
+void check_compaction(void)
+{
+    all_replicas(is_sound);
+}
+
+static bool is_purged(const struct partition *partition)
+{
+    const struct partition_log *log = partition->log;
+    sim_clock_set(world.now_ns, node_find(partition->group->shard->broker->node_id)->wall_ahead_ms);
+    if (log == NULL || partition->group->log_settings.delete_retention_ms > 0 ||
+        log_cleaner_expired_offset(log, clock_wall_ms()) == 0) {
+        return true;
+    }
+    world_say("%s-%d on node %d: expired %" PRId64 ", clean %" PRId64 ", allowed %" PRId64 ", %s",
+              topic_log_name(partition->group), partition->number,
+              partition->group->shard->broker->node_id, log_cleaner_expired_offset(log, INT64_MAX),
+              log_cleaner_clean_offset(log), log_cleaner_allowed_offset(log),
+              status_text(log_cleaner_failure(log)));
+    return false;
+}
+
+bool check_compaction_is_purged(void)
+{
+    return all_replicas(is_purged);
+}
