@@ -74,6 +74,7 @@ static const struct service services[] = {
     {API_LIST_TRANSACTIONS, ON_BROKER, list_transactions_handle},
     {API_ALLOCATE_PRODUCER_IDS, INSIDE, allocate_producer_ids_handle},
     {API_LIST_CONFIG_RESOURCES, ON_BROKER, list_config_resources_handle},
+    {API_DESCRIBE_TOPIC_PARTITIONS, ON_BROKER, describe_topic_partitions_handle},
     {API_ADD_RAFT_VOTER, ON_BOTH | INSIDE, add_raft_voter_handle, add_raft_voter_refuse,
      .changes = true},
     {API_REMOVE_RAFT_VOTER, ON_BOTH | INSIDE, remove_raft_voter_handle, remove_raft_voter_refuse,

@@ -13,6 +13,7 @@ void produce_handle(struct request *request);
 void fetch_handle(struct request *request);
 void list_offsets_handle(struct request *request);
 void metadata_handle(struct request *request);
+void describe_topic_partitions_handle(struct request *request);
 void offset_commit_handle(struct request *request);
 void offset_fetch_handle(struct request *request);
 void find_coordinator_handle(struct request *request);

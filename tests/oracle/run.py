@@ -22,6 +22,7 @@ import known  # noqa: E402
 import malformed  # noqa: E402
 import mutations  # noqa: E402
 import records  # noqa: E402
+import topic_partitions  # noqa: E402
 import topic_settings  # noqa: E402
 import topics  # noqa: E402
 from kafka_peer import KafkaBroker  # noqa: E402
@@ -38,6 +39,7 @@ SETTINGS = {"num.partitions": 2, "group.initial.rebalance.delay.ms": 0, "node.id
             "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1,
             "share.coordinator.state.topic.replication.factor": 1,
             "share.coordinator.state.topic.min.isr": 1, "inter.broker.listener.name": "PLAINTEXT",
+            "max.request.partition.size.limit": topic_partitions.BROKER_LIMIT,
             "log.retention.ms": 9000000000000}  # records of 1970 stay
 SHARDS = {"ottla.shards": 3}  # a limit on a response must hold across shards
 # Scenes in their order, and how often each is played.
@@ -49,6 +51,7 @@ SCENES = {
     topics.create_partitions: 40, topics.delete_topics: 40, topics.describe_configs: 40,
     topics.alter_configs: 60, topics.admin: 100, topics.odd_versions: 60,
     groups.list_groups: 30, groups.offsets: 60, groups.group: 25,
+    topic_partitions.topic_pages: 1,
     # These enumerate their cases. They come last because a difference can leave a topic on one
     # broker only, which the scenes above would report again and again.
     fetch_limits.fetch_min_bytes: 1, fetch_limits.fetch_max_bytes: 1,

@@ -5,6 +5,8 @@
  * that a client's first produce finds it. A topic that was deleted is reported as unknown once, as
  * Kafka reports every topic that it auto-creates, so that the deletion can be seen.
  */
+#include "broker/api/cluster/metadata.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -99,9 +101,8 @@ static int32_t split_replicas(struct request *request, const struct partition_gr
     return lost;
 }
 
-/* All that is told of a partition but its number. */
-static void fill_partition(struct request *request, const struct partition_group *group,
-                           struct PARTITION *partition)
+int32_t metadata_describe_group(struct request *request, const struct partition_group *group,
+                                struct PARTITION *partition)
 {
     struct told_leader leader = told_leader_of(request, group->id);
     *partition = metadata_response_metadata_response_partition_default;
@@ -111,12 +112,20 @@ static void fill_partition(struct request *request, const struct partition_group
     /* The codec takes what it encodes as not const; it only reads. */
     partition->replica_nodes = (int32_t *)(uintptr_t)group->replicas;
     partition->replica_nodes_count = group->replica_count;
-    int32_t online = split_replicas(request, group, partition);
+    return split_replicas(request, group, partition);
+}
+
+/* All that is told of a partition but its number. */
+static void fill_partition(struct request *request, const struct partition_group *group,
+                           struct PARTITION *partition)
+{
+    int32_t online = metadata_describe_group(request, group, partition);
     if (request->api_version < VERSION_ALL_REPLICAS && online < group->replica_count) {
         partition->replica_nodes = partition->isr_nodes;
         partition->replica_nodes_count = online;
         partition->error_code =
-            leader.error != KAFKA_NONE ? leader.error : KAFKA_REPLICA_NOT_AVAILABLE;
+            partition->error_code != KAFKA_NONE ? partition->error_code
+                                                : KAFKA_REPLICA_NOT_AVAILABLE;
     }
 }
 
