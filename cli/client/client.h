@@ -16,6 +16,7 @@ enum target_kind {
     TARGET_CONTROLLER,  /* the active controller, or a broker that forwards to it */
     TARGET_LEADER,      /* of partition .id of topic .name */
     TARGET_COORDINATOR, /* of consumer group .name */
+    TARGET_TRANSACTION, /* the coordinator of transactional id .name */
 };
 
 struct target {
@@ -29,6 +30,7 @@ struct target {
 #define TO_CONTROLLER ((struct target){TARGET_CONTROLLER, NULL, 0})
 #define TO_LEADER(topic, partition) ((struct target){TARGET_LEADER, (topic), (partition)})
 #define TO_COORDINATOR(group) ((struct target){TARGET_COORDINATOR, (group), 0})
+#define TO_TRANSACTION(id) ((struct target){TARGET_TRANSACTION, (id), 0})
 
 struct call {
     struct target target;

@@ -13,6 +13,7 @@
 #include "messages/metadata.h"
 
 enum { ENDPOINT_BROKERS = 1, ENDPOINT_CONTROLLERS = 2, LAST_SINGLE_KEY_FIND_COORDINATOR = 3 };
+enum { KEY_TYPE_TRANSACTION = 1 };
 
 struct cached_topic {
     struct topic_info info;
@@ -231,26 +232,35 @@ const struct topic_info *client_topic(struct client *client, const char *name, u
 const struct node_info *client_coordinator(struct client *client, const char *group,
                                            uint64_t deadline)
 {
-    assert(group != NULL);
-    if (client->coordinator_group != NULL && strcmp(client->coordinator_group, group) == 0) {
+    return client_coordinator_of(client, TO_COORDINATOR(group), deadline);
+}
+
+const struct node_info *client_coordinator_of(struct client *client, struct target target,
+                                              uint64_t deadline)
+{
+    assert(target.name != NULL);
+    if (client->coordinator_key != NULL && client->coordinator_kind == target.kind &&
+        strcmp(client->coordinator_key, target.name) == 0) {
         return &client->coordinator;
     }
     struct arena *arena = &client->coordinator_arena;
     struct find_coordinator_request request = find_coordinator_request_default;
     struct find_coordinator_response response;
-    request.key = view_text(group);
+    request.key = view_text(target.name);
+    request.key_type = target.kind == TARGET_TRANSACTION ? KEY_TYPE_TRANSACTION : 0;
     const struct call call = {
         TO_ANY,
         {API_FIND_COORDINATOR, &request, .max_version = LAST_SINGLE_KEY_FIND_COORDINATOR},
         &response,
         arena};
-    client->coordinator_group = NULL;
+    client->coordinator_key = NULL;
     arena_free(arena);
     if (!client_call_once(client, &call, deadline) ||
         !client_check(client, response.error_code, response.error_message)) {
         return NULL;
     }
-    client->coordinator_group = text_of(arena, view_text(group));
+    client->coordinator_key = text_of(arena, request.key);
+    client->coordinator_kind = target.kind;
     client->coordinator = node_of(arena, response.node_id, response.host, response.port, VIEW_NULL);
     return &client->coordinator;
 }
@@ -280,8 +290,8 @@ bool client_locate(struct client *client, struct target target, uint64_t deadlin
     assert(target.kind != TARGET_ANY);
     const struct node_info *node = NULL;
     int32_t id = target.id;
-    if (target.kind == TARGET_COORDINATOR) {
-        node = client_coordinator(client, target.name, deadline);
+    if (target.kind == TARGET_COORDINATOR || target.kind == TARGET_TRANSACTION) {
+        node = client_coordinator_of(client, target, deadline);
     } else if ((target.kind != TARGET_LEADER || find_leader(client, target, deadline, &id)) &&
                refresh_cluster(client, deadline)) {
         id = target.kind == TARGET_CONTROLLER ? client->cluster.controller_id : id;
@@ -311,8 +321,8 @@ static void drop_topic(struct client *client, struct cached_topic *cached)
 
 void client_forget(struct client *client, struct target target)
 {
-    if (target.kind == TARGET_COORDINATOR) {
-        client->coordinator_group = NULL;
+    if (target.kind == TARGET_COORDINATOR || target.kind == TARGET_TRANSACTION) {
+        client->coordinator_key = NULL;
     } else if (target.kind != TARGET_ANY) {
         client->is_cluster_current = false;
     }

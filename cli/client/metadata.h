@@ -79,6 +79,10 @@ const struct topic_info *client_topic(struct client *client, const char *name, u
 const struct node_info *client_coordinator(struct client *client, const char *group,
                                            uint64_t deadline);
 
+/* The same for a TARGET_COORDINATOR or a TARGET_TRANSACTION. */
+const struct node_info *client_coordinator_of(struct client *client, struct target target,
+                                              uint64_t deadline);
+
 /* Lookups; null when there is none. */
 const struct partition_info *client_find_partition(const struct topic_info *topic, int32_t index);
 const struct node_info *client_find_node(struct node_infos nodes, int32_t id);

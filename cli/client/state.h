@@ -20,7 +20,8 @@ struct client {
     bool needs_real_controller;  /* a broker returned NOT_CONTROLLER instead of forwarding */
     struct cached_topic *topics; /* hash table by name */
     struct arena coordinator_arena;
-    const char *coordinator_group; /* the group whose coordinator is cached, or null */
+    const char *coordinator_key; /* the group whose coordinator is cached, or null */
+    enum target_kind coordinator_kind;
     struct node_info coordinator;
 };
 

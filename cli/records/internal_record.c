@@ -87,6 +87,19 @@ static bool decode_metadata(enum internal_topic topic, struct view value,
     return record->value != NULL;
 }
 
+/* Kafka's tools print the state of a transaction by its name. */
+static void name_transaction_status(json_t *value)
+{
+    static const char *const names[] = {"Empty",        "Ongoing",          "PrepareCommit",
+                                        "PrepareAbort", "CompleteCommit",   "CompleteAbort",
+                                        "Dead",         "PrepareEpochFence"};
+    json_t *status = json_object_get(value, "transactionStatus");
+    json_int_t id = json_is_integer(status) ? json_integer_value(status) : -1;
+    if (id >= 0 && id < (json_int_t)(sizeof names / sizeof names[0])) {
+        json_object_set_new(value, "transactionStatus", json_string(names[id]));
+    }
+}
+
 bool internal_record_decode(enum internal_topic topic, struct view key, struct view value,
                             struct internal_record *record)
 {
@@ -108,6 +121,9 @@ bool internal_record_decode(enum internal_topic topic, struct view key, struct v
     if (record->value == NULL) {
         json_decref(record->key);
         return false;
+    }
+    if (topic == INTERNAL_TRANSACTIONS) {
+        name_transaction_status(record->value);
     }
     record->version = (int16_t)load_be16(value.data);
     return true;

@@ -42,6 +42,8 @@ const struct tool tools[] = {
     {"kafka-storage", "StorageTool", "Format and inspect log directories", kafka_storage_main},
     {"kafka-topics", "TopicCommand", "Create, list, describe, alter and delete topics",
      kafka_topics_main},
+    {"kafka-transactions", "TransactionsCommand", "Inspect and abort transactions",
+     kafka_transactions_main},
     {0},
 };
 

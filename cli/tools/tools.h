@@ -38,5 +38,6 @@ int kafka_server_start_main(int count, char **words);
 int kafka_server_stop_main(int count, char **words);
 int kafka_storage_main(int count, char **words);
 int kafka_topics_main(int count, char **words);
+int kafka_transactions_main(int count, char **words);
 
 #endif

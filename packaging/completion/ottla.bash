@@ -44,7 +44,7 @@ _ottla() {
   elif [[ $previous == --from || $previous == --to || $previous == --before ]]; then
     _ottla_offer < <(printf '%s\n' first last)
   elif [[ $COMP_CWORD == "$first" && $help == *$'\nCommands:'* ]]; then
-    _ottla_offer < <(sed -n '/^Commands:/,/^$/s/^  \([a-z-]\+\).*/\1/p' <<<"$help")
+    _ottla_offer < <(sed -n '/^Commands:/,/^$/s/^  \([a-zA-Z-]\+\).*/\1/p' <<<"$help")
   elif [[ $previous != -* ]]; then
     case $command in
       topic | produce | consume) _ottla_offer < <(_ottla_names topic) ;;

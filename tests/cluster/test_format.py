@@ -126,7 +126,7 @@ def test_options_that_are_refused():
         refused(1, "names no voters", "-I", "")
         refused(1, "only 4.4-IV2 is supported", "-N", "--release-version", "4.1")
         refused(1, "supported level is that of release 4.4-IV2", "-N", "-f", "metadata.version=20")
-        refused(1, "this feature is not supported", "-N", "-f", "transaction.version=2")
+        refused(1, "this feature is not supported", "-N", "-f", "share.version=1")
         refused(1, "takes name=level", "-N", "-f", "metadata.version")
         cluster[1].overrides["process.roles"] = "broker"
         refused(1, "--standalone is for controllers", "--standalone")

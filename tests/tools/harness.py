@@ -53,6 +53,7 @@ JAVA_CLASSES = {
     "kafka-reassign-partitions": TOOLS + "reassign.ReassignPartitionsCommand",
     "kafka-storage": "kafka.tools.StorageTool",
     "kafka-topics": TOOLS + "TopicCommand",
+    "kafka-transactions": TOOLS + "TransactionsCommand",
 }
 
 

@@ -21,6 +21,7 @@ def test_admin_tools():
 
 def test_record_tools():
     against_kafka("console")
+    against_kafka("transactions")
 
 
 if __name__ == "__main__":

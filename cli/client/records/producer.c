@@ -149,7 +149,8 @@ static struct produce_batch *open_batch(struct producer *producer, struct produc
     batch->charged_bytes = sizeof *batch + BATCH_HEADER_BYTES;
     producer->buffered_bytes += batch->charged_bytes;
     batch_builder_start(&batch->builder);
-    batch->builder.header.attributes = (int16_t)settings->compression;
+    batch->builder.header.attributes =
+        (int16_t)(settings->compression | (settings->transactional_id ? BATCH_TRANSACTIONAL : 0));
     list_push_back(&queue->batches, &batch->link);
     return batch;
 }
@@ -171,6 +172,10 @@ bool producer_send(struct producer *producer, const struct producer_record *reco
     }
     bool has_closed = false;
     struct produce_queue *queue = producer->queues[choose_partition(producer, record, bytes)];
+    if (producer->settings.transactional_id != NULL &&
+        !transaction_add_partition(producer, queue)) {
+        return false;
+    }
     struct produce_batch *batch = open_batch(producer, queue, bytes, &has_closed);
     batch_builder_add(&batch->builder,
                       record->timestamp_ms >= 0 ? record->timestamp_ms : clock_wall_ms(),

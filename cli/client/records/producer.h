@@ -1,4 +1,5 @@
-/* A producer for one topic: batching, compression, pipelining, retries and idempotence.
+/* A producer for one topic: batching, compression, pipelining, retries, idempotence and
+ * transactions.
  *
  * It has no thread: the network is served inside its functions. A function that returns false
  * leaves the reason in client_failure(). Memory is bounded by buffer.memory. */
@@ -43,6 +44,13 @@ MUST_USE bool producer_wait(struct producer *producer, int fd, uint64_t deadline
 
 /* Waits for the delivery of every record; delivery.timeout.ms bounds that. */
 MUST_USE bool producer_flush(struct producer *producer);
+
+/* With a transactional id, a transaction begins with its first record. This flushes and commits it.
+ * After any failure of a transactional producer, only producer_abort and producer_free remain. */
+MUST_USE bool producer_commit(struct producer *producer);
+
+/* Drops the records that were not sent and aborts the transaction. The producer sends no more. */
+MUST_USE bool producer_abort(struct producer *producer);
 
 /* Releases the producer; the remaining batches are delivered as failed. */
 void producer_free(struct producer *producer);

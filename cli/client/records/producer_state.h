@@ -1,4 +1,5 @@
-/* The producer's private state, shared by producer.c (batching) and sender.c (requests). */
+/* The producer's private state, shared by producer.c (batching), sender.c (requests) and
+ * transaction.c. */
 #ifndef OTTLA_CLI_CLIENT_RECORDS_PRODUCER_STATE_H
 #define OTTLA_CLI_CLIENT_RECORDS_PRODUCER_STATE_H
 
@@ -31,6 +32,7 @@ struct produce_queue {
     int64_t producer_id;
     int16_t epoch;
     int32_t next_sequence;
+    bool is_in_transaction;
 };
 
 struct producer {
@@ -49,8 +51,10 @@ struct producer {
     int16_t first_epoch;
     uint64_t metadata_ms; /* of the last attempt to fetch it */
     bool is_metadata_stale;
-    uint64_t step_ms;            /* of the last sender_step */
-    struct last_failure delayed; /* the last retriable failure, for the message of a timeout */
+    uint64_t step_ms;                /* of the last sender_step */
+    struct last_failure delayed;     /* the last retriable failure, for the message of a timeout */
+    bool is_in_transaction;          /* a partition was added to it */
+    struct last_failure abort_cause; /* why the transaction cannot commit; code 0: it can */
 };
 
 /* Compresses the batch and ends its appends. */
@@ -65,5 +69,8 @@ MUST_USE bool sender_refresh(struct producer *producer, uint64_t deadline);
 
 /* Sends the batches that are due, waits at most until the deadline, and handles responses. */
 MUST_USE bool sender_step(struct producer *producer, int fd, uint64_t deadline, bool *is_readable);
+
+/* Adds the partition to the open transaction, unless it is in it. */
+MUST_USE bool transaction_add_partition(struct producer *producer, struct produce_queue *queue);
 
 #endif

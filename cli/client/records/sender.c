@@ -2,7 +2,8 @@
  *
  * After a failure a partition is stalled until none of its batches is in flight; then they are sent
  * again, oldest first, with their old sequence numbers. If a numbered batch is dropped, the
- * partition continues under a higher producer epoch (KIP-360). */
+ * partition continues under a higher producer epoch (KIP-360). In a transaction, all other batches
+ * are dropped instead. */
 #include "cli/client/records/producer_state.h"
 
 #include <assert.h>
@@ -14,6 +15,7 @@
 #include "messages/produce.h"
 
 enum { LAST_PRODUCE_WITH_NAMES = 12, LAST_STABLE_INIT_PRODUCER_ID = 5, REFRESH_TIMEOUT_MS = 5000 };
+enum { LAST_PRODUCE_OF_KIP_98 = 11 }; /* a later version selects the protocol of KIP-890 */
 
 static struct produce_batch *batch_at(struct list_link *link)
 {
@@ -44,10 +46,12 @@ static bool init_producer_id(struct producer *producer, uint64_t deadline)
     struct init_producer_id_response response;
     struct arena arena;
     array_arena_init(&arena);
-    request.transactional_id = VIEW_NULL;
-    request.transaction_timeout_ms = INT32_MAX;
+    const char *id = producer->settings.transactional_id;
+    request.transactional_id = view_text(id);
+    request.transaction_timeout_ms =
+        id != NULL ? producer->settings.transaction_timeout_ms : INT32_MAX;
     const struct call call = {
-        TO_ANY,
+        id != NULL ? TO_TRANSACTION(id) : TO_ANY,
         {API_INIT_PRODUCER_ID, &request, .max_version = LAST_STABLE_INIT_PRODUCER_ID},
         &response,
         &arena};
@@ -86,7 +90,11 @@ static void drop_batch(struct producer *producer, struct produce_batch *batch,
                        struct failure failure)
 {
     assert(!batch->is_in_flight && failure.code != KAFKA_NONE);
-    if (batch->builder.header.producer_id >= 0) {
+    if (producer->settings.transactional_id != NULL) {
+        if (producer->abort_cause.code == KAFKA_NONE) {
+            failure_set(&producer->abort_cause, failure.code, "%s", failure.message);
+        }
+    } else if (batch->builder.header.producer_id >= 0) {
         batch->queue->has_gap = true;
         batch->queue->is_stalled = true;
     }
@@ -102,6 +110,10 @@ static void retry_or_drop(struct producer *producer, struct produce_batch *batch
     bool is_out_of_sequence =
         code == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER || code == KAFKA_UNKNOWN_PRODUCER_ID;
     if (is_out_of_sequence && batch == batch_at(list_first(&queue->batches))) {
+        if (producer->settings.transactional_id != NULL) {
+            drop_batch(producer, batch, client_failure(client));
+            return;
+        }
         queue->has_gap = true; /* the broker has lost its state, so the batch was not written */
     }
     bool is_retriable = is_out_of_sequence || pipeline_tolerates(&producer->pipeline);
@@ -234,7 +246,7 @@ static struct produce_batch *next_batch(const struct producer *producer,
         at = list_next(&queue->batches, at);
     }
     struct produce_batch *batch = batch_at(at);
-    if (batch == NULL || queue->is_stalled) {
+    if (batch == NULL || queue->is_stalled || producer->abort_cause.code != KAFKA_NONE) {
         return NULL;
     }
     bool lingers = batch->bytes.length == 0 && !producer->is_draining;
@@ -283,11 +295,14 @@ static void send_request(struct producer *producer, struct pipeline_node *node, 
     }
     assert(first != NULL);
     const struct produce_request body = {
+        .transactional_id = view_text(producer->settings.transactional_id),
         .acks = producer->settings.acks,
         .timeout_ms = client_settings(producer->pipeline.client)->request_timeout_ms,
         .topic_data = &topic,
         .topic_data_count = 1};
-    const struct channel_request request = {API_PRODUCE, &body, 0, LAST_PRODUCE_WITH_NAMES,
+    int16_t max_version =
+        body.transactional_id.data != NULL ? LAST_PRODUCE_OF_KIP_98 : LAST_PRODUCE_WITH_NAMES;
+    const struct channel_request request = {API_PRODUCE, &body, 0, max_version,
                                             .has_no_response = body.acks == 0};
     bool is_sent = pipeline_send(&producer->pipeline, node, &request, 0, first);
     if (!is_sent || request.has_no_response) {
@@ -303,6 +318,10 @@ static uint64_t serve_queue(struct producer *producer, struct produce_queue *que
     uint64_t after_backoff = now + (uint64_t)client_settings(client)->backoff_ms + 1;
     if (queue->in_flight == 0) {
         expire_batches(producer, queue, now);
+        while (producer->abort_cause.code != KAFKA_NONE && !list_is_empty(&queue->batches)) {
+            drop_batch(producer, batch_at(list_first(&queue->batches)),
+                       (struct failure){producer->abort_cause.code, producer->abort_cause.message});
+        }
         if (queue->has_gap) {
             start_new_epoch(producer, queue);
         }

@@ -89,8 +89,8 @@ static bool read_idempotence(struct reader *reader, const struct producer_settin
     return asked != 0 && is_possible;
 }
 
-const char *producer_settings_read(struct arena *arena, struct props *props,
-                                   struct producer_settings *settings)
+static const char *read_producer(struct arena *arena, struct props *props,
+                                 struct producer_settings *settings)
 {
     static const char *const acks[] = {"0", "1", "all", "-1", NULL};
     struct reader reader = {arena, props};
@@ -113,10 +113,17 @@ const char *producer_settings_read(struct arena *arena, struct props *props,
     settings->max_block_ms = read_long(&reader, "max.block.ms", 0, INT64_MAX, 60000);
     settings->metadata_max_age_ms = read_int(&reader, "metadata.max.age.ms", 0, 300000);
     settings->is_idempotent = read_idempotence(&reader, settings);
-    if (props_take(props, "transactional.id") != NULL) {
-        reject(&reader, "transactional.id is not supported: this producer has no transactions");
-    }
+    settings->transactional_id = NULL;
     return reader.error;
+}
+
+const char *producer_settings_read(struct arena *arena, struct props *props,
+                                   struct producer_settings *settings)
+{
+    const char *error = read_producer(arena, props, settings);
+    return error == NULL && props_take(props, "transactional.id") != NULL
+               ? "transactional.id is not supported: this tool uses no transactions"
+               : error;
 }
 
 static const char *read_id(struct reader *reader, const char *key)
@@ -126,6 +133,21 @@ static const char *read_id(struct reader *reader, const char *key)
         reject(reader, text_format(reader->arena, "%s must have 1 to 32767 bytes", key));
     }
     return id;
+}
+
+const char *producer_settings_read_transactional(struct arena *arena, struct props *props,
+                                                 struct producer_settings *settings)
+{
+    struct reader reader = {arena, props, read_producer(arena, props, settings)};
+    settings->transactional_id = read_id(&reader, "transactional.id");
+    if (settings->transactional_id != NULL) {
+        settings->transaction_timeout_ms = read_int(&reader, "transaction.timeout.ms", 1, 60000);
+        if (!settings->is_idempotent) {
+            reject(&reader, "A transactional id needs enable.idempotence=true, acks=all, retries "
+                            "above 0 and max.in.flight.requests.per.connection of at most 5");
+        }
+    }
+    return reader.error;
 }
 
 const char *consumer_settings_read(struct arena *arena, struct props *props,

@@ -20,6 +20,8 @@ struct producer_settings {
     int32_t delivery_timeout_ms;
     int64_t max_block_ms;
     int32_t metadata_max_age_ms;
+    const char *transactional_id; /* null: no transactions */
+    int32_t transaction_timeout_ms;
 };
 
 /* Values of `reset_timestamp` beside a time; the first two are those of ListOffsets. */
@@ -52,5 +54,9 @@ MUST_USE const char *consumer_settings_read(struct arena *arena, struct props *p
 
 /* Kafka's name of a compression, such as "lz4". */
 const char *settings_compression_name(enum compression compression);
+
+/* producer_settings_read for a tool that commits transactions: it also takes transactional.id. */
+MUST_USE const char *producer_settings_read_transactional(struct arena *arena, struct props *props,
+                                                          struct producer_settings *settings);
 
 #endif

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "io/clock.h"
+#include "io/random.h"
 
 static const struct option_spec options[] = {
     OPTIONS_BOOTSTRAP,
@@ -28,8 +29,9 @@ static const struct option_spec options[] = {
     {"print-metrics", NULL, "Print the producer's counters at the end."},
     {"command-config|producer.config", "file", "A properties file with producer settings."},
     {"command-property|producer-props", "key=value ...", "Producer settings.", OPTION_REPEATS},
-    {"transactional-id", "id", "Not supported."},
-    {"transaction-duration-ms", "ms", "Not supported."},
+    {"transactional-id", "id", "Produce in transactions, with this id."},
+    {"transaction-duration-ms", "ms", "Produce in transactions, and commit so often (3000).",
+     OPTION_INT32},
     {0},
 };
 
@@ -39,6 +41,8 @@ struct test {
     int64_t warmup_count;
     double throughput; /* not above 0: unlimited */
     uint64_t interval_ns;
+    int64_t transaction_ms; /* 0: no transactions */
+    uint64_t commit_ms;     /* when the open transaction is due; 0: none is open */
     int64_t sent;
     int64_t failed;
     double sent_bytes;
@@ -84,6 +88,17 @@ static void delivered(void *context, const struct delivery *delivery)
     }
 }
 
+static bool commit_if_due(struct test *test, struct producer *producer)
+{
+    uint64_t now = clock_monotonic_ms();
+    test->commit_ms = test->commit_ms > 0 ? test->commit_ms : now + (uint64_t)test->transaction_ms;
+    if (now < test->commit_ms) {
+        return true;
+    }
+    test->commit_ms = 0;
+    return producer_commit(producer);
+}
+
 static bool send_all(struct test *test, struct producer *producer)
 {
     uint64_t start = clock_monotonic_ns();
@@ -103,11 +118,27 @@ static bool send_all(struct test *test, struct producer *producer)
         }
         struct producer_record record = perf_workload_next(&test->workload, test->sent++);
         test->sent_bytes += (double)record.value.length;
-        if (!producer_send(producer, &record)) {
+        if (!producer_send(producer, &record) ||
+            (test->transaction_ms > 0 && !commit_if_due(test, producer))) {
             return false;
         }
     }
-    return producer_flush(producer);
+    return test->transaction_ms > 0 ? producer_commit(producer) : producer_flush(producer);
+}
+
+/* An id, from the option or the properties, or a duration turns transactions on. */
+static void configure_transactions(struct command *command, struct test *test)
+{
+    const char *id = options_value(command->options, "transactional-id");
+    id = id != NULL ? id : props_take(&command->props, "transactional.id");
+    if (id == NULL && options_has(command->options, "transaction-duration-ms")) {
+        id = text_format(command->arena, "performance-producer-%s",
+                         text_uuid(command->arena, random_uuid()));
+    }
+    if (id != NULL) {
+        props_set(command->arena, &command->props, "transactional.id", id);
+        test->transaction_ms = options_number(command->options, "transaction-duration-ms", 3000);
+    }
 }
 
 static const char *configure(struct command *command, struct test *test)
@@ -129,8 +160,8 @@ static const char *configure(struct command *command, struct test *test)
     if (test->warmup_count < 0 || test->warmup_count >= test->record_count) {
         return "--warmup-records must be from 0 and below --num-records.";
     }
-    if (options_count(given, "transactional-id|transaction-duration-ms") > 0) {
-        return "This tool does not support transactions.";
+    if (options_number(given, "transaction-duration-ms", 1) <= 0) {
+        return "--transaction-duration-ms should be greater than zero.";
     }
     EACH(word, given->words) {
         if (strchr(*word, '=') == NULL || !options_has(given, "command-property")) {
@@ -138,6 +169,7 @@ static const char *configure(struct command *command, struct test *test)
         }
     }
     props_set_pairs(command->arena, &command->props, given->words);
+    configure_transactions(command, test);
     return perf_workload_configure(given, &test->workload);
 }
 
@@ -152,8 +184,13 @@ static int measure(struct command *command, const struct producer_settings *sett
     }
     struct producer *producer = producer_new(
         command->client, options_value(command->options, "topic"), settings, delivered, test);
-    if (!send_all(test, producer)) {
+    bool is_done = send_all(test, producer);
+    if (!is_done) {
         count_failure(test, 1, client_failure(command->client));
+        if (test->transaction_ms > 0 && !producer_abort(producer)) {
+            command_error("The transaction was not aborted: %s",
+                          client_failure(command->client).message);
+        }
     }
     uint64_t now = clock_monotonic_ns();
     producer_free(producer);
@@ -168,7 +205,8 @@ static int measure(struct command *command, const struct producer_settings *sett
                test->failed, test->sent);
     }
     int64_t missing = test->record_count - test->all.totals.records;
-    return missing > 0 ? command_error("%" PRId64 " records were not acknowledged.", missing) : 0;
+    return missing > 0 ? command_error("%" PRId64 " records were not acknowledged.", missing)
+                       : !is_done;
 }
 
 static int run(struct command *command)
@@ -181,7 +219,9 @@ static int run(struct command *command)
     struct test *test = ARRAY_NEW(command->arena, 1, struct test);
     struct producer_settings settings;
     const char *error = configure(command, test);
-    error = error ? error : producer_settings_read(command->arena, &command->props, &settings);
+    error = error
+                ? error
+                : producer_settings_read_transactional(command->arena, &command->props, &settings);
     int code = 1;
     if (error != NULL) {
         command_usage_error(command, "%s", error);
