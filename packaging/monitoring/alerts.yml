@@ -71,6 +71,16 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is near its limit on open files. Raise ulimit -n."
+      - alert: OttlaTransactionStuck
+        expr: >-
+          kafka_cluster_partition_laststableoffsetlag offset 20m > 0
+          and kafka_topic_partition_current_offset - kafka_cluster_partition_laststableoffsetlag
+          == kafka_topic_partition_current_offset offset 20m
+          - kafka_cluster_partition_laststableoffsetlag offset 20m
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "An open transaction has blocked read_committed consumers of {{ $labels.topic }}-{{ $labels.partition }} for 20 minutes. Run kafka-transactions find-hanging."
       - alert: OttlaConsumerLagGrowing
         expr: >-
           sum by (job, consumergroup, topic) (kafka_consumergroup_lag) > 1000

@@ -19,6 +19,7 @@ from client import Client, batch, wait_for
 from cluster import Cluster
 from metrics import Scrape, get, listener, promtool
 from ottla import TOP, Broker
+from transactional import TransactionalProducer
 
 MONITORING = Path(TOP, "packaging", "monitoring")
 METRIC_NAME = r"\b(?:kafka|ottla|process)_[a-z_]+"
@@ -66,6 +67,27 @@ def test_lag_grows_with_produce_and_shrinks_with_commits():
         _, generation, member = client.join("g")
         assert client.sync("g", generation, member) == 0
         assert Scrape(broker).values("kafka_consumergroup_members") == [1]
+
+
+def test_open_transactions_and_last_stable_offset_lag():
+    def figures():
+        scrape = Scrape(broker)
+        return [scrape.values("kafka_cluster_partition_laststableoffsetlag", topic="t"), *(
+            scrape.values("ottla_" + name)[0]
+            for name in ("transactional_ids", "transactions_open", "partition_transactions_open"))]
+
+    with Broker({"ottla.shards": 2, **listener()}) as broker, Client(broker.port) as client:
+        client.create_topic("t", 2)
+        assert figures() == [[0, 0], 0, 0, 0]
+        first, second, _ = (TransactionalProducer(client, name) for name in "abc")
+        first.send("t", 0, [b"x"] * 3)
+        first.send("t", 1, [b"x"])
+        second.send("t", 0, [b"x"] * 2)
+        assert figures() == [[5, 1], 3, 2, 3]
+        first.end(commit=True)
+        assert figures() == [[3, 0], 3, 1, 1]
+        second.end(commit=False)
+        assert figures() == [[0, 0], 3, 0, 0]
 
 
 def test_traffic_requests_and_logs_are_counted():

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/memory.h"
+#include "broker/api/transactions/host.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/group/offset_store.h"
 #include "broker/coordinator/offsets_group.h"
@@ -18,6 +19,7 @@
 #include "broker/replica/in_sync.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
+#include "storage/producer_state.h"
 
 enum {
     SLICE_ITEMS = 512,     /* partitions or committed offsets in one turn of the loop */
@@ -117,6 +119,9 @@ static void sample_partition(const struct shard *shard, struct topic_sample *top
                                   .log_end_offset = partition_log_end(partition->log),
                                   .size_bytes = (int64_t)partition_log_size_bytes(partition->log),
                                   .end_offset = partition_log_end(partition->log)};
+    topic->partitions[number].last_stable_offset = partition_log_last_stable(partition->log);
+    topic->partitions[number].open_transactions =
+        (int32_t)producer_state_open_count(partition_log_producers(partition->log));
 }
 
 static void sample_traffic(const struct shard *shard, struct topic_sample *topic)
@@ -235,11 +240,30 @@ static bool consumers_slice(struct shard_sample *sample)
     return sample->next_coordinator < count;
 }
 
+/* Returns whether there are more transaction coordinators. */
+static bool transactions_slice(struct shard_sample *sample)
+{
+    struct shard *shard = sample->job.shard;
+    const struct topic_image *topic = transaction_topic(shard);
+    int32_t count = topic != NULL ? topic->partition_count : 0;
+    for (int i = 0; i < SLICE_ITEMS && sample->next_transaction_coordinator < count; i++) {
+        int32_t number = sample->next_transaction_coordinator++;
+        const struct transaction_coordinator *coordinator =
+            transaction_coordinator_at(shard, topic_image_group(topic, number)->id, number);
+        if (coordinator != NULL) {
+            struct transaction_counts counts = transaction_coordinator_count(coordinator);
+            sample->transactional_ids += counts.ids;
+            sample->open_transactions += counts.open;
+        }
+    }
+    return sample->next_transaction_coordinator < count;
+}
+
 static bool shard_slice(struct shard_job *job)
 {
     struct shard_sample *sample = container_of(job, struct shard_sample, job);
     struct timespec cpu = {0};
-    if (consumers_slice(sample)) {
+    if (consumers_slice(sample) || transactions_slice(sample)) {
         return true;
     }
     partitions_slice(sample);

@@ -39,6 +39,9 @@ void render_topics(struct exposition *out, const struct snapshot *snapshot);
 /* The log cleaner. */
 void render_cleaner(struct exposition *out, const struct snapshot *snapshot);
 
+/* Open transactions. */
+void render_transactions(struct exposition *out, const struct snapshot *snapshot);
+
 /* Consumer groups and their lag. */
 void render_consumers(struct exposition *out, const struct snapshot *snapshot);
 

@@ -20,6 +20,7 @@ enum column {
     LED_REPLICAS,
     IS_AT_MIN_ISR,
     IS_UNDER_MIN_ISR,
+    LAST_STABLE_LAG,
     LOG_SIZE,
     LOG_END_OFFSET,
     LOG_SEGMENTS,
@@ -42,6 +43,7 @@ static const struct family partition_families[COLUMNS] = {
     {"kafka_cluster_partition_replicascount", "Replicas of a partition led here."},
     {"kafka_cluster_partition_atminisr", "1 if the ISR is at min.insync.replicas."},
     {"kafka_cluster_partition_underminisr", "1 if the ISR is below min.insync.replicas."},
+    {"kafka_cluster_partition_laststableoffsetlag", "High watermark minus last stable offset."},
     {"kafka_log_log_size", "The size of the local log in bytes."},
     {"kafka_log_log_logendoffset", "The end offset of the local log."},
     {"kafka_log_log_numlogsegments", "Segments of the local log."},
@@ -100,6 +102,7 @@ static void fill_row(const struct snapshot *snapshot, const struct topic_sample 
     if (partition->has_log && group->is_led) {
         row[END_OFFSET] = partition->log_end_offset;
         row[START_OFFSET] = partition->start_offset;
+        row[LAST_STABLE_LAG] = partition->log_end_offset - partition->last_stable_offset;
     }
     if (partition->has_log) {
         row[LOG_SIZE] = partition->size_bytes;

@@ -34,11 +34,13 @@ struct group_sample {
 };
 
 struct partition_sample {
-    bool has_log;     /* an open local replica: the next four fields are valid */
+    bool has_log;     /* an open local replica: the log's figures are valid */
     bool has_end;     /* end_offset is valid: from that replica, or from the leader */
     bool is_consumed; /* a consumer group of this node has committed an offset */
     int32_t segments;
+    int32_t open_transactions;
     int64_t start_offset;
+    int64_t last_stable_offset;
     int64_t log_end_offset;
     int64_t size_bytes;
     int64_t end_offset;
@@ -87,6 +89,9 @@ struct shard_sample {
     int32_t next_partition;
     int32_t next_coordinator;
     bool is_in_coordinator;
+    int32_t next_transaction_coordinator;
+    uint64_t transactional_ids;
+    uint64_t open_transactions;
     struct arena arena; /* holds the consumers */
     struct consumer_sample *consumers;
     int64_t omitted_consumers;
