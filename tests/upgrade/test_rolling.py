@@ -22,6 +22,7 @@ from leash import on_leash
 from state import SETTINGS, State, at_leader
 
 TOPIC, PARTITIONS, STEP_RECORDS = "load", 3, 50
+COMPACTED, VERSIONS = "compacted", [f"key:{number}" for number in range(20)]
 
 
 def wait_in_sync(cluster):
@@ -53,17 +54,32 @@ def spread_leaders(cluster, shift=0):
         cluster.give_lead(TOPIC, partition, (partition + shift) % 3 + 1)
 
 
+def compacted_records(cluster):
+    return kcat(cluster.bootstrap, "-C", "-t", COMPACTED, "-e", "-q", "-K:",
+                "-X", "fetch.wait.max.ms=10", "-X", "isolation.level=read_committed")
+
+
 def check_features_off(cluster, upgraded):
     for node in upgraded:
         features = finalized(cluster, node)[0]
         assert features["ottla.format.level"] == stored_level(cluster[node]) == 1, (node, features)
         assert "transaction.version" not in features, (node, features)
+        with cluster.connect(node) as client:
+            found = client.call("FindCoordinator", 1, key="early", keyType=1)
+        assert found["errorCode"] != NONE, found
+    cluster.give_lead(COMPACTED, 0, upgraded[0])
+    assert compacted_records(cluster) == VERSIONS
 
 
 def check_features_on(cluster):
     wait_for("the latest format level",
              lambda: all(level_of(cluster, node) == FORMAT_LEVEL for node in cluster))
     assert all(stored_level(cluster[node]) == FORMAT_LEVEL for node in cluster)
+    assert all(finalized(cluster, node)[0]["transaction.version"] == 2 for node in cluster)
+    kcat(cluster.bootstrap, "-P", "-t", COMPACTED, "-K:", "-m", "30",
+         "-X", "transactional.id=late", lines=["other:committed"])
+    wait_for("the transaction and the compaction",
+             lambda: compacted_records(cluster) == [VERSIONS[-1], "other:committed"], 60, 0.2)
     wait_progress(cluster)
 
 
@@ -100,11 +116,15 @@ def check_load(cluster, report):
 
 def upgrade_under_load(release):
     python = toolchains.python()
-    cluster = Cluster(3, {**SETTINGS, "min.insync.replicas": 2})
+    cluster = Cluster(3, {**SETTINGS, "min.insync.replicas": 2, "log.cleaner.backoff.ms": 100,
+                          "transaction.state.log.num.partitions": 3})
     for node in cluster:
         cluster[node].binary = release
     with cluster:
         cluster.create_topic(TOPIC, PARTITIONS)
+        cluster.create_topic(COMPACTED, cleanup_policy="compact", segment_ms=100,
+                             max_compaction_lag_ms=100)
+        kcat(cluster.bootstrap, "-P", "-t", COMPACTED, "-K:", lines=VERSIONS)
         states = [State(cluster, 0).write()]
         command = [python, os.path.join(HERE, "load.py"), cluster.bootstrap, TOPIC, str(PARTITIONS)]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
