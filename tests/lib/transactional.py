@@ -38,7 +38,8 @@ class TransactionalProducer:
         records = data[:17] + struct.pack(">I", crc32c(body)) + body
         response = self.client.call(
             "Produce", 9, transactionalId=self.name, acks=-1, timeoutMs=30000,
-            topicData=[{"name": topic, "partitionData": [{"index": partition, "records": records}]}])
+            topicData=[{"name": topic,
+                        "partitionData": [{"index": partition, "records": records}]}])
         (result,) = response["responses"][0]["partitionResponses"]
         assert result["errorCode"] == NONE, result
         return result["baseOffset"]

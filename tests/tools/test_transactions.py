@@ -137,7 +137,8 @@ def test_perf_test_commits_transactions():
         fails("RecordTooLargeException", *tight, "--transactional-id", "tight")
         wait_for("the abort", lambda: "CompleteAbort" in succeeds(
             TOOL, *server(), "describe", "--transactional-id", "tight"))
-    fails("needs enable.idempotence", *run, 1, "--transactional-id", "x", "--producer-props", "acks=1")
+    unsafe = ("--transactional-id", "x", "--producer-props", "acks=1")
+    fails("needs enable.idempotence", *run, 1, *unsafe)
     fails("greater than zero", *run, 1, "--transaction-duration-ms", 0)
 
 
