@@ -42,7 +42,7 @@ static const struct coordinator_type *const coordinator_types[] = {&group_coordi
 
 static void prepare_group(struct shard *shard, struct group_start *start)
 {
-    for (size_t i = 0; i < sizeof coordinator_types / sizeof *coordinator_types; i++) {
+    for (size_t i = 0; i < sizeof coordinator_types / sizeof(void *); i++) {
         if (view_is(start->topic->name, coordinator_types[i]->topic)) {
             coordinators_prepare(shard, start, coordinator_types[i]);
         }

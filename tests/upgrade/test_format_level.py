@@ -9,12 +9,14 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import releases
+import wire
 from client import NONE, batch, wait_for
 from cluster import Cluster
-from format_level import FORMAT_LEVEL, level_of, stored_level
+from format_level import FORMAT_LEVEL, PEER_VERSIONS, level_of, stored_level
 from ottla import Broker
 from state import read_log, values
 
+UNSUPPORTED_VERSION = 35
 TOO_OLD = (f"the cluster format level is {FORMAT_LEVEL}, but node 3 reads levels up to 1: "
            "upgrade that node")
 
@@ -169,6 +171,32 @@ def old_controller(release):
         wait_level(cluster, cluster)
 
 
+def announced_level(release):
+    """A peer's announcement marks the directory and ends the links to old nodes at once."""
+    cluster = Cluster(3)
+    for node in cluster:
+        cluster[node].binary = release
+    with cluster:
+        upgrade(cluster, 1)
+        cluster.wait_brokers(3)
+        address = cluster[1].overrides["listeners"].rpartition("//")[2]
+        hello = {**PEER_VERSIONS, "clusterId": cluster.cluster_id, "nodeId": 9, "wantedId": 1,
+                 "incarnation": os.urandom(16), "shardCount": 1, "lastVersion": 9}
+        newer = wire.Conn(address).call("PeerHello", 1, **hello, formatLevel=FORMAT_LEVEL + 1)
+        assert newer["errorCode"] == UNSUPPORTED_VERSION, newer
+        assert f"node 1 reads levels up to {FORMAT_LEVEL}" in newer["errorMessage"], newer
+        for level, logged, stored in ((FORMAT_LEVEL + 1, "does not read the peer's", 1),
+                                      (FORMAT_LEVEL, TOO_OLD, FORMAT_LEVEL)):
+            link = wire.Conn(address)
+            accepted = link.call("PeerHello", 1, **hello, formatLevel=1)
+            assert (accepted["errorCode"], accepted["version"]) == (NONE, 2), accepted
+            link.send("PeerFormatLevel", 0, level=level)
+            wait_logged(cluster[1], logged)
+            assert stored_level(cluster[1]) == stored
+        wait_logged(cluster[3], TOO_OLD)
+
+
 if __name__ == "__main__":
     cases.main("upgrade", {**globals(), **releases.for_each(
-        a_late_voter=late_voter, a_dead_broker=dead_broker, an_old_controller=old_controller)})
+        a_late_voter=late_voter, a_dead_broker=dead_broker, an_old_controller=old_controller,
+        an_announced_level=announced_level)})
