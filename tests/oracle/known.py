@@ -19,14 +19,11 @@ def configs(*keys):
 # Only deliberate differences belong here, each as narrow as its reason.
 KNOWN = [
     # ---- Features
-    *group("Ottla has no transactions, share groups or new group protocol.",
-           ("ApiVersions.apiKeys.length",), ("ApiVersions.*Features*",),
-           ("Produce.*.errorCode", "53", "48", "transactional to *"),
-           ("InitProducerId.errorCode", "*", "42", "*transactionalId = 'unknown'"),
-           ("FindCoordinator*.errorCode", "*", "42", "*keyType = 1")),
-    *group("Without transactions an empty list and null say the same.",
-           ("Fetch.*.abortedTransactions", "[[]]", "None"),
-           ("Fetch.*.abortedTransactions", "None", "[[]]")),
+    *group("Ottla has no share groups or new group protocol.",
+           ("ApiVersions.apiKeys.length",), ("ApiVersions.*Features*",)),
+    *group("Without records, an empty list of aborted transactions and null say the same.",
+           ("Fetch.*.abortedTransactions without records", "None", "[[]]"),
+           ("Fetch.*.abortedTransactions without records", "[[]]", "None")),
     *group("Followers do not replicate with Fetch, so a replica id gives no other rights.",
            ("Fetch.*.errorCode", "*", "0", "v* fetch: replicaId = *")),
     *group("Versions 10 and 11 have the topic id in their schema. Ottla serves it; Kafka rejects "
@@ -77,8 +74,8 @@ KNOWN = [
     *group("Kafka reads one segment at a time, so under a tight limit another partition may get "
            "the room. fetch_max_bytes compares the limits exactly.",
            ("Fetch.*.batches.length", "*", "*", "little room")),
-    *group("Kafka throws an exception. Ottla reads a negative limit as 0; without transactions all "
-           "isolation levels are the same; an unused session id is not looked at.",
+    *group("Kafka throws an exception. Ottla reads a negative limit as 0; an unknown isolation "
+           "level is read_uncommitted; an unused session id is not looked at.",
            ("Fetch*.errorCode", "-1", "0", "v* fetch: *axBytes *= -*"),
            ("Fetch.errorCode", "-1", "0", "v* fetch: sessionId = *"),
            ("*.errorCode", "-1", "0", "*: isolationLevel = *")),
@@ -122,9 +119,46 @@ KNOWN = [
     *group("The protocol with the empty name is reported by that name, not as none.",
            ("JoinGroup.protocolName", "None", "''", "v* join_group: protocols.0.name = *")),
 
+    # ---- Transactions
+    *group("InitProducerId with a wrong epoch is fenced and changes nothing. Kafka first aborts "
+           "the open transaction, which belongs to the producer with the right epoch.",
+           *[(*entry, note) for note in (
+               "*, after * add: InitProducerId, epoch ?[12]",
+               "*, after * write: InitProducerId, epoch ?[12]",
+               "v[3-5] InitProducerId after * write, epoch -2") for entry in (
+                   ("InitProducerId.errorCode", "0", "90"),
+                   ("DescribeTransactions.*.transactionState", "*", "'Ongoing'"),
+                   ("DescribeTransactions.*.transactionStartTimeMs", "-1", "'NOW'"),
+                   ("DescribeTransactions.*.producerEpoch", "*", "*"),
+                   ("DescribeTransactions.*.topics.length", "[[]]", "*"),
+                   ("Fetch.*.partitions[[]].*", "*", "*"))]),
+    *group("A commit after the coordinator's abort is PRODUCER_FENCED, from which applications "
+           "recover. Clients treat Kafka's INVALID_TXN_STATE as their own bug.",
+           *[("EndTxn.errorCode", "48", "90", f"generation 2, * {step}: EndTxn commit, epoch -1")
+             for step in ("abort", "timeout")]),
+    *group("A retry of InitProducerId with the exhausted producer id gets the same response.",
+           ("InitProducerId.errorCode", "90", "0", "generation 2, last epoch, retries")),
+    *group("Ottla rejects an invalid batch before it verifies the partition or adds it to the "
+           "transaction.",
+           *[(*entry, "generation ?, after *: " + case)
+             for case, error in (("internal topic", "17"), ("control batch", "87")) for entry in (
+                 ("Produce.*.errorCode", "120", error),
+                 ("DescribeTransactions.*.transactionState", "'Ongoing'", "'CompleteCommit'"),
+                 ("DescribeTransactions.*.topics.length", "*", "*"))]),
+    *group("Ottla responds to each entry; Kafka merges those of a producer and omits empty ones.",
+           ("WriteTxnMarkers.markers.length",), ("WriteTxnMarkers.markers[[]].topics.length",),
+           ("WriteTxnMarkers.*.errorCode", "-1", "0", "*.producerId in a second element = -1"),
+           ("AddPartitionsToTxn.*.topicResults.length", "*", "*", "*.topics in a second *")),
+    *group("A marker with a negative producer id or epoch is rejected; Kafka writes some, and "
+           "throws an exception for others.",
+           ("WriteTxnMarkers.*.errorCode", "*", "[!0]*", "*: markers.0.producer* = -*")),
+    *group("Only transaction version 2 changes the rules for a marker; Kafka throws for -1.",
+           ("WriteTxnMarkers.*.errorCode", "-1", "0", "*.transactionVersion = -1")),
+
     # ---- Batches
     *group("With CreateTime the protocol asks for -1, also for a batch that was sent again.",
-           ("Produce.*.logAppendTimeMs", "'NOW'", "-1", "epoch, sequence, count: *")),
+           ("Produce.*.logAppendTimeMs", "'NOW'", "-1", "epoch, sequence, count: *"),
+           ("Produce.*.logAppendTimeMs", "'NOW'", "-1", "generation ?, * write*: sequence 0")),
     *group("Kafka's codec throws an exception (UNKNOWN_SERVER_ERROR); Ottla names the fault.",
            *[("Produce.*.errorCode", "-1", "87", note) for note in (
                "codec * to *", "* framing: *", "* content: *")]),

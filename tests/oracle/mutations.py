@@ -39,6 +39,11 @@ SKIPPED = (
     "alter_configs: resources twice",
     "alter_configs: resources.0.configs in a second element = *",
     "join_group: protocols twice",
+    "add_partitions: transactions = *",
+    "write_markers: markers.0.topics in a second element = *",
+    "write_markers: markers.0.topics* twice",
+    # This id belongs to another producer on each broker.
+    "write_markers: markers.0.producerId* = 1",
 )
 
 
@@ -379,9 +384,9 @@ def play(world, request, version, mutation):
     world.pair.call(api, version, conn="mutated", once=True, keep=keep_producer_id, **values)
 
 
-def mutated_requests(world):
+def mutated_requests(world, requests=REQUESTS):
     world.pair.as_maps = True
-    for request in REQUESTS:
+    for request in requests:
         api, values = request(world)
         low, high = world.versions[api]
         fields = wire.MESSAGES[api + "Request"].fields

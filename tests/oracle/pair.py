@@ -9,6 +9,7 @@ Failure modes: a closed connection is the answer CLOSED, silence is TIMEOUT; bot
 import itertools
 import re
 import select
+import struct
 import time
 
 import compression
@@ -23,14 +24,17 @@ UUID = re.compile(r"-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$")
 READS = ("Metadata", "ListOffsets", "OffsetForLeaderEpoch", "DescribeConfigs", "DescribeGroups",
          "ListGroups", "OffsetFetch", "DescribeCluster", "DescribeLogDirs", "FindCoordinator")
 SETTLE_S = 10
+# COORDINATOR_LOAD_IN_PROGRESS and CONCURRENT_TRANSACTIONS: they depend on the broker's speed.
+TRANSIENT_ERRORS = (14, 51)
+CONTROL = 0x20  # batch attribute
 # Topics whose sizes differ: each broker has its own records for consumer groups, and every_batch
 # has batches that only one accepts.
-OWN_SIZES = ("__consumer_offsets", "batches-")
+OWN_SIZES = ("__consumer_offsets", "__transaction_state", "batches-")
 # Clients look up the results of these by topic and partition, or by name. Kafka builds most of
 # these responses from a map and Ottla from the request, which shows only if an entry is repeated
 # or has no partitions.
 KEYED = ("Produce", "Fetch", "ListOffsets", "DeleteRecords", "OffsetCommit", "OffsetDelete",
-         "DescribeLogDirs", "DescribeConfigs", "DeleteGroups")
+         "DescribeLogDirs", "DescribeConfigs", "DeleteGroups", "TxnOffsetCommit")
 
 
 class Var:
@@ -143,12 +147,16 @@ class Side:
         if isinstance(value, dict):
             if key == "topics" and (value.get("name") or "").startswith(OWN_SIZES):
                 value = without_sizes(value)
+            if "abortedTransactions" in value:
+                value = with_needed_aborts(value)
             return {name: self.normal(item, name) for name, item in value.items()
                     if name not in WORDS}
         if key == "configs" and value is not None:
             return {item["name"]: self.normal(item) for item in value}
         if key == "responses" and value and "partitions" in value[0] and "name" not in value[0]:
             value = by_topic(value)
+        if key in ("partitions", "unknownStateFilters") and value and type(value[0]) is not dict:
+            return sorted(value)  # sets
         if isinstance(value, list):
             return [self.normal(item, key) for item in value]
         if key == "records" and value is not None:
@@ -162,6 +170,8 @@ class Side:
             if value == NOTHING or value in (0, -1, "", None):
                 return self.words.get(value, value)
             return self.words.get(value, "unknown " + key)
+        if key == "coordinatorEpoch" and 0 <= value < 1000:  # not from WriteTxnMarkers of a scene
+            return "the coordinator's"
         if key == "usableBytes":  # changes between the two responses
             return value > 0
         if key in ("leaderEpoch", "epoch") and value >= 0:
@@ -178,9 +188,27 @@ class Side:
                 one["max_time"] = "NOW"
                 for record in one.get("records", ()):
                     record["time"] = "NOW"
+            if one["attributes"] & CONTROL:  # the broker's time, and the coordinator's epoch
+                one["base_time"] = one["max_time"] = self.word(one["max_time"], "")
+                for record in one.get("records", ()):
+                    version, epoch = struct.unpack(">hi", record["value"])
+                    record["value"] = (version, self.word(epoch, "coordinatorEpoch"))
+                    record["time"] = self.word(record["time"], "")
             for name in ("bytes", "epoch"):
                 del one[name]
         return {"batches": found}
+
+
+def with_needed_aborts(partition):
+    """A partition of Fetch without the aborted transactions that start after its records."""
+    partition = dict(partition)
+    aborted = partition.pop("abortedTransactions")
+    batches = compression.read_batches(partition["records"] or b"")
+    if not batches:
+        return {**partition, "abortedTransactions without records": aborted and []}
+    end = batches[-1]["base_offset"] + batches[-1]["last_delta"]
+    needed = aborted and [one for one in aborted if one["firstOffset"] <= end]
+    return {**partition, "abortedTransactions": needed}
 
 
 def without_sizes(topic):
@@ -219,7 +247,7 @@ def as_map(value):
 # ---- comparing
 KEYS = ("name", "topic", "topicName", "topicId", "groupId", "key", "resourceType", "resourceName",
         "partitionIndex", "partition", "index", "partitionId", "apiKey", "memberId", "brokerId",
-        "nodeId")
+        "nodeId", "transactionalId", "firstOffset", "producerId")
 
 
 def named(item):
@@ -254,6 +282,13 @@ def compare(one, other, path=""):
     else:
         return [] if one == other and type(one) is type(other) else [(path, one, other)]
     return list(itertools.chain.from_iterable(compare(*each) for each in pairs))
+
+
+def has_transient_error(value):
+    if isinstance(value, dict):
+        return any(item in TRANSIENT_ERRORS if key.endswith("rrorCode") else
+                   has_transient_error(item) for key, item in value.items())
+    return isinstance(value, list) and any(map(has_transient_error, value))
 
 
 class Pair:
@@ -317,6 +352,23 @@ class Pair:
             self.drop(conn)
             return [TIMEOUT, TIMEOUT]
         return answers
+
+    def call_with_retries(self, api, version, keep=None, **values):
+        """Like call(), but each broker gets the request again while its error is transient."""
+        self.send("main", api, version, **values)
+        responses, end = [], time.monotonic() + SETTLE_S
+        for side in self.sides:
+            response = side.take("main")
+            while has_transient_error(response) and time.monotonic() < end:
+                time.sleep(0.002)
+                side.send("main", api, version, values)
+                response = side.take("main")
+            if keep and isinstance(response, dict):
+                keep(side, response)
+            responses.append(response)
+        self.differences += [(*one, self.asked["main"], self.note)
+                             for one in self.differ(api, responses)]
+        return responses
 
     def each(self, api, version, **values):
         """Both responses, not compared: for scenes that compare a property with observe()."""

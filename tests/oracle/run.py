@@ -25,6 +25,7 @@ import records  # noqa: E402
 import topic_partitions  # noqa: E402
 import topic_settings  # noqa: E402
 import topics  # noqa: E402
+import transactions  # noqa: E402
 from kafka_peer import KafkaBroker  # noqa: E402
 from ottla import new_broker  # noqa: E402
 from pair import Pair  # noqa: E402
@@ -37,6 +38,8 @@ SETTINGS = {"num.partitions": 2, "group.initial.rebalance.delay.ms": 0, "node.id
             "auto.create.topics.enable": "true", "fetch.max.bytes": fetch_limits.BROKER_MAX_BYTES,
             "log.retention.check.interval.ms": 300, "log.initial.task.delay.ms": 300,
             "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1,
+            "transaction.state.log.num.partitions": 4,
+            "transaction.abort.timed.out.transaction.cleanup.interval.ms": 300,
             "share.coordinator.state.topic.replication.factor": 1,
             "share.coordinator.state.topic.min.isr": 1, "inter.broker.listener.name": "PLAINTEXT",
             "max.request.partition.size.limit": topic_partitions.BROKER_LIMIT,
@@ -54,6 +57,12 @@ SCENES = {
     topic_partitions.topic_pages: 1,
     # These enumerate their cases. They come last because a difference can leave a topic on one
     # broker only, which the scenes above would report again and again.
+    transactions.list_transactions: 1, transactions.transactional_ids: 1,
+    transactions.transaction_versions: 1, transactions.transaction_partitions: 1,
+    transactions.transactional_produce: 1, transactions.read_committed: 1,
+    transactions.transactional_offsets: 1, transactions.transactional_members: 1,
+    transactions.transaction_markers: 1, transactions.transaction_states: 1,
+    transactions.epoch_overflow: 1, transactions.mutated_transactions: 1,
     fetch_limits.fetch_min_bytes: 1, fetch_limits.fetch_max_bytes: 1,
     topic_settings.setting_values: 1, topic_settings.setting_effects: 1,
     topic_settings.size_limits: 1, topic_settings.compression_levels: 1,

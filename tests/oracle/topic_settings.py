@@ -137,7 +137,9 @@ def setting_effects(world):
     }
     now = int(time.time() * 1000)
     workload = [
-        wire.batch([b"old"] * 2, times=[1000, 2000], key=b"a"),
+        # No key comes twice, so that it does not matter when a broker compacts.
+        wire.seal(wire.record(0, b"old", b"a", 0, ()) + wire.record(1, b"old", b"z", 1000, ()),
+                  [1000, 2000], 2),
         wire.batch([b"recent"], times=[now - 60_000], key=b"b", codec=compression.GZIP),
         wire.batch([b"no key"], times=[now - 50_000]),
         wire.batch([b"ahead"], times=[now + 900_000], key=b"c"),

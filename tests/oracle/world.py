@@ -25,6 +25,7 @@ class World:
     def __init__(self, pair):
         self.pair, self.rng = pair, None
         self.topics, self.gone, self.made = [], [], 0
+        self.unused_partitions = []
         self.versions = self.both_serve()
 
     # ---- choices
@@ -70,7 +71,10 @@ class World:
         topic, = conn.call("Metadata", 12, topics=[{"name": "first"}])["topics"]
         side.first_epoch = topic["partitions"][0]["leaderEpoch"] if topic["partitions"] else -1
         conn.call("FindCoordinator", 1, key="g", keyType=0)
+        conn.call("FindCoordinator", 1, key="t", keyType=1)
         answers = [conn.call("OffsetFetch", 5, groupId="g", topics=None),
+                   conn.call("ListTransactions", 0),
+                   conn.call("FindCoordinator", 1, key="t", keyType=1),
                    conn.call("InitProducerId", 4, transactionalId=None, transactionTimeoutMs=1000)]
         return side.first_epoch >= 0 and not any(one["errorCode"] for one in answers)
 
