@@ -16,15 +16,15 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "cases"), os.path.join(HERE, "..", "lib")]
 
 import tiers  # noqa: E402
+import toolchains  # noqa: E402
 from jobs import Job, run_jobs  # noqa: E402
 from ottla import new_broker  # noqa: E402
-from results import add_row  # noqa: E402
+from results import add_unavailable  # noqa: E402
 
 LAYER = os.environ.get("OTTLA_LAYER", "field")
 SETTINGS = {"num.partitions": 4, "auto.create.topics.enable": "true",
             "group.initial.rebalance.delay.ms": 0}
 REPRO = ("h1_apiversions_future", "g6_offsetfetch", "p2_sequences")
-NOT_RUN = {"repro:t1_txn": "needs transactions, which this broker does not have yet"}
 
 
 def cases():
@@ -45,6 +45,11 @@ def jobs(bootstrap):
     for name in REPRO:
         yield Job("repro:" + name, [sys.executable, os.path.join(HERE, "repro", name + ".py")],
                   timeout_s=60, env=env)
+    try:
+        yield Job("repro:t1_txn", [toolchains.python(), os.path.join(HERE, "repro", "t1_txn.py")],
+                  timeout_s=120, env=env)
+    except toolchains.Missing as why:
+        add_unavailable(LAYER, "repro:t1_txn", why)
 
 
 def main(words):
@@ -52,9 +57,6 @@ def main(words):
         return any(word in name for word in words) if words else tiers.includes(LAYER, name)
     with new_broker(overrides=SETTINGS, name="broker-field") as broker:
         run_jobs(LAYER, [job for job in jobs(broker.bootstrap) if wanted(job.test)], parallel=3)
-        for name, reason in NOT_RUN.items():
-            if wanted(name):
-                add_row(LAYER, name, "SKIP", 0, reason)
 
 
 if __name__ == "__main__":
