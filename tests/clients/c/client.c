@@ -454,6 +454,44 @@ static void committed_read(const char *bootstrap, char **args) {
     leave(client);
 }
 
+static void must_transact(rd_kafka_error_t *error) {
+    check(error == NULL, "transaction: %s", rd_kafka_error_string(error));
+}
+
+/* As TRANSACTIONS in python/scenario.py. */
+static void transactions(const char *bootstrap, char **args) {
+    const char *tag = args[0], *values[] = {"t0", "t1", "t2"};
+    create(bootstrap, tag, 1);
+    rd_kafka_conf_t *conf = rd_kafka_conf_new();
+    set(conf, "transactional.id", tag);
+    rd_kafka_t *writer = handle(RD_KAFKA_PRODUCER, conf, bootstrap);
+    rd_kafka_t *reader = consumer(bootstrap, tag);
+    rd_kafka_consumer_group_metadata_t *group = rd_kafka_consumer_group_metadata(reader);
+    must_transact(rd_kafka_init_transactions(writer, WAIT_MS));
+    for (int i = 0; i < 3; i++) {
+        must_transact(rd_kafka_begin_transaction(writer));
+        put(writer, tag, 0, NULL, values[i], 2, 0);
+        must(rd_kafka_flush(writer, WAIT_MS), "flush");
+        if (i < 2) {
+            rd_kafka_topic_partition_list_t *offsets = rd_kafka_topic_partition_list_new(1);
+            rd_kafka_topic_partition_list_add(offsets, tag, 0)->offset = 1 - i;
+            must_transact(rd_kafka_send_offsets_to_transaction(writer, offsets, group, WAIT_MS));
+            rd_kafka_topic_partition_list_destroy(offsets);
+        }
+        must_transact(i == 1 ? rd_kafka_abort_transaction(writer, WAIT_MS)
+                             : rd_kafka_commit_transaction(writer, WAIT_MS));
+    }
+    rd_kafka_consumer_group_metadata_destroy(group);
+    rd_kafka_destroy(writer);
+    struct messages got = {0};
+    subscribe(reader, tag);
+    take(reader, &got, 1, WAIT_MS);
+    check(got.count == 1, "no committed record");
+    expect(got.list[0], "t2", 2);
+    release(&got);
+    leave(reader);
+}
+
 static void write_topic(const char *bootstrap, char **args) {
     write_matrix(bootstrap, args[0], args[1], 50);
 }
@@ -476,6 +514,7 @@ static const struct scenario {
     {"rebalance", rebalance},
     {"committed_write", committed_write},
     {"committed_read", committed_read},
+    {"transactions", transactions},
     {"write", write_topic},
     {"read", read_topics},
 };

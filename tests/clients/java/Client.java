@@ -270,6 +270,29 @@ public final class Client {
         }
     }
 
+    /** As TRANSACTIONS in python/scenario.py. */
+    private static void transactions(String tag) throws Exception {
+        TopicPartition partition = new TopicPartition(create(tag, 1), 0);
+        try (var consumer = consumer(tag, "isolation.level", "read_committed");
+                var producer = new KafkaProducer<>(config("transactional.id", tag),
+                        new ByteArraySerializer(), new ByteArraySerializer())) {
+            producer.initTransactions();
+            for (int i = 0; i < 3; i++) {
+                producer.beginTransaction();
+                producer.send(record(tag, 0, null, "t" + i)).get();
+                if (i < 2) {
+                    producer.sendOffsetsToTransaction(
+                            Map.of(partition, new OffsetAndMetadata(1 - i)),
+                            consumer.groupMetadata());
+                }
+                if (i == 1) producer.abortTransaction();
+                else producer.commitTransaction();
+            }
+            consumer.subscribe(List.of(tag));
+            same(text(take(consumer, 1).get(0).value()), "t2", "the group's next record");
+        }
+    }
+
     private static boolean run(String scenario, String tag, String[] more) throws Exception {
         switch (scenario) {
             case "produce_consume" -> produceConsume(tag);
@@ -282,6 +305,7 @@ public final class Client {
             case "rebalance_cooperative" -> rebalance(tag, "CooperativeStickyAssignor");
             case "committed_write" -> committedWrite(tag);
             case "committed_read" -> committedRead(tag);
+            case "transactions" -> transactions(tag);
             case "write" -> sendValues(tag, 0, more[0], matrixValues(more[0], 50));
             case "read" -> readTopics(more);
             default -> {

@@ -176,6 +176,28 @@ async function autoCreate (topic) {
   assert.deepEqual(text(await read(topic, 10)), numbered('v', 0, 10))
 }
 
+// As TRANSACTIONS in python/scenario.py.
+async function transactions (tag) {
+  const topic = await create(tag)
+  const producer = kafka.producer({
+    createPartitioner: Partitioners.DefaultPartitioner, transactionalId: tag, idempotent: true, maxInFlightRequests: 1
+  })
+  await producer.connect()
+  for (const [value, offset, commit] of [['t0', '1', true], ['t1', '0', false], ['t2', null, true]]) {
+    const transaction = await producer.transaction()
+    await transaction.send({ topic, messages: values([value]) })
+    if (offset !== null) {
+      await transaction.sendOffsets({ consumerGroupId: tag, topics: [{ topic, partitions: [{ partition: 0, offset }] }] })
+    }
+    await (commit ? transaction.commit() : transaction.abort())
+  }
+  await producer.disconnect()
+  const member = await join(topic, tag, { commit: false })
+  await until('a committed record', () => member.got.length > 0)
+  await member.consumer.disconnect()
+  assert.deepEqual(text(member.got), ['t2'])
+}
+
 const write = (tag, name) => send(tag, values(matrixValues(name, 50)), name)
 
 async function readTopics (tag, ...topics) {
@@ -187,5 +209,5 @@ async function readTopics (tag, ...topics) {
 main({
   produce_consume: produceConsume, compression, sizes, headers, nulls, offsets_by_time: offsetsByTime,
   rebalance, committed_write: committedWrite, committed_read: committedRead, idempotent,
-  describe_unknown: describeUnknown, auto_create: autoCreate, write, read: readTopics
+  describe_unknown: describeUnknown, auto_create: autoCreate, transactions, write, read: readTopics
 })

@@ -170,6 +170,31 @@ async function manyPartitions (tag) {
   assert(offsets.every(({ offset }) => offset === 0n))
 }
 
+// t1 is aborted. The transaction of t2 commits the group's offset after t0.
+async function transactions (tag) {
+  const topic = await create(tag)
+  const producer = new Producer({ ...base, transactionalId: tag, idempotent: true })
+  const begin = async value => {
+    const transaction = await producer.beginTransaction()
+    await transaction.send({ messages: [{ topic, value: Buffer.from(value) }] })
+    return transaction
+  }
+  await (await begin('t0')).commit()
+  await (await begin('t1')).abort()
+  const first = await join(topic, tag, { commit: false })
+  await until('t0', () => first.got.length > 0)
+  const last = await begin('t2')
+  await last.addConsumer(first.consumer)
+  await last.addOffset(first.got[0])
+  await last.commit()
+  await producer.close()
+  await first.leave()
+  const second = await join(topic, tag, { commit: false })
+  await until('a committed record', () => second.got.length > 0)
+  await second.leave()
+  assert.deepEqual(text(second.got), ['t2'])
+}
+
 const write = (tag, name) => send(tag, values(matrixValues(name, 50)), name)
 
 async function readTopics (tag, ...topics) {
@@ -181,5 +206,5 @@ async function readTopics (tag, ...topics) {
 main({
   produce_consume: produceConsume, compression, sizes, headers, nulls, offsets_by_time: offsetsByTime,
   rebalance, committed_write: committedWrite, committed_read: committedRead, many_partitions: manyPartitions,
-  write, read: readTopics
+  transactions, write, read: readTopics
 })

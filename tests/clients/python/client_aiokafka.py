@@ -6,7 +6,7 @@ import time
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 
-from scenario import BASE_TIME, BIG, main, matrix_values
+from scenario import BASE_TIME, BIG, TRANSACTIONS, main, matrix_values
 
 BOOTSTRAP = sys.argv[1]
 
@@ -31,11 +31,11 @@ async def send(topic, records, codec=None):
     return done
 
 
-def consumer(*topics, group=None):
+def consumer(*topics, group=None, **settings):
     return AIOKafkaConsumer(*topics, bootstrap_servers=BOOTSTRAP, group_id=group,
                             auto_offset_reset="earliest", enable_auto_commit=False,
                             session_timeout_ms=6000, heartbeat_interval_ms=300,
-                            max_partition_fetch_bytes=20000000)
+                            max_partition_fetch_bytes=20000000, **settings)
 
 
 async def take(c, count, limit_s=30):
@@ -169,6 +169,19 @@ async def write(tag, codec):
     await send(tag, [{"value": v, "partition": 0} for v in matrix_values(codec, 50)], codec)
 
 
+async def transactions(tag):
+    topic = await create(tag)
+    async with AIOKafkaProducer(bootstrap_servers=BOOTSTRAP, transactional_id=tag) as producer:
+        for value, offset, commit in TRANSACTIONS:
+            await producer.begin_transaction()
+            await producer.send_and_wait(topic, value)
+            if offset is not None:
+                await producer.send_offsets_to_transaction({TopicPartition(topic, 0): offset}, tag)
+            await (producer.commit_transaction() if commit else producer.abort_transaction())
+    async with consumer(topic, group=tag, isolation_level="read_committed") as c:
+        assert (await take(c, 1))[0].value == b"t2"
+
+
 async def read_topics(*topics):
     for topic in topics:
         codec = topic.rsplit("-", 1)[1]
@@ -177,6 +190,6 @@ async def read_topics(*topics):
 
 SCENARIOS = {"scenario_" + f.__name__: (lambda *a, f=f: asyncio.run(f(*a))) for f in (
     produce_consume, compression, sizes, headers, nulls, offsets_by_time, rebalance,
-    committed_write, committed_read, write)}
+    committed_write, committed_read, transactions, write)}
 SCENARIOS["scenario_read"] = lambda tag, *topics: asyncio.run(read_topics(*topics))
 sys.exit(main(SCENARIOS))

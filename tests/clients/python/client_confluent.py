@@ -4,7 +4,7 @@ import sys
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from scenario import BASE_TIME, BIG, main, matrix_values, until
+from scenario import BASE_TIME, BIG, TRANSACTIONS, main, matrix_values, until
 
 BOOTSTRAP = sys.argv[1]
 
@@ -174,6 +174,23 @@ def scenario_committed_read(tag):
     assert until(lambda: committed(c, tag), "a coordinator").offset == 7
     c.subscribe([tag])
     assert [m.value() for m in take(c, 13)] == [b"v%d" % i for i in range(7, 20)]
+    c.close()
+
+
+def scenario_transactions(tag):
+    topic, c = create(tag), consumer(tag, isolation_level="read_committed")
+    producer = Producer({"bootstrap.servers": BOOTSTRAP, "transactional.id": tag})
+    producer.init_transactions(30)
+    for value, offset, commit in TRANSACTIONS:
+        producer.begin_transaction()
+        producer.produce(topic, value)
+        assert producer.flush(30) == 0
+        if offset is not None:
+            producer.send_offsets_to_transaction([TopicPartition(topic, 0, offset)],
+                                                 c.consumer_group_metadata(), 30)
+        producer.commit_transaction(30) if commit else producer.abort_transaction(30)
+    c.subscribe([topic])
+    assert take(c, 1)[0].value() == b"t2"
     c.close()
 
 

@@ -6,7 +6,7 @@ from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import KafkaAdminClient, NewTopic
 from kafka.structs import OffsetAndMetadata
 
-from scenario import BASE_TIME, BIG, main, matrix_values
+from scenario import BASE_TIME, BIG, TRANSACTIONS, main, matrix_values
 
 BOOTSTRAP = sys.argv[1]
 
@@ -148,6 +148,25 @@ def scenario_committed_read(tag):
     c = consumer(tag, group=tag)
     assert c.committed(TopicPartition(tag, 0)) == 7
     assert [m.value for m in take(c, 13)] == [b"v%d" % i for i in range(7, 20)]
+    c.close()
+
+
+def scenario_transactions(tag):
+    topic = create(tag)
+    producer = KafkaProducer(bootstrap_servers=BOOTSTRAP, transactional_id=tag)
+    producer.init_transactions()
+    for value, offset, commit in TRANSACTIONS:
+        producer.begin_transaction()
+        producer.send(topic, value).get(30)
+        if offset is not None:
+            producer.send_offsets_to_transaction(
+                {TopicPartition(topic, 0): OffsetAndMetadata(offset, "", -1)}, tag)
+        producer.commit_transaction() if commit else producer.abort_transaction()
+    producer.close()
+    # Not subscribe(): kafka-python 3.0 loses its assignment if a poll times out during a rejoin.
+    c = consumer(group=tag, isolation_level="read_committed")
+    c.assign([TopicPartition(topic, 0)])
+    assert take(c, 1)[0].value == b"t2"
     c.close()
 
 

@@ -143,6 +143,22 @@ def scenario_committed_read(tag):
     assert member.values() == [b"v%d" % i for i in range(7, 20)], member.values()
 
 
+def scenario_transactions(tag):
+    """kcat commits at the end of its input. The next one aborts the transaction of a killed one."""
+    options = ["-p", "0", "-X", "transactional.id=" + tag]
+    produce(tag, [b"t0"], *options)
+    with subprocess.Popen(["kcat", "-b", BOOTSTRAP, "-P", "-t", tag, *options],
+                          stdin=subprocess.PIPE) as killed:
+        try:
+            killed.stdin.write(b"t1\n" * 5000)  # more than kcat reads at once
+            killed.stdin.flush()
+            until(lambda: b"t1" in consume(tag, "-X", "isolation.level=read_uncommitted"), "t1")
+        finally:
+            killed.kill()
+    produce(tag, [b"t2"], *options)
+    assert until(lambda: consume(tag)[1:], "the second commit") == [b"t2"]
+
+
 def scenario_write(tag, codec):
     produce(tag, matrix_values(codec, 50), "-z", codec, "-p", "0")
 

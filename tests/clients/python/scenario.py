@@ -8,6 +8,9 @@ import time
 
 BIG = 10 * 1000 * 1000
 BASE_TIME = 1600000000000  # of the records in offsets_by_time: BASE_TIME + 1000 * offset
+# The scenario `transactions`: (value, consumer offset or None, commit). The group's next record at
+# read_committed is then t2: t0 is before its committed offset, and t1 is aborted with its offset.
+TRANSACTIONS = [(b"t0", 1, True), (b"t1", 0, False), (b"t2", None, True)]
 
 
 class Skip(Exception):

@@ -279,6 +279,34 @@ func committedRead(args []string) {
 	c.Close()
 }
 
+// transactions copies each of three records in a transaction of its own. The second one is aborted
+// once, which rewinds the consumer.
+func transactions(args []string) {
+	input, output := create(args[0]+"-in", 1), create(args[0], 1)
+	send(input, "none", records(scenario.Numbered("t", 0, 3))...)
+	session, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(os.Args[1]),
+		kgo.TransactionalID(output), kgo.ConsumerGroup(output), kgo.ConsumeTopics(input),
+		kgo.DefaultProduceTopic(output), kgo.FetchMaxWait(200*time.Millisecond))
+	scenario.Must(err)
+	defer session.Close()
+	for _, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort, kgo.TryCommit, kgo.TryCommit} {
+		value := take(session.Client(), 1)[0].Value
+		scenario.Must(session.Begin())
+		scenario.Must(session.ProduceSync(ctx, kgo.SliceRecord(value)).FirstErr())
+		committed, err := session.End(ctx, end)
+		scenario.Must(err)
+		scenario.Check(committed == bool(end), "committed: %v", committed)
+	}
+	c := client(kgo.ConsumeTopics(output), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	defer c.Close()
+	scenario.Same("committed", values(take(c, 3)), scenario.Numbered("t", 0, 3))
+	scenario.Until("the committed offset", func() bool {
+		offsets, err := kadm.NewClient(c).FetchOffsets(ctx, output)
+		scenario.Must(err)
+		return offsets[input][0].At == 3
+	})
+}
+
 func write(args []string) {
 	send(args[0], args[1], records(scenario.MatrixValues(args[1], 50))...)
 }
@@ -295,6 +323,6 @@ func main() {
 		"produce_consume": produceConsume, "compression": compression, "sizes": sizes,
 		"headers": headers, "nulls": nulls, "offsets_by_time": offsetsByTime, "rebalance": rebalance,
 		"committed_write": committedWrite, "committed_read": committedRead, "write": write,
-		"read": readTopics,
+		"read": readTopics, "transactions": transactions,
 	})
 }

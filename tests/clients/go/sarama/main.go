@@ -76,7 +76,11 @@ func messages(values []string) []*sarama.ProducerMessage {
 }
 
 func read(topic string, partition int32, count int) []*sarama.ConsumerMessage {
-	consumer, err := sarama.NewConsumer(addresses(), config())
+	return readWith(config(), topic, partition, count)
+}
+
+func readWith(c *sarama.Config, topic string, partition int32, count int) []*sarama.ConsumerMessage {
+	consumer, err := sarama.NewConsumer(addresses(), c)
 	scenario.Must(err)
 	defer consumer.Close()
 	part, err := consumer.ConsumePartition(topic, partition, sarama.OffsetOldest)
@@ -346,6 +350,39 @@ func admin(args []string) {
 	scenario.Must(a.Close())
 }
 
+// transactions is TRANSACTIONS of python/scenario.py.
+func transactions(args []string) {
+	topic, c := create(args[0], 1), config()
+	c.Producer.Idempotent, c.Producer.Transaction.ID, c.Net.MaxOpenRequests = true, topic, 1
+	c.Consumer.IsolationLevel = sarama.ReadCommitted
+	producer, err := sarama.NewSyncProducer(addresses(), c)
+	scenario.Must(err)
+	for i, message := range messages(scenario.Numbered("t", 0, 3)) {
+		message.Topic = topic
+		scenario.Must(producer.BeginTxn())
+		_, _, err = producer.SendMessage(message)
+		scenario.Must(err)
+		if i < 2 {
+			offsets := map[string][]*sarama.PartitionOffsetMetadata{topic: {{Offset: int64(1 - i)}}}
+			scenario.Must(producer.AddOffsetsToTxn(offsets, topic))
+		}
+		if i == 1 {
+			scenario.Must(producer.AbortTxn())
+		} else {
+			scenario.Must(producer.CommitTxn())
+		}
+	}
+	scenario.Must(producer.Close())
+	scenario.Same("committed", values(readWith(c, topic, 0, 2)), []string{"t0", "t2"})
+	a, err := sarama.NewClusterAdmin(addresses(), c)
+	scenario.Must(err)
+	defer a.Close()
+	offsets, err := a.ListConsumerGroupOffsets(topic, map[string][]int32{topic: {0}})
+	scenario.Must(err)
+	offset := offsets.GetBlock(topic, 0).Offset
+	scenario.Check(offset == 1, "the committed offset is %d", offset)
+}
+
 func write(args []string) {
 	send(args[0], args[1], messages(scenario.MatrixValues(args[1], 50))...)
 }
@@ -364,6 +401,6 @@ func main() {
 		"produce_consume": produceConsume, "compression": compression, "sizes": sizes,
 		"headers": headers, "nulls": nulls, "offsets_by_time": offsetsByTime, "rebalance": rebalance,
 		"committed_write": committedWrite, "committed_read": committedRead, "write": write,
-		"read": readTopics, "idempotent": idempotent, "admin": admin,
+		"read": readTopics, "idempotent": idempotent, "admin": admin, "transactions": transactions,
 	})
 }
