@@ -30,12 +30,14 @@ struct listing {
     char directory[FILE_PATH_MAX];
     struct offsets segments;
     struct offsets snapshots;
+    struct offsets indexes;
     struct offsets txn_indexes;
     bool rebuilds_producers; /* from the first segment on, without a snapshot */
     bool has_metadata;
     bool has_gaps;
     bool has_swap;
     bool has_cleaner_checkpoint;
+    bool has_purge_offset;
 };
 
 static void add_offset(struct offsets *offsets, int64_t value)
@@ -96,6 +98,8 @@ static bool list_entry(void *context, const char *name, bool is_directory)
         add_offset(&listing->segments, offset);
     } else if (log_file_offset(name, "snapshot", &offset)) {
         add_offset(&listing->snapshots, offset);
+    } else if (log_file_offset(name, "index", &offset)) {
+        add_offset(&listing->indexes, offset);
     } else if (log_file_offset(name, "txnindex", &offset)) {
         add_offset(&listing->txn_indexes, offset);
     } else if (strcmp(name, "partition.metadata") == 0) {
@@ -104,6 +108,8 @@ static bool list_entry(void *context, const char *name, bool is_directory)
         listing->has_gaps = true;
     } else if (strcmp(name, CLEANER_CHECKPOINT_NAME) == 0) {
         listing->has_cleaner_checkpoint = true;
+    } else if (strcmp(name, PURGE_OFFSET_NAME) == 0) {
+        listing->has_purge_offset = true;
     } else if (ends_with(name, ".swap")) {
         listing->has_swap = true;
     }
@@ -114,6 +120,7 @@ static void free_listing(struct listing *listing)
 {
     free(listing->segments.values);
     free(listing->snapshots.values);
+    free(listing->indexes.values);
     free(listing->txn_indexes.values);
 }
 
@@ -611,12 +618,25 @@ static enum status remove_cleaner_checkpoint(const struct listing *listing)
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* As in Kafka, deleting a segment's index files rebuilds all of them, the .txnindex included. */
+static bool has_lost_indexes(const struct listing *listing, int64_t recovery_point)
+{
+    bool has_lost = false;
+    for (size_t i = 0; i < listing->segments.count && listing->snapshots.count > 0; i++) {
+        int64_t base_offset = listing->segments.values[i];
+        has_lost |= base_offset < recovery_point && !has_offset(&listing->indexes, base_offset);
+    }
+    return has_lost;
+}
+
 /* Without the clean offset, no snapshot is known to be above it. */
 static enum status load_cleaner_checkpoint(struct partition_log *log, struct listing *listing)
 {
     enum status status = listing->has_cleaner_checkpoint ? cleaner_state_load(log) : STATUS_OK;
     listing->rebuilds_producers = listing->rebuilds_producers || status == STATUS_CORRUPT;
-    return status == STATUS_CORRUPT ? STATUS_OK : status;
+    status = status == STATUS_CORRUPT ? STATUS_OK : status;
+    return status == STATUS_OK && listing->has_purge_offset ? cleaner_state_load_allowed(log)
+                                                            : status;
 }
 
 /* STATUS_OUT_OF_RANGE: the producer snapshot or the cleaner checkpoint is ahead of the log; nothing
@@ -639,6 +659,7 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     log->content->has_gaps = listing->has_gaps;
     log->content->gaps_noted = listing->has_gaps;
     enum status status = load_segments(log, listing, clock_wall_ms());
+    listing->rebuilds_producers |= has_lost_indexes(listing, given->next_offset);
     status = status == STATUS_OK ? load_cleaner_checkpoint(log, listing) : status;
     status = status == STATUS_OK ? plan(&recover, listing) : status;
     if (status == STATUS_OK) {
@@ -691,11 +712,13 @@ static enum status try_load(struct partition_log *log, const struct log_recovery
         status = cleaned_segment_recover(listing.directory);
         listing.segments.count = 0;
         listing.snapshots.count = 0;
+        listing.indexes.count = 0;
         listing.txn_indexes.count = 0;
         status = status == STATUS_OK ? file_list(listing.directory, list_entry, &listing) : status;
     }
     sort_offsets(&listing.segments);
     sort_offsets(&listing.snapshots);
+    sort_offsets(&listing.indexes);
     sort_offsets(&listing.txn_indexes);
     if (status == STATUS_OK && listing.has_metadata) {
         status = check_metadata(log, &listing);

@@ -545,7 +545,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
         status = kept;
     }
     group_members_begin(group, start, &checkpoint);
-    bool checkpoint_is_lost = group_loss_of_checkpoint(group, start, status);
+    bool checkpoint_is_lost = start->is_discarded || group_loss_of_checkpoint(group, start, status);
     boot = checkpoint_is_lost ? NULL : boot;
     open_partitions(group, &checkpoint, comes_again(group, &checkpoint, boot));
     start_raft(group, start, &checkpoint, boot, checkpoint_is_lost);

@@ -161,6 +161,7 @@ struct group_start {
     size_t latest_count;
     enum status (*begin_with_latest)(void *machine_state);
     bool existed;                       /* perhaps before this node's latest registration */
+    bool is_discarded;                  /* its data was just removed (group_discard.h) */
 };
 
 /* A group counts as started at the latest after this time: a replica set that is down must not hold

@@ -141,6 +141,7 @@ void replicas_close_groups(struct replicas *replicas)
         replicas->deferred_changes = NULL;
         replicas_group_started(replicas);
     }
+    replicas->is_closing = true;
     awaited_end_all(replicas);
     purge_poll_cancel_all(replicas);
     struct group *group;
@@ -264,7 +265,7 @@ static bool is_mine(const struct replicas *replicas, uint64_t group_id)
     return group_id % shard_count == (unsigned)replicas->shard->number;
 }
 
-static void open_from(struct replicas *replicas, const struct group_start *from)
+void replicas_open_group(struct replicas *replicas, const struct group_start *from)
 {
     struct group_start start = *from;
     replicas->listener->prepare(replicas->shard, &start);
@@ -283,7 +284,7 @@ static void open_group(struct replicas *replicas, struct topic_image *topic, uin
         .boot = replicas->has_image ? NULL : boot_find(replicas->shard->broker->boot, id),
         .existed = !replicas->has_image && id < replicas->shard->broker->groups_before,
     };
-    open_from(replicas, &start);
+    replicas_open_group(replicas, &start);
 }
 
 /* The group has moved away: who asks for it here is told who leads it there. */
@@ -330,7 +331,8 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
     topic_traffic_drop(replicas, topic->id);
 }
 
-/* Whether the changes create a topic whose predecessor of the same name still has directories. */
+/* Whether the changes create a topic whose predecessor of the same name still has directories,
+ * or a replica is being discarded. */
 static bool must_defer(const struct replicas *replicas, const struct image_changes *changes)
 {
     struct pending_deletions *deletions = log_writer_deletions(replicas->writer);
@@ -340,7 +342,7 @@ static bool must_defer(const struct replicas *replicas, const struct image_chang
             return true;
         }
     }
-    return false;
+    return replicas->discards_pending > 0;
 }
 
 static void apply_deferred_changes(struct replicas *replicas)
@@ -438,7 +440,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     checkpoint_ahead(replicas);
     run_retention(replicas, now_ms);
     cleaner_tick(replicas, now_ms);
-    unread_tick(replicas, now_ms, open_from);
+    unread_tick(replicas, now_ms, replicas_open_group);
 }
 
 void replicas_checkpoint_all(struct replicas *replicas)

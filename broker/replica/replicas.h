@@ -109,6 +109,8 @@ struct replicas {
     const struct image_changes *deferred_changes; /* of that update; see replicas_change */
     unsigned groups_starting;         /* not leading yet, or not yet out of the way when deleted */
     unsigned checkpoints_pending;
+    unsigned discards_pending;        /* see recovery/group_discard.h */
+    bool is_closing;
 };
 
 /* The file descriptors that logs may hold: the shards' caches, and an eighth of the process's
@@ -148,6 +150,9 @@ void replicas_each_topic(struct replicas *replicas,
  * has the name of one that is still being removed, all of this is deferred until that is done; it
  * counts in groups_starting, and `changes` must stay valid meanwhile. */
 void replicas_change(struct replicas *replicas, const struct image_changes *changes);
+
+/* Opens a partition group of a topic, with its topic's state machine if it has one. */
+void replicas_open_group(struct replicas *replicas, const struct group_start *from);
 
 /* For groups: enters and leaves the index; leads (or failed) for the first time. */
 void replicas_add_group(struct replicas *replicas, struct group *group);

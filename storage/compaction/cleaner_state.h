@@ -7,6 +7,8 @@
 #include "base/status.h"
 #include "storage/compaction/cleaner_checkpoint.h"
 
+#define PURGE_OFFSET_NAME "purge-offset"
+
 struct cleaning;
 struct log_shard;
 struct partition_log;
@@ -14,6 +16,7 @@ struct partition_log;
 struct cleaner_state {
     struct cleaner_checkpoint checkpoint; /* as on the disk */
     int64_t allowed_offset;
+    int64_t saved_allowed_offset;
     int64_t wanted_offset;
     struct cleaning *cleaning; /* in progress, or null */
     enum status failure;
@@ -26,6 +29,9 @@ struct cleaner_state *cleaner_state_of(struct partition_log *log);
 
 /* Reads the log's cleaner checkpoint. STATUS_CORRUPT: the file is unusable and counts as absent. */
 MUST_USE enum status cleaner_state_load(struct partition_log *log);
+
+/* Reads PURGE_OFFSET_NAME; a corrupt file is logged and ignored. */
+MUST_USE enum status cleaner_state_load_allowed(struct partition_log *log);
 
 /* Cancels the log's cleaning, releases its pins and frees the state. */
 void cleaner_state_free(struct partition_log *log);

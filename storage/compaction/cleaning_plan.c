@@ -75,13 +75,6 @@ int64_t log_cleaner_wanted_offset(const struct partition_log *log)
     return state_of(log)->wanted_offset;
 }
 
-void log_cleaner_allow_purge(struct partition_log *log, int64_t offset)
-{
-    if (log->content != NULL && offset > state_of(log)->allowed_offset) {
-        cleaner_state_of(log)->allowed_offset = offset;
-    }
-}
-
 int64_t log_cleaner_allowed_offset(const struct partition_log *log)
 {
     return state_of(log)->allowed_offset;

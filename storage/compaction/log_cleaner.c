@@ -353,6 +353,7 @@ void log_cleaner_start(struct partition_log *log, const struct cleaning_plan *pl
     cleaning->context = context;
     state->cleaning = cleaning;
     prepare_rewrite(cleaning, plan);
+    log_cleaner_save_allowed(log);
     partition_log_flush(log, flushed, cleaning);
 }
 

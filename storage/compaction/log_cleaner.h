@@ -44,11 +44,20 @@ void log_cleaner_want(struct partition_log *log, int64_t offset);
 /* The highest offset that log_cleaner_want took. */
 int64_t log_cleaner_wanted_offset(const struct partition_log *log);
 
-/* Allows purging below this offset. Not durable. */
+/* Allows purging below this offset, or below the clean offset if that is lower. An empty log takes
+ * any offset: it is about to become a copy of a log that has this allowed offset. */
 void log_cleaner_allow_purge(struct partition_log *log, int64_t offset);
 
-/* The highest offset that log_cleaner_allow_purge got. */
+/* Below it, the log may lack tombstones and markers, and holds no record that needs one. */
 int64_t log_cleaner_allowed_offset(const struct partition_log *log);
+
+/* Makes the allowed offset durable before the log writer's next job, if the log has a directory. A
+ * cleaning does this itself. */
+void log_cleaner_save_allowed(struct partition_log *log);
+
+/* Whether the log can be continued from a replica with this allowed offset. If not, it may hold
+ * records whose tombstones or markers it would never get. */
+bool log_cleaner_can_copy_from(const struct partition_log *log, int64_t source_allowed_offset);
 
 /* The error of the last cleaning; STATUS_OK if it succeeded. After STATUS_CORRUPT or STATUS_LIMIT
  * the log is not cleaned until it is opened again; after others, it backs off. */

@@ -36,6 +36,7 @@ static enum status read_batch(struct log_rewrite *rewrite, struct batch_header *
         }
         log_scan_start(&rewrite->scan, rewrite->file, 0, source->size_bytes);
         log_scan_reserve(&rewrite->scan, rewrite->step_bytes);
+        rewrite->next_offset = source->base_offset;
     }
     enum status status = log_scan_header(&rewrite->scan, header);
     status = status == STATUS_OK ? log_scan_batch(&rewrite->scan, header, batch) : status;
@@ -45,8 +46,10 @@ static enum status read_batch(struct log_rewrite *rewrite, struct batch_header *
     }
     log_scan_skip(&rewrite->scan, header);
     rewrite->read_bytes += batch->length;
-    bool is_inside = header->base_offset >= source->base_offset &&
+    /* No checksum covers the base offset. */
+    bool is_inside = header->base_offset >= rewrite->next_offset &&
                      batch_last_offset(header) < source[1].base_offset;
+    rewrite->next_offset = is_inside ? batch_last_offset(header) + 1 : rewrite->next_offset;
     return is_inside ? STATUS_OK : STATUS_CORRUPT;
 }
 

@@ -12,6 +12,7 @@
 #include "protocol/crc32c.h"
 #include "protocol/records.h"
 #include "storage/checkpoint.h"
+#include "storage/compaction/cleaner_checkpoint.h"
 #include "storage/journal/journal.h"
 #include "storage/journal/journal_format.h"
 #include "storage/log_epochs.h"
@@ -157,6 +158,12 @@ static void mend_batches(uint8_t *bytes, size_t size)
     }
 }
 
+static void ignore_aborted(void *context, int64_t producer_id, int64_t first_offset)
+{
+    (void)context;
+    assert(producer_id >= 0 && first_offset >= 0);
+}
+
 static void use_log(struct partition_log *log)
 {
     struct log_read read;
@@ -168,6 +175,8 @@ static void use_log(struct partition_log *log)
         }
     }
     enum status status = partition_log_find_time(log, 1000, &found);
+    (void)status;
+    status = partition_log_aborted(log, 1, partition_log_end(log), ignore_aborted, NULL);
     (void)status;
     status = partition_log_cut_damage(log);
     (void)status;
@@ -194,6 +203,7 @@ static void try_log(const uint8_t *data, size_t size)
     settings.index_interval_bytes = 100;
     put_file("/d/t-0/00000000000000000000.log", bytes, size, size);
     put_file("/d/t-0/00000000000000000000.index", data, size % 200, size % 200);
+    put_file("/d/t-0/00000000000000000000.txnindex", data, size % 150, size % 150);
     free(bytes);
     if (partition_log_open(shard, &identity, &settings, &recovery, &log, &damage) == STATUS_OK) {
         use_log(log);
@@ -220,6 +230,8 @@ static void try_small_files(const uint8_t *data, size_t size)
         store_be32(bytes + 2, crc32c((struct view){bytes + 6, size - 6}));
     }
     status = producer_state_load(state, text);
+    struct cleaner_checkpoint checkpoint;
+    status = cleaner_checkpoint_decode(text, &checkpoint);
     (void)status;
     log_epochs_free(&epochs);
     producer_state_free(state);

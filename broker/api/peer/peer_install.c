@@ -6,12 +6,14 @@
 #include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/replica/reassignment/install.h"
+#include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/peer/liveness.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "raft/members.h"
+#include "storage/compaction/log_cleaner.h"
 #include "storage/log_prefetch.h"
 
 enum { READ_BYTES_MAX = 8 * 1024 * 1024 };
@@ -122,6 +124,13 @@ static int16_t read_held(struct group *group, const struct peer_read_request *wi
     return error;
 }
 
+static int64_t allowed_offset_of(const struct group *group, int32_t number)
+{
+    const struct partition *partition = group == NULL ? NULL : group_partition(group, number);
+    return partition == NULL || partition->log == NULL ? 0
+                                                       : log_cleaner_allowed_offset(partition->log);
+}
+
 struct read_state {
     struct log_prefetch prefetch;
     struct request *request;
@@ -141,12 +150,16 @@ static void try_read(struct log_prefetch *prefetch)
     struct buffer batches = {0};
     size_t most = wire->max_bytes < 1 ? 1 : (size_t)wire->max_bytes;
     most = most > READ_BYTES_MAX ? READ_BYTES_MAX : most;
+    int64_t allowed_offset = allowed_offset_of(group, wire->partition_index);
     log_prefetch_begin(prefetch, shard->replicas->logs, try_read);
     if (group == NULL || wire->partition_index < 0) {
         response.error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     } else if (!replicas_knows_sender(shard->replicas, group, state->sender)) {
         response.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    } else if (request->api_version == 0 && wire->offset < allowed_offset) {
+        response.error_code = KAFKA_UNSUPPORTED_VERSION; /* it has yet to learn the format level */
     } else {
+        response.allowed_offset = allowed_offset;
         response.error_code = read_held(group, wire, most, &response.wait_ms, &batches);
     }
     response.batches = buffer_view(&batches);

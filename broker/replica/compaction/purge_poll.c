@@ -79,11 +79,11 @@ static void responded(struct peer_call *call, enum status status, struct slice b
     assert(poll->pending > 0);
     poll->pending--;
     poll->clean_offset = clean_offset < poll->clean_offset ? clean_offset : poll->clean_offset;
-    if (partition != NULL && partition->log != NULL) {
+    bool has_log = partition != NULL && partition->log != NULL;
+    if (has_log && !partition->group->leads) {
         log_cleaner_allow_purge(partition->log, allowed_offset);
-        if (poll->pending == 0 && is_current(poll, partition->group)) {
-            log_cleaner_allow_purge(partition->log, poll->clean_offset);
-        }
+    } else if (has_log && poll->pending == 0 && is_current(poll, partition->group)) {
+        log_cleaner_allow_purge(partition->log, poll->clean_offset);
     }
     if (poll->pending == 0) {
         list_remove(&poll->link);

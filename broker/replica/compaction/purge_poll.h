@@ -7,7 +7,10 @@
  *
  * The leader notes its own clean offset, then asks all members in one term with PeerClean. The
  * minimum stays true for ever, so it needs no Raft entry; followers ask the leader for it. The
- * request also makes a replica clean up to the offset that the sender wants to purge. */
+ * request also makes a replica clean up to the offset that the sender wants to purge.
+ *
+ * A replica that was not a member at the time is found out by its catch-up
+ * (recovery/group_discard.h). */
 #ifndef OTTLA_BROKER_REPLICA_COMPACTION_PURGE_POLL_H
 #define OTTLA_BROKER_REPLICA_COMPACTION_PURGE_POLL_H
 

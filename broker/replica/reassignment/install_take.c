@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "broker/node.h"
 #include "broker/replica/group_journal.h"
+#include "broker/replica/recovery/group_discard.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/reassignment/install.h"
@@ -25,6 +26,7 @@
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
 #include "protocol/records.h"
+#include "storage/compaction/log_cleaner.h"
 #include "storage/log_dir.h"
 
 enum {
@@ -150,6 +152,9 @@ static void all_flushed(struct install *install)
         end(install, KAFKA_OPERATION_NOT_ATTEMPTED); /* its index would replace this one's */
         return;
     }
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        log_cleaner_save_allowed(group->partitions[i]->log);
+    }
     group->checkpointing = true;
     fill_checkpoint(install);
     install->groups_path = log_dir_groups_path(group->shard->broker->log_dir);
@@ -255,6 +260,51 @@ static void pause_for(struct install *install, uint64_t wait_ms)
     shard_timer_set(shard, &install->pause, wait_ms);
 }
 
+static void discard(struct install *install, const struct partition *partition,
+                    int64_t allowed_offset)
+{
+    struct group *group = install->group;
+    log_warn("replica", "The log of %s-%d ends at offset %" PRId64 ", but node %d has purged "
+             "tombstones up to offset %" PRId64 ". Discarding the local replica of %s and copying "
+             "it again.", topic_log_name(group), partition->number,
+             partition_log_end(partition->log), install->order->leader, allowed_offset,
+             GROUP_LABEL(group));
+    group->io_pending++;
+    end(install, KAFKA_OFFSET_OUT_OF_RANGE);
+    bool is_still_behind = !group->closed && group->storage == STATUS_OK &&
+                           raft_role(group->raft) != RAFT_LEADER &&
+                           !log_cleaner_can_copy_from(partition->log, allowed_offset);
+    if (is_still_behind) {
+        group_discard(group);
+    }
+    group_io_done(group);
+}
+
+static void take_response(struct install *install, struct partition *partition,
+                          struct slice batches, int64_t allowed_offset)
+{
+    int64_t log_start = install->order->partitions[install->at].log_start;
+    int64_t before = partition_log_end(partition->log);
+    if (before < log_start && !begin_anew(partition, log_start, slice_view(batches))) {
+        end(install, KAFKA_CORRUPT_MESSAGE);
+        return;
+    }
+    if (!log_cleaner_can_copy_from(partition->log, allowed_offset)) {
+        discard(install, partition, allowed_offset);
+        return;
+    }
+    log_cleaner_allow_purge(partition->log, allowed_offset);
+    log_cleaner_save_allowed(partition->log);
+    if (!take_batches(install, partition, batches) || partition_log_end(partition->log) == before) {
+        end(install, KAFKA_CORRUPT_MESSAGE);
+    } else if (install->unwritten_bytes >= UNWRITTEN_BYTES_MAX) {
+        install->flushes = 1;
+        partition_log_flush(partition->log, written, install);
+    } else {
+        advance(install);
+    }
+}
+
 static void read_done(struct peer_call *call, enum status status, struct slice body)
 {
     struct install *install = container_of(call, struct install, call);
@@ -266,8 +316,8 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
     arena_init(&arena, ANSWER_BYTES);
     int16_t error = KAFKA_NETWORK_EXCEPTION;
     if (status == STATUS_OK &&
-        message_decode_whole(&peer_read_response_type, 0, slice_view(body), &arena, &response) ==
-            STATUS_OK) {
+        message_decode_whole(&peer_read_response_type, call->api_version, slice_view(body), &arena,
+                             &response) == STATUS_OK) {
         error = response.error_code;
     }
     arena_free(&arena);
@@ -284,19 +334,8 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
         return;
     }
     throttle_count(group, wanted->number, THROTTLE_FOLLOWER, response.batches.length);
-    int64_t before = partition_log_end(partition->log);
     struct slice batches = {body.block, response.batches.data, response.batches.length};
-    bool fits = before >= wanted->log_start ||
-                begin_anew(partition, wanted->log_start, slice_view(batches));
-    if (!fits || !take_batches(install, partition, batches) ||
-        partition_log_end(partition->log) == before) {
-        end(install, KAFKA_CORRUPT_MESSAGE);
-    } else if (install->unwritten_bytes >= UNWRITTEN_BYTES_MAX) {
-        install->flushes = 1;
-        partition_log_flush(partition->log, written, install);
-    } else {
-        advance(install);
-    }
+    take_response(install, partition, batches, response.allowed_offset);
 }
 
 void install_end_pause(struct group *group)
@@ -329,11 +368,14 @@ static void read_more(struct install *install, const struct partition *partition
         .offset = end_offset < log_start ? log_start : end_offset,
         .max_bytes = (int32_t)most,
     };
-    enum status status = message_encode_to(&peer_read_request_type, 0, &request, &body);
+    int16_t level = install->group->shard->replicas->cluster->format_level;
+    int16_t version = level >= FORMAT_LEVEL_TRANSACTIONS ? 1 : 0;
+    enum status status = message_encode_to(&peer_read_request_type, version, &request, &body);
     assert(status == STATUS_OK);
     (void)status;
     install->call = (struct peer_call){.node = install->order->leader,
                                        .api_key = API_PEER_READ,
+                                       .api_version = version,
                                        .timeout_ms = READ_MS,
                                        .done = read_done};
     peers_call(install->group->shard, &install->call, buffer_view(&body));

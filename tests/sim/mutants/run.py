@@ -110,13 +110,14 @@ def hunt(mutant, tree, passing):
     if mutant.command not in passing and (reason := failure(mutant, tree)):
         raise ValueError(f"the command fails without the bug: {reason}")
     passing.add(mutant.command)
+    originals = {path: (tree / path).read_text() for path in contents}
     try:
         for path, content in contents.items():
             (tree / path).write_text(content)
         reason = failure(mutant, tree)
     finally:
-        for path in contents:
-            shutil.copy(ROOT / path, tree / path)
+        for path, content in originals.items():
+            (tree / path).write_text(content)
     if reason is None:
         raise ValueError(f"survived `{mutant.command}`")
     return reason[:200]

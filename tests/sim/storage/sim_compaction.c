@@ -34,7 +34,8 @@ struct replica {
     int64_t checkpoint;
     int64_t clean_offset; /* the highest that it has reported */
     bool is_cleaning;
-    bool is_behind; /* it gets batches from another log, not from the journal */
+    bool is_ignored; /* by the others' purges, as a former member is */
+    bool is_behind;  /* it gets batches from another log, not from the journal */
 };
 
 static struct {
@@ -124,18 +125,32 @@ static void append(struct replica *replica, struct view batches)
     }
 }
 
-static void commit_batch(void)
+/* Frees the batch. */
+static void commit(struct buffer *batch)
 {
-    struct buffer batch = {0};
-    make_batch(&batch);
-    batch_set_offset_and_epoch(batch.data, world.oracle.end_offset, 1);
-    log_oracle_add(&world.oracle, buffer_view(&batch));
+    batch_set_offset_and_epoch(batch->data, world.oracle.end_offset, 1);
+    log_oracle_add(&world.oracle, buffer_view(batch));
     for (int i = 0; i < REPLICAS; i++) {
         if (!world.replicas[i].is_behind) {
-            append(&world.replicas[i], buffer_view(&batch));
+            append(&world.replicas[i], buffer_view(batch));
         }
     }
-    buffer_free(&batch);
+    buffer_free(batch);
+}
+
+/* Ends all transactions, then the log with a tombstone. */
+static void commit_last_batches(void)
+{
+    struct buffer batch = {0};
+    struct batch_builder builder;
+    for (int64_t id = 1; id < PRODUCERS; id++) {
+        batch_write_marker(&batch, id, world.epochs[id], 0, true, clock_wall_ms());
+        commit(&batch);
+    }
+    batch_builder_start(&builder);
+    batch_builder_add(&builder, clock_wall_ms(), VIEW_LITERAL("last"), VIEW_NULL, NULL, 0);
+    batch_builder_finish(&builder, COMPRESS_LEVEL_DEFAULT, &batch);
+    commit(&batch);
 }
 
 /* Replicas ---------------------------------------------------------------------------------- */
@@ -222,6 +237,12 @@ static void catch_up(struct replica *replica)
     if (source->is_behind) {
         return;
     }
+    if (!log_cleaner_can_copy_from(replica->log, log_cleaner_allowed_offset(source->log))) {
+        sim_disk_use(replica->disk);
+        lose_disk(replica);
+    }
+    replica->is_ignored = false;
+    log_cleaner_allow_purge(replica->log, log_cleaner_allowed_offset(source->log));
     sim_disk_use(source->disk);
     require(log_oracle_read(source->log, partition_log_end(replica->log), 1 + random_below(900),
                             &batches),
@@ -232,6 +253,9 @@ static void catch_up(struct replica *replica)
         partition_log_flush(replica->log, checkpointed, replica);
         while (replica->checkpoint < world.oracle.end_offset) {
             run_jobs(replica, 2);
+        }
+        log_cleaner_save_allowed(replica->log);
+        while (log_writer_run_once(replica->writer, clock_wall_ms())) {
         }
         replica->is_behind = false;
         check(replica);
@@ -257,10 +281,10 @@ static void clean(struct replica *replica)
         struct replica *other = &world.replicas[i];
         int64_t offset = log_cleaner_clean_offset(other->log);
         other->clean_offset = offset > other->clean_offset ? offset : other->clean_offset;
-        allowed = offset < allowed ? offset : allowed;
+        allowed = offset < allowed && !other->is_ignored ? offset : allowed;
         log_cleaner_want(other->log, random_below(4) == 0 ? expired : 0);
     }
-    log_cleaner_allow_purge(replica->log, allowed);
+    log_cleaner_allow_purge(replica->log, replica->is_ignored ? 0 : allowed);
     struct cleaning_plan plan = log_cleaner_plan(replica->log, clock_wall_ms());
     /* A load factor of 0.1 fills the smallest map at the first two keys that share a table. */
     struct cleaner_limits limits = {.load_factor = world.seed % 3 == 0 ? 0.1 : 0.9,
@@ -285,7 +309,9 @@ static void step(void)
     sim_clock_pass(random_below(20));
     sim_disk_use(replica->disk);
     if (dice < 30) {
-        commit_batch();
+        struct buffer batch = {0};
+        make_batch(&batch);
+        commit(&batch);
     } else if (dice < 50) {
         clean(replica);
     } else if (dice < 53) {
@@ -294,11 +320,12 @@ static void step(void)
         crash(replica);
     } else if (dice < 58 && are_all_here) {
         replica->is_behind = true;
+        replica->is_ignored = random_below(2) == 0;
     } else if (dice < 59 && are_all_here) {
         lose_disk(replica);
     } else if (dice < 64) {
         check(replica);
-    } else if (dice < 90 && replica->is_behind) {
+    } else if (dice < (replica->is_ignored ? 66U : 90U) && replica->is_behind) {
         catch_up(replica);
     }
     sim_disk_use(replica->disk);
@@ -308,17 +335,7 @@ static void step(void)
 /* Without faults and open transactions, every log shrinks to one record for each live key. */
 static void settle(void)
 {
-    for (int64_t id = 1; id < PRODUCERS; id++) {
-        struct buffer marker = {0};
-        batch_write_marker(&marker, id, world.epochs[id], 0, true, clock_wall_ms());
-        batch_set_offset_and_epoch(marker.data, world.oracle.end_offset, 1);
-        log_oracle_add(&world.oracle, buffer_view(&marker));
-        for (int i = 0; i < REPLICAS; i++) {
-            append(&world.replicas[i],
-                   world.replicas[i].is_behind ? VIEW_EMPTY : buffer_view(&marker));
-        }
-        buffer_free(&marker);
-    }
+    commit_last_batches();
     world.settings.max_compaction_lag_ms = 100;
     for (int round = 0, quiet = 0; quiet < 5 * REPLICAS; round++) {
         struct replica *replica = &world.replicas[round % REPLICAS];
