@@ -26,6 +26,8 @@ TARGETS = {
     ("partitions-10000", "create_to_usable_s"): ("ratio", 0.05),
     ("partitions-10000", "memory_mb"): ("ratio", 0.05),
     ("partitions-10000", "ready_after_kill_s"): ("ratio", 0.05),
+    ("compaction", "cpu_s"): ("ratio", 0.5),
+    ("compaction", "peak_rss_mb"): ("value", 64),
     ("cluster-produce", "mean_ms"): ("ratio", 1.0),
     ("cluster-produce", "p99_ms"): ("ratio", 0.5),
     ("cluster-produce-synced", "mean_ms"): ("ratio", 1.0),
