@@ -91,12 +91,28 @@ static json_t *of_field(const struct message_field *field, int16_t version, cons
     return list;
 }
 
+/* The field behind `previous` (null: the first) in the order of the schema, which is that of the
+ * struct's members. The table has the order of the wire, where tagged fields come last. */
+static const struct message_field *next_declared(const struct message_struct *shape,
+                                                 const struct message_field *previous)
+{
+    const struct message_field *next = NULL;
+    for (int i = 0; i < shape->field_count; i++) {
+        const struct message_field *field = &shape->fields[i];
+        if ((previous == NULL || field->offset > previous->offset) &&
+            (next == NULL || field->offset < next->offset)) {
+            next = field;
+        }
+    }
+    return next;
+}
+
 static json_t *of_struct(const struct message_struct *shape, int16_t version, const uint8_t *from)
 {
     assert(from != NULL);
     json_t *object = json_object();
-    for (int i = 0; i < shape->field_count; i++) {
-        const struct message_field *field = &shape->fields[i];
+    for (const struct message_field *field = next_declared(shape, NULL); field != NULL;
+         field = next_declared(shape, field)) {
         const uint8_t *initial = (const uint8_t *)shape->defaults + field->offset;
         if (field_exists(field, version) &&
             (field->tag < 0 || !field_equal(field, version, from + field->offset, initial))) {

@@ -25,7 +25,7 @@ from transactional import TransactionalProducer
 
 TOOL, PERF, DUMP = "kafka-transactions", "kafka-producer-perf-test", "kafka-dump-log"
 CONSUMER = "kafka-console-consumer"
-SMALL = {"transaction.state.log.num.partitions": 2}
+SMALL = {"transaction.state.log.num.partitions": 1}
 
 
 def without_duration(text):
@@ -37,10 +37,11 @@ def rows(text):
     return [[cell.strip() for cell in line.split("\t")[:-1]] for line in text.splitlines()[1:]]
 
 
-def committed(topic, bootstrap=None):
+def committed(topic, count, bootstrap=None):
+    """The first values that a read_committed consumer gets."""
     words = ("--topic", topic, "--from-beginning", "--isolation-level", "read_committed")
     address = ("--bootstrap-server", bootstrap or broker().bootstrap)
-    return succeeds(CONSUMER, *address, *words, "--timeout-ms", 1500).split()
+    return succeeds(CONSUMER, *address, *words, "--max-messages", count).split()
 
 
 def test_list_and_describe():
@@ -81,7 +82,7 @@ def test_force_terminate():
         last = TransactionalProducer(client, "f-last")
         last.send("fenced", 0, [b"kept"])
         last.end(True)
-    assert committed("fenced") == ["kept"]
+    assert committed("fenced", 1) == ["kept"]
 
 
 def test_abort():
@@ -100,7 +101,7 @@ def test_abort():
         epochs = ("--producer-epoch", producers[2].epoch, "--coordinator-epoch", -1)
         succeeds(*abort, "--producer-id", producers[2].id, *epochs)
         client.produce("aborted", 0, batch([b"kept"]))
-    assert committed("aborted") == ["kept"]
+    assert committed("aborted", 1) == ["kept"]
 
 
 def test_find_hanging_on_kafka():
@@ -127,7 +128,7 @@ def test_perf_test_commits_transactions():
     succeeds(*run, 200, *paced, "--transactional-id", "perf", "--transaction-duration-ms", 50)
     succeeds(*run, 1, "--command-property", "transactional.id=by-property")
     succeeds(*run, 1, "--transaction-duration-ms", 1000)
-    assert sorted(map(int, committed("perf"))) == [0, 0, *range(200)]
+    assert sorted(map(int, committed("perf", 202))) == [0, 0, *range(200)]
     listed = succeeds(TOOL, *server(), "list", "--transactional-id-pattern", "perf.*|by-.*")
     assert [row[0][:21] for row in rows(listed)] == ["by-property", "perf", "performance-producer-"]
     with connect() as client:
@@ -152,11 +153,11 @@ def test_logs_of_transactions_print_like_kafka():
             one.end(commits)
             other.end(not commits)
         one.send("t", 0, [b"open"])
-        assert committed("t", own.bootstrap) == ["a", "B", "c"]
+        assert committed("t", 3, own.bootstrap) == ["a", "B", "c"]
         formatter = "org.apache.kafka.tools.consumer.TransactionLogMessageFormatter"
         printed = same(
             CONSUMER, "--bootstrap-server", own.bootstrap, "--topic", "__transaction_state",
-            "--from-beginning", "--formatter", formatter, "--timeout-ms", 2000, "--partition", 0,
+            "--from-beginning", "--formatter", formatter, "--max-messages", 21, "--partition", 0,
             normal=[lambda text: text.replace("\n", "")]).out
         assert '"transactionStatus":"CompleteAbort"' in printed
         own.stop()
