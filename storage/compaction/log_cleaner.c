@@ -49,8 +49,9 @@ static struct cleaning *cleaning_of(struct log_job *job)
 static void submit_to_writer(struct cleaning *cleaning, struct log_job job)
 {
     assert(!list_contains(&cleaning->paused) && !list_contains(&cleaning->job.link));
+    struct log_shard *shard = cleaning->shard;
     cleaning->job = job;
-    log_writer_submit(cleaning->shard->writer, cleaning->shard, &cleaning->job);
+    log_writer_submit(shard->writer, shard, &cleaning->job);
 }
 
 /* Ending ------------------------------------------------------------------------------------ */
@@ -259,7 +260,7 @@ static void advance(struct cleaning *cleaning)
         list_push_back(&cleaning->shard->paused_cleanings, &cleaning->paused);
     } else {
         cleaning->job = (struct log_job){.run = run_step, .done = stepped};
-        log_writer_submit_read(cleaning->shard->writer, cleaning->shard, &cleaning->job);
+        log_writer_submit_read(log->shard->writer, log->shard, &cleaning->job);
     }
 }
 

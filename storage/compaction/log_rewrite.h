@@ -37,7 +37,7 @@ struct log_rewrite {
     size_t number;     /* of the segment being read */
     struct file *file; /* of that segment; null before it is opened */
     struct log_scan scan;
-    int64_t next_offset; /* behind the last batch read */
+    int64_t next_offset;     /* behind the last batch read */
     uint64_t clean_position; /* in the last cleaned segment: where the end offset is */
     uint64_t read_bytes;
     uint64_t written_bytes;

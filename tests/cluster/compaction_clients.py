@@ -55,7 +55,8 @@ def read_confluent(bootstrap, topic):
     records = []
     while not (one := consumer.poll(30)).error():
         headers = [[name, text(value)] for name, value in one.headers() or []]
-        records.append([one.offset(), one.timestamp()[1], text(one.key()), text(one.value()), headers])
+        key, value = text(one.key()), text(one.value())
+        records.append([one.offset(), one.timestamp()[1], key, value, headers])
     assert one.error().code() == confluent_kafka.KafkaError._PARTITION_EOF, one.error()
     consumer.close()
     return records

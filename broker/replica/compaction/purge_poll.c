@@ -183,9 +183,10 @@ struct peer_clean_response purge_poll_respond(struct partition *partition,
 
 void purge_poll_cancel_all(struct replicas *replicas)
 {
-    struct list_link *link;
-    while ((link = list_pop_front(&replicas->cleaner.polls)) != NULL) {
+    struct list_link *link = list_first(&replicas->cleaner.polls);
+    while (link != NULL) {
         struct poll *poll = container_of(link, struct poll, link);
+        link = list_next(&replicas->cleaner.polls, link);
         for (size_t i = 0; i < poll->call_count; i++) {
             if (list_contains(&poll->calls[i].call.link)) {
                 peers_cancel(replicas->shard, &poll->calls[i].call);
@@ -193,4 +194,5 @@ void purge_poll_cancel_all(struct replicas *replicas)
         }
         free(poll);
     }
+    list_init(&replicas->cleaner.polls);
 }

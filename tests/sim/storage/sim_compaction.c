@@ -355,7 +355,7 @@ static void settle(void)
         check(&world.replicas[i]);
         record_count = i == 0 ? world.oracle.record_count : record_count;
         require(world.oracle.tombstone_count == 0, "a tombstone stays for ever");
-        require(world.oracle.marker_count < 2 * PRODUCERS, "markers stay for ever");
+        require(world.oracle.marker_count < (size_t)2 * PRODUCERS, "markers stay for ever");
         require(world.oracle.record_count <= world.first_key + LIVE_KEYS, "old values stay");
         require(world.oracle.record_count == record_count, "the replicas differ");
         struct producer_info info;

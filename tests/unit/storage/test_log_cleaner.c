@@ -180,7 +180,7 @@ START_TEST(the_throttle_spreads_the_work)
     while (is_cleaning) {
         pass(50);
     }
-    ck_assert_uint_eq(result.read_bytes + result.written_bytes, 3 * 8000);
+    ck_assert_uint_eq(result.read_bytes + result.written_bytes, 24000); /* two reads, one write */
     ck_assert_uint_ge(clock_monotonic_ms() - began_ms, 11000);
     ck_assert_uint_le(clock_monotonic_ms() - began_ms, 12500);
 }
