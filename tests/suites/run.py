@@ -5,10 +5,11 @@ unless expected.tsv lists it with the reason why it is not run; such a row is re
 row that fails without being listed is a failure, and so is one that did not run at all.
 
 Rows whose note says "3 nodes", and the suite franz-go-3node, run against three brokers as one
-cluster; all others against one broker.
+cluster; all others against one broker. The suite librdkafka-3node repeats the rows about
+transactions and compaction on three brokers.
 
 usage: run.py [SUITE | NUMBER..]
-SUITE: librdkafka, franz-go or franz-go-3node; NUMBER: librdkafka's, e.g. 0030
+SUITE: librdkafka or franz-go, alone or with -3node; NUMBER: librdkafka's, e.g. 0030
 """
 import csv
 import fcntl
@@ -38,6 +39,7 @@ RACKS = {node: {"broker.rack": "RACK%d" % node} for node in range(1, NODES + 1)}
 CLUSTER_SETTINGS = {
     **SETTINGS, "default.replication.factor": NODES,
     "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector"}
+REPEATED_ON_THREE = ("0061", "0077", "0129", "0137")
 NOTHING = "ran nothing in this mode"
 
 
@@ -50,11 +52,15 @@ def table(name):
 
 def control(suite):
     """test -> its row (suite, test, result, seconds, note) on Kafka, those that passed."""
+    if suite == "librdkafka-3node":
+        return {test: [*row[:4], row[4].replace("1 node", THREE)]
+                for test, row in control("librdkafka").items() if test[:4] in REPEATED_ON_THREE}
     return {row[1]: row for row in table("control-%s.tsv" % suite) if row[2] == "PASS"}
 
 
 def listed(suite, test):
     """The reason why a test is not run, or None."""
+    suite = suite.replace("librdkafka-3node", "librdkafka")
     for row_suite, name, reason in table("expected.tsv"):
         same = test.startswith(name[:-1]) if name.endswith("*") else test == name
         if row_suite == suite and same:
@@ -173,7 +179,7 @@ def run_on_three(suites, numbers):
         settings = {**CLUSTER_SETTINGS, "auto.create.topics.enable": str(auto_create).lower()}
         with Cluster(NODES, settings, RACKS) as cluster:
             for suite in suites:
-                if suite.name == "librdkafka":
+                if suite.name.startswith("librdkafka"):
                     librdkafka_on_cluster(suite, cluster, numbers, auto_create)
                 elif suite.name == "franz-go-3node" and auto_create:
                     for _, _, run in franz_jobs(suite, cluster):
@@ -185,12 +191,12 @@ def main(words):
     numbers = [word for word in words if word.isdigit()]
     three = {**env, "KGO_TEST_RF": str(NODES), "KGO_TEST_RECORDS": "20000"}
     suites = [Suite(name, three if name == "franz-go-3node" else env)
-              for name in ("franz-go", "librdkafka", "franz-go-3node")
-              if not words or name in words or (numbers and name == "librdkafka")]
+              for name in ("franz-go", "librdkafka", "franz-go-3node", "librdkafka-3node")
+              if not words or name in words or (numbers and name.startswith("librdkafka"))]
     suites = [suite for suite in suites if suite.control and suite.build()]
     with new_broker(overrides=SETTINGS, name="broker-suites") as broker:
         jobs = []
-        for suite in [suite for suite in suites if suite.name != "franz-go-3node"]:
+        for suite in [suite for suite in suites if not suite.name.endswith("-3node")]:
             jobs += franz_jobs(suite, broker) if suite.name == "franz-go" else \
                 librdkafka_jobs(suite, broker, numbers)
         jobs.sort(key=lambda job: -job[0])
