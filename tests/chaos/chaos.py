@@ -162,17 +162,17 @@ def value_name(value):
 
 
 class Worker:
-    """A stock client in a process of its own."""
+    """A stock client in a process of its own: worker.py, or `command` and the history's path."""
 
-    def __init__(self, chaos, kind, name, *words):
+    def __init__(self, chaos, kind, name, *words, topic=TOPIC, command=None):
         self.kind, self.name = kind, name
         self.path = os.path.join(chaos.folder, name + ".history")
         self.log_path = os.path.join(chaos.folder, name + ".log")
+        command = command or [toolchains.python(), os.path.join(HERE, "worker.py"), kind,
+                              chaos.bootstrap(), topic, str(PARTITIONS), name, *map(str, words)]
         with open(self.log_path, "wb") as log:
             self.process = subprocess.Popen(
-                [toolchains.python(), os.path.join(HERE, "worker.py"), kind,
-                 chaos.bootstrap(), TOPIC, str(PARTITIONS), name, *map(str, words),
-                 self.path], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                [*command, self.path], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 preexec_fn=on_leash())
 
     def check(self):

@@ -25,6 +25,7 @@ import cases  # noqa: E402
 import register  # noqa: E402
 from chaos import NODES, Chaos  # noqa: E402
 from faults import KINDS, run_each, run_faults  # noqa: E402
+from pipeline import Pipeline  # noqa: E402
 
 OPTIONS = None
 PLAYED = []  # (seed, operations on registers, their logs), for the judge
@@ -39,7 +40,7 @@ def only():
     return wanted
 
 
-def play(net, what, run):
+def play(net, what, run, kind=Chaos):
     notes = []
     try:
         toolchains.python()
@@ -48,7 +49,7 @@ def play(net, what, run):
     for round_number in range(OPTIONS.rounds):
         seed = OPTIONS.seed + round_number
         print("seed %d: %s" % (seed, what))
-        with Chaos(seed, net, voters_change=net is not None) as chaos:
+        with kind(seed, net, voters_change=net is not None) as chaos:
             run(chaos)
             notes.append(chaos.finish())
             print(notes[-1])
@@ -60,13 +61,13 @@ def play_for(seconds):
     return "%g s of faults" % seconds, lambda chaos: run_faults(chaos, seconds, only())
 
 
-def in_networks(what, run):
+def in_networks(what, run, kind=Chaos):
     try:
         net = network.Network(NODES)
     except network.Unavailable as why:
         raise cases.Skip("no network namespaces: %s" % why)
     try:
-        return play(net, what, run)
+        return play(net, what, run, kind)
     finally:
         net.close()
 
@@ -92,6 +93,13 @@ def test_faults_on_loopback():
     if OPTIONS.loopback_seconds == 0:
         raise cases.Skip("--loopback-seconds 0")
     return play(None, *play_for(OPTIONS.loopback_seconds))
+
+
+def test_transactions_and_compaction():
+    """Read-process-write loops and a compacted topic under the faults in networks (pipeline.py)."""
+    if OPTIONS.seconds == 0:
+        raise cases.Skip("--seconds 0")
+    return in_networks(*play_for(OPTIONS.seconds), kind=Pipeline)
 
 
 def test_registers_are_linearizable():

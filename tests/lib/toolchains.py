@@ -95,6 +95,7 @@ def prepare():
     try:
         venv()
         linear()
+        go_program("processor")
     except Unavailable:
         return
 
@@ -135,7 +136,8 @@ def go_build(kind, source, *packages):
 
 
 def go_program(name):
-    folder = go_build("go-clients", os.path.join(CLIENTS, "go"), "./franz", "./sarama", "./kafkago")
+    folder = go_build("go-clients", os.path.join(CLIENTS, "go"), "./franz", "./sarama", "./kafkago",
+                      "./processor")
     return os.path.join(folder, name)
 
 
