@@ -12,7 +12,8 @@ import cases
 import tiers
 from ottla import TOP
 
-SCRIPT_LAYERS = ("smoke", "threads", "crash", "disk", "cluster", "upgrade", "chaos", "limits")
+SCRIPT_LAYERS = ("smoke", "threads", "crash", "disk", "cluster", "upgrade", "chaos", "limits",
+                 "apps")
 RULES = """
 full demo a:slow
 full demo b:only

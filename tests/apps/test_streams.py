@@ -1,0 +1,141 @@
+#!/usr/bin/env python3
+"""Kafka Streams: a word count with exactly_once_v2 through kill -9 of itself and of a broker."""
+
+import random
+import re
+import signal
+import subprocess
+import tempfile
+from collections import Counter
+from pathlib import Path
+
+import harness  # isort: skip
+import cases
+import kafka_peer
+from cluster import Cluster
+from harness import Application, read
+from ottla import REFERENCE, new_broker
+
+CHANGELOG = "wordcount-store-changelog"
+WORDS = [f"word{number}" for number in range(30)]
+# The defaults would delay compaction for a week, and a restarted instance for 45 s.
+BROKER_SETTINGS = {"log.cleaner.backoff.ms": 200}
+SETTINGS = ["topic.segment.ms=200", "topic.min.cleanable.dirty.ratio=0.01"]
+SETTINGS += ["session.timeout.ms=6000", "heartbeat.interval.ms=1000"]
+SETTINGS += ["statestore.cache.max.bytes=0"]  # every count is written, so that none can go missing
+STATES = {"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort"}
+OPTIONS = None
+
+
+class WordCount:
+    def __init__(self, bootstrap):
+        self.bootstrap, self.expected = bootstrap, Counter()
+        self.random = random.Random(OPTIONS.seed)
+
+    def start(self, name, state_dir):
+        settings = [f"bootstrap.servers={self.bootstrap}", f"state.dir={state_dir}", *SETTINGS]
+        return Application(name, harness.java_command("streams", "WordCount", *settings))
+
+    def write(self, count):
+        lines = [self.random.choices(WORDS, k=5) for _ in range(count)]
+        self.expected.update(word for line in lines for word in line)
+        harness.write(self.bootstrap, "lines", [" ".join(line) for line in lines])
+
+    def is_complete(self):
+        """True when all input is counted. A repeated or missing count fails at once."""
+        counts = Counter()
+        for word, count in map(str.split, read(self.bootstrap, "counts", form="%k %s")):
+            assert counts[word] + 1 == int(count) <= self.expected[word], (
+                f"{word}: {count} after {counts[word]}, of {self.expected[word]}"
+            )
+            counts[word] = int(count)
+        return counts == self.expected
+
+    def is_compacted(self):
+        """Writes more input, which rolls the changelog, until the cleaner has removed records."""
+        self.write(20)
+        updates = len(read(self.bootstrap, "counts"))  # the changelog got one record for each
+        return len(read(self.bootstrap, CHANGELOG, form="%o")) < updates / 2
+
+    def pause_in_transaction(self, instance):
+        """True if the instance is now stopped in a transaction that has written counts."""
+        instance.process.send_signal(signal.SIGSTOP)
+        ends = [
+            max(map(int, read(self.bootstrap, "counts", isolation, "%o", ["-p", "0"])))
+            for isolation in ("read_uncommitted", "read_committed")
+        ]
+        if ends[0] > ends[1]:
+            return True
+        instance.process.send_signal(signal.SIGCONT)
+        self.write(3000)
+        return False
+
+
+def count_words(bootstrap, crash_broker):
+    words = WordCount(bootstrap)
+    words.write(500)
+    with tempfile.TemporaryDirectory() as state_dir, words.start("streams", state_dir) as first:
+        first.wait_for("the first counts", words.is_complete)
+        first.wait_for("a compacted changelog", words.is_compacted)
+        words.write(2000)
+        crash_broker()
+        first.wait_for("the counts after the broker's crash", words.is_complete)
+        words.write(3000)
+        first.wait_for("an open transaction", lambda: words.pause_in_transaction(first))
+    with tempfile.TemporaryDirectory() as state_dir, words.start("restored", state_dir) as second:
+        words.write(500)
+        second.wait_for("the counts after the restart", words.is_complete)
+        restored = sum(map(int, re.findall(r"restored (\d+) records", second.output())))
+    assert restored >= len(WORDS), f"{restored} records restored from the changelog"
+    return f"{words.expected.total()} words, {restored} records restored"
+
+
+def dump(broker, pattern, *options):
+    """The output of Kafka's kafka-dump-log, which reports inconsistencies on stderr."""
+    files = ",".join(map(str, sorted(Path(broker.data_dir).glob(pattern))))
+    command = kafka_peer.tool_command("DumpLogSegments", "--files", files, *options)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=harness.WAIT_S)
+    # It also reports the gaps that compaction and DeleteRecords leave.
+    gaps = re.findall(r"(-?\d+) is followed by (\d+)", done.stderr)
+    assert all(int(before) < int(after) for before, after in gaps), f"{pattern}: {gaps}"
+    others = re.sub(r"Non-consecutive offsets in .*|.* is followed by .*", "", done.stderr).strip()
+    assert (done.returncode, others) == (0, ""), f"{pattern}: {others[:500]}"
+    errors = re.findall(r".*(?:isvalid: false|invalid bytes|Error at).*", done.stdout)
+    assert not errors, f"{pattern}: {errors[0]}"
+    return done.stdout
+
+
+def check_files(broker):
+    assert "endTxnMarker: COMMIT" in dump(broker, "wordcount-*/*.log", "--deep-iteration")
+    assert "lastStableOffset" in dump(broker, "counts-*/*.txnindex")
+    states = dump(broker, "__transaction_state-*/*.log", "--transaction-log-decoder")
+    assert {*re.findall(r'"transactionStatus":"(\w+)"', states)} == STATES
+
+
+def test_word_count():
+    with new_broker(overrides=BROKER_SETTINGS) as broker:
+        harness.create_topics(broker, "lines", "counts")
+        note = count_words(broker.bootstrap, lambda: harness.crash(broker))
+        broker.stop()
+        check_files(broker)
+        return note
+
+
+def test_word_count_on_three_nodes():
+    if REFERENCE:
+        raise cases.Skip("the reference is a single broker")
+    with Cluster(3, {**BROKER_SETTINGS, "default.replication.factor": 3}) as cluster:
+        cluster.create_topic("lines", 3)
+        cluster.create_topic("counts", 3)
+
+        def crash_each_node():
+            for node in cluster:
+                cluster.kill(node)
+                cluster.start(node)
+                cluster.wait_brokers(3)
+
+        return count_words(cluster.bootstrap, crash_each_node)
+
+
+if __name__ == "__main__":
+    cases.main(harness.LAYER, globals())
