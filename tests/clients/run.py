@@ -4,20 +4,24 @@ A broker is started with room for big messages; every scenario is a process of i
 tests/lib/jobs.py). At the end the broker is killed and started again, and every client has to find
 the offset it committed before and the records behind it.
 
-usage: run.py [CLIENT..]        e.g. run.py kcat sarama-2.8.0
+The last row compares the results with the table of clients in docs/compatibility.md.
+
+usage: run.py [--write] [CLIENT..]     e.g. run.py kcat sarama-2.8.0; --write updates the table
 """
 import os
 import sys
+import tempfile
 import uuid
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "lib"))
+sys.path[:0] = [os.path.join(HERE, "..", "lib"), HERE]
 
+import client_table  # noqa: E402
 import kafka_peer  # noqa: E402
 import tiers  # noqa: E402
 import toolchains  # noqa: E402
 from jobs import Job, run_jobs  # noqa: E402
-from ottla import new_broker  # noqa: E402
+from ottla import REFERENCE, new_broker  # noqa: E402
 from results import add_unavailable  # noqa: E402
 
 LAYER = "clients"
@@ -27,8 +31,9 @@ SETTINGS = {
     "group.initial.rebalance.delay.ms": 0,
 }
 CODECS = ["compression_of_" + codec for codec in ("none", "gzip", "snappy", "lz4", "zstd")]
-SCENARIOS = ["produce_consume", *CODECS, "sizes", "headers", "nulls", "offsets_by_time",
-             "rebalance"]
+BASIC_SCENARIOS = ["produce_consume", *CODECS, "sizes", "headers", "nulls", "offsets_by_time",
+                   "rebalance"]
+SCENARIOS = [*BASIC_SCENARIOS, "transactions"]
 TOOL_SCENARIOS = [
     "topics", "topics_describe_unknown", "topics_configs", "console", "console_headers_nulls",
     *CODECS, "groups", "perf", "end_to_end_latency", "offsets_by_time", "delete_records", "configs",
@@ -56,7 +61,7 @@ CLIENTS = {
     "aiokafka": (lambda: [toolchains.python(), script("client_aiokafka.py")], SCENARIOS),
     "kafka-python": (lambda: [toolchains.python(), script("client_kafka_python.py")], SCENARIOS),
     "franz-go": (lambda: [toolchains.go_program("franz")], SCENARIOS),
-    "kafka-go": (lambda: [toolchains.go_program("kafkago")], SCENARIOS),
+    "kafka-go": (lambda: [toolchains.go_program("kafkago")], BASIC_SCENARIOS),
     "sarama": (lambda: [toolchains.go_program("sarama")], SCENARIOS + ["idempotent", "admin"]),
     **{"sarama-" + v: (lambda v=v: sarama(v), SCENARIOS + ["idempotent", "admin"])
        for v in SARAMA_VERSIONS},
@@ -91,7 +96,7 @@ def in_tier(jobs):
     return [one for one in jobs if tiers.includes(LAYER, one.test)]
 
 
-def main(names):
+def run(names):
     found = commands(name for name in names if tiers.includes(LAYER, name + ":*"))
     run_id = uuid.uuid4().hex[:8]
     with new_broker(overrides=SETTINGS, name="broker-clients") as broker:
@@ -108,5 +113,13 @@ def main(names):
         run_jobs(LAYER, in_tier(jobs), parallel=3)
 
 
+def main(words):
+    with tempfile.NamedTemporaryFile(prefix="ottla-rows-") as own:
+        results = os.environ.setdefault("OTTLA_RESULTS_TSV", own.name)
+        run([word for word in words if word != "--write"] or list(CLIENTS))
+        if not REFERENCE:
+            client_table.check(results, write="--write" in words)
+
+
 if __name__ == "__main__":
-    main(sys.argv[1:] or list(CLIENTS))
+    main(sys.argv[1:])
