@@ -94,6 +94,8 @@ static void cleaned_up(struct log_job *job, enum status status)
             note_failure(log, cleaning->result.status);
         }
         log_drop_below_start(log, log->shard->now_ms);
+    } else {
+        cleaning->result.status = STATUS_CLOSED;
     }
     log_rewrite_free(&cleaning->rewrite);
     cleaning->done(cleaning->context, &cleaning->result);
@@ -105,7 +107,7 @@ static void cleaned_up(struct log_job *job, enum status status)
 static void end(struct cleaning *cleaning, enum status status)
 {
     const struct offset_map *map = cleaning->rewrite.filter.map;
-    cleaning->result.status = cleaning->log == NULL ? STATUS_CLOSED : status;
+    cleaning->result.status = status;
     cleaning->result.map_bytes = map == NULL ? 0 : offset_map_bytes(map);
     submit_to_writer(
         cleaning, (struct log_job){.run = run_cleanup, .done = cleaned_up, .even_offline = true});

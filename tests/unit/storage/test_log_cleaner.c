@@ -216,6 +216,27 @@ START_TEST(a_reset_cancels_the_cleaning_and_removes_its_files)
 }
 END_TEST
 
+/* The caller reads the log after a success. */
+START_TEST(a_cleaning_whose_log_is_closed_at_any_step_does_not_succeed)
+{
+    for (int steps = 0; result.status != STATUS_OK || steps == 0; steps++) {
+        put(21, 1);
+        struct cleaning_plan plan = log_cleaner_plan(f.log, clock_wall_ms());
+        ck_assert(plan.is_due);
+        is_cleaning = true;
+        log_cleaner_start(f.log, &plan, &limits, cleaned, NULL);
+        for (int i = 0; i < steps && is_cleaning; i++) {
+            log_writer_run_once(f.writer, clock_wall_ms());
+            log_shard_drain(f.shard);
+        }
+        bool has_ended = !is_cleaning;
+        stop();
+        ck_assert_int_eq(result.status, has_ended ? STATUS_OK : STATUS_CLOSED);
+        start();
+    }
+}
+END_TEST
+
 START_TEST(a_full_disk_fails_the_cleaning_but_not_the_log)
 {
     put(21, 1000);
@@ -309,6 +330,7 @@ int main(void)
     tcase_add_test(tests, the_throttle_spreads_the_work);
     tcase_add_test(tests, a_pin_holds_the_swap_back);
     tcase_add_test(tests, a_reset_cancels_the_cleaning_and_removes_its_files);
+    tcase_add_test(tests, a_cleaning_whose_log_is_closed_at_any_step_does_not_succeed);
     tcase_add_test(tests, a_full_disk_fails_the_cleaning_but_not_the_log);
     tcase_add_test(tests, more_keys_than_the_map_holds_take_several_passes);
     tcase_add_test(tests, a_lookup_by_time_skips_removed_records);
