@@ -64,10 +64,12 @@ static enum status check_path(const char *path)
 
 /* meta.properties --------------------------------------------------------------------------- */
 
-/* The value of a key in Java properties: the rest of its line. Null when there is none. */
+/* The value of a key in Java properties: the rest of the last line that has the key. Null when
+ * there is none. */
 static char *property(const char *text, const char *key)
 {
     size_t key_length = strlen(key);
+    struct view found = VIEW_NULL;
     for (const char *line = text; *line != '\0';) {
         size_t length = strcspn(line, "\r\n");
         const char *at = line + strspn(line, " \t");
@@ -77,14 +79,13 @@ static char *property(const char *text, const char *key)
             if (*rest == '=' || *rest == ':') {
                 rest++;
                 rest += strspn(rest, " \t");
-                size_t value = (size_t)(line + length - rest);
-                return view_copy_text((struct view){(const uint8_t *)rest, value});
+                found = (struct view){(const uint8_t *)rest, (size_t)(line + length - rest)};
             }
         }
         line += length;
         line += strspn(line, "\r\n");
     }
-    return NULL;
+    return found.data != NULL ? view_copy_text(found) : NULL;
 }
 
 static bool parse_node_id(const char *text, int32_t *node_id)

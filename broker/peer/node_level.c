@@ -16,6 +16,11 @@
 
 #define LEVEL_KEY "ottla.format.level"
 
+/* Release 0.1.0 checks no version, so it is stopped by an invalid value. It takes the first line of
+ * a key, while Java and later releases take the last. The blank and the colon hide the line from
+ * scripts that look for `directory.id=`. */
+#define GUARD_LINE " directory.id: Ottla 0.1.0 cannot read this directory. Do not remove this line."
+
 enum { PROPERTIES_MAX_BYTES = 1024 * 1024, RETRY_MS = 10000 };
 
 static void path_of(const char *directory, char path[FILE_PATH_MAX])
@@ -83,7 +88,7 @@ static void copy_other_lines(struct view text, struct buffer *out)
         const uint8_t *end = memchr(text.data, '\n', text.length);
         struct view line = {text.data, end == NULL ? text.length : (size_t)(end - text.data)};
         size_t taken = end == NULL ? line.length : line.length + 1;
-        if (!starts_with(line, LEVEL_KEY)) {
+        if (!starts_with(line, LEVEL_KEY) && !starts_with(line, GUARD_LINE)) {
             buffer_append(out, line.data, line.length);
             buffer_append(out, "\n", 1);
         }
@@ -101,6 +106,7 @@ enum status node_level_write(const char *directory, int16_t level)
     path_of(directory, path);
     enum status status = file_read_whole(path, PROPERTIES_MAX_BYTES, &before);
     if (status == STATUS_OK) {
+        buffer_append(&after, GUARD_LINE "\n", sizeof GUARD_LINE);
         copy_other_lines(buffer_view(&before), &after);
         buffer_append(&after, line, (size_t)snprintf(line, sizeof line, LEVEL_KEY "=%d\n", level));
         status = file_replace(path, buffer_view(&after), true);

@@ -108,6 +108,22 @@ def test_the_level_is_in_snapshots():
             assert node in cluster.brokers(node) and level_of(cluster, node) == FORMAT_LEVEL
 
 
+def downgrade(release):
+    cluster = Cluster(0)
+    cluster.nodes[1] = Broker({"node.id": 1})
+    cluster[1].binary = release
+    with cluster:
+        cluster.create_topic("t")
+        cluster.produce("t", 0, batch([b"kept"]))
+        upgrade(cluster, 1)
+        cluster.kill(1)
+        cluster[1].binary = release
+        assert "meta.properties cannot be read" in failed_start(cluster[1])
+        cluster[1].binary = None
+        cluster.start(1)
+        assert values(read_log(cluster, "t")[1]) == [b"kept"]
+
+
 def late_voter(release):
     """A new cluster does not wait for a voter that is not up, and rejects it if it is old."""
     with running(Cluster(3), 1, 2) as cluster:
@@ -199,4 +215,4 @@ def announced_level(release):
 if __name__ == "__main__":
     cases.main("upgrade", {**globals(), **releases.for_each(
         a_late_voter=late_voter, a_dead_broker=dead_broker, an_old_controller=old_controller,
-        an_announced_level=announced_level)})
+        an_announced_level=announced_level, no_downgrade=downgrade)})
