@@ -17,7 +17,7 @@
 
 struct partition_log;
 
-/* What a log needs from the cleaner. */
+/* A log's next cleaning, and its urgency. */
 struct cleaning_plan {
     bool is_due;
     bool is_for_purge;  /* due only because this replica or another one has expired tombstones */

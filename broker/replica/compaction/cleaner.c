@@ -41,7 +41,7 @@ struct candidate {
     struct cleaning_plan plan;
 };
 
-/* What a scan covers. */
+/* The topics of a scan, and whether it sends purge polls. */
 enum scan_scope { SCAN_INTERNAL = 1, SCAN_OTHERS = 2, SCAN_POLLS = 4 };
 
 static void scan(struct replicas *replicas, unsigned scope);
