@@ -33,7 +33,7 @@ class PipelineHistory:
         self.inputs = [(p, offset) for p, end in enumerate(input_ends) for offset in range(end)]
         self.sizes, self.committed, self.aborted = {}, set(), set()
         self.live_reads = []  # (partition, offset, value) of a read_committed consumer of OUTPUT
-        # What each replica serves at read_committed in the end:
+        # The final read_committed view of each replica:
         self.outputs = {}  # node: {(partition, offset): value}
         self.states = {}  # node: [(key, value)], each key's updates in order
         self.ends = {}  # (node, topic, partition): (last stable offset, high watermark)
