@@ -129,7 +129,9 @@ def started(count=3, **settings):
 
 def describe(cluster, name="app"):
     def call(client):
-        return client.call("DescribeTransactions", 0, transactionalIds=[name])["transactionStates"][0]
+        return client.call("DescribeTransactions", 0, transactionalIds=[name])["transactionStates"][
+            0
+        ]
 
     return ask(cluster, STATE, 0, call)
 
