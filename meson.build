@@ -52,7 +52,7 @@ check = dependency('check', required: get_option('tests'))
 
 subdir('base')
 subdir('io')
-foreach part : ['protocol', 'raft', 'storage', 'broker']
+foreach part : ['protocol', 'security', 'raft', 'storage', 'broker']
   subdir(part)
 endforeach
 subdir('cli')

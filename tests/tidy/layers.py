@@ -14,6 +14,7 @@ Violation = tuple[str, int, str]
 # the layer of its parent unless it is listed.
 LAYERS = (
     "broker/config/",
+    "broker/security/",
     "broker/metadata/",
     "broker/controller/",
     "broker/coordinator/common/",

@@ -1,0 +1,7 @@
+# TLS and key stores, for the broker and the tools. OpenSSL is loaded at run time (openssl.h).
+openssl_headers = dependency('libssl').partial_dependency(compile_args: true, includes: true)
+security_lib = static_library('security',
+  'failure.c', 'jks.c', 'key_store.c', 'openssl.c', 'pem.c', 'tls_context.c', 'tls_stream.c',
+  include_directories: root, dependencies: [io_dep, openssl_headers, threads])
+security_dep = declare_dependency(link_with: security_lib, include_directories: root,
+  dependencies: [io_dep, openssl_headers, threads])

@@ -1,0 +1,119 @@
+/* OpenSSL, loaded at its first use. Linking it would add milliseconds and 2 MB to every broker and
+ * tool, also without TLS. Call its functions through the table, as in openssl.SSL_new(context);
+ * its convenience macros cannot be used, because they name functions directly. */
+#ifndef OTTLA_SECURITY_OPENSSL_H
+#define OTTLA_SECURITY_OPENSSL_H
+
+#include <openssl/err.h>
+#include <openssl/pkcs12.h>
+#include <openssl/provider.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include "base/status.h"
+#include "security/failure.h"
+
+/* clang-format off */
+#define OPENSSL_FUNCTIONS(F) \
+    F(ASN1_STRING_get0_data) \
+    F(ASN1_STRING_length) \
+    F(BIO_clear_flags) \
+    F(BIO_ctrl) \
+    F(BIO_free) \
+    F(BIO_get_data) \
+    F(BIO_meth_free) \
+    F(BIO_meth_new) \
+    F(BIO_meth_set_ctrl) \
+    F(BIO_meth_set_read) \
+    F(BIO_meth_set_write) \
+    F(BIO_new) \
+    F(BIO_s_mem) \
+    F(BIO_set_data) \
+    F(BIO_set_flags) \
+    F(BIO_set_init) \
+    F(CRYPTO_memcmp) \
+    F(ERR_clear_error) \
+    F(ERR_peek_error) \
+    F(ERR_reason_error_string) \
+    F(EVP_DecodeBlock) \
+    F(EVP_Digest) \
+    F(EVP_PKCS82PKEY) \
+    F(EVP_PKEY_free) \
+    F(EVP_sha1) \
+    F(EVP_sha256) \
+    F(EVP_sha512) \
+    F(OPENSSL_cipher_name) \
+    F(OPENSSL_sk_free) \
+    F(OPENSSL_sk_num) \
+    F(OPENSSL_sk_value) \
+    F(OSSL_PROVIDER_try_load) \
+    F(PKCS12_free) \
+    F(PKCS12_parse) \
+    F(PKCS5_PBKDF2_HMAC) \
+    F(PKCS8_PRIV_KEY_INFO_free) \
+    F(PKCS8_decrypt) \
+    F(SSL_CTX_add_client_CA) \
+    F(SSL_CTX_ctrl) \
+    F(SSL_CTX_free) \
+    F(SSL_CTX_get_cert_store) \
+    F(SSL_CTX_new) \
+    F(SSL_CTX_set_cipher_list) \
+    F(SSL_CTX_set_ciphersuites) \
+    F(SSL_CTX_set_default_verify_paths) \
+    F(SSL_CTX_set_num_tickets) \
+    F(SSL_CTX_set_options) \
+    F(SSL_CTX_set_verify) \
+    F(SSL_CTX_use_PrivateKey) \
+    F(SSL_CTX_use_certificate) \
+    F(SSL_ctrl) \
+    F(SSL_do_handshake) \
+    F(SSL_free) \
+    F(SSL_get0_peer_certificate) \
+    F(SSL_get_error) \
+    F(SSL_get_verify_result) \
+    F(SSL_has_pending) \
+    F(SSL_is_init_finished) \
+    F(SSL_new) \
+    F(SSL_read_ex) \
+    F(SSL_set1_host) \
+    F(SSL_set_accept_state) \
+    F(SSL_set_bio) \
+    F(SSL_set_connect_state) \
+    F(SSL_shutdown) \
+    F(SSL_write_ex) \
+    F(TLS_method) \
+    F(X509_NAME_print_ex) \
+    F(X509_SIG_free) \
+    F(X509_SIG_get0) \
+    F(X509_STORE_add_cert) \
+    F(X509_STORE_set_flags) \
+    F(X509_check_issued) \
+    F(X509_check_private_key) \
+    F(X509_cmp) \
+    F(X509_cmp_current_time) \
+    F(X509_free) \
+    F(X509_get0_notAfter) \
+    F(X509_get_subject_name) \
+    F(X509_verify_cert_error_string) \
+    F(d2i_AutoPrivateKey) \
+    F(d2i_PKCS12) \
+    F(d2i_X509) \
+    F(d2i_X509_SIG)
+/* clang-format on */
+
+#define OPENSSL_FIELD(name) __typeof__(name) *(name);
+
+struct openssl_table {
+    OPENSSL_FUNCTIONS(OPENSSL_FIELD)
+};
+
+/* Filled by openssl_load, and constant afterwards. */
+extern struct openssl_table openssl;
+
+/* Loads the library unless that is done; it stays loaded. Safe from every thread. */
+MUST_USE bool openssl_load(struct security_failure *failure);
+
+/* The reason of the thread's oldest OpenSSL error, as static text. Clears the errors. */
+const char *openssl_reason(void);
+
+#endif
