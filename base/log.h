@@ -37,6 +37,7 @@ enum log_event {
     LOG_EVENT_REBALANCE,
     LOG_EVENT_TOPIC,
     LOG_EVENT_TRANSACTION,
+    LOG_EVENT_LOGIN,
     LOG_EVENTS
 };
 

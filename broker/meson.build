@@ -1,5 +1,5 @@
 # The pure layers are libraries of their own, in the order in which they use each other.
-foreach part : ['config', 'metadata', 'controller', 'coordinator/common', 'coordinator/group',
+foreach part : ['config', 'security', 'metadata', 'controller', 'coordinator/common', 'coordinator/group',
     'coordinator/transaction']
   subdir(part)
 endforeach
@@ -40,6 +40,7 @@ broker_lib = static_library('broker',
   'api/groups/group_calls.c',
   'api/groups/offset_fetch_forward.c',
   'api/leader_wait.c',
+  'api/login.c',
   'api/node_endpoint.c',
   'api/peer/peer_access.c',
   'api/peer/peer_clean.c',
@@ -189,7 +190,7 @@ broker_lib = static_library('broker',
   'server/wiring.c',
   include_directories: root,
   dependencies: [config_dep, controller_dep, coordinator_dep, storage_dep, raft_dep, protocol_dep,
-    transaction_dep, pcre2, io_dep, base_dep, libevent, libevent_extra, libevent_pthreads, threads])
+    transaction_dep, node_security_dep, pcre2, io_dep, base_dep, libevent, libevent_extra, libevent_pthreads, threads])
 broker_dep = declare_dependency(link_with: broker_lib, include_directories: root,
   dependencies: [config_dep, controller_dep, coordinator_dep, storage_dep, raft_dep, protocol_dep,
-    transaction_dep, pcre2, io_dep, base_dep, libevent, threads])
+    transaction_dep, node_security_dep, pcre2, io_dep, base_dep, libevent, threads])

@@ -55,6 +55,9 @@ struct broker {
     atomic_bool metadata_is_unread; /* that failure was a read of the metadata log */
     uint64_t groups_before; /* partition groups below this id predate this process's registration */
 
+    /* security/ */
+    struct node_security *security;
+
     /* storage/ */
     struct log_dir *log_dir;
     struct journal *journal;

@@ -1,6 +1,3 @@
-# libcrypto is loaded on first use; see admin/users.c.
-crypto_headers = dependency('libcrypto').partial_dependency(compile_args: true, includes: true)
-
 # The client library and the frame of the tools. They do not depend on broker/.
 cli_lib = static_library('cli',
   version_header,
@@ -59,9 +56,9 @@ cli_lib = static_library('cli',
   'util/pattern.c',
   'util/props.c',
   'util/text.c',
-  include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2, crypto_headers])
+  include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep])
 cli_dep = declare_dependency(link_with: cli_lib,
-  dependencies: [protocol_dep, io_dep, jansson, pcre2])
+  dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep])
 
 # The rest of the program.
 cli_sources = files(

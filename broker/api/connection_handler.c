@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "broker/api/login.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/peer/liveness.h"
 #include "broker/request/request.h"
@@ -46,6 +47,7 @@ static void arrived(struct connection *connection)
 
 const struct connection_handler kafka_connection_handler = {
     .frame_received = frame_received,
+    .secured = login_by_certificate,
     .begin_requests = requests_begin,
     .write_responses = requests_write_responses,
     .closed = closed,

@@ -16,6 +16,7 @@
 #include "io/config_file.h"
 #include "broker/config/cordon.h"
 #include "broker/config/environment.h"
+#include "broker/config/listener_keys.h"
 #include "base/properties.h"
 #include "broker/config/providers.h"
 #include "broker/config/value.h"
@@ -224,8 +225,9 @@ static enum status check_literal_directories(struct config *config, struct view 
     return status;
 }
 
-/* A reference that cannot be resolved is an error, except in an ignored key or an unknown name: a
- * password may look like one, or come from a provider that only Kafka has. */
+/* A reference that cannot be resolved is an error, except in an ignored key, a key that only
+ * some listeners use, or an unknown name: a password may look like one, or come from a provider
+ * that only Kafka has. */
 static enum status resolve_references(struct config *config, char *const *environment, char *why)
 {
     const struct providers providers = {
@@ -245,7 +247,8 @@ static enum status resolve_references(struct config *config, char *const *enviro
         }
         if (status == STATUS_OK) {
             config->values[i].text = resolved;
-        } else if (config_keys[i].status != CONFIG_STATUS_IGNORED) {
+        } else if (config_keys[i].status != CONFIG_STATUS_IGNORED &&
+                   !listener_key_is_used((enum config_key)i)) {
             snprintf(why, CONFIG_WHY_BYTES, "%s: %.*s", config_keys[i].name, VIEW_PRINT(reason));
             return status;
         }

@@ -261,8 +261,8 @@ ignored or unknown.
 | ignored | It is validated and shown by DescribeConfigs, but has no effect. One log line lists the ignored keys that are set: at startup, and when they are set dynamically or for a topic. |
 | rejected | It asks for protection or a feature that this version lacks. A broker key stops the start unless its value is empty or the default, also in the form `listener.name.NAME.key`. Setting a rejected key through the admin API fails, except `remote.storage.enable=false`. |
 
-Names that are not on this page are listed in the log as unknown. The `ssl.*` and `sasl.*` keys are
-ignored because they apply only to SSL and SASL listeners, and such a listener stops the start.
+Names that are not on this page are listed in the log as unknown. The `sasl.*` keys are
+ignored because they apply only to SASL listeners, and such a listener stops the start.
 
 ## Dynamic changes
 

@@ -7,9 +7,8 @@
 
 #include "base/log.h"
 #include "broker/config/environment.h"
+#include "broker/config/listener_keys.h"
 #include "broker/config/value.h"
-
-#define LISTENER_PREFIX "listener.name."
 
 enum { NAME_SHOWN_BYTES = 200 };
 
@@ -43,8 +42,8 @@ static bool starts_with(struct view text, const char *prefix)
 /* Whether the name is listener.name.NAME.key for a known key. */
 static bool is_listener_key(struct view name, enum config_key *key)
 {
-    size_t skip = strlen(LISTENER_PREFIX);
-    if (!starts_with(name, LISTENER_PREFIX)) {
+    size_t skip = strlen(LISTENER_KEY_PREFIX);
+    if (!starts_with(name, LISTENER_KEY_PREFIX)) {
         return false;
     }
     for (size_t at = skip; at < name.length; at++) {
@@ -109,7 +108,9 @@ static bool is_used(const struct config *config, struct view name)
         return config_text(config, CONFIG_ADVERTISED_LISTENERS).length == 0 &&
                config_extra(config, "advertised.host.name").length > 0;
     }
-    return starts_with(name, "config.providers.");
+    enum config_key key = CONFIG_KEY_COUNT;
+    return starts_with(name, "config.providers.") ||
+           (is_listener_key(name, &key) && listener_key_is_used(key));
 }
 
 void config_log_notes(const struct config *config)

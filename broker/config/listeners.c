@@ -184,10 +184,10 @@ static enum status resolve_protocol(struct resolver *to, struct listener *listen
                       "listener.security.protocol.map: has no entry for the listener %.*s",
                       VIEW_PRINT(listener->name));
     }
-    if (listener->protocol != SECURITY_PLAINTEXT) {
+    if (listener->protocol != SECURITY_PLAINTEXT && listener->protocol != SECURITY_SSL) {
         return REFUSE(to, STATUS_UNSUPPORTED,
                       "listeners, listener.security.protocol.map: %.*s uses %s, which this version "
-                      "does not support; use PLAINTEXT",
+                      "does not support; use PLAINTEXT or SSL",
                       VIEW_PRINT(listener->name), protocol_names[listener->protocol]);
     }
     return STATUS_OK;
@@ -215,6 +215,7 @@ static enum status check_controller_protocols(struct resolver *to)
     for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
         struct listener remote = {.name = upper_case(to->arena, names[i]), .is_controller = true};
         status = remote.name.length > 0 ? resolve_protocol(to, &remote) : STATUS_OK;
+        to->listeners->to_controllers = i == 0 ? remote : to->listeners->to_controllers;
     }
     return status;
 }
@@ -328,17 +329,29 @@ static enum status choose_inter_broker(struct resolver *to)
                       "listeners, advertised.listeners: a broker needs an advertised listener that "
                       "is not in controller.listener.names");
     }
+    struct view protocol = config_text(to->config, CONFIG_SECURITY_INTER_BROKER_PROTOCOL);
+    bool is_by_protocol = protocol.length > 0 && !view_is(protocol, "PLAINTEXT");
+    if (is_by_protocol && name.length > 0) {
+        return REFUSE(to, STATUS_INVALID, "inter.broker.listener.name and "
+                      "security.inter.broker.protocol are both set; remove one");
+    }
+    name = is_by_protocol ? protocol : name;
     if (name.length > 0) {
         chosen = find(to->listeners, upper_case(to->arena, name));
         chosen = chosen != NULL && chosen->advertised_host.data != NULL ? chosen : NULL;
     }
     if (is_broker && chosen == NULL) {
         return REFUSE(to, STATUS_INVALID,
-                      "inter.broker.listener.name: %.*s is not one of the advertised listeners",
+                      "%s: %.*s is not one of the advertised listeners",
+                      is_by_protocol ? "security.inter.broker.protocol"
+                                     : "inter.broker.listener.name",
                       VIEW_PRINT(name));
     }
     if (chosen != NULL) {
         chosen->is_inter_broker = true;
+    }
+    if (chosen != NULL && to->listeners->to_controllers.name.length == 0) {
+        to->listeners->to_controllers = *chosen; /* the voters have no listener of their own */
     }
     return STATUS_OK;
 }

@@ -35,11 +35,13 @@ struct listener {
     enum security_protocol protocol;
     bool is_controller;          /* for controllers alone, never told to clients */
     bool is_inter_broker;        /* where the other brokers come in */
+    const struct listener_security *security; /* broker/security/; null for PLAINTEXT */
 };
 
 struct listeners {
     struct listener *items;
     int count;
+    struct listener to_controllers; /* only the name and protocol with which they are reached */
 };
 
 /* Reads the listeners out of the configuration. `host_name` is this machine's name, advertised
@@ -48,7 +50,7 @@ struct listeners {
  *
  * Without any setting the one listener is PLAINTEXT on port 9092 of all addresses, advertised as
  * localhost. Without `listeners`, those of advertised.listeners are bound on all addresses, as
- * container images do. STATUS_INVALID and STATUS_UNSUPPORTED (SSL and SASL): *why is a line for the
+ * container images do. STATUS_INVALID and STATUS_UNSUPPORTED (SASL): *why is a line for the
  * operator. STATUS_LIMIT: more than LISTENER_LIMIT of them, or the arena is full. */
 MUST_USE enum status listeners_resolve(const struct config *config, const char *host_name,
                                        struct arena *arena, struct listeners *listeners,

@@ -433,7 +433,7 @@ static bool is_rate_limited(const struct listeners *listeners, const struct list
 enum status acceptor_open(struct broker *broker, struct listener *listener, struct acceptor **out)
 {
     struct acceptor *acceptor = memory_new_zero(1, sizeof *acceptor);
-    assert(listener->protocol == SECURITY_PLAINTEXT);
+    assert((listener->protocol == SECURITY_PLAINTEXT) == (listener->security == NULL));
     acceptor->broker = broker;
     acceptor->listener = listener;
     acceptor->is_rate_limited = is_rate_limited(&broker->listeners, listener);

@@ -20,7 +20,9 @@
 #include "broker/net/file_range.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
+#include "broker/security/node_security.h"
 #include "io/clock.h"
+#include "security/tls_stream.h"
 
 enum {
     SCRATCH_BYTES = 64 * 1024,
@@ -56,6 +58,7 @@ void connections_init(struct connections *connections)
     *connections = (struct connections){0};
     list_init(&connections->all);
     list_init(&connections->paused);
+    list_init(&connections->unauthenticated);
     list_init(&connections->parked);
     list_init(&connections->leaderless);
     list_init(&connections->forwards);
@@ -109,6 +112,7 @@ static void release(struct connection *connection)
     if (list_contains(&connection->flush.link)) {
         list_remove(&connection->flush.link);
     }
+    free(connection->principal);
     free(connection);
 }
 
@@ -143,6 +147,20 @@ static void uncount(struct connection *connection)
         connection->counted = false;
         acceptor_connection_gone(connection->shard->broker, connection->address);
     }
+}
+
+static void end_authentication(struct connection *connection)
+{
+    if (list_contains(&connection->unauthenticated)) {
+        list_remove(&connection->unauthenticated);
+    }
+}
+
+void connection_authenticated(struct connection *connection, struct view principal)
+{
+    assert(list_contains(&connection->unauthenticated) && connection->principal == NULL);
+    end_authentication(connection);
+    connection->principal = principal.data != NULL ? view_copy_text(principal) : NULL;
 }
 
 void connection_becomes_peer(struct connection *connection, struct liveness_node *node,
@@ -202,6 +220,7 @@ void connection_close(struct connection *connection, const char *reason)
         log_info("net", "Closing the connection from %s: %s.", connection->address, reason);
     }
     connection->closed = true;
+    end_authentication(connection);
     leave_shard(connection);
     evbuffer_free(connection->out);
     buffer_free(&connection->rest);
@@ -242,11 +261,19 @@ static void move(struct connection *connection)
     shard_post(home, &connection->move);
 }
 
+/* The other side's going away needs no line in the log. */
+static void close_for_error(struct connection *connection, int error)
+{
+    char reason[200];
+    snprintf(reason, sizeof reason, "%s%s", error == EPROTO ? "TLS failed: " : "",
+             transport_error_text(connection->transport, error));
+    bool has_gone = error == 0 || error == EPIPE || error == ECONNRESET;
+    connection_close(connection, has_gone ? NULL : reason);
+}
+
 static void could_not_write(struct connection *connection, int error)
 {
-    bool has_gone = error == 0 || error == EPIPE || error == ECONNRESET;
-    bool is_told = file_range_failed(connection, error);
-    connection_close(connection, is_told || has_gone ? NULL : strerror(error));
+    close_for_error(connection, file_range_failed(connection, error) ? 0 : error);
 }
 
 /* A client's kernel may hold requests back until the one before is acknowledged (Nagle, RFC 896),
@@ -274,6 +301,10 @@ static bool end_with_answer(struct connection *connection)
 
 static void write_out(struct connection *connection)
 {
+    if (connection->has_unreadable) {
+        connection_close(connection, NULL);
+        return;
+    }
     if (connection->closing_when_idle) {
         transport_cork(connection->transport, true);
     }
@@ -496,6 +527,19 @@ static bool take_rest(struct connection *connection)
     return false;
 }
 
+/* Whether a read brought bytes for an open connection. No byte is taken before the handshake's end
+ * has been reported. */
+static bool has_read(struct connection *connection, ssize_t got, int error)
+{
+    if (got <= 0 && error != EAGAIN && error != EINTR) {
+        close_for_error(connection, error);
+    } else if (list_contains(&connection->unauthenticated) &&
+               tls_stream_is_established(transport_tls(connection->transport))) {
+        handler_of(connection)->secured(connection);
+    }
+    return got > 0 && !connection->closed;
+}
+
 /* One system call: into the frame under way first, the rest into the scratch area. Returns false
  * when there is nothing more to read now. */
 static bool read_once(struct connection *connection)
@@ -520,11 +564,7 @@ static bool read_once(struct connection *connection)
     size_t behind = direct > SCRATCH_BYTES || is_contended ? SCRATCH_BEHIND_BYTES : SCRATCH_BYTES;
     parts[count++] = (struct iovec){scratch, behind};
     ssize_t got = transport_read(connection->transport, parts, count);
-    if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
-        return false;
-    }
-    if (got <= 0) {
-        connection_close(connection, got < 0 && errno != ECONNRESET ? strerror(errno) : NULL);
+    if (!has_read(connection, got, got < 0 ? errno : 0)) {
         return false;
     }
     size_t into_frame = (size_t)got < direct ? (size_t)got : direct;
@@ -587,6 +627,20 @@ static void moved_in(struct shard *shard, struct mail *mail)
     }
 }
 
+static struct connection *oldest_unauthenticated(const struct connections *connections)
+{
+    struct list_link *link = list_first(&connections->unauthenticated);
+    return link != NULL ? container_of(link, struct connection, unauthenticated) : NULL;
+}
+
+static void begin_authentication(struct connection *connection, struct connections *connections)
+{
+    assert(connection->listener->security->tls != NULL);
+    connection->opened_ms = clock_monotonic_ms();
+    list_push_back(&connections->unauthenticated, &connection->unauthenticated);
+    transport_use_tls(connection->transport, connection->listener->security->tls, NULL);
+}
+
 struct connection *connection_open(struct shard *shard, struct transport *transport,
                                    const struct listener *listener, const char *address)
 {
@@ -603,6 +657,9 @@ struct connection *connection_open(struct shard *shard, struct transport *transp
     list_init(&connection->requests);
     list_init(&connection->ranges);
     snprintf(connection->address, sizeof connection->address, "%s", address);
+    if (listener != NULL && listener->security != NULL) {
+        begin_authentication(connection, shard->connections);
+    }
     enter_shard(connection, shard);
     return connection;
 }
@@ -640,6 +697,11 @@ static bool has_unread(const struct connection *connection)
 void connections_tick(struct shard *shard, uint64_t now_ms)
 {
     struct connections *connections = shard->connections;
+    struct connection *oldest;
+    while ((oldest = oldest_unauthenticated(connections)) != NULL &&
+           oldest->opened_ms + limits_of(oldest)->authentication_ms < now_ms) {
+        connection_close(oldest, "it did not authenticate within ottla.authentication.timeout.ms");
+    }
     struct list_link *link = list_first(&connections->all);
     while (link != NULL) {
         struct list_link *next = list_next(&connections->all, link);

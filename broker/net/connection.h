@@ -49,6 +49,7 @@ struct connection {
     struct shard_task flush;
     struct list_link link;       /* in the shard's connections, least recently active first */
     struct list_link paused;     /* in the list of those waiting for memory */
+    struct list_link unauthenticated; /* in the list of those that have yet to authenticate */
     struct shard *shard;
     const struct listener *listener;
     struct transport *transport; /* null when closed */
@@ -59,6 +60,9 @@ struct connection {
     bool came_late;              /* while the broker stops */
     bool counted;                /* in the process's register of connections */
     bool spliced;                /* a file range is among what is still to be written */
+    bool has_unreadable;         /* a file range could not be read: the connection is to close */
+    char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
+    uint64_t opened_ms;          /* monotonic */
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */
     struct shard *works_for;     /* the shard that all its last requests went to, if another one */
     unsigned worked_for;         /* how many those are */
@@ -87,6 +91,8 @@ struct connection_handler {
     /* Takes over the frame's reference and its charge, and adds one to request_count. */
     void (*frame_received)(struct connection *connection, struct block *frame, size_t length,
                            struct frame_charge charge);
+    /* The TLS handshake is complete. It authenticates or closes the connection. */
+    void (*secured)(struct connection *connection);
     /* Begins the requests that had to wait for earlier ones. */
     void (*begin_requests)(struct connection *connection);
     /* Appends the responses that are due to `out`, unless it is closed, and ends their requests. */
@@ -105,6 +111,7 @@ struct connection_handler {
 struct connections {
     struct list all;             /* least recently active first */
     struct list paused;          /* waiting for frame memory, oldest first */
+    struct list unauthenticated; /* oldest first */
     struct frame_budget budget;
     struct shard_task resume;    /* gives freed memory to the paused ones */
     uint64_t received_bytes;     /* of complete frames, since the start */
@@ -122,6 +129,7 @@ struct connection_limits {
     size_t max_frame_bytes;          /* socket.request.max.bytes */
     size_t max_queued_bytes;         /* each shard's frame budget */
     uint64_t max_idle_ms;            /* connections.max.idle.ms */
+    uint64_t authentication_ms;      /* ottla.authentication.timeout.ms */
     int receive_buffer_bytes; /* of sockets; 0: the system's own, which grow with what is needed */
     int send_buffer_bytes;
 };
@@ -139,6 +147,9 @@ struct connection *connection_open(struct shard *shard, struct transport *transp
 /* Closes the socket now; logs the reason (null: the client closed, no line). The connection stays
  * in memory until its requests under way are done. */
 void connection_close(struct connection *connection, const char *reason);
+
+/* The connection has proven to be of this user, whose name is copied; null: ANONYMOUS. */
+void connection_authenticated(struct connection *connection, struct view principal);
 
 /* The other side is another node of the cluster, which said hello: from now on the bounds on
  * clients do not hold for it, its answers are written as they come, and what it sends proves it

@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "base/memory.h"
 #include "broker/net/connection.h"
+#include "broker/net/transport.h"
 #include "io/file.h"
 
 struct file_range {
@@ -32,11 +33,41 @@ static void range_over(struct evbuffer_file_segment const *segment, int flags, v
     free(range);
 }
 
+static void free_copy(const void *data, size_t length, void *copy)
+{
+    (void)data;
+    (void)length;
+    free(copy);
+}
+
+static void add_copy(struct file_range_error *range, struct file *file, size_t length,
+                     void (*on_read_error)(const struct file_range_error *failure))
+{
+    struct connection *connection = range->connection;
+    uint8_t *copy = memory_new(length);
+    size_t got = 0;
+    enum status status = file_read(file, range->position, copy, length, &got);
+    if (status == STATUS_OK && got == length) {
+        evbuffer_add_reference(connection->out, copy, length, free_copy, copy);
+        return;
+    }
+    free(copy);
+    connection->has_unreadable = true;
+    range->position += status == STATUS_OK ? got : 0;
+    range->error = status == STATUS_OK ? 0 : EIO;
+    on_read_error(range);
+}
+
 void file_range_add(struct connection *connection, struct file *file, uint64_t position,
                     size_t length, void (*on_read_error)(const struct file_range_error *failure),
                     uint64_t tag)
 {
     assert(file_descriptor(file) >= 0 && length > 0);
+    if (transport_tls(connection->transport) != NULL) {
+        add_copy(&(struct file_range_error){connection, file, position, 0, tag}, file, length,
+                 on_read_error);
+        return;
+    }
     struct file_range *range = memory_new_zero(1, sizeof *range);
     struct evbuffer_file_segment *segment = evbuffer_file_segment_new(
         file_descriptor(file), (ev_off_t)position, (ev_off_t)length, 0);

@@ -1,7 +1,8 @@
 /* Ranges of files that wait in a connection's output, and what happens when one cannot be read.
  *
  * The kernel reads a range only when it sends it (sendfile), in the middle of an answer: the
- * connection has to end then, and the range's callback is told the file and the position.
+ * connection has to end then, and the range's callback is told the file and the position. For a TLS
+ * connection the range is read into memory at once, and a failure ends it in the same way.
  */
 #ifndef OTTLA_BROKER_NET_FILE_RANGE_H
 #define OTTLA_BROKER_NET_FILE_RANGE_H

@@ -1,4 +1,7 @@
-/* The transport over a plain TCP socket and libevent. */
+/* The transport over a TCP socket and libevent, plain or with TLS.
+ *
+ * OpenSSL reads ahead, so the socket does not show all input; a timer then stands in for its
+ * readiness. A read may also have to write first, during the handshake. */
 #include "broker/net/transport.h"
 
 #include <assert.h>
@@ -8,10 +11,12 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/memory.h"
 #include "broker/net/shard.h"
+#include "security/tls_stream.h"
 
 enum { KEEPALIVE_IDLE_S = 4, KEEPALIVE_INTERVAL_S = 1, KEEPALIVE_PROBES = 4 };
 
@@ -21,6 +26,17 @@ struct transport {
     void *owner;
     struct event read_event;
     struct event write_event;
+    struct secured *secured; /* null: plain */
+};
+
+struct secured {
+    struct tls_stream *stream;
+    struct event input_event; /* the timer */
+    bool is_reading;
+    bool is_connecting; /* the owner hears nothing until the handshake is over */
+    int connect_error;
+    bool read_waits;  /* for the socket to become writable */
+    bool write_waits; /* the owner has asked for the writable callback */
 };
 
 static void set_option(const struct transport *transport, int level, int option, int value)
@@ -57,19 +73,88 @@ struct transport *transport_connect(const struct sockaddr_storage *address,
     return transport;
 }
 
+void transport_use_tls(struct transport *transport, struct tls_context *context, const char *host)
+{
+    assert(transport->secured == NULL && transport->callbacks == NULL);
+    transport->secured = memory_new_zero(1, sizeof *transport->secured);
+    transport->secured->stream = tls_stream_new(context, transport->fd, host);
+    transport->secured->is_connecting = !tls_context_is_server(context);
+}
+
+const struct tls_stream *transport_tls(const struct transport *transport)
+{
+    return transport->secured != NULL ? transport->secured->stream : NULL;
+}
+
+const char *transport_error_text(const struct transport *transport, int error)
+{
+    return error == EPROTO && transport->secured != NULL
+               ? tls_stream_failure(transport->secured->stream)
+               : strerror(error);
+}
+
 int transport_connect_error(const struct transport *transport)
 {
+    if (transport->secured != NULL && !transport->secured->is_connecting) {
+        return transport->secured->connect_error;
+    }
     int error = 0;
     socklen_t length = sizeof error;
     return getsockopt(transport->fd, SOL_SOCKET, SO_ERROR, &error, &length) == 0 ? error : errno;
+}
+
+static void continue_connecting(struct transport *transport)
+{
+    struct secured *secured = transport->secured;
+    int error = transport_connect_error(transport);
+    assert(secured->is_connecting);
+    if (error == 0 && !tls_stream_handshake(secured->stream)) {
+        error = errno;
+    }
+    event_del(&transport->read_event);
+    if (error == EAGAIN) {
+        event_add(tls_stream_wants_to_write(secured->stream) ? &transport->write_event
+                                                             : &transport->read_event,
+                  NULL);
+        return;
+    }
+    secured->is_connecting = false;
+    secured->connect_error = error;
+    secured->write_waits = false;
+    transport->callbacks->writable(transport->owner);
+}
+
+static void read_in_next_turn(struct secured *secured)
+{
+    if (secured->is_reading) {
+        event_add(&secured->input_event, &(struct timeval){0});
+    }
+}
+
+static void secured_writable(struct transport *transport)
+{
+    struct secured *secured = transport->secured;
+    assert(!secured->is_connecting);
+    if (secured->read_waits) {
+        secured->read_waits = false;
+        read_in_next_turn(secured);
+    }
+    if (secured->write_waits) {
+        secured->write_waits = false;
+        transport->callbacks->writable(transport->owner);
+    }
 }
 
 static void ready(evutil_socket_t fd, short events, void *argument)
 {
     (void)fd;
     struct transport *transport = argument;
-    if ((events & EV_READ) != 0) {
+    if (transport->secured != NULL && transport->secured->is_connecting) {
+        continue_connecting(transport);
+    } else if ((events & EV_WRITE) == 0) {
         transport->callbacks->readable(transport->owner);
+    } else if (transport->secured != NULL) {
+        secured_writable(transport);
     } else {
         transport->callbacks->writable(transport->owner);
     }
@@ -84,6 +169,10 @@ void transport_attach(struct transport *transport, struct shard *shard,
     event_assign(&transport->read_event, shard->base, transport->fd, EV_READ | EV_PERSIST, ready,
                  transport);
     event_assign(&transport->write_event, shard->base, transport->fd, EV_WRITE, ready, transport);
+    if (transport->secured != NULL) {
+        event_assign(&transport->secured->input_event, shard->base, -1, 0, ready, transport);
+        transport->secured->is_reading = false;
+    }
 }
 
 void transport_detach(struct transport *transport)
@@ -91,6 +180,9 @@ void transport_detach(struct transport *transport)
     assert(transport->callbacks != NULL);
     event_del(&transport->read_event);
     event_del(&transport->write_event);
+    if (transport->secured != NULL) {
+        event_del(&transport->secured->input_event);
+    }
     transport->callbacks = NULL;
 }
 
@@ -98,6 +190,11 @@ void transport_close(struct transport *transport)
 {
     if (transport->callbacks != NULL) {
         transport_detach(transport);
+    }
+    if (transport->secured != NULL) {
+        tls_stream_end_writing(transport->secured->stream);
+        tls_stream_free(transport->secured->stream);
+        free(transport->secured);
     }
     close(transport->fd);
     free(transport);
@@ -111,6 +208,14 @@ void transport_set_reading(struct transport *transport, bool on)
     } else {
         event_del(&transport->read_event);
     }
+    struct secured *secured = transport->secured;
+    if (secured != NULL) {
+        secured->is_reading = on;
+        event_del(&secured->input_event);
+        if (tls_stream_has_input(secured->stream)) {
+            read_in_next_turn(secured);
+        }
+    }
 }
 
 void transport_wake_reader(struct transport *transport)
@@ -122,17 +227,62 @@ void transport_wake_reader(struct transport *transport)
 void transport_await_writable(struct transport *transport)
 {
     assert(transport->callbacks != NULL);
+    if (transport->secured != NULL) {
+        transport->secured->write_waits = true;
+    }
     event_add(&transport->write_event, NULL);
+}
+
+/* Fills the part, or stops when the stream has no more. Returns the result of the last read. */
+static ssize_t fill_part(struct tls_stream *stream, const struct iovec *part, size_t *total)
+{
+    ssize_t got = 1;
+    assert(part->iov_len > 0);
+    for (size_t have = 0; have < part->iov_len && got > 0; have += (size_t)got) {
+        got = tls_stream_read(stream, (uint8_t *)part->iov_base + have, part->iov_len - have);
+        *total += got > 0 ? (size_t)got : 0;
+        if (got > 0 && got < TLS_RECORD_BYTES && !tls_stream_has_input(stream)) {
+            errno = EAGAIN; /* most likely, and the socket tells if not */
+            return -1;
+        }
+    }
+    return got;
+}
+
+static ssize_t read_secured(struct transport *transport, const struct iovec *parts, int count)
+{
+    struct secured *secured = transport->secured;
+    size_t total = 0;
+    ssize_t last = 1;
+    assert(!secured->is_connecting);
+    for (int i = 0; i < count && last > 0; i++) {
+        last = fill_part(secured->stream, &parts[i], &total);
+    }
+    int error = last < 0 ? errno : 0;
+    if (error == EAGAIN && total == 0 && tls_stream_wants_to_write(secured->stream)) {
+        secured->read_waits = true;
+        event_add(&transport->write_event, NULL);
+    }
+    /* An end or an error behind the bytes is reported by the next read. */
+    if (tls_stream_has_input(secured->stream) || (total > 0 && last <= 0 && error != EAGAIN)) {
+        read_in_next_turn(secured);
+    }
+    errno = error;
+    return total > 0 ? (ssize_t)total : last;
 }
 
 ssize_t transport_read(struct transport *transport, const struct iovec *parts, int count)
 {
-    return readv(transport->fd, parts, count);
+    return transport->secured != NULL ? read_secured(transport, parts, count)
+                                      : readv(transport->fd, parts, count);
 }
 
 enum transport_input transport_peek(const struct transport *transport)
 {
     uint8_t byte;
+    if (transport->secured != NULL && tls_stream_has_input(transport->secured->stream)) {
+        return TRANSPORT_HAS_BYTES;
+    }
     ssize_t got = recv(transport->fd, &byte, sizeof byte, MSG_PEEK | MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
         return TRANSPORT_NO_INPUT;
@@ -140,8 +290,31 @@ enum transport_input transport_peek(const struct transport *transport)
     return got > 0 ? TRANSPORT_HAS_BYTES : TRANSPORT_ENDED;
 }
 
+/* One full record if there is that much, gathered from small pieces. */
+static int write_secured(struct tls_stream *stream, struct evbuffer *out)
+{
+    uint8_t gathered[TLS_RECORD_BYTES];
+    size_t length = evbuffer_get_length(out);
+    length = length < sizeof gathered ? length : sizeof gathered;
+    struct evbuffer_iovec first = {0};
+    assert(length > 0);
+    evbuffer_peek(out, (ev_ssize_t)length, NULL, &first, 1);
+    if (first.iov_len < length) {
+        evbuffer_copyout(out, gathered, length);
+        first.iov_base = gathered;
+    }
+    ssize_t sent = tls_stream_write(stream, first.iov_base, length);
+    if (sent > 0) {
+        evbuffer_drain(out, (size_t)sent);
+    }
+    return (int)sent;
+}
+
 int transport_write(struct transport *transport, struct evbuffer *out)
 {
+    if (transport->secured != NULL) {
+        return write_secured(transport->secured->stream, out);
+    }
     /* libevent reports a sendfile that would block as 0, with errno as the kernel set it. */
     errno = 0;
     return evbuffer_write(out, transport->fd);
@@ -149,6 +322,9 @@ int transport_write(struct transport *transport, struct evbuffer *out)
 
 void transport_end_writing(struct transport *transport)
 {
+    if (transport->secured != NULL) {
+        tls_stream_end_writing(transport->secured->stream);
+    }
     shutdown(transport->fd, SHUT_WR);
 }
 

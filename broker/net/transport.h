@@ -1,5 +1,5 @@
 /* A non-blocking byte stream on a shard's event loop: the only way in which connections and peer
- * links reach a socket. transport.c implements it with TCP; the simulator links its own.
+ * links reach a socket. transport.c implements it with TCP and TLS; the simulator has its own.
  *
  * A transport belongs to one shard at a time, and all functions run on that shard. Functions that
  * fail set errno, as the system calls do.
@@ -14,6 +14,8 @@
 #include <sys/uio.h>
 
 struct shard;
+struct tls_context;
+struct tls_stream;
 struct transport;
 
 /* Readiness callbacks. Either may close or detach the transport. */
@@ -37,6 +39,16 @@ struct transport *transport_from_socket(int fd);
  * over. It fails later when sent bytes stay unacknowledged for `unacknowledged_ms`. */
 struct transport *transport_connect(const struct sockaddr_storage *address,
                                     unsigned unacknowledged_ms);
+
+/* Makes a new transport speak TLS, as the context's side; see tls_stream_new for `host`. An attempt
+ * to connect then includes the handshake. Its errors are EPROTO. */
+void transport_use_tls(struct transport *transport, struct tls_context *context, const char *host);
+
+/* Null for plain TCP. */
+const struct tls_stream *transport_tls(const struct transport *transport);
+
+/* The reason of an error that one of its functions gave, as static text. */
+const char *transport_error_text(const struct transport *transport, int error);
 
 /* The result of the attempt to connect, once it is writable: 0 or an errno value. */
 int transport_connect_error(const struct transport *transport);
@@ -66,8 +78,9 @@ ssize_t transport_read(struct transport *transport, const struct iovec *parts, i
 /* The state of the input, without consuming it. */
 enum transport_input transport_peek(const struct transport *transport);
 
-/* Writes and drains the front of `out`, file ranges with sendfile. Returns the number of bytes.
- * If that is not positive, errno says why: EAGAIN for a full buffer, 0 for a file that is short. */
+/* Writes and drains the front of `out`, file ranges (never with TLS) with sendfile. Returns the
+ * number of bytes. If that is not positive, errno says why: EAGAIN for a full buffer, 0 for a file
+ * that is short. */
 int transport_write(struct transport *transport, struct evbuffer *out);
 
 /* Ends the outgoing direction after the bytes written so far. */

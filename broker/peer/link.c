@@ -18,6 +18,7 @@
 #include "broker/peer/liveness.h"
 #include "broker/peer/node_level.h"
 #include "broker/peer/peer_table.h"
+#include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "io/random.h"
 #include "messages/api_keys.h"
@@ -133,7 +134,8 @@ static void write_out(struct peer_link *link)
             return;
         }
         if (sent <= 0) {
-            broken(link, sent < 0 ? strerror(errno) : "the write made no progress");
+            broken(link, sent < 0 ? transport_error_text(link->transport, errno)
+                                  : "the write made no progress");
             return;
         }
     }
@@ -309,7 +311,8 @@ static bool read_once(struct peer_link *link)
         return false;
     }
     if (got <= 0) {
-        broken(link, got < 0 ? strerror(errno) : "the node closed the connection");
+        broken(link, got < 0 ? transport_error_text(link->transport, errno)
+                             : "the node closed the connection");
         return false;
     }
     unsigned life = link->life;
@@ -350,6 +353,13 @@ static void writable(void *argument)
         connected(link);
         return;
     }
+    if (failed == EPROTO) {
+        char text[160];
+        snprintf(text, sizeof text, "TLS failed: %s",
+                 transport_error_text(link->transport, failed));
+        broken(link, text);
+        return;
+    }
     close_socket(link);
     link->address++;
     errno = failed;
@@ -360,14 +370,24 @@ static void writable(void *argument)
 static void try_address(struct peer_link *link)
 {
     static const struct transport_callbacks callbacks = {readable, writable};
+    const struct dial_security *dial =
+        link->place.is_broker ? link->place.dial
+                              : node_security_dial_controller(link->shard->broker->security);
+    if (dial != NULL && dial->failure != NULL) {
+        broken_for(link, dial->failure, BACKOFF_REFUSED_MS);
+        return;
+    }
     for (; link->address < link->addresses.count; link->address++) {
         link->transport =
             transport_connect(&link->addresses.list[link->address], UNACKNOWLEDGED_MS);
         if (link->transport != NULL) {
             link->state = LINK_CONNECTING;
+            if (dial != NULL) {
+                transport_use_tls(link->transport, dial->tls, link->place.host);
+            }
             transport_attach(link->transport, link->shard, &callbacks, link);
             transport_await_writable(link->transport);
-            arm(link, CONNECT_MS);
+            arm(link, dial != NULL ? CONNECT_MS + HELLO_MS : CONNECT_MS);
             return;
         }
     }
@@ -539,7 +559,7 @@ void link_send_leader(struct peer_link *link, const struct peer_leaders_request_
 
 void link_flush(struct peer_link *link)
 {
-    if (link->transport == NULL) {
+    if (link->transport == NULL || link->state == LINK_CONNECTING) {
         return;
     }
     if (link->outbox.message_count > 0) {

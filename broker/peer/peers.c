@@ -110,7 +110,9 @@ static void add_link(struct shard *shard, int32_t node, const struct places *pla
 void peers_put(struct shard *shard, const struct peer_address *address)
 {
     struct places places = {0};
-    const struct place place = place_of(address->host, address->port);
+    struct place place = place_of(address->host, address->port);
+    place.is_broker = address->is_broker;
+    place.dial = address->dial;
     assert(address->node >= 0);
     if (address->node == shard->broker->node_id) {
         return;

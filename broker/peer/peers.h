@@ -30,6 +30,8 @@ struct peer_address {
     int32_t node;
     struct view host;            /* copied */
     uint16_t port;
+    bool is_broker;              /* as in struct place */
+    const struct dial_security *dial;
 };
 
 /* Makes the shard's table of nodes, empty; shard->peers is set. Before the shard runs. */

@@ -19,7 +19,8 @@ struct place place_of(struct view host, uint16_t port)
 
 bool place_equal(const struct place *one, const struct place *other)
 {
-    return one->port == other->port && strcmp(one->host, other->host) == 0;
+    return one->port == other->port && one->dial == other->dial &&
+           strcmp(one->host, other->host) == 0;
 }
 
 bool places_record(struct places *places, const struct place *place)

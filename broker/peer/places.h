@@ -20,6 +20,8 @@ enum { MEETING_PLACES_MOST = 16 };
 struct place {
     char host[PEER_HOST_BYTES];
     uint16_t port;               /* 0: there is no such place */
+    bool is_broker;              /* a broker's listener; else the controllers' */
+    const struct dial_security *dial; /* of a broker's listener; null: PLAINTEXT */
 };
 
 /* Where any controller may be met. */

@@ -3,16 +3,21 @@
 #include "broker/quorum/early_question.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/log.h"
 #include "broker/peer/frames.h"
+#include "broker/security/node_security.h"
 #include "messages/api_keys.h"
 #include "messages/describe_cluster.h"
+#include "security/tls_stream.h"
 
 enum {
     ANSWER_MOST_BYTES = 1024 * 1024,
@@ -57,7 +62,23 @@ static int connect_to(struct view host, uint16_t port)
     return fd;
 }
 
-static bool send_question(int fd, const struct early_question *question)
+struct channel {
+    int fd;
+    struct tls_stream *tls; /* null: plain */
+};
+
+static bool send_all(const struct channel *channel, struct view bytes)
+{
+    ssize_t sent = 1;
+    for (size_t at = 0; at < bytes.length && sent > 0; at += (size_t)sent) {
+        sent = channel->tls != NULL
+                   ? tls_stream_write(channel->tls, bytes.data + at, bytes.length - at)
+                   : send(channel->fd, bytes.data + at, bytes.length - at, MSG_NOSIGNAL);
+    }
+    return sent > 0;
+}
+
+static bool send_question(const struct channel *channel, const struct early_question *question)
 {
     struct buffer frame = {0};
     peer_frame_begin(&frame, question->api_key, question->version, 0);
@@ -66,38 +87,61 @@ static bool send_question(int fd, const struct early_question *question)
     assert(status == STATUS_OK);
     (void)status;
     store_be32(frame.data, (uint32_t)(frame.length - 4));
-    bool is_sent = send(fd, frame.data, frame.length, MSG_NOSIGNAL) == (ssize_t)frame.length;
+    bool is_sent = send_all(channel, buffer_view(&frame));
     buffer_free(&frame);
     return is_sent;
 }
 
-static bool receive(int fd, void *bytes, size_t length)
+static bool receive(const struct channel *channel, uint8_t *bytes, size_t length)
 {
-    return recv(fd, bytes, length, MSG_WAITALL) == (ssize_t)length;
+    ssize_t got = 1;
+    for (size_t at = 0; at < length && got > 0; at += (size_t)got) {
+        got = channel->tls != NULL ? tls_stream_read(channel->tls, bytes + at, length - at)
+                                   : recv(channel->fd, bytes + at, length - at, MSG_WAITALL);
+    }
+    return got > 0;
 }
 
-static bool receive_answer(int fd, struct buffer *body)
+static bool receive_answer(const struct channel *channel, struct buffer *body)
 {
     uint8_t size[4];
     assert(body->length == 0);
-    if (!receive(fd, size, sizeof size)) {
+    if (!receive(channel, size, sizeof size)) {
         return false;
     }
     uint32_t length = load_be32(size);
     return length > ANSWER_HEADER_BYTES && length <= ANSWER_MOST_BYTES &&
-           receive(fd, buffer_extend(body, length), length);
+           receive(channel, buffer_extend(body, length), length);
 }
 
-bool early_question_ask(const struct early_question *question, struct view host, uint16_t port,
+bool early_question_connects(const struct early_target *target)
+{
+    int fd = connect_to(target->host, target->port);
+    return fd >= 0 && close(fd) == 0;
+}
+
+bool early_question_ask(const struct early_question *question, const struct early_target *target,
                         struct buffer *answer, struct view *body)
 {
     assert(answer->length == 0);
-    int fd = connect_to(host, port);
-    if (fd < 0) {
+    bool can_dial = target->dial == NULL || target->dial->failure == NULL;
+    struct channel channel = {can_dial ? connect_to(target->host, target->port) : -1, NULL};
+    if (channel.fd < 0) {
         return false;
     }
-    bool is_answered = send_question(fd, question) && receive_answer(fd, answer);
-    close(fd);
+    if (target->dial != NULL) {
+        char *host = target->is_this_node ? NULL : view_copy_text(target->host);
+        channel.tls = tls_stream_new(target->dial->tls, channel.fd, host);
+        free(host);
+    }
+    bool is_answered = (channel.tls == NULL || tls_stream_handshake(channel.tls)) &&
+                       send_question(&channel, question) && receive_answer(&channel, answer);
+    if (!is_answered && channel.tls != NULL && errno == EPROTO) {
+        log_warn("cluster", "No connection to %.*s:%u: TLS failed: %s.", VIEW_PRINT(target->host),
+                 target->port, tls_stream_failure(channel.tls));
+    }
+    tls_stream_free(channel.tls);
+    close(channel.fd);
     if (is_answered) {
         *body = view_slice(buffer_view(answer), ANSWER_HEADER_BYTES,
                            answer->length - ANSWER_HEADER_BYTES);
@@ -105,12 +149,12 @@ bool early_question_ask(const struct early_question *question, struct view host,
     return is_answered;
 }
 
-bool early_question_cluster(struct view host, uint16_t port, struct buffer *answer,
+bool early_question_cluster(const struct early_target *target, struct buffer *answer,
                             struct view *body)
 {
     struct describe_cluster_request request = describe_cluster_request_default;
     request.endpoint_type = ENDPOINT_CONTROLLERS;
     const struct early_question question = {
         API_DESCRIBE_CLUSTER, EARLY_CLUSTER_VERSION, &describe_cluster_request_type, &request};
-    return early_question_ask(&question, host, port, answer, body);
+    return early_question_ask(&question, target, answer, body);
 }

@@ -18,15 +18,26 @@ struct early_question {
     const void *request;
 };
 
+struct early_target {
+    struct view host;
+    uint16_t port;
+    const struct dial_security *dial; /* null: PLAINTEXT */
+    bool is_this_node;                /* its certificate need not name the host */
+};
+
 /* Asks whoever is reached there. True with an answer: *body is the message, in the bytes of
  * *answer, which was empty and is to be freed in any case. Blocks, some seconds at most. */
-MUST_USE bool early_question_ask(const struct early_question *question, struct view host,
-                                 uint16_t port, struct buffer *answer, struct view *body);
+MUST_USE bool early_question_ask(const struct early_question *question,
+                                 const struct early_target *target, struct buffer *answer,
+                                 struct view *body);
 
 enum { EARLY_CLUSTER_VERSION = 1 };
 
 /* Likewise, with DescribeCluster of that version: for the controllers, and for the cluster's id. */
-MUST_USE bool early_question_cluster(struct view host, uint16_t port, struct buffer *answer,
+MUST_USE bool early_question_cluster(const struct early_target *target, struct buffer *answer,
                                      struct view *body);
+
+/* Whether a TCP connection can be made there. */
+bool early_question_connects(const struct early_target *target);
 
 #endif

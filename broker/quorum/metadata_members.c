@@ -14,6 +14,7 @@
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
+#include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/ottla_records.h"
@@ -323,7 +324,9 @@ void metadata_members_link(struct shard *shard, const struct cluster_image *befo
             listener == NULL ? NULL : cluster_broker_endpoint(other, listener->name);
         endpoint = endpoint == NULL ? &other->endpoints[0] : endpoint;
         struct peer_address address = {
-            .node = other->id, .host = endpoint->host, .port = endpoint->port};
+            .node = other->id, .host = endpoint->host, .port = endpoint->port, .is_broker = true,
+            .dial = node_security_dial(shard->broker->security, endpoint->name,
+                                       (enum security_protocol)endpoint->security_protocol)};
         peers_put(shard, &address);
     }
 }

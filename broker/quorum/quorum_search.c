@@ -12,6 +12,7 @@
 #include "broker/node.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/early_question.h"
+#include "broker/security/node_security.h"
 #include "messages/api_keys.h"
 #include "messages/describe_cluster.h"
 #include "messages/describe_quorum.h"
@@ -19,7 +20,7 @@
 
 enum { QUORUM_VERSION = 2 };
 
-static bool ask_quorum(struct view host, uint16_t port, struct buffer *bytes, struct view *body)
+static bool ask_quorum(const struct early_target *target, struct buffer *bytes, struct view *body)
 {
     struct describe_quorum_request_partition_data partition =
         describe_quorum_request_partition_data_default;
@@ -32,7 +33,7 @@ static bool ask_quorum(struct view host, uint16_t port, struct buffer *bytes, st
     request.topics_count = 1;
     const struct early_question question = {
         API_DESCRIBE_QUORUM, QUORUM_VERSION, &describe_quorum_request_type, &request};
-    return early_question_ask(&question, host, port, bytes, body);
+    return early_question_ask(&question, target, bytes, body);
 }
 
 /* Room for so many voters; false when they are none, or too many. */
@@ -86,19 +87,19 @@ static void read_cluster(struct view body, struct arena *arena, struct quorum_li
 
 /* How a server may be asked who votes. */
 struct question {
-    bool (*ask)(struct view host, uint16_t port, struct buffer *bytes, struct view *body);
+    bool (*ask)(const struct early_target *target, struct buffer *bytes, struct view *body);
     void (*read)(struct view body, struct arena *arena, struct quorum_list *found);
 };
 
 static enum status ask(struct broker *broker, struct view server, const struct question *question,
                        struct quorum_list *found)
 {
-    struct view host;
-    uint16_t port;
+    struct early_target target = {.dial = node_security_dial_controller(broker->security)};
     struct view body;
     struct buffer bytes = {0};
     found->count = 0;
-    if (host_port_parse(server, &host, &port) && question->ask(host, port, &bytes, &body)) {
+    if (host_port_parse(server, &target.host, &target.port) &&
+        question->ask(&target, &bytes, &body)) {
         question->read(body, &broker->arena, found);
     }
     buffer_free(&bytes);

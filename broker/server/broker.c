@@ -27,6 +27,7 @@
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
+#include "broker/security/node_security.h"
 #include "broker/server/cluster_id.h"
 #include "broker/server/data_directory.h"
 #include "broker/quorum/departure.h"
@@ -184,6 +185,7 @@ static void shard_tick(struct shard *shard)
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);
         update_connection_quota(shard->broker);
+        node_security_tick(shard->broker->security, now_ms);
     }
     stop_tick(shard, now_ms);
 }
@@ -277,6 +279,7 @@ static void read_limits(struct broker *broker)
         .max_frame_bytes = (size_t)config_int(config, CONFIG_SOCKET_REQUEST_MAX_BYTES),
         .max_queued_bytes = (size_t)memory->frame_bytes / (size_t)broker->shard_count,
         .max_idle_ms = (uint64_t)config_long(config, CONFIG_CONNECTIONS_MAX_IDLE_MS),
+        .authentication_ms = (uint64_t)config_int(config, CONFIG_OTTLA_AUTHENTICATION_TIMEOUT_MS),
         .receive_buffer_bytes = buffer_bytes(config, CONFIG_SOCKET_RECEIVE_BUFFER_BYTES),
         .send_buffer_bytes = buffer_bytes(config, CONFIG_SOCKET_SEND_BUFFER_BYTES),
     };
@@ -588,6 +591,7 @@ void broker_free(struct broker *broker)
     boot_free(broker->boot);
     connection_register_free(broker->connection_register);
     connection_quota_free(broker->connection_quota);
+    node_security_free(broker->security);
     directory_free(broker->directory);
     free(broker->data_path);
     arena_free(&broker->arena);
@@ -652,6 +656,10 @@ enum status broker_open(struct broker *broker)
     }
     if (status == STATUS_OK) {
         status = cluster_read_voters(broker);
+    }
+    if (status == STATUS_OK) {
+        status = node_security_open(broker->config, &broker->listeners, broker->in_cluster,
+                                    &broker->security);
     }
     if (status == STATUS_OK) {
         status = connection_quota_configure(

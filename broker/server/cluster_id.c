@@ -8,6 +8,7 @@
 #include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/early_question.h"
+#include "broker/security/node_security.h"
 #include "messages/describe_cluster.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"
@@ -36,7 +37,9 @@ static const char *ask(struct broker *broker, struct view host, uint16_t port)
     struct buffer bytes = {0};
     struct view body;
     const char *id = NULL;
-    if (early_question_cluster(host, port, &bytes, &body)) {
+    const struct early_target target = {host, port,
+                                        node_security_dial_controller(broker->security)};
+    if (early_question_cluster(&target, &bytes, &body)) {
         id = read_id(broker, body);
     }
     buffer_free(&bytes);

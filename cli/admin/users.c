@@ -2,9 +2,6 @@
 #include "cli/admin/users.h"
 
 #include <assert.h>
-#include <dlfcn.h>
-#include <openssl/evp.h>
-#include <openssl/opensslv.h>
 #include <string.h>
 
 #include "io/random.h"
@@ -12,6 +9,7 @@
 #include "messages/alter_user_scram_credentials.h"
 #include "messages/describe_client_quotas.h"
 #include "messages/describe_user_scram_credentials.h"
+#include "security/openssl.h"
 
 enum { MATCH_EXACT = 0, MATCH_DEFAULT = 1, MATCH_ANY = 2, SALT_BYTES = 24 };
 
@@ -120,30 +118,26 @@ bool admin_describe_scram(struct client *client, struct arena *arena, const char
     return true;
 }
 
-/* Hi() of RFC 5802. libcrypto is loaded only here: linking it would add its relocations to the
- * start time and the memory of every broker and every tool. It stays loaded. */
+/* Hi() of RFC 5802. */
 static bool salt_password(struct client *client, struct arena *arena,
                           const struct scram_credential *credential, struct view salt,
                           struct view *salted)
 {
     assert(credential->mechanism != SCRAM_UNKNOWN && credential->iterations > 0);
-    const char *library = text_format(arena, "libcrypto.so.%d", OPENSSL_SHLIB_VERSION);
-    void *crypto = dlopen(library, RTLD_NOW);
-    if (crypto == NULL) {
-        return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
-                           "SCRAM needs OpenSSL's libcrypto: %s", dlerror());
+    struct security_failure failure;
+    if (!openssl_load(&failure)) {
+        return failure_set(client_last_failure(client), FAILURE_ARGUMENT, "SCRAM: %s",
+                           failure.text);
     }
     bool is_256 = credential->mechanism == SCRAM_SHA_256;
-    __typeof__(&EVP_sha256) digest = dlsym(crypto, is_256 ? "EVP_sha256" : "EVP_sha512");
-    __typeof__(&PKCS5_PBKDF2_HMAC) derive = dlsym(crypto, "PKCS5_PBKDF2_HMAC");
     int length = is_256 ? 32 : 64;
     uint8_t *key = ARRAY_NEW(arena, length, uint8_t);
     *salted = (struct view){key, (size_t)length};
-    return (digest != NULL && derive != NULL &&
-            derive(credential->password, -1, salt.data, (int)salt.length, credential->iterations,
-                   digest(), length, key) == 1) ||
-           failure_set(client_last_failure(client), FAILURE_ARGUMENT, "PBKDF2 of %s failed",
-                       library);
+    return openssl.PKCS5_PBKDF2_HMAC(
+               credential->password, -1, salt.data, (int)salt.length, credential->iterations,
+               is_256 ? openssl.EVP_sha256() : openssl.EVP_sha512(), length, key) == 1 ||
+           failure_set(client_last_failure(client), FAILURE_ARGUMENT, "PBKDF2 failed: %s",
+                       openssl_reason());
 }
 
 bool admin_alter_scram(struct client *client, struct arena *arena, const char *user,

@@ -97,7 +97,7 @@ static bool write_output(struct channel *channel)
         client_socket_write(&channel->socket, channel->output.data + channel->output_sent,
                             channel_unsent_bytes(channel), &channel->failure);
     if (written < 0) {
-        return fail(channel, KAFKA_NETWORK_EXCEPTION, channel->failure.message);
+        return fail(channel, channel->failure.code, channel->failure.message);
     }
     channel->output_sent += (size_t)written;
     compact(&channel->output, &channel->output_sent);
@@ -198,7 +198,7 @@ static bool read_input(struct channel *channel)
     uint8_t *space = buffer_extend(&channel->input, READ_BYTES);
     ssize_t count = client_socket_read(&channel->socket, space, READ_BYTES, &channel->failure);
     if (count < 0) {
-        return fail(channel, KAFKA_NETWORK_EXCEPTION, channel->failure.message);
+        return fail(channel, channel->failure.code, channel->failure.message);
     }
     channel->input.length -= READ_BYTES - (size_t)count;
     return check_frame_start(channel);
@@ -225,8 +225,9 @@ static bool transfer(struct channel *channel, short events)
 static bool wait_once(struct channel *const *channels, int count, struct pollfd *fds, int fd_count,
                       uint64_t deadline, bool *has_event)
 {
-    struct last_failure failure;
+    struct last_failure failure = {0};
     int interrupt_fd = -1;
+    bool has_input = false;
     for (int i = 0; i < count; i++) {
         struct channel *channel = channels[i];
         fds[i] = (struct pollfd){.fd = -1};
@@ -238,14 +239,19 @@ static bool wait_once(struct channel *const *channels, int count, struct pollfd 
         *has_event = *has_event || is_ready;
         interrupt_fd = channel->config->interrupt_fd;
         if (!is_ready) {
+            has_input |= client_socket_has_input(&channel->socket);
             fds[i].fd = channel->socket.fd;
             fds[i].events = POLLIN | (channel_unsent_bytes(channel) > 0 ? POLLOUT : 0);
         }
     }
-    bool is_polled =
-        client_socket_poll(fds, fd_count, *has_event ? 0 : deadline, interrupt_fd, &failure);
+    bool is_polled = client_socket_poll(fds, fd_count, *has_event || has_input ? 0 : deadline,
+                                        interrupt_fd, &failure);
+    is_polled |= has_input && failure.code == KAFKA_REQUEST_TIMED_OUT;
     for (int i = 0; i < fd_count && is_polled; i++) {
         struct channel *channel = i < count ? channels[i] : NULL;
+        if (channel != NULL && fds[i].fd >= 0 && client_socket_has_input(&channel->socket)) {
+            fds[i].revents |= POLLIN;
+        }
         if (fds[i].revents != 0 && (channel == NULL || transfer(channel, fds[i].revents))) {
             *has_event = true;
         }
@@ -361,5 +367,9 @@ bool channel_connect(struct channel *channel, struct addresses addresses, uint64
         (struct address){text_of(&channel->arena, view_text(address.host)), address.port};
     channel->versions = api_versions_response_default;
     arena_free(&previous);
-    return negotiate(channel, deadline);
+    const struct client_config *config = channel->config;
+    return (config->tls == NULL ||
+            client_socket_secure(&channel->socket, config->tls, &channel->address, deadline,
+                                 config->interrupt_fd, &channel->failure)) &&
+           negotiate(channel, deadline);
 }

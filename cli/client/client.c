@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "cli/client/state.h"
 #include "io/clock.h"
+#include "security/tls_context.h"
 
 enum { WARNING_INTERVAL_MS = 5000, LANE_OF_ANY = -1 };
 
@@ -40,6 +41,7 @@ void client_free(struct client *client)
         free(entry);
     }
     client_free_metadata(client);
+    tls_context_free(client->config.tls);
     free(client);
 }
 

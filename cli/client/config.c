@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "security/tls_context.h"
+
 bool client_parse_address(struct arena *arena, const char *text, struct address *address)
 {
     assert(text != NULL && address != NULL);
@@ -73,6 +75,37 @@ static const char *read_timeouts(struct arena *arena, struct props *props,
     return NULL;
 }
 
+static const char *read_tls(struct arena *arena, struct props *props, struct client_config *config)
+{
+    struct tls_setting settings[TLS_KEY_COUNT];
+    struct security_failure failure;
+    for (int i = 0; i < TLS_KEY_COUNT; i++) {
+        const char *name = tls_key_name((enum tls_key)i);
+        const char *value = i != TLS_CLIENT_AUTH ? props_take(props, name) : NULL;
+        settings[i] = (struct tls_setting){name, value != NULL ? text_trim(arena, value) : NULL};
+    }
+    props_take(props, "ssl.keystore.type"); /* the content tells the format */
+    props_take(props, "ssl.truststore.type");
+    config->tls = tls_context_new(settings, false, &failure);
+    return config->tls != NULL ? NULL : text_format(arena, "%s", failure.text);
+}
+
+static const char *read_security(struct arena *arena, struct props *props,
+                                 struct client_config *config)
+{
+    const char *protocol = props_take(props, "security.protocol");
+    protocol = protocol != NULL ? text_trim(arena, protocol) : "PLAINTEXT";
+    if (strcasecmp(protocol, "SSL") == 0) {
+        return read_tls(arena, props, config);
+    }
+    return strcasecmp(protocol, "PLAINTEXT") == 0
+               ? NULL
+               : text_format(arena,
+                             "security.protocol=%s is not supported: these tools connect to "
+                             "PLAINTEXT and SSL listeners only",
+                             protocol);
+}
+
 const char *client_config_read(struct arena *arena, struct props *props,
                                const char *default_client_id, struct client_config *config)
 {
@@ -85,13 +118,7 @@ const char *client_config_read(struct arena *arena, struct props *props,
     if (strlen(config->client_id) > INT16_MAX) {
         return "client.id is longer than 32767 bytes";
     }
-    const char *protocol = props_take(props, "security.protocol");
-    if (protocol != NULL && strcasecmp(text_trim(arena, protocol), "PLAINTEXT") != 0) {
-        return text_format(arena,
-                           "security.protocol=%s is not supported: these tools connect to "
-                           "PLAINTEXT listeners only",
-                           protocol);
-    }
     const char *error = read_bootstrap(arena, props, config);
-    return error != NULL ? error : read_timeouts(arena, props, config);
+    error = error != NULL ? error : read_timeouts(arena, props, config);
+    return error != NULL ? error : read_security(arena, props, config);
 }

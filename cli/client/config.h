@@ -24,6 +24,7 @@ struct client_config {
     int32_t backoff_ms;         /* retry.backoff.ms */
     int32_t backoff_max_ms;     /* retry.backoff.max.ms */
     bool auto_creates_topics;   /* sets allowAutoTopicCreation in Metadata requests */
+    struct tls_context *tls;    /* null: PLAINTEXT. The client that gets it frees it */
     int interrupt_fd;           /* -1, or a descriptor (a signalfd) that ends every wait */
 };
 

@@ -13,6 +13,7 @@ enum {
     FAILURE_ARGUMENT = -100000, /* the caller's input is invalid */
     FAILURE_PROTOCOL,           /* the response is malformed */
     FAILURE_UNRESOLVED,         /* the host name has no address */
+    FAILURE_TLS,                /* a certificate or the TLS settings are not accepted */
     FAILURE_INTERRUPTED,        /* client_config.interrupt_fd is readable */
 };
 

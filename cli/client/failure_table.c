@@ -296,6 +296,7 @@ const struct failure_row failure_rows[] = {
      "The given controller ID was not registered."},
     {FAILURE_ARGUMENT, "java.lang.IllegalArgumentException", "Invalid argument."},
     {FAILURE_PROTOCOL, "org.apache.kafka.common.KafkaException", "Malformed response."},
+    {FAILURE_TLS, CLASS(SslAuthentication), "SSL handshake failed"},
     {FAILURE_UNRESOLVED, "java.net.UnknownHostException", "The host name has no address."},
     {FAILURE_INTERRUPTED, CLASS(Interrupt), "Interrupted."},
     {0, NULL, NULL},

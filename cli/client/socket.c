@@ -1,4 +1,4 @@
-/* Plain TCP sockets for the client. */
+/* TCP sockets for the client, plain or with TLS. */
 #include "cli/client/socket.h"
 
 #include <assert.h>
@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "io/clock.h"
+#include "security/tls_stream.h"
 
 enum { MAX_ATTEMPTS = 32, ATTEMPT_DELAY_MS = 250 };
 
@@ -165,8 +166,52 @@ bool client_socket_connect(struct client_socket *socket, struct addresses addres
     return socket->fd >= 0;
 }
 
-static ssize_t transferred(ssize_t result, struct last_failure *failure)
+static void note_tls_failure(const struct client_socket *socket, struct last_failure *failure)
 {
+    failure_set(failure, FAILURE_TLS, "TLS failed: %s", tls_stream_failure(socket->tls));
+}
+
+bool client_socket_secure(struct client_socket *socket, struct tls_context *context,
+                          const struct address *address, uint64_t deadline, int interrupt_fd,
+                          struct last_failure *failure)
+{
+    assert(socket->fd >= 0 && socket->tls == NULL);
+    socket->tls = tls_stream_new(context, socket->fd, address->host);
+    while (!tls_stream_handshake(socket->tls)) {
+        int error = errno;
+        struct pollfd fds[2] = {
+            {socket->fd, tls_stream_wants_to_write(socket->tls) ? POLLOUT : POLLIN, 0}};
+        if (error == EAGAIN && client_socket_poll(fds, 1, deadline, interrupt_fd, failure)) {
+            continue;
+        }
+        if (error == EPROTO) {
+            failure_set(failure, FAILURE_TLS, "TLS handshake with %s:%d failed: %s", address->host,
+                        address->port, tls_stream_failure(socket->tls));
+        } else if (error != EAGAIN || failure->code != FAILURE_INTERRUPTED) {
+            failure_set(failure, KAFKA_NETWORK_EXCEPTION, "TLS handshake with %s:%d failed: %s",
+                        address->host, address->port,
+                        error == EAGAIN
+                            ? "timed out"
+                            : "the server closed the connection; check that the listener is SSL");
+        }
+        client_socket_close(socket);
+        return false;
+    }
+    return true;
+}
+
+bool client_socket_has_input(const struct client_socket *socket)
+{
+    return socket->tls != NULL && tls_stream_has_input(socket->tls);
+}
+
+static ssize_t transferred(const struct client_socket *socket, ssize_t result,
+                           struct last_failure *failure)
+{
+    if (result < 0 && errno == EPROTO && socket->tls != NULL) {
+        note_tls_failure(socket, failure);
+        return -1;
+    }
     if (result > 0) {
         return result;
     }
@@ -182,18 +227,26 @@ ssize_t client_socket_read(struct client_socket *socket, void *bytes, size_t len
                            struct last_failure *failure)
 {
     assert(socket->fd >= 0 && length > 0);
-    return transferred(recv(socket->fd, bytes, length, 0), failure);
+    return transferred(socket,
+                       socket->tls != NULL ? tls_stream_read(socket->tls, bytes, length)
+                                           : recv(socket->fd, bytes, length, 0),
+                       failure);
 }
 
 ssize_t client_socket_write(struct client_socket *socket, const void *bytes, size_t length,
                             struct last_failure *failure)
 {
     assert(socket->fd >= 0 && length > 0);
-    return transferred(send(socket->fd, bytes, length, MSG_NOSIGNAL), failure);
+    return transferred(socket,
+                       socket->tls != NULL ? tls_stream_write(socket->tls, bytes, length)
+                                           : send(socket->fd, bytes, length, MSG_NOSIGNAL),
+                       failure);
 }
 
 void client_socket_close(struct client_socket *socket)
 {
+    tls_stream_free(socket->tls);
+    socket->tls = NULL;
     if (socket->fd >= 0) {
         close(socket->fd);
         socket->fd = -1;

@@ -1,5 +1,5 @@
-/* All socket I/O of the client: name resolution, connecting, non-blocking reads and writes. TLS
- * belongs behind these functions. Deadlines are clock_monotonic_ms() values. */
+/* All socket I/O of the client: name resolution, connecting, TLS, non-blocking reads and
+ * writes. Deadlines are clock_monotonic_ms() values. */
 #ifndef OTTLA_CLI_CLIENT_SOCKET_H
 #define OTTLA_CLI_CLIENT_SOCKET_H
 
@@ -10,7 +10,8 @@
 #include "cli/client/failure.h"
 
 struct client_socket {
-    int fd; /* -1 when closed */
+    int fd;                 /* -1 when closed */
+    struct tls_stream *tls; /* null: plain */
 };
 
 /* Connects to the first of the addresses that accepts, trying every IPv4 and IPv6 address of each
@@ -19,6 +20,14 @@ struct client_socket {
 MUST_USE bool client_socket_connect(struct client_socket *socket, struct addresses addresses,
                                     uint64_t deadline, int interrupt_fd, int32_t *chosen,
                                     struct last_failure *failure);
+
+/* Runs the TLS handshake on a connected socket, and closes the socket if that fails. */
+MUST_USE bool client_socket_secure(struct client_socket *socket, struct tls_context *context,
+                                   const struct address *address, uint64_t deadline,
+                                   int interrupt_fd, struct last_failure *failure);
+
+/* Whether a read may return bytes although poll shows none. */
+bool client_socket_has_input(const struct client_socket *socket);
 
 /* The number of bytes transferred: 0 when the call would block, -1 when the connection is lost. */
 ssize_t client_socket_read(struct client_socket *socket, void *bytes, size_t length,

@@ -1,6 +1,7 @@
-/* The file is empty while the broker starts and then holds HOST:PORT. It lives in /dev/shm, which
- * is writable with a read-only root and empty after a restart. Its name has the host name in it,
- * because containers may share that directory. */
+/* The file is empty while the broker starts and then holds HOST:PORT, followed by SECURED if the
+ * check can only connect there. It lives in /dev/shm, which is writable with a read-only root and
+ * empty after a restart. Its name has the host name in it, because containers may share that
+ * directory. */
 #include "cli/image/health.h"
 
 #include <assert.h>
@@ -15,6 +16,8 @@
 #include "broker/config/endpoint.h"
 #include "broker/quorum/early_question.h"
 #include "cli/image/plan.h"
+
+#define SECURED " secured"
 
 enum { ADDRESS_MAX_BYTES = 300 };
 
@@ -39,12 +42,12 @@ int health_begin(const char *root)
     return file;
 }
 
-void health_publish(int file, struct view host, uint16_t port)
+void health_publish(int file, struct view host, uint16_t port, bool is_secured)
 {
     assert(host.length > 0 && port != 0);
     bool is_ipv6 = memchr(host.data, ':', host.length) != NULL;
-    if (file >= 0 && dprintf(file, "%s%.*s%s:%u", is_ipv6 ? "[" : "", VIEW_PRINT(host),
-                             is_ipv6 ? "]" : "", port) < 0) {
+    if (file >= 0 && dprintf(file, "%s%.*s%s:%u%s", is_ipv6 ? "[" : "", VIEW_PRINT(host),
+                             is_ipv6 ? "]" : "", port, is_secured ? SECURED : "") < 0) {
         log_warn(PLAN_LOG, "Cannot write the health check's file: %s.", strerror(errno));
     }
 }
@@ -65,15 +68,17 @@ int health_check(const char *root)
     ssize_t length = read(file, text, sizeof text);
     close(file);
     struct view address = {(const uint8_t *)text, length > 0 ? (size_t)length : 0};
-    struct view host = VIEW_NULL;
-    uint16_t port = 0;
-    if (!host_port_parse(address, &host, &port)) {
+    const uint8_t *secured = memmem(address.data, address.length, SECURED, strlen(SECURED));
+    address.length = secured != NULL ? (size_t)(secured - address.data) : address.length;
+    struct early_target target = {0};
+    if (!host_port_parse(address, &target.host, &target.port)) {
         puts("The broker is not ready yet.");
         return 1;
     }
     struct buffer response = {0};
     struct view body = VIEW_NULL;
-    bool responds = early_question_cluster(host, port, &response, &body);
+    bool responds = secured != NULL ? early_question_connects(&target)
+                                    : early_question_cluster(&target, &response, &body);
     buffer_free(&response);
     printf("The broker %s at %.*s.\n", responds ? "is ready" : "does not respond",
            VIEW_PRINT(address));

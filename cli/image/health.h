@@ -3,6 +3,7 @@
 #ifndef OTTLA_CLI_IMAGE_HEALTH_H
 #define OTTLA_CLI_IMAGE_HEALTH_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/view.h"
@@ -11,7 +12,7 @@
 int health_begin(const char *root);
 
 /* Marks the broker as ready at this address. Does nothing for the descriptor -1. */
-void health_publish(int file, struct view host, uint16_t port);
+void health_publish(int file, struct view host, uint16_t port, bool is_secured);
 
 /* Prints the state and returns the exit code: 0 when the broker is ready and responds, or when the
  * container runs a tool and no broker; else 1. */

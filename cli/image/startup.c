@@ -11,6 +11,7 @@
 #include "broker/config/endpoint.h"
 #include "broker/quorum/early_question.h"
 #include "broker/server/broker.h"
+#include "broker/security/node_security.h"
 #include "cli/image/health.h"
 #include "cli/image/topic_list.h"
 #include "cli/image/variables.h"
@@ -27,8 +28,9 @@ struct startup {
     int health_file;
     int32_t node_id;
     bool in_cluster;
-    struct view host; /* in the arena */
-    uint16_t port;
+    struct early_target own;    /* for creating topics; the hosts are in the arena */
+    struct early_target health; /* for the health check, which has no credentials */
+    bool is_health_secured;
     struct arena arena;
     struct create_topics_request pending;
     pthread_t thread;
@@ -39,8 +41,9 @@ struct startup {
 /* Testcontainers and shell scripts wait for one of these phrases of Kafka's, at any log level. */
 static void announce(const struct startup *startup)
 {
-    assert(startup->port != 0);
-    health_publish(startup->health_file, startup->host, startup->port);
+    assert(startup->health.port != 0);
+    health_publish(startup->health_file, startup->health.host, startup->health.port,
+                   startup->is_health_secured);
     log_write(LOG_INFO, PLAN_LOG,
               "Ready. For scripts that wait for Kafka's log: Transitioning "
               "from RECOVERY to RUNNING; Kafka Server started; [KafkaServer id=%d] started "
@@ -88,7 +91,7 @@ static void request_topics(struct startup *startup, int attempt)
     struct arena arena;
     assert(startup->pending.topics_count > 0);
     arena_init(&arena, SIZE_MAX / 2);
-    if (early_question_ask(&question, startup->host, startup->port, &bytes, &body) &&
+    if (early_question_ask(&question, &startup->own, &bytes, &body) &&
         message_decode(&create_topics_response_type, CREATE_TOPICS_VERSION, &body, &arena,
                        &response) == STATUS_OK) {
         for (int32_t i = 0; i < response.topics_count; i++) {
@@ -128,19 +131,43 @@ static void *create_topics(void *context)
     return NULL;
 }
 
+static struct early_target target_of(struct startup *startup, const struct listener *listener)
+{
+    bool is_everywhere = listener->host.length == 0 || host_is_wildcard(listener->host);
+    return (struct early_target){.host = is_everywhere
+                                             ? VIEW_LITERAL("localhost")
+                                             : arena_copy(&startup->arena, listener->host),
+                                 .port = listener->port,
+                                 .is_this_node = true};
+}
+
+/* A plain broker listener if `own` is secured and there is one. */
+static const struct listener *health_listener(const struct listeners *listeners,
+                                              const struct listener *own)
+{
+    for (int i = 0; i < listeners->count && own->security != NULL; i++) {
+        if (listeners->items[i].security == NULL && !listeners->items[i].is_controller) {
+            return &listeners->items[i];
+        }
+    }
+    return own;
+}
+
 static void on_ready(void *context, const struct broker *broker)
 {
     struct startup *startup = context;
     const struct listener *listener = listeners_inter_broker(&broker->listeners);
     assert(broker->listeners.count > 0 && !startup->has_thread);
     listener = listener != NULL ? listener : &broker->listeners.items[0];
-    startup->host = listener->host.length == 0 || host_is_wildcard(listener->host)
-                        ? VIEW_LITERAL("localhost")
-                        : arena_copy(&startup->arena, listener->host);
-    startup->port = listener->port;
+    const struct listener *health = health_listener(&broker->listeners, listener);
+    startup->health = target_of(startup, health);
+    startup->is_health_secured = health->security != NULL;
+    startup->own = target_of(startup, listener);
     startup->node_id = broker->node_id;
     startup->in_cluster = broker->in_cluster;
     if (startup->pending.topics_count > 0) {
+        startup->own.dial =
+            node_security_dial(broker->security, listener->name, listener->protocol);
         startup->has_thread = pthread_create(&startup->thread, NULL, create_topics, startup) == 0;
         if (startup->has_thread) {
             return;

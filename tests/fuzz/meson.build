@@ -13,3 +13,5 @@ executable('fuzz_container', 'fuzz_container.c', '../../cli/image/mounts.c',
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_cli', 'fuzz_cli.c', dependencies: cli_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
+executable('fuzz_security', 'fuzz_security.c', dependencies: node_security_dep,
+  c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')

@@ -184,7 +184,7 @@ def mistakes(node):
         ("advertised.listeners", f"{first.name}://localhost"),
         ("advertised.listeners", f"OTHER://localhost:{first.port}"),
         ("advertised.listeners", f"CONTROLLER://localhost:{first.port}"),
-        ("listener.security.protocol.map", f"{first.name}:SSL"),
+        ("listener.security.protocol.map", f"{first.name}:SASL_SSL"),
         ("inter.broker.listener.name", "OTHER"),
         ("controller.quorum.voters", f"localhost:{first.port}"),
         ("controller.quorum.voters", "7@localhost:1,7@localhost:2"),

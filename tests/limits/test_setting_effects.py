@@ -67,13 +67,11 @@ PROTECTION = {
     "client.quota.callback.class": "com.example.Quotas",
     "create.topic.policy.class.name": "com.example.Policy",
     "principal.builder.class": "com.example.Principals",
-    "security.inter.broker.protocol": "SASL_SSL",
-    "ssl.client.auth": "required",
 }
 
 
 def test_rejected_keys_stop_the_start():
-    for key, value in {**PROTECTION, "listener.name.plaintext.ssl.client.auth": "required"}.items():
+    for key, value in {**PROTECTION, "listener.name.plaintext.principal.builder.class": "x.Y"}.items():
         assert f"{key}={value} is not supported" in start_error({key: value})
     assert set(PROTECTION) == {key["name"] for key in keys("broker", "rejected")}
 
@@ -87,7 +85,7 @@ def test_rejected_keys_may_be_empty_or_default():
 def test_rejected_keys_cannot_be_altered():
     with Broker() as broker, Client(broker.port) as client:
         client.create_topic("t")
-        for key, value in PROTECTION.items():
+        for key, value in {**PROTECTION, "ssl.client.auth": "required"}.items():
             for name in ("", "1"):
                 assert alter(client, BROKER, name, key, value) == INVALID_REQUEST, key
         assert alter(client, TOPIC, "t", "remote.storage.enable", "true") == INVALID_CONFIG
@@ -96,7 +94,7 @@ def test_rejected_keys_cannot_be_altered():
 
 
 def test_one_line_lists_the_ignored_keys():
-    settings = {"num.io.threads": 9, "metadata.log.dir": "/m", "ssl.key.password": "hunter2"}
+    settings = {"num.io.threads": 9, "metadata.log.dir": "/m", "sasl.jaas.config": "hunter2"}
     env = {"KAFKA_HEAP_OPTS": "-Xmx1G", "KAFKA_CREATE_TOPICS": "a:1:1", "KAFKA_NUM_PARTITONS": "3"}
     with Broker({**settings, "num.partitions": 2}, env=env) as broker:
         (line,) = lines(broker, "ignored keys")

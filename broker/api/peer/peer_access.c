@@ -42,7 +42,8 @@ static bool is_former_default(const struct broker *broker, const struct listener
     while (first->is_controller) {
         first++;
     }
-    return first == listener &&
+    return first == listener && listeners_inter_broker(&broker->listeners) != NULL &&
+           listeners_inter_broker(&broker->listeners)->protocol == SECURITY_PLAINTEXT &&
            config_text(broker->config, CONFIG_INTER_BROKER_LISTENER_NAME).length == 0;
 }
 

@@ -108,6 +108,26 @@ struct transport *transport_connect(const struct sockaddr_storage *address,
     return transport;
 }
 
+void transport_use_tls(struct transport *transport, struct tls_context *context, const char *host)
+{
+    (void)transport;
+    (void)context;
+    (void)host;
+    world_fail("the simulated network has no TLS");
+}
+
+const struct tls_stream *transport_tls(const struct transport *transport)
+{
+    (void)transport;
+    return NULL;
+}
+
+const char *transport_error_text(const struct transport *transport, int error)
+{
+    (void)transport;
+    return strerror(error);
+}
+
 int transport_connect_error(const struct transport *transport)
 {
     return transport->wire != NULL ? 0 : ECONNREFUSED;

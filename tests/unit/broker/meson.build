@@ -20,7 +20,7 @@ foreach path : [
   'replica/test_elections', 'replica/test_group_journal', 'replica/test_group_role',
   'replica/test_group_window', 'replica/test_in_sync', 'replica/test_proposals',
   'replica/test_refused', 'request/test_name_set', 'request/test_request_header',
-  'server/test_machine', 'server/test_memory_budget',
+  'security/test_principal_rules', 'server/test_machine', 'server/test_memory_budget',
 ]
   wraps = []
   foreach symbol : wrapped.get(path, [])

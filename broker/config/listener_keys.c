@@ -1,0 +1,51 @@
+/* A listener's own keys are among the configuration's extra names. */
+#include "broker/config/listener_keys.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <string.h>
+
+#include "broker/config/value.h"
+
+static int folded(uint8_t letter)
+{
+    return letter == '_' || letter == '-' ? '.' : tolower(letter);
+}
+
+static bool names_key_of(struct view name, struct view listener, const char *key)
+{
+    size_t prefix = strlen(LISTENER_KEY_PREFIX);
+    size_t key_at = prefix + listener.length + 1;
+    bool is_same = name.length == key_at + strlen(key) &&
+                   memcmp(name.data, LISTENER_KEY_PREFIX, prefix) == 0 &&
+                   name.data[key_at - 1] == '.' &&
+                   memcmp(name.data + key_at, key, strlen(key)) == 0;
+    for (size_t i = 0; i < listener.length && is_same; i++) {
+        is_same = folded(name.data[prefix + i]) == folded(listener.data[i]);
+    }
+    return is_same;
+}
+
+struct listener_value listener_value(const struct config *config, struct view listener,
+                                     enum config_key key)
+{
+    assert(listener_key_is_used(key));
+    struct listener_value found = {view_text(config_keys[key].name), config_text(config, key)};
+    struct view name;
+    struct view value;
+    /* Stronger sources come later. */
+    for (int i = 0; config_extra_at(config, i, &name, &value); i++) {
+        if (names_key_of(name, listener, config_keys[key].name)) {
+            found = (struct listener_value){name, value};
+        }
+    }
+    found.value = found.value.data != NULL ? config_trim(found.value) : VIEW_NULL;
+    return found;
+}
+
+bool listener_key_is_used(enum config_key key)
+{
+    assert(key < BROKER_CONFIG_COUNT);
+    return strncmp(config_keys[key].name, "ssl.", strlen("ssl.")) == 0 &&
+           config_keys[key].status == CONFIG_STATUS_SUPPORTED;
+}

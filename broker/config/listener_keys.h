@@ -1,0 +1,26 @@
+/* Keys that a listener may have for itself, as listener.name.NAME.KEY. */
+#ifndef OTTLA_BROKER_CONFIG_LISTENER_KEYS_H
+#define OTTLA_BROKER_CONFIG_LISTENER_KEYS_H
+
+#include <stdbool.h>
+
+#include "base/view.h"
+#include "broker/config/config.h"
+
+#define LISTENER_KEY_PREFIX "listener.name."
+
+/* Both live as long as the configuration. */
+struct listener_value {
+    struct view name;  /* of the key that gave it */
+    struct view value; /* trimmed; null: not set */
+};
+
+/* The listener's own value, or else the broker's. Case does not matter in the listener's name, and
+ * '.', '_' and '-' count as equal, because an environment variable easily gets them wrong. */
+struct listener_value listener_value(const struct config *config, struct view listener,
+                                     enum config_key key);
+
+/* Whether listener_value is asked for the key. */
+bool listener_key_is_used(enum config_key key);
+
+#endif

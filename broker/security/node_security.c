@@ -1,0 +1,222 @@
+/* One table holds the listeners' entries and those for outgoing connections. The latter are added
+ * when first needed, because other nodes name their own listeners; no entry is ever removed. */
+#include "broker/security/node_security.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/config/listener_keys.h"
+
+enum { ENTRIES_MOST = 3 * LISTENER_LIMIT, RELOAD_EVERY_MS = 1000 };
+
+struct entry {
+    char *name; /* of the listener */
+    enum security_protocol protocol;
+    bool is_server;
+    struct tls_context *tls;
+    struct listener_security listener;
+    struct dial_security dial;
+    struct security_failure failure;
+};
+
+struct node_security {
+    const struct config *config;
+    pthread_mutex_t lock; /* for adding entries and reading their count */
+    struct entry *entries[ENTRIES_MOST];
+    int count;
+    const struct dial_security *controller;
+    uint64_t next_reload_ms;
+};
+
+static struct tls_context *make_tls(const struct config *config, struct entry *entry)
+{
+    static const enum config_key keys[TLS_KEY_COUNT] = {
+        [TLS_KEYSTORE_LOCATION] = CONFIG_SSL_KEYSTORE_LOCATION,
+        [TLS_KEYSTORE_PASSWORD] = CONFIG_SSL_KEYSTORE_PASSWORD,
+        [TLS_KEYSTORE_KEY] = CONFIG_SSL_KEYSTORE_KEY,
+        [TLS_KEYSTORE_CERTIFICATE_CHAIN] = CONFIG_SSL_KEYSTORE_CERTIFICATE_CHAIN,
+        [TLS_KEY_PASSWORD] = CONFIG_SSL_KEY_PASSWORD,
+        [TLS_TRUSTSTORE_LOCATION] = CONFIG_SSL_TRUSTSTORE_LOCATION,
+        [TLS_TRUSTSTORE_PASSWORD] = CONFIG_SSL_TRUSTSTORE_PASSWORD,
+        [TLS_TRUSTSTORE_CERTIFICATES] = CONFIG_SSL_TRUSTSTORE_CERTIFICATES,
+        [TLS_ENABLED_PROTOCOLS] = CONFIG_SSL_ENABLED_PROTOCOLS,
+        [TLS_CIPHER_SUITES] = CONFIG_SSL_CIPHER_SUITES,
+        [TLS_CLIENT_AUTH] = CONFIG_SSL_CLIENT_AUTH,
+        [TLS_ENDPOINT_IDENTIFICATION_ALGORITHM] = CONFIG_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM,
+    };
+    struct tls_setting settings[TLS_KEY_COUNT];
+    struct arena arena;
+    arena_init(&arena, SIZE_MAX / 2);
+    for (int i = 0; i < TLS_KEY_COUNT; i++) {
+        struct listener_value found = listener_value(config, view_text(entry->name), keys[i]);
+        assert(view_is(view_text(config_keys[keys[i]].name), tls_key_name((enum tls_key)i)));
+        settings[i].name = (const char *)arena_copy(&arena, found.name).data;
+        settings[i].value = (const char *)arena_copy(&arena, found.value).data;
+    }
+    struct tls_context *tls = tls_context_new(settings, entry->is_server, &entry->failure);
+    arena_free(&arena);
+    return tls;
+}
+
+static void warn_if_expired(const struct entry *entry)
+{
+    if (entry->is_server && tls_context_has_expired(entry->tls)) {
+        log_warn("security",
+                 "The certificate of listener %s has expired, so clients will reject it. "
+                 "Replace the key store; it is reloaded without a restart.",
+                 entry->name);
+    }
+}
+
+static bool prepare_server(const struct config *config, struct entry *entry)
+{
+    struct listener_value rules =
+        listener_value(config, view_text(entry->name), CONFIG_SSL_PRINCIPAL_MAPPING_RULES);
+    assert(entry->is_server && entry->tls != NULL);
+    entry->listener.tls = entry->tls;
+    entry->listener.principal_rules = principal_rules_new(
+        rules.value.length > 0 ? rules.value : VIEW_LITERAL("DEFAULT"), &entry->failure);
+    warn_if_expired(entry);
+    return entry->listener.principal_rules != NULL ||
+           security_fail(&entry->failure, "%.*s: %s", VIEW_PRINT(rules.name), entry->failure.text);
+}
+
+/* An entry that has failed stays in the table, with dial.failure set. */
+static struct entry *add_entry(struct node_security *security, struct view name,
+                               enum security_protocol protocol, bool is_server)
+{
+    assert(protocol != SECURITY_PLAINTEXT && security->count < ENTRIES_MOST);
+    struct entry *entry = memory_new_zero(1, sizeof *entry);
+    security->entries[security->count++] = entry;
+    entry->name = view_copy_text(name);
+    entry->protocol = protocol;
+    entry->is_server = is_server;
+    entry->tls = protocol == SECURITY_SSL ? make_tls(security->config, entry) : NULL;
+    entry->dial.tls = entry->tls;
+    if (protocol != SECURITY_SSL) {
+        security_fail(&entry->failure, "this version does not support SASL");
+    }
+    if (entry->tls == NULL || (is_server && !prepare_server(security->config, entry))) {
+        entry->dial.failure = entry->failure.text;
+        log_error("security", "Cannot %s listener %s: %s.", is_server ? "secure" : "connect to",
+                  entry->name, entry->failure.text);
+    }
+    return entry;
+}
+
+const struct dial_security *node_security_dial(struct node_security *security, struct view name,
+                                               enum security_protocol protocol)
+{
+    static const struct dial_security too_many = {.failure =
+                                                      "the nodes use too many listener names"};
+    if (protocol == SECURITY_PLAINTEXT) {
+        return NULL;
+    }
+    const struct dial_security *dial = NULL;
+    pthread_mutex_lock(&security->lock);
+    for (int i = 0; i < security->count && dial == NULL; i++) {
+        const struct entry *entry = security->entries[i];
+        bool is_same =
+            !entry->is_server && entry->protocol == protocol && view_is(name, entry->name);
+        dial = is_same ? &entry->dial : NULL;
+    }
+    if (dial == NULL) {
+        dial = security->count < ENTRIES_MOST ? &add_entry(security, name, protocol, false)->dial
+                                              : &too_many;
+    }
+    pthread_mutex_unlock(&security->lock);
+    return dial;
+}
+
+const struct dial_security *node_security_dial_controller(const struct node_security *security)
+{
+    return security != NULL ? security->controller : NULL;
+}
+
+static bool can_dial(struct node_security *security, const struct listener *listener)
+{
+    const struct dial_security *dial =
+        listener != NULL ? node_security_dial(security, listener->name, listener->protocol) : NULL;
+    return dial == NULL || dial->failure == NULL;
+}
+
+enum status node_security_open(const struct config *config, struct listeners *listeners,
+                               bool in_cluster, struct node_security **security)
+{
+    assert(*security == NULL);
+    struct node_security *made = memory_new_zero(1, sizeof *made);
+    made->config = config;
+    pthread_mutex_init(&made->lock, NULL);
+    *security = made;
+    for (int i = 0; i < listeners->count; i++) {
+        struct listener *listener = &listeners->items[i];
+        if (listener->protocol == SECURITY_PLAINTEXT) {
+            continue;
+        }
+        const struct entry *entry = add_entry(made, listener->name, listener->protocol, true);
+        if (entry->dial.failure != NULL) {
+            return STATUS_INVALID;
+        }
+        listener->security = &entry->listener;
+    }
+    if (!in_cluster) {
+        return STATUS_OK;
+    }
+    const struct listener *controller = &listeners->to_controllers;
+    made->controller = node_security_dial(made, controller->name, controller->protocol);
+    return can_dial(made, controller) && can_dial(made, listeners_inter_broker(listeners))
+               ? STATUS_OK
+               : STATUS_INVALID;
+}
+
+void node_security_free(struct node_security *security)
+{
+    if (security == NULL) {
+        return;
+    }
+    for (int i = 0; i < security->count; i++) {
+        struct entry *entry = security->entries[i];
+        tls_context_free(entry->tls);
+        principal_rules_free(entry->listener.principal_rules);
+        free(entry->name);
+        free(entry);
+    }
+    pthread_mutex_destroy(&security->lock);
+    free(security);
+}
+
+static void reload(const struct entry *entry)
+{
+    struct security_failure failure;
+    enum tls_reload result =
+        entry->tls != NULL ? tls_context_reload(entry->tls, &failure) : TLS_UNCHANGED;
+    const char *side = entry->is_server ? "of" : "for connections to";
+    if (result == TLS_RELOADED) {
+        log_info("security", "Reloaded the certificates %s listener %s.", side, entry->name);
+        warn_if_expired(entry);
+    } else if (result == TLS_RELOAD_FAILED) {
+        log_error("security",
+                  "Cannot reload the certificates %s listener %s: %s. The previous ones "
+                  "stay in use until the file changes again.",
+                  side, entry->name, failure.text);
+    }
+}
+
+void node_security_tick(struct node_security *security, uint64_t now_ms)
+{
+    assert(security != NULL);
+    if (now_ms < security->next_reload_ms) {
+        return;
+    }
+    security->next_reload_ms = now_ms + RELOAD_EVERY_MS;
+    pthread_mutex_lock(&security->lock);
+    int count = security->count;
+    pthread_mutex_unlock(&security->lock);
+    for (int i = 0; i < count; i++) {
+        reload(security->entries[i]);
+    }
+}

@@ -1,0 +1,49 @@
+/* The security of a node's listeners, and of its connections to the listeners of other nodes. Both
+ * come from the keys of the listener's name: listener.name.NAME.KEY, or else KEY. */
+#ifndef OTTLA_BROKER_SECURITY_NODE_SECURITY_H
+#define OTTLA_BROKER_SECURITY_NODE_SECURITY_H
+
+#include <stdint.h>
+
+#include "base/status.h"
+#include "broker/config/config.h"
+#include "broker/config/listeners.h"
+#include "broker/security/principal_rules.h"
+#include "security/tls_context.h"
+
+struct node_security;
+
+/* What a listener that is not PLAINTEXT asks of its connections. */
+struct listener_security {
+    struct tls_context *tls;
+    struct principal_rules *principal_rules;
+};
+
+/* How this node connects to a listener that is not PLAINTEXT. */
+struct dial_security {
+    struct tls_context *tls;
+    const char *failure; /* null, or why the node cannot connect there */
+};
+
+/* Sets the `security` of each listener, and prepares the connections to other nodes if there are
+ * any. On a failure it logs the key and the cause. The result is to be freed in any case, and the
+ * configuration must outlive it. */
+MUST_USE enum status node_security_open(const struct config *config, struct listeners *listeners,
+                                        bool in_cluster, struct node_security **security);
+
+/* Null is allowed. No connection may be left. */
+void node_security_free(struct node_security *security);
+
+/* For a listener of that name and protocol on any node; null for PLAINTEXT. It lives as long as
+ * `security`. Safe from every thread. */
+const struct dial_security *node_security_dial(struct node_security *security, struct view name,
+                                               enum security_protocol protocol);
+
+/* The same for the listener on which the controllers are reached. */
+const struct dial_security *node_security_dial_controller(const struct node_security *security);
+
+/* Reloads the key stores and trust stores that have changed, at most once a second. One thread
+ * calls it. */
+void node_security_tick(struct node_security *security, uint64_t now_ms);
+
+#endif
