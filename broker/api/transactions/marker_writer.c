@@ -279,6 +279,7 @@ void marker_writer_close(struct marker_writer *writer)
     struct list_link *link;
     while ((link = list_pop_front(&writer->jobs)) != NULL) {
         struct marker_job *job = container_of(link, struct marker_job, link);
+        assert(writer->jobs.head.next != link);
         job->writer = NULL;
         if (job->calls == 0) {
             job_free(job);

@@ -84,22 +84,22 @@ struct commit_wait {
 
 /* A request and its result. It belongs to the machine until the host's `respond`. */
 struct transaction_request {
-    enum transaction_operation operation;
     struct view id;      /* not empty, but for LIST */
     int64_t producer_id; /* INIT: -1 for a new instance of the producer */
+    enum transaction_operation operation;
     int16_t epoch;
     int16_t version;    /* of transactions, that the client uses: 0 or TRANSACTION_VERSION_2 */
     int32_t timeout_ms; /* INIT; positive */
-    bool commit;        /* END */
-    const struct TRANSACTION_TOPIC *topics; /* ADD, VERIFY */
     int32_t topic_count;
+    const struct TRANSACTION_TOPIC *topics;  /* ADD, VERIFY */
     const struct transaction_filter *filter; /* LIST */
     struct arena *arena;                     /* for the result */
+    bool commit;                             /* END */
 
+    int16_t next_epoch;
     enum kafka_error error;
     int64_t next_producer_id; /* INIT, END: what the producer uses from now on; -1 on an error */
-    int16_t next_epoch;
-    bool *is_included; /* VERIFY: for each partition, in the order of the request */
+    bool *is_included;        /* VERIFY: for each partition, in the order of the request */
     struct describe_transactions_response_transaction_state description;
     struct list_transactions_response_transaction_state *listed;
     int32_t listed_count;

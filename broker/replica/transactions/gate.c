@@ -229,6 +229,7 @@ void transaction_gate_reset(struct partition *partition)
     while (partition->gate != NULL) {
         struct gated_producer *producer = partition->gate;
         HASH_DEL(partition->gate, producer);
+        assert(partition->gate != producer);
         struct transaction_write *verified = first_write(producer);
         struct transaction_write *write;
         while ((write = first_write(producer)) != NULL) {

@@ -103,7 +103,7 @@ START_TEST(the_log_gives_the_state_in_memory)
 {
     seed = (unsigned)_i;
     call_count = 0;
-    bench.config.max_ids = (size_t)(3 + below(4));
+    bench.config.max_ids = 3 + (size_t)below(4);
     bench.max_batch_bytes = below(2) == 0 ? 400 : 100000;
     bench_fail_over();
     for (int i = 0; i < STEPS; i++) {
