@@ -316,7 +316,7 @@ def test_kcat_java_and_the_own_tools_exchange_records():
 
 
 def secured_cluster(ca, hosts):
-    """Three voters and a broker, whose links all use mutual TLS; `hosts` are in the certificate of 4."""
+    """Three voters and broker 4, linked by mutual TLS; `hosts` are in the certificate of 4."""
     settings = {
         "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL,INTERNAL:SSL",
         "inter.broker.listener.name": "INTERNAL",

@@ -71,7 +71,8 @@ PROTECTION = {
 
 
 def test_rejected_keys_stop_the_start():
-    for key, value in {**PROTECTION, "listener.name.plaintext.principal.builder.class": "x.Y"}.items():
+    prefixed = {"listener.name.plaintext.principal.builder.class": "com.example.Principals"}
+    for key, value in {**PROTECTION, **prefixed}.items():
         assert f"{key}={value} is not supported" in start_error({key: value})
     assert set(PROTECTION) == {key["name"] for key in keys("broker", "rejected")}
 
