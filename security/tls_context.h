@@ -1,4 +1,4 @@
-/* What one side needs for TLS connections, made from Kafka's ssl.* keys: its key and certificate
+/* The settings of one side of TLS connections, from Kafka's ssl.* keys: its key and certificate
  * chain, the certificates that it trusts, and the protocol versions and cipher suites. */
 #ifndef OTTLA_SECURITY_TLS_CONTEXT_H
 #define OTTLA_SECURITY_TLS_CONTEXT_H

@@ -13,7 +13,7 @@
 
 struct node_security;
 
-/* What a listener that is not PLAINTEXT asks of its connections. */
+/* The requirements of a secured listener for its connections. */
 struct listener_security {
     struct tls_context *tls;
     struct principal_rules *principal_rules;

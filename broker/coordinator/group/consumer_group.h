@@ -16,7 +16,7 @@
 #include "messages/errors.h"
 #include "messages/join_group.h"
 
-/* What the owner of the timer is told by it. */
+/* The event that a timer stands for. */
 enum group_timer_kind {
     TIMER_MEMBER_SESSION,  /* a member's heartbeat is overdue */
     TIMER_PENDING_MEMBER,  /* an id was handed out and its owner never joined */

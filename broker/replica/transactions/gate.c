@@ -19,7 +19,7 @@ struct gated_producer {
     struct transaction_marker last_marker;
 };
 
-/* What the leader knows of a producer, committed or not. Each is -1 if there is none. */
+/* A producer's state on the leader, committed or not. Each is -1 if there is none. */
 struct producer_view {
     int16_t epoch;
     int16_t open_epoch;

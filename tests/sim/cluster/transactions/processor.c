@@ -66,7 +66,7 @@ static void ask(struct processor *processor, enum api_key api, int version, cons
                request, done);
 }
 
-/* Whether the step succeeded; else it is repeated, or the processor starts anew. */
+/* Whether the step succeeded; else it is repeated, or the processor restarts. */
 static bool succeeded(struct processor *processor, const void *response, int error)
 {
     if (response != NULL && error == KAFKA_NONE) {
