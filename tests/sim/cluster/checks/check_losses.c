@@ -5,6 +5,7 @@
 
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/confirm.h"
+#include "broker/replica/recovery/boot.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/replicas.h"
@@ -92,11 +93,18 @@ bool check_losses_ended_here(uint64_t group)
     return loss != NULL && loss->is_over && loss->over_in == node->life;
 }
 
+/* Spilled records that return to the journal carry the state of a recovery in progress. */
+static bool continues_loss(const struct journal_record *record)
+{
+    const struct loss *loss = loss_of(node_current()->id, record->group);
+    return loss != NULL && !loss->is_over && record->tag % (1U << BOOT_TURN_SHIFT) == BOOT_TOLD;
+}
+
 void check_losses_submitted(const struct journal_op *op)
 {
     for (size_t i = 0; i < op->record_count; i++) {
         const struct journal_record *record = &op->records[i];
-        if (record->kind == JOURNAL_ANEW) {
+        if (record->kind == JOURNAL_ANEW && !continues_loss(record)) {
             note_loss(node_current()->id, record->group);
         } else if (record->kind == JOURNAL_FORGET) {
             end_loss(node_current()->id, record->group);
