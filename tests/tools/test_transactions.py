@@ -60,7 +60,7 @@ def test_list_and_describe():
     for producer, state in ((done, "CompleteCommit"), (idle, "Empty"), (busy, "Ongoing")):
         (row,) = rows(same(*describe, producer.name, normal=[without_duration]).out)
         assert row[4] == state and row[8] == ("shown-0" if producer is busy else ""), row
-    same(*describe, "nobody", code=1, err="state of transactional-id `nobody`")
+    same(*describe, "absent", code=1, err="state of transactional-id `absent`")
     producers = (TOOL, *server(), "describe-producers", "--topic", "shown", "--partition")
     found = rows(same(*producers, 0, normal=[sorted_lines]).out)
     assert sorted(row[5] for row in found) == ["2", "None"], found
