@@ -28,6 +28,7 @@ void cluster_image_unref(struct cluster_image *image)
     unsigned before = atomic_fetch_sub_explicit(&image->references, 1, memory_order_acq_rel);
     assert(before > 0);
     if (before == 1) {
+        security_image_free(&image->security);
         arena_free(&image->arena);
         free(image);
     }
@@ -199,6 +200,7 @@ struct cluster_image *cluster_image_new(const struct image *metadata,
     if (metadata != NULL) {
         set_settings(image, metadata, brokers);
         copy_voters(image, metadata);
+        image->security = security_image_share(image_security(metadata));
     }
     return image;
 }

@@ -64,6 +64,7 @@ struct cluster_image {
     int voter_count;
     size_t max_batch_bytes;      /* the lowest CLUSTER_BATCH_FEATURE of the registered brokers */
     int16_t format_level;        /* of the cluster (format_level.h) */
+    struct security_image security;
 };
 
 /* A new picture with one reference: the brokers that the metadata has registered (null: none), and

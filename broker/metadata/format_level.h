@@ -9,6 +9,7 @@
 enum {
     FORMAT_LEVEL_FIRST = 1,        /* release 0.1.0 */
     FORMAT_LEVEL_TRANSACTIONS = 2, /* transactions and compaction */
+    FORMAT_LEVEL_SECURITY = 3,     /* ACLs, SCRAM credentials, delegation tokens and quotas */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

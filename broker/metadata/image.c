@@ -54,6 +54,7 @@ void image_free(struct image *image)
     }
     free(image->voters);
     free_configs(image);
+    security_image_free(&image->security);
     free((void *)(uintptr_t)image->cluster_id.data);
     settings_share_unref(image->defaults);
     config_free(image->config);
@@ -232,6 +233,11 @@ uint64_t image_next_group_id(const struct image *image)
 int64_t image_next_producer_id(const struct image *image)
 {
     return image->next_producer_id;
+}
+
+const struct security_image *image_security(const struct image *image)
+{
+    return &image->security;
 }
 
 int16_t image_format_level(const struct image *image)

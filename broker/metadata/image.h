@@ -15,6 +15,7 @@
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
 #include "broker/metadata/metadata_record.h"
+#include "broker/metadata/security_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/metadata/topic_index.h"
 #include "messages/metadata_records.h"
@@ -126,6 +127,9 @@ const struct quorum_voter *image_voters(const struct image *image, int *count);
 /* The lowest group id that was never given out, and the next producer id. */
 uint64_t image_next_group_id(const struct image *image);
 int64_t image_next_producer_id(const struct image *image);
+
+/* The ACLs, credentials, tokens and quotas; valid until the next image_apply. */
+const struct security_image *image_security(const struct image *image);
 
 /* The cluster format level (format_level.h). */
 int16_t image_format_level(const struct image *image);

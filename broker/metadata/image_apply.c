@@ -456,7 +456,7 @@ static enum status apply_format_level(struct image *image, const void *message,
     return STATUS_OK;
 }
 
-/* Every kind of record that changes the image. */
+/* Every kind of record that changes the image, besides those of security_image.h. */
 static const struct {
     const struct message_type *type;
     enum status (*apply)(struct image *image, const void *message, struct image_changes *changes);
@@ -491,10 +491,23 @@ static bool is_known_record(int16_t id)
     return false;
 }
 
-static enum status decode_and_apply(struct image *image, int handler, int16_t version,
-                                    struct view body, struct image_changes *changes)
+static enum status apply_decoded(struct image *image, const struct message_type *type,
+                                 const void *message, struct image_changes *changes)
 {
-    const struct message_type *type = handlers[handler].type;
+    for (int i = 0; i < HANDLER_COUNT; i++) {
+        if (handlers[i].type == type) {
+            return handlers[i].apply(image, message, changes);
+        }
+    }
+    security_image_apply(&image->security, type, message);
+    changes->brokers_changed = true;
+    return STATUS_OK;
+}
+
+static enum status decode_and_apply(struct image *image, const struct message_type *type,
+                                    int16_t version, struct view body,
+                                    struct image_changes *changes)
+{
     alignas(max_align_t) uint8_t message[LARGEST_RECORD_STRUCT];
     assert(type->body->size_bytes <= sizeof message);
     if (!message_has_version(type, version)) {
@@ -503,8 +516,7 @@ static enum status decode_and_apply(struct image *image, int handler, int16_t ve
     struct arena arena;
     arena_init(&arena, SCRATCH_BYTES);
     enum status status = message_decode_whole(type, version, body, &arena, message);
-    status = status == STATUS_OK ? handlers[handler].apply(image, message, changes)
-                                 : STATUS_CORRUPT;
+    status = status == STATUS_OK ? apply_decoded(image, type, message, changes) : STATUS_CORRUPT;
     arena_free(&arena);
     return status;
 }
@@ -521,8 +533,11 @@ enum status image_apply(struct image *image, struct view record, struct image_ch
     }
     for (int i = 0; i < HANDLER_COUNT; i++) {
         if (handlers[i].type->id == id) {
-            return decode_and_apply(image, i, version, body, changes);
+            return decode_and_apply(image, handlers[i].type, version, body, changes);
         }
+    }
+    if (security_record_type(id) != NULL) {
+        return decode_and_apply(image, security_record_type(id), version, body, changes);
     }
     return is_known_record(id) ? STATUS_OK : STATUS_UNSUPPORTED;
 }

@@ -55,6 +55,7 @@ struct image {
     int voter_count;
     struct image_config_entry *configs;
     size_t config_count;
+    struct security_image security;
     struct view cluster_id; /* owned */
     uint64_t next_group_id;
     int64_t next_producer_id;
