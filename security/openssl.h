@@ -5,6 +5,7 @@
 #define OTTLA_SECURITY_OPENSSL_H
 
 #include <openssl/err.h>
+#include <openssl/hmac.h>
 #include <openssl/pkcs12.h>
 #include <openssl/provider.h>
 #include <openssl/ssl.h>
@@ -42,6 +43,7 @@
     F(EVP_sha1) \
     F(EVP_sha256) \
     F(EVP_sha512) \
+    F(HMAC) \
     F(OPENSSL_cipher_name) \
     F(OPENSSL_sk_free) \
     F(OPENSSL_sk_num) \

@@ -129,13 +129,11 @@ static bool salt_password(struct client *client, struct arena *arena,
         return failure_set(client_last_failure(client), FAILURE_ARGUMENT, "SCRAM: %s",
                            failure.text);
     }
-    bool is_256 = credential->mechanism == SCRAM_SHA_256;
-    int length = is_256 ? 32 : 64;
-    uint8_t *key = ARRAY_NEW(arena, length, uint8_t);
-    *salted = (struct view){key, (size_t)length};
-    return openssl.PKCS5_PBKDF2_HMAC(
-               credential->password, -1, salt.data, (int)salt.length, credential->iterations,
-               is_256 ? openssl.EVP_sha256() : openssl.EVP_sha512(), length, key) == 1 ||
+    enum sasl_mechanism mechanism = (enum sasl_mechanism)credential->mechanism;
+    uint8_t *key = ARRAY_NEW(arena, SCRAM_KEY_MAX_BYTES, uint8_t);
+    *salted = (struct view){key, scram_key_bytes(mechanism)};
+    return scram_salt_password(mechanism, view_text(credential->password), salt,
+                               credential->iterations, key) ||
            failure_set(client_last_failure(client), FAILURE_ARGUMENT, "PBKDF2 failed: %s",
                        openssl_reason());
 }

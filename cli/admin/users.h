@@ -3,6 +3,7 @@
 #define OTTLA_CLI_ADMIN_USERS_H
 
 #include "cli/admin/partitions.h"
+#include "security/scram.h"
 
 struct quota_component {
     const char *type; /* "user", "client-id" or "ip" */
@@ -37,8 +38,6 @@ struct quotas {
 
 /* The values are those of the protocol. */
 enum scram_mechanism { SCRAM_UNKNOWN, SCRAM_SHA_256, SCRAM_SHA_512 };
-
-enum { SCRAM_MIN_ITERATIONS = 4096, SCRAM_MAX_ITERATIONS = 16384 };
 
 struct scram_credential {
     enum scram_mechanism mechanism;

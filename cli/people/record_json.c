@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/util/base64.h"
+#include "base/base64.h"
 
 static void set_bytes(json_t *object, const char *key, const char *base64_key, struct view bytes)
 {

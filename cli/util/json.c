@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/utf8.h"
-#include "cli/util/base64.h"
+#include "base/base64.h"
 #include "protocol/codec_fields.h"
 
 json_t *json_of_text(struct view text)

@@ -9,7 +9,7 @@
 #include "cli/records/internal_record.h"
 #include "cli/records/line_parser.h"
 #include "cli/records/line_splitter.h"
-#include "cli/util/base64.h"
+#include "base/base64.h"
 
 /* All results of splitting the bytes, when they arrive in pieces of this size. */
 static inline struct buffer split_lines(struct view bytes, size_t piece)

@@ -1,5 +1,5 @@
 /* Four digits of six bits stand for three bytes. */
-#include "cli/util/base64.h"
+#include "base/base64.h"
 
 #include <assert.h>
 #include <string.h>
@@ -29,7 +29,10 @@ bool base64_decode(struct arena *arena, struct view text, struct view *bytes)
     for (int i = 0; i < 2 && text.length > 0 && text.data[text.length - 1] == '='; i++) {
         text.length--;
     }
-    uint8_t *out = ARRAY_NEW(arena, (int32_t)text.length + 1, uint8_t);
+    uint8_t *out = arena_take(arena, text.length + 1, 1);
+    if (out == NULL) {
+        return false;
+    }
     size_t length = 0;
     uint32_t bits = 0;
     for (size_t i = 0; i < text.length; i++) {
