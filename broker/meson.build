@@ -7,8 +7,13 @@ endforeach
 version_header = configure_file(input: 'version.h.in', output: 'version.h',
   configuration: {'version': meson.project_version()})
 
+seccomp_program = custom_target('seccomp_program', output: 'seccomp_program.c',
+  input: 'server/hardening/generate_filter.py',
+  command: [python, '@INPUT@', host_machine.cpu_family(), get_option('b_sanitize'), '@OUTPUT@'])
+
 broker_lib = static_library('broker',
   version_header,
+  seccomp_program,
   'api/admin/alter_configs.c',
   'api/admin/alter_replica_log_dirs.c',
   'api/admin/broker_logger.c',
@@ -183,6 +188,8 @@ broker_lib = static_library('broker',
   'server/broker.c',
   'server/cluster_id.c',
   'server/data_directory.c',
+  'server/hardening/capabilities.c',
+  'server/hardening/seccomp.c',
   'server/machine.c',
   'server/memory_budget.c',
   'server/run.c',

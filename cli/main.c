@@ -50,7 +50,7 @@ static void tune_allocator(void)
     mallopt(M_ARENA_MAX, 4);
 }
 
-/* The kernel names a process after the file it executes, so a restart would make it "exe". */
+/* The kernel names a process after the file it executes, "exe" after kafka-server-start. */
 static void restore_process_name(const char *program)
 {
     const char *executed = (const char *)getauxval(AT_EXECFN);

@@ -311,11 +311,5 @@ int node_command_main(int count, char **words, void (*print_help)(void))
     }
     free(arguments.overrides);
     free(arguments.format.features);
-    if (code == BROKER_RUN_AGAIN) {
-        /* Storage has recovered or the cluster has grown: restart from the state on disk. */
-        execv(NODE_COMMAND_SELF_PATH, words);
-        perror("ottla: cannot restart");
-        code = 1;
-    }
     return code;
 }

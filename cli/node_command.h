@@ -8,8 +8,7 @@
 #define NODE_COMMAND_SELF_PATH "/proc/self/exe"
 
 /* Runs the whole command line of `ottla`; options may precede the command. Returns the exit code:
- * 0 on success, 1 on failure, 2 for a usage error. A broker that must restart executes this
- * program again with the same words. */
+ * 0 on success, 1 on failure, 2 for a usage error. */
 int node_command_main(int count, char **words, void (*print_help)(void));
 
 struct node_settings {

@@ -32,11 +32,12 @@
 #include "storage/log_dir.h"
 #include "storage/log_writer.h"
 
-enum { BROKER_RUN_AGAIN = 100 };
-
-/* Called once, on shard 0, when the node begins to serve clients. It must not block. */
+/* Both are called again if the broker restarts itself. */
 struct ready_listener {
+    /* On shard 0, when the node begins to serve clients. It must not block. */
     void (*ready)(void *context, const struct broker *broker);
+    /* On the main thread, when the shards have ended; also after a failed start. */
+    void (*stopped)(void *context);
     void *context;
 };
 

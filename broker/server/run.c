@@ -1,8 +1,10 @@
 /* The process: a broker from its start to the signal that ends it. */
 #include <assert.h>
 #include <event2/event.h>
+#include <malloc.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <time.h>
 
@@ -11,8 +13,12 @@
 #include "broker/http/server.h"
 #include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
+#include "broker/server/hardening/capabilities.h"
+#include "broker/server/hardening/seccomp.h"
 #include "broker/server/storage_watch.h"
 #include "broker/version.h"
+
+enum { BROKER_RUN_AGAIN = -1 }; /* in place of an exit code */
 
 static void raise_file_limit(void)
 {
@@ -58,6 +64,44 @@ static void log_libevent(int severity, const char *message)
     log_at(severity >= EVENT_LOG_WARN ? LOG_WARN : LOG_DEBUG, "net", "libevent: %s", message);
 }
 
+/* Before any thread starts. */
+static void harden(const struct config *config)
+{
+    capabilities_drop(config);
+    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
+    int error = config_bool(config, CONFIG_OTTLA_SECCOMP_ENABLE) ? seccomp_install() : 0;
+    if (error != 0) {
+        log_warn("server", "Running without the seccomp filter, which this system does not accept: "
+                 "%s. Set ottla.seccomp.enable=false to skip it.", strerror(error));
+    }
+}
+
+static int run_once(const struct config *config, const struct ready_listener *listener,
+                    const sigset_t *signals)
+{
+    struct broker *broker = broker_new(config, true);
+    server_of(broker)->ready_listener = listener;
+    struct http_server *http = NULL;
+    enum status status = http_server_start(broker, &http);
+    if (status == STATUS_OK) {
+        status = broker_open(broker);
+    }
+    int code = status == STATUS_CLOSED ? 0 : 1; /* told to stop while it looked for others */
+    if (status == STATUS_OK) {
+        code = wait_for_stop(broker, signals);
+    }
+    broker_stop(broker);
+    http_server_stop(http);
+    if (listener != NULL) {
+        listener->stopped(listener->context);
+    }
+    broker_free(broker);
+    http_server_free(http);
+    log_events_end_period();
+    log_info("server", "Shutdown complete.");
+    return code;
+}
+
 int broker_run(const struct config *config, const struct ready_listener *listener)
 {
     sigset_t signals;
@@ -68,24 +112,17 @@ int broker_run(const struct config *config, const struct ready_listener *listene
         return 1;
     }
     config_log_notes(config);
-    struct broker *broker = broker_new(config, true);
-    server_of(broker)->ready_listener = listener;
     raise_file_limit();
     block_signals(&signals);
-    struct http_server *http = NULL;
-    enum status status = http_server_start(broker, &http);
-    if (status == STATUS_OK) {
-        status = broker_open(broker);
+    harden(config);
+    enum log_level level = log_level();
+    int code;
+    /* Storage has recovered or the cluster has grown: restart from the state on disk. It happens
+     * within the process, because the seccomp filter denies execve. */
+    while ((code = run_once(config, listener, &signals)) == BROKER_RUN_AGAIN) {
+        malloc_trim(0);
+        log_set_level(level);
+        log_info("server", "Starting Ottla " OTTLA_VERSION ".");
     }
-    int code = status == STATUS_CLOSED ? 0 : 1; /* told to stop while it looked for others */
-    if (status == STATUS_OK) {
-        code = wait_for_stop(broker, &signals);
-    }
-    broker_stop(broker);
-    http_server_stop(http);
-    broker_free(broker);
-    http_server_free(http);
-    log_events_end_period();
-    log_info("server", "Shutdown complete.");
     return code;
 }

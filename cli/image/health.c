@@ -52,6 +52,13 @@ void health_publish(int file, struct view host, uint16_t port, bool is_secured)
     }
 }
 
+void health_withdraw(int file)
+{
+    if (file >= 0 && (ftruncate(file, 0) != 0 || lseek(file, 0, SEEK_SET) != 0)) {
+        log_warn(PLAN_LOG, "Cannot empty the health check's file: %s.", strerror(errno));
+    }
+}
+
 int health_check(const char *root)
 {
     char path[PATH_MAX];

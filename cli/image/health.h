@@ -14,6 +14,9 @@ int health_begin(const char *root);
 /* Marks the broker as ready at this address. Does nothing for the descriptor -1. */
 void health_publish(int file, struct view host, uint16_t port, bool is_secured);
 
+/* Marks the broker as not ready again. Does nothing for the descriptor -1. */
+void health_withdraw(int file);
+
 /* Prints the state and returns the exit code: 0 when the broker is ready and responds, or when the
  * container runs a tool and no broker; else 1. */
 int health_check(const char *root);

@@ -177,6 +177,18 @@ static void on_ready(void *context, const struct broker *broker)
     announce(startup);
 }
 
+static void on_stopped(void *context)
+{
+    struct startup *startup = context;
+    if (startup->has_thread) {
+        sem_post(&startup->stop);
+        pthread_join(startup->thread, NULL);
+        (void)sem_trywait(&startup->stop); /* the thread may have ended without taking it */
+        startup->has_thread = false;
+    }
+    health_withdraw(startup->health_file);
+}
+
 int startup_run_broker(const struct config *config, int health_file)
 {
     struct startup startup = {.health_file = health_file};
@@ -189,11 +201,7 @@ int startup_run_broker(const struct config *config, int health_file)
     assert(status == STATUS_OK);
     startup.pending.timeout_ms = CREATE_TIMEOUT_MS;
     sem_init(&startup.stop, 0, 0);
-    int code = broker_run(config, &(struct ready_listener){on_ready, &startup});
-    if (startup.has_thread) {
-        sem_post(&startup.stop);
-        pthread_join(startup.thread, NULL);
-    }
+    int code = broker_run(config, &(struct ready_listener){on_ready, on_stopped, &startup});
     sem_destroy(&startup.stop);
     arena_free(&startup.arena);
     return code;
