@@ -1,6 +1,6 @@
 # The pure layers are libraries of their own, in the order in which they use each other.
-foreach part : ['config', 'security', 'metadata', 'controller', 'coordinator/common', 'coordinator/group',
-    'coordinator/transaction']
+foreach part : ['config', 'security', 'metadata', 'authorizer', 'controller',
+    'coordinator/common', 'coordinator/group', 'coordinator/transaction']
   subdir(part)
 endforeach
 
@@ -14,6 +14,7 @@ seccomp_program = custom_target('seccomp_program', output: 'seccomp_program.c',
 broker_lib = static_library('broker',
   version_header,
   seccomp_program,
+  'api/access.c',
   'api/admin/alter_configs.c',
   'api/admin/alter_replica_log_dirs.c',
   'api/admin/broker_logger.c',
@@ -177,6 +178,7 @@ broker_lib = static_library('broker',
   'replica/topic_logs.c',
   'replica/transactions/gate.c',
   'replica/transactions/marker.c',
+  'request/authorize.c',
   'request/confirmed_part.c',
   'request/fan_out.c',
   'request/name_set.c',
@@ -196,8 +198,8 @@ broker_lib = static_library('broker',
   'server/storage_watch.c',
   'server/wiring.c',
   include_directories: root,
-  dependencies: [config_dep, controller_dep, coordinator_dep, storage_dep, raft_dep, protocol_dep,
+  dependencies: [authorizer_dep, config_dep, controller_dep, coordinator_dep, storage_dep, raft_dep, protocol_dep,
     transaction_dep, node_security_dep, pcre2, io_dep, base_dep, libevent, libevent_extra, libevent_pthreads, threads])
 broker_dep = declare_dependency(link_with: broker_lib, include_directories: root,
-  dependencies: [config_dep, controller_dep, coordinator_dep, storage_dep, raft_dep, protocol_dep,
+  dependencies: [authorizer_dep, config_dep, controller_dep, coordinator_dep, storage_dep, raft_dep, protocol_dep,
     transaction_dep, node_security_dep, pcre2, io_dep, base_dep, libevent, threads])

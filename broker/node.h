@@ -58,6 +58,9 @@ struct broker {
     /* security/ */
     struct node_security *security;
 
+    /* authorizer/ */
+    const struct authorizer *authorizer; /* null: none */
+
     /* storage/ */
     struct log_dir *log_dir;
     struct journal *journal;

@@ -3,18 +3,7 @@
 #ifndef OTTLA_BROKER_API_AUTHORIZED_H
 #define OTTLA_BROKER_API_AUTHORIZED_H
 
-enum acl_operation {
-    ACL_READ = 3,
-    ACL_WRITE = 4,
-    ACL_CREATE = 5,
-    ACL_DELETE = 6,
-    ACL_ALTER = 7,
-    ACL_DESCRIBE = 8,
-    ACL_CLUSTER_ACTION = 9,
-    ACL_DESCRIBE_CONFIGS = 10,
-    ACL_ALTER_CONFIGS = 11,
-    ACL_IDEMPOTENT_WRITE = 12,
-};
+#include "broker/security/acl.h"
 
 enum authorized_operations {
     AUTHORIZED_CLUSTER = 1 << ACL_CREATE | 1 << ACL_ALTER | 1 << ACL_DESCRIBE |

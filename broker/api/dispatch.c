@@ -8,6 +8,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/peer/peer_access.h"
 #include "broker/config/listeners.h"
+#include "broker/request/authorize.h"
 #include "broker/request/parking.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
@@ -19,79 +20,101 @@ enum {
     INSIDE = 4,        /* served without a connection: forwarded by a node, or made by this one */
 };
 
+/* The authorization column (access.h). */
+#define OPEN {.kind = ACCESS_OPEN}
+#define LOGIN {.kind = ACCESS_LOGIN}
+#define CLUSTER(operation) {ACCESS_WHOLE, ACL_##operation, ACL_CLUSTER}
+#define NAMED(operation, resource) {ACCESS_WHOLE, ACL_##operation, ACL_##resource}
+#define EACH(operation, resource) {ACCESS_EACH, ACL_##operation, ACL_##resource}
+
 static const struct service services[] = {
-    {API_PRODUCE, ON_BROKER | INSIDE, produce_handle, .changes = true},
-    {API_FETCH, ON_BROKER, fetch_handle},
-    {API_LIST_OFFSETS, ON_BROKER | INSIDE, list_offsets_handle},
-    {API_METADATA, ON_BROKER, metadata_handle},
-    {API_OFFSET_COMMIT, ON_BROKER, offset_commit_handle, .changes = true},
-    {API_OFFSET_FETCH, ON_BROKER | INSIDE, offset_fetch_handle},
-    {API_FIND_COORDINATOR, ON_BROKER, find_coordinator_handle},
-    {API_JOIN_GROUP, ON_BROKER, join_group_handle},
-    {API_HEARTBEAT, ON_BROKER, heartbeat_handle},
-    {API_LEAVE_GROUP, ON_BROKER, leave_group_handle, .changes = true},
-    {API_SYNC_GROUP, ON_BROKER, sync_group_handle},
-    {API_DESCRIBE_GROUPS, ON_BROKER, describe_groups_handle},
-    {API_LIST_GROUPS, ON_BROKER, list_groups_handle},
-    {API_API_VERSIONS, ON_BOTH, api_versions_handle},
-    {API_CREATE_TOPICS, ON_BROKER | INSIDE, create_topics_handle, create_topics_refuse,
+    {API_PRODUCE, ON_BROKER | INSIDE, EACH(WRITE, TOPIC), produce_handle, .changes = true,
+     .is_routine = true},
+    {API_FETCH, ON_BROKER, EACH(READ, TOPIC), fetch_handle},
+    {API_LIST_OFFSETS, ON_BROKER | INSIDE, EACH(DESCRIBE, TOPIC), list_offsets_handle},
+    {API_METADATA, ON_BROKER, EACH(DESCRIBE, TOPIC), metadata_handle},
+    {API_OFFSET_COMMIT, ON_BROKER, EACH(READ, GROUP), offset_commit_handle, .changes = true,
+     .is_routine = true},
+    {API_OFFSET_FETCH, ON_BROKER | INSIDE, EACH(DESCRIBE, GROUP), offset_fetch_handle},
+    {API_FIND_COORDINATOR, ON_BROKER, EACH(DESCRIBE, GROUP), find_coordinator_handle},
+    {API_JOIN_GROUP, ON_BROKER, NAMED(READ, GROUP), join_group_handle},
+    {API_HEARTBEAT, ON_BROKER, NAMED(READ, GROUP), heartbeat_handle},
+    {API_LEAVE_GROUP, ON_BROKER, NAMED(READ, GROUP), leave_group_handle, .changes = true,
+     .is_routine = true},
+    {API_SYNC_GROUP, ON_BROKER, NAMED(READ, GROUP), sync_group_handle},
+    {API_DESCRIBE_GROUPS, ON_BROKER, EACH(DESCRIBE, GROUP), describe_groups_handle},
+    {API_LIST_GROUPS, ON_BROKER, EACH(DESCRIBE, GROUP), list_groups_handle},
+    {API_API_VERSIONS, ON_BOTH, OPEN, api_versions_handle},
+    {API_CREATE_TOPICS, ON_BROKER | INSIDE, EACH(CREATE, TOPIC), create_topics_handle,
+     create_topics_refuse, .changes = true},
+    {API_DELETE_TOPICS, ON_BROKER | INSIDE, EACH(DELETE, TOPIC), delete_topics_handle,
+     delete_topics_refuse, .changes = true},
+    {API_DELETE_RECORDS, ON_BROKER, EACH(DELETE, TOPIC), delete_records_handle, .changes = true},
+    {API_INIT_PRODUCER_ID, ON_BROKER, EACH(WRITE, TRANSACTIONAL_ID), init_producer_id_handle,
+     .changes = true, .is_routine = true},
+    {API_OFFSET_FOR_LEADER_EPOCH, ON_BROKER, EACH(DESCRIBE, TOPIC), offset_for_leader_epoch_handle},
+    {API_ADD_PARTITIONS_TO_TXN, ON_BROKER | INSIDE, EACH(WRITE, TRANSACTIONAL_ID),
+     add_partitions_to_txn_handle, .changes = true, .is_routine = true},
+    {API_ADD_OFFSETS_TO_TXN, ON_BROKER, NAMED(WRITE, TRANSACTIONAL_ID), add_offsets_to_txn_handle,
+     .changes = true, .is_routine = true},
+    {API_END_TXN, ON_BROKER, NAMED(WRITE, TRANSACTIONAL_ID), end_txn_handle, .changes = true,
+     .is_routine = true},
+    {API_WRITE_TXN_MARKERS, ON_BROKER | INSIDE, EACH(ALTER, CLUSTER), write_txn_markers_handle,
      .changes = true},
-    {API_DELETE_TOPICS, ON_BROKER | INSIDE, delete_topics_handle, delete_topics_refuse,
+    {API_TXN_OFFSET_COMMIT, ON_BROKER, EACH(WRITE, TRANSACTIONAL_ID), txn_offset_commit_handle,
+     .changes = true, .is_routine = true},
+    {API_DESCRIBE_CONFIGS, ON_BOTH, EACH(DESCRIBE_CONFIGS, TOPIC), describe_configs_handle},
+    {API_ALTER_CONFIGS, ON_BOTH | INSIDE, EACH(ALTER_CONFIGS, TOPIC), alter_configs_handle,
+     alter_configs_refuse, alter_configs_check, .changes = true},
+    {API_ALTER_REPLICA_LOG_DIRS, ON_BROKER, EACH(ALTER, CLUSTER), alter_replica_log_dirs_handle,
      .changes = true},
-    {API_DELETE_RECORDS, ON_BROKER, delete_records_handle, .changes = true},
-    {API_INIT_PRODUCER_ID, ON_BROKER, init_producer_id_handle, .changes = true},
-    {API_OFFSET_FOR_LEADER_EPOCH, ON_BROKER, offset_for_leader_epoch_handle},
-    {API_ADD_PARTITIONS_TO_TXN, ON_BROKER | INSIDE, add_partitions_to_txn_handle, .changes = true},
-    {API_ADD_OFFSETS_TO_TXN, ON_BROKER, add_offsets_to_txn_handle, .changes = true},
-    {API_END_TXN, ON_BROKER, end_txn_handle, .changes = true},
-    {API_WRITE_TXN_MARKERS, ON_BROKER | INSIDE, write_txn_markers_handle, .changes = true},
-    {API_TXN_OFFSET_COMMIT, ON_BROKER, txn_offset_commit_handle, .changes = true},
-    {API_DESCRIBE_CONFIGS, ON_BOTH, describe_configs_handle},
-    {API_ALTER_CONFIGS, ON_BOTH | INSIDE, alter_configs_handle, alter_configs_refuse,
-     alter_configs_check, .changes = true},
-    {API_ALTER_REPLICA_LOG_DIRS, ON_BROKER, alter_replica_log_dirs_handle, .changes = true},
-    {API_DESCRIBE_LOG_DIRS, ON_BROKER, describe_log_dirs_handle},
-    {API_CREATE_PARTITIONS, ON_BROKER | INSIDE, create_partitions_handle, create_partitions_refuse,
-     .changes = true},
-    {API_DELETE_GROUPS, ON_BROKER, delete_groups_handle, .changes = true},
-    {API_ELECT_LEADERS, ON_BOTH, elect_leaders_handle, .changes = true},
-    {API_INCREMENTAL_ALTER_CONFIGS, ON_BOTH | INSIDE, incremental_alter_configs_handle,
-     incremental_alter_configs_refuse, incremental_alter_configs_check, .changes = true},
-    {API_ALTER_PARTITION_REASSIGNMENTS, ON_BOTH | INSIDE, alter_partition_reassignments_handle,
-     alter_partition_reassignments_refuse, .changes = true},
-    {API_LIST_PARTITION_REASSIGNMENTS, ON_BOTH | INSIDE, list_partition_reassignments_handle,
-     list_partition_reassignments_refuse},
-    {API_OFFSET_DELETE, ON_BROKER, offset_delete_handle, .changes = true},
-    {API_DESCRIBE_QUORUM, ON_BOTH | INSIDE, describe_quorum_handle, describe_quorum_refuse},
-    {API_UPDATE_FEATURES, ON_BOTH, update_features_handle, .changes = true},
-    {API_DESCRIBE_CLUSTER, ON_BOTH, describe_cluster_handle},
-    {API_DESCRIBE_PRODUCERS, ON_BROKER, describe_producers_handle},
-    {API_BROKER_REGISTRATION, INSIDE, broker_registration_handle},
-    {API_BROKER_HEARTBEAT, INSIDE, broker_heartbeat_handle},
-    {API_UNREGISTER_BROKER, ON_BOTH | INSIDE, unregister_broker_handle, unregister_broker_refuse,
-     .changes = true},
-    {API_DESCRIBE_TRANSACTIONS, ON_BROKER, describe_transactions_handle},
-    {API_LIST_TRANSACTIONS, ON_BROKER, list_transactions_handle},
-    {API_ALLOCATE_PRODUCER_IDS, INSIDE, allocate_producer_ids_handle},
-    {API_LIST_CONFIG_RESOURCES, ON_BROKER, list_config_resources_handle},
-    {API_DESCRIBE_TOPIC_PARTITIONS, ON_BROKER, describe_topic_partitions_handle},
-    {API_ADD_RAFT_VOTER, ON_BOTH | INSIDE, add_raft_voter_handle, add_raft_voter_refuse,
-     .changes = true},
-    {API_REMOVE_RAFT_VOTER, ON_BOTH | INSIDE, remove_raft_voter_handle, remove_raft_voter_refuse,
-     .changes = true},
-    {API_UPDATE_RAFT_VOTER, ON_CONTROLLER | INSIDE, update_raft_voter_handle, .changes = true},
-    {API_PEER_HELLO, ON_BOTH, peer_hello_handle},
-    {API_PEER_RAFT, ON_BOTH, peer_raft_handle},
-    {API_PEER_LEADERS, ON_BOTH, peer_leaders_handle},
-    {API_PEER_CONFIRM, ON_BOTH, peer_confirm_handle},
-    {API_PEER_FORMAT_LEVEL, ON_BOTH, peer_format_level_handle},
-    {API_PEER_INSTALL, ON_BOTH, peer_install_handle},
-    {API_PEER_READ, ON_BOTH, peer_read_handle},
-    {API_PEER_CLEAN, ON_BOTH, peer_clean_handle},
-    {API_PEER_FORWARD, ON_BOTH, peer_forward_handle},
-    {API_PEER_AUTO_CREATE, INSIDE, peer_auto_create_handle},
-    {API_PEER_MOVED, INSIDE, peer_moved_handle},
-    {API_PEER_TRANSFER, ON_BOTH | INSIDE, peer_transfer_handle},
+    {API_DESCRIBE_LOG_DIRS, ON_BROKER, CLUSTER(DESCRIBE), describe_log_dirs_handle},
+    {API_CREATE_PARTITIONS, ON_BROKER | INSIDE, EACH(ALTER, TOPIC), create_partitions_handle,
+     create_partitions_refuse, .changes = true},
+    {API_DELETE_GROUPS, ON_BROKER, EACH(DELETE, GROUP), delete_groups_handle, .changes = true},
+    {API_ELECT_LEADERS, ON_BOTH, CLUSTER(ALTER), elect_leaders_handle, .changes = true},
+    {API_INCREMENTAL_ALTER_CONFIGS, ON_BOTH | INSIDE, EACH(ALTER_CONFIGS, TOPIC),
+     incremental_alter_configs_handle, incremental_alter_configs_refuse,
+     incremental_alter_configs_check, .changes = true},
+    {API_ALTER_PARTITION_REASSIGNMENTS, ON_BOTH | INSIDE, CLUSTER(ALTER),
+     alter_partition_reassignments_handle, alter_partition_reassignments_refuse, .changes = true},
+    {API_LIST_PARTITION_REASSIGNMENTS, ON_BOTH | INSIDE, CLUSTER(DESCRIBE),
+     list_partition_reassignments_handle, list_partition_reassignments_refuse},
+    {API_OFFSET_DELETE, ON_BROKER, NAMED(DELETE, GROUP), offset_delete_handle, .changes = true},
+    {API_DESCRIBE_QUORUM, ON_BOTH | INSIDE, CLUSTER(DESCRIBE), describe_quorum_handle,
+     describe_quorum_refuse},
+    {API_UPDATE_FEATURES, ON_BOTH, CLUSTER(ALTER), update_features_handle, .changes = true},
+    {API_DESCRIBE_CLUSTER, ON_BOTH, LOGIN, describe_cluster_handle},
+    {API_DESCRIBE_PRODUCERS, ON_BROKER, EACH(READ, TOPIC), describe_producers_handle},
+    {API_BROKER_REGISTRATION, INSIDE, CLUSTER(CLUSTER_ACTION), broker_registration_handle},
+    {API_BROKER_HEARTBEAT, INSIDE, CLUSTER(CLUSTER_ACTION), broker_heartbeat_handle},
+    {API_UNREGISTER_BROKER, ON_BOTH | INSIDE, CLUSTER(ALTER), unregister_broker_handle,
+     unregister_broker_refuse, .changes = true},
+    {API_DESCRIBE_TRANSACTIONS, ON_BROKER, EACH(DESCRIBE, TRANSACTIONAL_ID),
+     describe_transactions_handle},
+    {API_LIST_TRANSACTIONS, ON_BROKER, EACH(DESCRIBE, TRANSACTIONAL_ID), list_transactions_handle},
+    {API_ALLOCATE_PRODUCER_IDS, INSIDE, CLUSTER(CLUSTER_ACTION), allocate_producer_ids_handle},
+    {API_LIST_CONFIG_RESOURCES, ON_BROKER, CLUSTER(DESCRIBE_CONFIGS), list_config_resources_handle},
+    {API_DESCRIBE_TOPIC_PARTITIONS, ON_BROKER, EACH(DESCRIBE, TOPIC),
+     describe_topic_partitions_handle},
+    {API_ADD_RAFT_VOTER, ON_BOTH | INSIDE, CLUSTER(ALTER), add_raft_voter_handle,
+     add_raft_voter_refuse, .changes = true},
+    {API_REMOVE_RAFT_VOTER, ON_BOTH | INSIDE, CLUSTER(ALTER), remove_raft_voter_handle,
+     remove_raft_voter_refuse, .changes = true},
+    {API_UPDATE_RAFT_VOTER, ON_CONTROLLER | INSIDE, CLUSTER(CLUSTER_ACTION),
+     update_raft_voter_handle, .changes = true, .is_routine = true},
+    {API_PEER_HELLO, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_hello_handle, .deny = peer_hello_deny},
+    {API_PEER_RAFT, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_raft_handle},
+    {API_PEER_LEADERS, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_leaders_handle},
+    {API_PEER_CONFIRM, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_confirm_handle},
+    {API_PEER_FORMAT_LEVEL, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_format_level_handle},
+    {API_PEER_INSTALL, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_install_handle},
+    {API_PEER_READ, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_read_handle},
+    {API_PEER_CLEAN, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_clean_handle},
+    {API_PEER_FORWARD, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_forward_handle},
+    {API_PEER_AUTO_CREATE, INSIDE, CLUSTER(CLUSTER_ACTION), peer_auto_create_handle},
+    {API_PEER_MOVED, INSIDE, CLUSTER(CLUSTER_ACTION), peer_moved_handle},
+    {API_PEER_TRANSFER, ON_BOTH | INSIDE, CLUSTER(CLUSTER_ACTION), peer_transfer_handle},
 };
 
 enum { SERVICE_COUNT = sizeof services / sizeof services[0] };
@@ -208,7 +231,8 @@ static void dispatch(struct request *request)
         request_refuse(request, what);
         return;
     }
-    if (service->check != NULL && !service->check(request)) {
+    request_identify(request);
+    if (!access_check(service, request) || (service->check != NULL && !service->check(request))) {
         return;
     }
     if (service->refuse != NULL && forward_is_needed(request)) {
@@ -227,7 +251,7 @@ static bool dispatch_inside(struct shard *shard, const struct inside_request *in
         return false;
     }
     struct request *request = request_new_inside(shard, api, inside);
-    if (request != NULL) {
+    if (request != NULL && access_check(service, request)) {
         service->handle(request);
     }
     return request != NULL;

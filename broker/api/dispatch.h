@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "broker/api/access.h"
 #include "broker/request/request.h"
 
 struct api;
@@ -18,6 +19,7 @@ struct service {
     int16_t key;
     /* Where it is served: a set of the flags in dispatch.c. */
     uint8_t scope;
+    struct access access;
     /* Takes the request on its connection's shard, with its message decoded; ends in
      * request_answer, perhaps much later and on another shard. */
     void (*handle)(struct request *request);
@@ -30,6 +32,11 @@ struct service {
     /* What comes behind it on its connection is to see what it changed (request_order.h), and where
      * it was passed on to it is not asked again. Not set for what waits for a group's members. */
     bool changes;
+    /* Its changes are the daily work of producers and consumers. All others are audited. */
+    bool is_routine;
+    /* Responds to a request that fails ACCESS_WHOLE. Null: `refuse` does, or else the response has
+     * only its top-level error. */
+    void (*deny)(struct request *request, int16_t error);
 };
 
 extern const struct request_dispatcher api_dispatcher;

@@ -10,10 +10,13 @@
 #include "broker/quorum/controller_call.h"
 #include "broker/api/handlers.h"
 #include "broker/api/dispatch.h"
+#include "broker/authorizer/authorizer.h"
 #include "broker/metadata/image.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer_controller.h"
@@ -51,11 +54,19 @@ void forward_to_controller(struct request *request)
     assert(request->connection != NULL);
     const struct service *service = service_find(request->api_key);
     assert(service->refuse != NULL);
+    /* An older controller does not take the principal. Its cluster has no ACLs either, so one
+     * decision holds for all resources. */
+    bool keeps_sender = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_SECURITY;
+    if (!keeps_sender && !request_may_on_cluster(request, request->home, ACL_ALTER)) {
+        service->refuse(request, KAFKA_CLUSTER_AUTHORIZATION_FAILED);
+        return;
+    }
     struct forward *forward = request_take(request, 1, sizeof *forward);
     forward->request = request;
     forward->call = (struct controller_call){.api_key = request->api_key,
                                              .api_version = request->api_version,
                                              .client_id = request->client_id,
+                                             .sender = keeps_sender ? &request->sender : NULL,
                                              .body = request->body,
                                              .repeatable = !service->changes,
                                              .done = forwarded};
@@ -108,13 +119,30 @@ static void came_home(struct request *inside)
     request_free(inside);
 }
 
+/* A controller without an authorizer still enforces the ACLs for a broker that has one. */
+static struct request_sender read_sender(const struct request *request)
+{
+    const struct peer_forward_request *message = request->message;
+    const struct authorizer *authorizer = request->home->broker->authorizer;
+    struct request_sender sender = {{message->user, message->address, message->is_delegated},
+                                    ACL_POLICY_DENY};
+    if (authorizer != NULL) {
+        sender.policy = authorizer_policy(authorizer, message->user);
+    } else if (message->policy == ACL_POLICY_ALLOW || message->policy == ACL_POLICY_UNRESTRICTED) {
+        sender.policy = (enum acl_policy)message->policy;
+    }
+    return sender;
+}
+
 void peer_forward_handle(struct request *request)
 {
     const struct peer_forward_request *message = request->message;
+    const struct request_sender sender = read_sender(request);
     const struct inside_request inside = {.api_key = message->api_key,
                                           .api_version = message->api_version,
                                           .client_id = message->client_id,
                                           .body = message->body,
+                                          .sender = request->api_version >= 1 ? &sender : NULL,
                                           .came_home = came_home,
                                           .asker = request};
     bool is_for_partition = message->api_key == API_PRODUCE ||

@@ -88,6 +88,7 @@ void create_partitions_refuse(struct request *request, int16_t error);
 void describe_quorum_refuse(struct request *request, int16_t error);
 void add_raft_voter_refuse(struct request *request, int16_t error);
 void remove_raft_voter_refuse(struct request *request, int16_t error);
+void peer_hello_deny(struct request *request, int16_t error);
 void unregister_broker_refuse(struct request *request, int16_t error);
 
 #endif

@@ -62,6 +62,7 @@ struct connection {
     bool spliced;                /* a file range is among what is still to be written */
     bool has_unreadable;         /* a file range could not be read: the connection is to close */
     char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
+    bool is_delegated;           /* it logged in with a delegation token */
     uint64_t opened_ms;          /* monotonic */
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */
     struct shard *works_for;     /* the shard that all its last requests went to, if another one */

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/histogram.h"
+#include "broker/security/acl.h"
 
 enum { COUNTED_API_KEYS = 128 }; /* Kafka's API keys are below this, and the peers' are above */
 
@@ -17,7 +18,8 @@ struct shard_counters {
     uint64_t isr_expands;
     uint64_t transactions_committed; /* as the coordinators here decided */
     uint64_t transactions_aborted;
-    uint64_t transactions_timed_out; /* these are among the aborted */
+    uint64_t transactions_timed_out;    /* these are among the aborted */
+    uint64_t denials[ACL_RESOURCE_END]; /* by the authorizer */
 };
 
 /* Any thread may read these. */

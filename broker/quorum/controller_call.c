@@ -12,6 +12,7 @@
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/quorum/cluster.h"
+#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -101,6 +102,7 @@ static void run_here(struct controller_call *call)
                                           .api_version = call->api_version,
                                           .client_id = call->client_id,
                                           .body = call->body,
+                                          .sender = call->sender,
                                           .came_home = came_home,
                                           .asker = call};
     bool is_run = request_run_inside(call->shard, &inside);
@@ -139,6 +141,21 @@ static void peer_done(struct peer_call *peer, enum status status, struct slice b
     wait_to_try(call, TRY_AGAIN_MS);
 }
 
+/* Returns the message version. */
+static int16_t add_sender(const struct controller_call *call, struct peer_forward_request *request)
+{
+    const struct request_sender *sender = call->sender;
+    if (sender == NULL) {
+        return 0;
+    }
+    assert(call->shard->replicas->cluster->format_level >= FORMAT_LEVEL_SECURITY);
+    request->user = sender->principal.user;
+    request->address = sender->principal.address;
+    request->is_delegated = sender->principal.is_delegated;
+    request->policy = (int8_t)sender->policy;
+    return 1;
+}
+
 static void ask_peer(struct controller_call *call, int32_t node)
 {
     struct controller_calls *calls = call->shard->controller_calls;
@@ -147,11 +164,13 @@ static void ask_peer(struct controller_call *call, int32_t node)
                                            .client_id = call->client_id,
                                            .body = call->body};
     struct buffer bytes = {0};
-    enum status status = message_encode_to(&peer_forward_request_type, 0, &request, &bytes);
+    int16_t version = add_sender(call, &request);
+    enum status status = message_encode_to(&peer_forward_request_type, version, &request, &bytes);
     assert(status == STATUS_OK);
     (void)status;
     call->peer = (struct peer_call){.node = node,
                                     .api_key = API_PEER_FORWARD,
+                                    .api_version = version,
                                     .timeout_ms = CONTROLLER_CALL_ANSWER_MS,
                                     .done = peer_done};
     list_push_back(&calls->asked, &call->link);

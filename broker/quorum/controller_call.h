@@ -38,6 +38,7 @@ struct controller_call {
     int16_t api_version;
     bool repeatable;             /* having it done twice does no harm */
     struct view client_id;
+    const struct request_sender *sender; /* null: this node's own request */
     struct view body;            /* the encoded message; lives until `done` */
     /* Once, on the shard, and not inside controller_call unless the broker stops. KAFKA_NONE:
      * `body` is the encoded answer, which lives until this returns. REQUEST_TIMED_OUT: nobody

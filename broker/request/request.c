@@ -119,6 +119,20 @@ bool request_run_inside(struct shard *shard, const struct inside_request *inside
     return shard->broker->dispatcher->dispatch_inside(shard, inside);
 }
 
+static void copy_sender(struct request *request, const struct request_sender *sender)
+{
+    struct principal *principal = &request->sender.principal;
+    if (sender == NULL) {
+        *principal = (struct principal){.user = VIEW_LITERAL("ANONYMOUS"), .address = VIEW_EMPTY};
+        request->sender.policy = ACL_POLICY_UNRESTRICTED;
+        return;
+    }
+    request->sender = *sender;
+    principal->user = arena_copy(&request->arena, principal->user);
+    principal->address = arena_copy(&request->arena, principal->address);
+    assert(principal->user.data != NULL && principal->address.data != NULL);
+}
+
 struct request *request_new_inside(struct shard *shard, const struct api *api,
                                    const struct inside_request *inside)
 {
@@ -142,6 +156,7 @@ struct request *request_new_inside(struct shard *shard, const struct api *api,
         request_free(request);
         return NULL;
     }
+    copy_sender(request, inside->sender);
     return request;
 }
 

@@ -17,12 +17,19 @@
 #include "base/block.h"
 #include "base/buffer.h"
 #include "base/list.h"
+#include "broker/authorizer/acl_rules.h"
 #include "broker/net/connection.h"
 #include "broker/net/mailbox.h"
 #include "broker/net/shard.h"
 #include "protocol/codec.h"
 
 struct api;
+
+/* On whose behalf a request runs (broker/request/authorize.h). */
+struct request_sender {
+    struct principal principal;
+    enum acl_policy policy;
+};
 
 struct request {
     struct mail mail;             /* while it travels between shards */
@@ -39,6 +46,7 @@ struct request {
     int16_t api_version;
     int32_t correlation_id;
     struct view client_id;
+    struct request_sender sender; /* set once the message is decoded */
     struct view body;             /* the encoded message, part of the frame */
     void *message;                /* the decoded request, of the api's request type */
     void *state;                  /* a handler's own, in the arena */
@@ -73,6 +81,7 @@ struct inside_request {
     int16_t api_version;
     struct view client_id;
     struct view body;            /* the encoded message */
+    const struct request_sender *sender; /* null: a node's own request */
     void (*came_home)(struct request *request);
     void *asker;
 };

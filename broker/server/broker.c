@@ -22,11 +22,13 @@
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/records/producer_ids.h"
 #include "broker/api/records/validation.h"
+#include "broker/authorizer/authorizer.h"
 #include "broker/config/cordon.h"
 #include "broker/config/value.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
+#include "broker/security/audit_output.h"
 #include "broker/security/node_security.h"
 #include "broker/server/cluster_id.h"
 #include "broker/server/data_directory.h"
@@ -592,6 +594,7 @@ void broker_free(struct broker *broker)
     connection_register_free(broker->connection_register);
     connection_quota_free(broker->connection_quota);
     node_security_free(broker->security);
+    audit_output_close();
     directory_free(broker->directory);
     free(broker->data_path);
     arena_free(&broker->arena);
@@ -648,6 +651,17 @@ static enum status open_storage(struct broker *broker)
     return status;
 }
 
+static enum status open_authorization(struct broker *broker)
+{
+    enum status status = authorizer_open(broker->config, &broker->arena, &broker->authorizer);
+    bool is_secured = broker->authorizer != NULL;
+    for (int i = 0; i < broker->listeners.count; i++) {
+        is_secured |= broker->listeners.items[i].protocol != SECURITY_PLAINTEXT;
+    }
+    const char *setting = config_string(broker->config, CONFIG_OTTLA_AUDIT_LOG);
+    return status == STATUS_OK ? audit_output_open(setting, is_secured) : status;
+}
+
 enum status broker_open(struct broker *broker)
 {
     enum status status = resolve_listeners(broker);
@@ -660,6 +674,9 @@ enum status broker_open(struct broker *broker)
     if (status == STATUS_OK) {
         status = node_security_open(broker->config, &broker->listeners, broker->in_cluster,
                                     &broker->security);
+    }
+    if (status == STATUS_OK) {
+        status = open_authorization(broker);
     }
     if (status == STATUS_OK) {
         status = connection_quota_configure(

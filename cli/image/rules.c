@@ -212,8 +212,8 @@ static bool is_stock_authorizer(struct view name)
  * authorizers allow everything with these settings. Any other use of the key stops the start. */
 static void drop_open_authorizer(struct plan *plan, const struct config *config)
 {
-    struct view open = config_trim(config_extra(config, "allow.everyone.if.no.acl.found"));
-    struct view users = config_trim(config_extra(config, "super.users"));
+    struct view open = config_trim(config_text(config, CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND));
+    struct view users = config_trim(config_text(config, CONFIG_SUPER_USERS));
     bool allows_all = view_is(upper_case(&plan->arena, open), "TRUE") ||
                       (users.length > 0 && strstr(plan_text(plan, ";%.*s;", VIEW_PRINT(users)),
                                                   ";User:ANONYMOUS;") != NULL);

@@ -16,6 +16,7 @@ LAYERS = (
     "broker/config/",
     "broker/security/",
     "broker/metadata/",
+    "broker/authorizer/",
     "broker/controller/",
     "broker/coordinator/common/",
     "broker/coordinator/group/",

@@ -9,7 +9,7 @@
 #include "broker/peer/liveness.h"
 #include "broker/peer/node_level.h"
 #include "broker/peer/only_voter.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "broker/peer/hello.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
@@ -143,5 +143,22 @@ void peer_hello_handle(struct request *request)
                request->connection->address, VIEW_PRINT(response.error_message));
         request->close_after = true;
     }
+    request_answer(request, request->home, &response);
+}
+
+void peer_hello_deny(struct request *request, int16_t error)
+{
+    const struct peer_hello_request *hello = read_hello(request);
+    struct peer_hello_response response = peer_hello_response_default;
+    response.error_code = error;
+    response.node_id = request->home->broker->node_id;
+    response.error_message = arena_format(
+        &request->arena, "node %d lacks ClusterAction: add User:%.*s to super.users on node %d",
+        hello->node_id, VIEW_PRINT(request_principal(request)->user), response.node_id);
+    if (hello->shard == 0) {
+        log_event(LOG_EVENT_LOGIN, "peer", "Rejected a peer connection from %s: %.*s.",
+                  request->connection->address, VIEW_PRINT(response.error_message));
+    }
+    request->close_after = true;
     request_answer(request, request->home, &response);
 }

@@ -171,6 +171,7 @@ START_TEST(every_broker_key_is_as_in_kafka)
                strncmp(config_keys[i].name, "journal.", 8) == 0 ||
                strcmp(config_keys[i].name, "cluster.id") == 0 ||
                strcmp(config_keys[i].name, "flush.policy") == 0 ||
+               i == CONFIG_SUPER_USERS || i == CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND ||
                strcmp(config_keys[i].name, "checkpoint.interval.ms") == 0;
     }
     ck_assert_int_gt(own, 0);

@@ -13,6 +13,7 @@ from pathlib import Path
 NOT_READERS = {"settings.c", "key_status.c", "describe.c", "image_settings.c", "alter_configs.c"}
 # The image's rules look at this key only to remove it when it would allow everything.
 ONLY_REMOVED = {"cli/image/rules.c": "CONFIG_AUTHORIZER_CLASS_NAME"}
+ONLY_REMOVED["broker/authorizer/authorizer.c"] = "CONFIG_AUTHORIZER_CLASS_NAME"
 # The field of struct topic_settings for each key that is not in the table of topic_config.c.
 OTHER_FIELDS = {
     "TOPIC_CONFIG_CLEANUP_POLICY": "deletes",

@@ -1,0 +1,78 @@
+/* Fields are found by name in the message descriptors, so that one check serves all APIs. */
+#include "broker/api/access.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "broker/api/dispatch.h"
+#include "broker/request/authorize.h"
+#include "messages/errors.h"
+#include "protocol/api_table.h"
+
+static void *field_of(const struct message_type *type, void *message, const char *name,
+                      enum field_kind kind)
+{
+    for (int i = 0; i < type->body->field_count; i++) {
+        const struct message_field *field = &type->body->fields[i];
+        if (strcmp(field->name, name) == 0) {
+            assert(field->kind == kind && (field->flags & FIELD_ARRAY) == 0);
+            return (char *)message + field->offset;
+        }
+    }
+    return NULL;
+}
+
+void access_respond_with_error(struct request *request, int16_t error)
+{
+    const struct message_type *type = request->api->response;
+    void *response = request_take(request, 1, type->body->size_bytes);
+    message_init(type, response);
+    int16_t *error_code = field_of(type, response, "errorCode", FIELD_INT16);
+    assert(error_code != NULL && error != KAFKA_NONE);
+    *error_code = error;
+    request_answer(request, request->home, response);
+}
+
+static struct view resource_name(const struct request *request, enum acl_resource resource)
+{
+    if (resource == ACL_CLUSTER) {
+        return ACL_CLUSTER_NAME;
+    }
+    assert(resource == ACL_GROUP || resource == ACL_TRANSACTIONAL_ID);
+    const struct view *name =
+        field_of(request->api->request, request->message,
+                 resource == ACL_GROUP ? "groupId" : "transactionalId", FIELD_STRING);
+    assert(name != NULL);
+    return *name;
+}
+
+static int16_t denial_error(enum acl_resource resource)
+{
+    if (resource == ACL_CLUSTER) {
+        return KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    }
+    return resource == ACL_GROUP ? KAFKA_GROUP_AUTHORIZATION_FAILED
+                                 : KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+}
+
+bool access_check(const struct service *service, struct request *request)
+{
+    const struct access *access = &service->access;
+    assert(access->kind >= ACCESS_OPEN && access->kind <= ACCESS_EACH);
+    if (access->kind != ACCESS_WHOLE || !request_is_restricted(request) ||
+        request_may(request, request->home, access->operation, access->resource,
+                    resource_name(request, access->resource))) {
+        return true;
+    }
+    int16_t error = denial_error(access->resource);
+    if (service->deny != NULL) {
+        service->deny(request, error);
+    } else if (api_is_private(request->api_key)) {
+        request_refuse(request, "this API needs ClusterAction: add the node to super.users");
+    } else if (service->refuse != NULL) {
+        service->refuse(request, error);
+    } else {
+        access_respond_with_error(request, error);
+    }
+    return false;
+}

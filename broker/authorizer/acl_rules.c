@@ -1,0 +1,208 @@
+/* The table is sorted by resource type, pattern type, name and principal, so a decision takes a few
+ * binary searches however many ACLs a resource or a principal has. */
+#include "broker/authorizer/acl_rules.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "broker/authorizer/acl_host.h"
+#include "messages/metadata_records.h"
+
+enum { ALL_OPERATIONS = (1U << ACL_OPERATION_END) - (1U << ACL_READ) };
+
+#define WILDCARD VIEW_LITERAL("*")
+
+/* A position in the table's order. A null user is before all principals of the name. */
+struct key {
+    enum acl_resource resource;
+    enum acl_pattern pattern;
+    struct view name;
+    struct view user;
+};
+
+/* The ACLs that apply to a resource, summed up. */
+struct verdict {
+    bool has_acls;
+    uint32_t allowed;
+    uint32_t denied;
+};
+
+static const struct access_control_entry_record *acl_at(const struct acl_question *question,
+                                                        size_t index)
+{
+    return record_table_at(question->acls, index);
+}
+
+static int compare_principal(struct view principal, struct view user)
+{
+    const struct view prefix = VIEW_LITERAL(ACL_USER_PREFIX);
+    size_t head = principal.length < prefix.length ? principal.length : prefix.length;
+    int order = view_compare(view_slice(principal, 0, head), prefix);
+    return order != 0 ? order
+                      : view_compare(view_slice(principal, head, principal.length - head), user);
+}
+
+static int compare_pattern(const struct access_control_entry_record *acl, const struct key *key)
+{
+    int order = acl->resource_type - (int)key->resource;
+    return order != 0 ? order : acl->pattern_type - (int)key->pattern;
+}
+
+static int compare(const struct access_control_entry_record *acl, const struct key *key)
+{
+    int order = compare_pattern(acl, key);
+    order = order != 0 ? order : view_compare(acl->resource_name, key->name);
+    return order != 0 || key->user.data == NULL ? order
+                                                : compare_principal(acl->principal, key->user);
+}
+
+static size_t lower_bound(const struct acl_question *question, const struct key *key)
+{
+    size_t low = 0;
+    size_t high = record_table_count(question->acls);
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (compare(acl_at(question, middle), key) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static bool is_at(const struct acl_question *question, size_t index, const struct key *key)
+{
+    return index < record_table_count(question->acls) && compare(acl_at(question, index), key) == 0;
+}
+
+static uint32_t operations_of(const struct access_control_entry_record *acl)
+{
+    bool is_known = acl->operation > ACL_ALL && acl->operation < ACL_OPERATION_END;
+    return acl->operation == ACL_ALL ? ALL_OPERATIONS : is_known ? 1U << acl->operation : 0;
+}
+
+static void add_user(const struct acl_question *question, const struct key *key,
+                     struct verdict *verdict)
+{
+    assert(key->user.data != NULL);
+    for (size_t at = lower_bound(question, key); is_at(question, at, key); at++) {
+        const struct access_control_entry_record *acl = acl_at(question, at);
+        if (acl_host_matches(acl->host, question->principal->address)) {
+            *(acl->permission_type == ACL_ALLOW ? &verdict->allowed : &verdict->denied) |=
+                operations_of(acl);
+        }
+    }
+}
+
+/* Adds the ACLs of exactly this pattern. Returns the index of the first, or of their successor. */
+static size_t add_pattern(const struct acl_question *question, enum acl_pattern pattern,
+                          struct view name, struct verdict *verdict)
+{
+    struct key key = {question->resource, pattern, name, VIEW_NULL};
+    size_t first = lower_bound(question, &key);
+    if (is_at(question, first, &key)) {
+        verdict->has_acls = true;
+        key.user = question->principal->user;
+        add_user(question, &key, verdict);
+        key.user = WILDCARD;
+        add_user(question, &key, verdict);
+    }
+    return first;
+}
+
+/* Longest prefix first. Every shorter prefix in the table is also a prefix of the ACL before the
+ * one that was searched, so the search goes on with the part that those two have in common. */
+static void add_prefixes(const struct acl_question *question, struct view name,
+                         struct verdict *verdict)
+{
+    const struct key section = {.resource = question->resource, .pattern = ACL_PREFIXED};
+    for (;;) {
+        size_t first = add_pattern(question, ACL_PREFIXED, name, verdict);
+        if (first == 0 || compare_pattern(acl_at(question, first - 1), &section) != 0) {
+            return;
+        }
+        struct view before = acl_at(question, first - 1)->resource_name;
+        size_t common = 0;
+        while (common < before.length && common < name.length &&
+               before.data[common] == name.data[common]) {
+            common++;
+        }
+        assert(common < name.length);
+        name.length = common;
+    }
+}
+
+static uint32_t with_implied(uint32_t allowed)
+{
+    if ((allowed & (1U << ACL_READ | 1U << ACL_WRITE | 1U << ACL_DELETE | 1U << ACL_ALTER)) != 0) {
+        allowed |= 1U << ACL_DESCRIBE;
+    }
+    if ((allowed & 1U << ACL_ALTER_CONFIGS) != 0) {
+        allowed |= 1U << ACL_DESCRIBE_CONFIGS;
+    }
+    return allowed;
+}
+
+uint32_t acl_allowed_operations(const struct acl_question *question, struct view name)
+{
+    assert(question->resource >= ACL_TOPIC && question->resource < ACL_RESOURCE_END);
+    if (question->policy == ACL_POLICY_UNRESTRICTED) {
+        return ALL_OPERATIONS;
+    }
+    struct verdict verdict = {0};
+    name = name.data != NULL ? name : VIEW_EMPTY;
+    add_pattern(question, ACL_LITERAL, name, &verdict);
+    add_pattern(question, ACL_LITERAL, WILDCARD, &verdict);
+    add_prefixes(question, name, &verdict);
+    if (!verdict.has_acls) {
+        return question->policy == ACL_POLICY_ALLOW ? ALL_OPERATIONS : 0;
+    }
+    return with_implied(verdict.allowed) & ~verdict.denied;
+}
+
+static bool grants(const struct acl_question *question,
+                   const struct access_control_entry_record *acl, enum acl_operation operation)
+{
+    return acl->permission_type == ACL_ALLOW && (operations_of(acl) & 1U << operation) != 0 &&
+           (compare_principal(acl->principal, question->principal->user) == 0 ||
+            compare_principal(acl->principal, WILDCARD) == 0) &&
+           acl_host_matches(acl->host, question->principal->address);
+}
+
+/* Whether a Deny covers every name that the ACL does. */
+static bool is_overruled(const struct acl_question *question,
+                         const struct access_control_entry_record *acl,
+                         enum acl_operation operation)
+{
+    struct verdict verdict = {0};
+    bool is_literal = acl->pattern_type == ACL_LITERAL;
+    add_pattern(question, ACL_LITERAL, WILDCARD, &verdict);
+    if (is_literal) {
+        add_pattern(question, ACL_LITERAL, acl->resource_name, &verdict);
+    }
+    if (!is_literal || !view_equal(acl->resource_name, WILDCARD)) {
+        add_prefixes(question, acl->resource_name, &verdict);
+    }
+    return (verdict.denied & 1U << operation) != 0;
+}
+
+bool acl_allows_any(const struct acl_question *question, enum acl_operation operation)
+{
+    assert(operation > ACL_ALL && operation < ACL_OPERATION_END);
+    /* Kafka probes this name for the effect of the policy. */
+    if ((acl_allowed_operations(question, VIEW_LITERAL("hardcode")) & 1U << operation) != 0) {
+        return true;
+    }
+    const struct key first = {question->resource, ACL_LITERAL, VIEW_EMPTY, VIEW_NULL};
+    for (size_t at = lower_bound(question, &first); at < record_table_count(question->acls); at++) {
+        const struct access_control_entry_record *acl = acl_at(question, at);
+        if (acl->resource_type != (int)question->resource) {
+            break;
+        }
+        if (grants(question, acl, operation) && !is_overruled(question, acl, operation)) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,137 @@
+/* Reads and checks the authorizer's keys. */
+#include "broker/authorizer/authorizer.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "broker/config/value.h"
+
+struct authorizer {
+    enum acl_policy policy;
+    struct view *super_users; /* without "User:" */
+    size_t super_user_count;
+};
+
+/* These differ only in where they keep the ACLs. Confluent's ConfluentServerAuthorizer adds role
+ * bindings if a key asks for them. */
+static const char *const class_names[] = {
+    "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "kafka.security.authorizer.AclAuthorizer",
+    "kafka.security.auth.SimpleAclAuthorizer",
+    "io.confluent.kafka.security.authorizer.ConfluentServerAuthorizer",
+};
+
+static bool is_known_class(struct view name)
+{
+    for (size_t i = 0; i < sizeof class_names / sizeof *class_names; i++) {
+        if (view_is(name, class_names[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool uses_only_acls(const struct config *config)
+{
+    const char *key = "confluent.authorizer.access.rule.providers";
+    struct view providers = config_trim(config_extra(config, key));
+    if (providers.length == 0 || view_is(providers, "ZK_ACL") || view_is(providers, "KRAFT_ACL")) {
+        return true;
+    }
+    log_error("config", "%s=%.*s is not supported: only KRAFT_ACL and ZK_ACL are.", key,
+              VIEW_PRINT(providers));
+    return false;
+}
+
+static bool add_super_user(struct authorizer *authorizer, struct view principal)
+{
+    const struct view prefix = VIEW_LITERAL(ACL_USER_PREFIX);
+    if (principal.length == 0) {
+        return true;
+    }
+    if (memchr(principal.data, ':', principal.length) == NULL) {
+        log_error("config", "super.users: \"%.*s\" is not a principal. Write it as User:%.*s.",
+                  VIEW_PRINT(principal), VIEW_PRINT(principal));
+        return false;
+    }
+    if (principal.length < prefix.length ||
+        memcmp(principal.data, prefix.data, prefix.length) != 0) {
+        log_warn("config", "super.users: %.*s matches no client, because it is not User:NAME.",
+                 VIEW_PRINT(principal));
+        return true;
+    }
+    if (memmem(principal.data, principal.length, ",User:", strlen(",User:")) != NULL) {
+        log_warn("config", "super.users: %.*s is one principal. Separate several with semicolons.",
+                 VIEW_PRINT(principal));
+    }
+    authorizer->super_users[authorizer->super_user_count++] =
+        view_slice(principal, prefix.length, principal.length - prefix.length);
+    return true;
+}
+
+static enum status read_super_users(struct authorizer *authorizer, struct view text,
+                                    struct arena *arena)
+{
+    size_t capacity = text.length / strlen(ACL_USER_PREFIX) + 1;
+    authorizer->super_users = arena_take(arena, capacity, sizeof *authorizer->super_users);
+    if (authorizer->super_users == NULL) {
+        log_error("config", "super.users is too long.");
+        return STATUS_LIMIT;
+    }
+    for (size_t from = 0; from < text.length;) {
+        const uint8_t *end = memchr(text.data + from, ';', text.length - from);
+        size_t to = end != NULL ? (size_t)(end - text.data) : text.length;
+        if (!add_super_user(authorizer, config_trim(view_slice(text, from, to - from)))) {
+            return STATUS_INVALID;
+        }
+        from = to + 1;
+    }
+    assert(authorizer->super_user_count <= capacity);
+    return STATUS_OK;
+}
+
+enum status authorizer_open(const struct config *config, struct arena *arena,
+                            const struct authorizer **authorizer)
+{
+    struct view name = config_trim(config_text(config, CONFIG_AUTHORIZER_CLASS_NAME));
+    assert(*authorizer == NULL);
+    if (name.length == 0) {
+        if (config_text(config, CONFIG_SUPER_USERS).length > 0 ||
+            config_origin(config, CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND) != CONFIG_ORIGIN_DEFAULT) {
+            log_info("config", "super.users and allow.everyone.if.no.acl.found have no effect "
+                               "without authorizer.class.name: every client may do everything.");
+        }
+        return STATUS_OK;
+    }
+    if (!is_known_class(name)) {
+        log_error("config",
+                  "authorizer.class.name=%.*s is not supported: Java classes cannot be loaded. "
+                  "For ACLs, set it to %s.",
+                  VIEW_PRINT(name), class_names[0]);
+        return STATUS_UNSUPPORTED;
+    }
+    if (!uses_only_acls(config)) {
+        return STATUS_UNSUPPORTED;
+    }
+    struct authorizer *made = arena_take(arena, 1, sizeof *made);
+    assert(made != NULL);
+    made->policy = config_bool(config, CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND) ? ACL_POLICY_ALLOW
+                                                                              : ACL_POLICY_DENY;
+    *authorizer = made;
+    return read_super_users(made, config_text(config, CONFIG_SUPER_USERS), arena);
+}
+
+enum acl_policy authorizer_policy(const struct authorizer *authorizer, struct view user)
+{
+    assert(user.data != NULL);
+    if (authorizer == NULL) {
+        return ACL_POLICY_UNRESTRICTED;
+    }
+    for (size_t i = 0; i < authorizer->super_user_count; i++) {
+        if (view_equal(authorizer->super_users[i], user)) {
+            return ACL_POLICY_UNRESTRICTED;
+        }
+    }
+    return authorizer->policy;
+}

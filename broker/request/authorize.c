@@ -1,0 +1,87 @@
+/* Joins a request's sender, the shard's ACLs and the audit log. */
+#include "broker/request/authorize.h"
+
+#include <assert.h>
+
+#include "broker/authorizer/authorizer.h"
+#include "broker/replica/replicas.h"
+#include "broker/security/audit.h"
+#include "protocol/api_table.h"
+
+void request_identify(struct request *request)
+{
+    const struct connection *connection = request->connection;
+    assert(connection != NULL);
+    struct principal *principal = &request->sender.principal;
+    principal->user = connection->principal != NULL
+                          ? arena_copy(&request->arena, view_text(connection->principal))
+                          : VIEW_LITERAL("ANONYMOUS");
+    principal->address = view_text(connection->address);
+    principal->is_delegated = connection->is_delegated;
+    request->sender.policy = authorizer_policy(request->home->broker->authorizer, principal->user);
+}
+
+static struct acl_question question_of(const struct request *request, const struct shard *here,
+                                       enum acl_resource resource)
+{
+    assert(request->sender.principal.user.data != NULL);
+    return (struct acl_question){.acls = here->replicas->cluster->security.acls,
+                                 .principal = &request->sender.principal,
+                                 .policy = request->sender.policy,
+                                 .resource = resource};
+}
+
+static uint32_t allowed_operations(const struct request *request, struct shard *here,
+                                   enum acl_resource resource, struct view name)
+{
+    const struct acl_question question = question_of(request, here, resource);
+    return acl_allowed_operations(&question, name);
+}
+
+bool request_may_quietly(const struct request *request, struct shard *here,
+                         enum acl_operation operation, enum acl_resource resource, struct view name)
+{
+    assert(operation > ACL_ALL && operation < ACL_OPERATION_END);
+    return !request_is_restricted(request) ||
+           (allowed_operations(request, here, resource, name) & 1U << operation) != 0;
+}
+
+bool request_may(const struct request *request, struct shard *here, enum acl_operation operation,
+                 enum acl_resource resource, struct view name)
+{
+    if (request_may_quietly(request, here, operation, resource, name)) {
+        return true;
+    }
+    assert(resource < ACL_RESOURCE_END);
+    here->counters.denials[resource]++;
+    audit_denial(request_principal(request), request->api->name, operation, resource, name);
+    return false;
+}
+
+bool request_may_on_cluster(const struct request *request, struct shard *here,
+                            enum acl_operation operation)
+{
+    return request_may(request, here, operation, ACL_CLUSTER, ACL_CLUSTER_NAME);
+}
+
+bool request_may_on_any(const struct request *request, struct shard *here,
+                        enum acl_operation operation, enum acl_resource resource)
+{
+    const struct acl_question question = question_of(request, here, resource);
+    return acl_allows_any(&question, operation);
+}
+
+int32_t request_authorized_operations(const struct request *request, struct shard *here,
+                                      enum acl_resource resource, struct view name)
+{
+    enum { COMMON = 1 << ACL_DESCRIBE | 1 << ACL_DESCRIBE_CONFIGS | 1 << ACL_ALTER_CONFIGS };
+    static const uint32_t supported[ACL_RESOURCE_END] = {
+        [ACL_TOPIC] = COMMON | 1 << ACL_READ | 1 << ACL_WRITE | 1 << ACL_CREATE | 1 << ACL_DELETE |
+                      1 << ACL_ALTER,
+        [ACL_GROUP] = COMMON | 1 << ACL_READ | 1 << ACL_DELETE,
+        [ACL_CLUSTER] = COMMON | 1 << ACL_CREATE | 1 << ACL_ALTER | 1 << ACL_CLUSTER_ACTION |
+                        1 << ACL_IDEMPOTENT_WRITE,
+    };
+    assert(resource < ACL_RESOURCE_END && supported[resource] != 0);
+    return (int32_t)(supported[resource] & allowed_operations(request, here, resource, name));
+}
