@@ -2,11 +2,11 @@
 #include "security/openssl.h"
 
 #include <assert.h>
-#include <dlfcn.h>
 #include <pthread.h>
 #include <stddef.h>
 #include <stdio.h>
-#include <string.h>
+
+#include "security/library.h"
 
 struct openssl_table openssl;
 
@@ -17,22 +17,10 @@ static struct security_failure load_failure; /* empty: loaded */
 
 static void load(void)
 {
-    static const struct {
-        const char *name;
-        size_t offset;
-    } functions[] = {OPENSSL_FUNCTIONS(OPENSSL_PLACE)};
+    static const struct library_symbol symbols[] = {OPENSSL_FUNCTIONS(OPENSSL_PLACE){NULL, 0}};
     char file[32];
     (void)snprintf(file, sizeof file, "libssl.so.%d", OPENSSL_SHLIB_VERSION);
-    void *library = dlopen(file, RTLD_NOW);
-    for (size_t i = 0; i < sizeof functions / sizeof *functions; i++) {
-        void *function = library != NULL ? dlsym(library, functions[i].name) : NULL;
-        if (function == NULL) {
-            security_fail(&load_failure, "cannot load OpenSSL (Debian's package libssl3): %s",
-                          dlerror());
-            return;
-        }
-        memcpy((char *)&openssl + functions[i].offset, (void *)&function, sizeof function);
-    }
+    library_load(file, "OpenSSL (Debian's package libssl3)", symbols, &openssl, &load_failure);
 }
 
 bool openssl_load(struct security_failure *failure)

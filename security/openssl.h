@@ -6,6 +6,7 @@
 
 #include <openssl/err.h>
 #include <openssl/hmac.h>
+#include <openssl/param_build.h>
 #include <openssl/pkcs12.h>
 #include <openssl/provider.h>
 #include <openssl/ssl.h>
@@ -32,14 +33,30 @@
     F(BIO_set_data) \
     F(BIO_set_flags) \
     F(BIO_set_init) \
+    F(BN_bin2bn) \
+    F(BN_free) \
+    F(BN_num_bits) \
     F(CRYPTO_memcmp) \
+    F(ECDSA_SIG_free) \
+    F(ECDSA_SIG_new) \
+    F(ECDSA_SIG_set0) \
     F(ERR_clear_error) \
     F(ERR_peek_error) \
     F(ERR_reason_error_string) \
     F(EVP_DecodeBlock) \
     F(EVP_Digest) \
+    F(EVP_DigestVerify) \
+    F(EVP_DigestVerifyInit_ex) \
+    F(EVP_MD_CTX_free) \
+    F(EVP_MD_CTX_new) \
     F(EVP_PKCS82PKEY) \
+    F(EVP_PKEY_CTX_free) \
+    F(EVP_PKEY_CTX_new_from_name) \
+    F(EVP_PKEY_CTX_set_rsa_padding) \
+    F(EVP_PKEY_CTX_set_rsa_pss_saltlen) \
     F(EVP_PKEY_free) \
+    F(EVP_PKEY_fromdata) \
+    F(EVP_PKEY_fromdata_init) \
     F(EVP_sha1) \
     F(EVP_sha256) \
     F(EVP_sha512) \
@@ -48,7 +65,15 @@
     F(OPENSSL_sk_free) \
     F(OPENSSL_sk_num) \
     F(OPENSSL_sk_value) \
+    F(OSSL_PARAM_BLD_free) \
+    F(OSSL_PARAM_BLD_new) \
+    F(OSSL_PARAM_BLD_push_BN) \
+    F(OSSL_PARAM_BLD_push_octet_string) \
+    F(OSSL_PARAM_BLD_push_utf8_string) \
+    F(OSSL_PARAM_BLD_to_param) \
+    F(OSSL_PARAM_free) \
     F(OSSL_PROVIDER_try_load) \
+    F(PEM_write_bio_X509) \
     F(PKCS12_free) \
     F(PKCS12_parse) \
     F(PKCS5_PBKDF2_HMAC) \
@@ -100,7 +125,8 @@
     F(d2i_AutoPrivateKey) \
     F(d2i_PKCS12) \
     F(d2i_X509) \
-    F(d2i_X509_SIG)
+    F(d2i_X509_SIG) \
+    F(i2d_ECDSA_SIG)
 /* clang-format on */
 
 #define OPENSSL_FIELD(name) __typeof__(name) *(name);

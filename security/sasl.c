@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "security/kerberos/client.h"
+#include "security/oauth/client.h"
 #include "security/plain.h"
 #include "security/scram_client.h"
 
@@ -43,9 +45,11 @@ struct sasl_provider *sasl_client_open(enum sasl_mechanism mechanism,
     case SASL_SCRAM_SHA_256:
     case SASL_SCRAM_SHA_512:
         return scram_client_open(mechanism, settings, failure);
+    case SASL_OAUTHBEARER:
+        return oauth_client_open(settings, failure);
     default:
-        security_fail(failure, "%s is not supported", sasl_mechanism_name(mechanism));
-        return NULL;
+        assert(mechanism == SASL_GSSAPI);
+        return gssapi_client_open(settings, failure);
     }
 }
 

@@ -15,3 +15,5 @@ executable('fuzz_cli', 'fuzz_cli.c', dependencies: cli_dep, c_args: '-fsanitize=
   link_args: '-fsanitize=fuzzer')
 executable('fuzz_security', 'fuzz_security.c', dependencies: node_security_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
+executable('fuzz_tokens', 'fuzz_tokens.c', dependencies: security_dep, c_args: '-fsanitize=fuzzer',
+  link_args: '-fsanitize=fuzzer')

@@ -92,10 +92,22 @@ def security_seeds():
         yield header + b'\0\0\0' + tag + b'\0\1a' + bytes(8) + entry + bytes(20)
 
 
+def tokens_seeds():
+    yield b'n,a=a=2Cb,\1auth=Bearer eyJhbGciOiJub25lIn0.eyJzdWIiOiJhLGIiLCJleHAiOjFlMTF9.\1a=b\1\1'
+    yield b'{"sub":"a","exp":1e11,"nbf":1,"iat":2.5,"aud":["b"],"iss":"c"}'
+    yield b'{"keys":[{"kty":"RSA","kid":"a","use":"sig","e":"AQAB","n":"%sw"}]}' % (b'_' * 341)
+    yield b'{"keys":[{"kty":"EC","crv":"P-256","x":"axfR8uEsQkf4vOblY6RA8ncDfYEt6zOg9KE5RdiYwpY",' \
+        b'"y":"T-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfU"},' \
+        b'{"kty":"OKP","crv":"Ed25519","alg":"EdDSA","x":"WGZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmY"}]}'
+    yield b'RULE:[1:$1@$0](.*@R)s/(.)@.*/$1/g/L, RULE:[2:$2], DEFAULT'
+    yield b'abab/host@R'
+
+
 def main():
     makers = {'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
-              'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds}
+              'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
+              'tokens': tokens_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)
     for seed in makers[sys.argv[1]]():
         if len(seed) <= SEED_LIMIT_BYTES:

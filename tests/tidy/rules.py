@@ -40,7 +40,7 @@ BANNED_CALL_EXCEPTIONS |= {("base/log.c", "gettimeofday"), ("base/log.c", "time"
 # Process-wide on purpose: the log level is looked at from everywhere before anything is formatted.
 MUTABLE_STATICS = {"base/log.c"}
 # So is a loaded library: these are set once, under pthread_once.
-MUTABLE_STATICS |= {"security/openssl.c"}
+MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/oauth/endpoint.c"}
 HALF_DONE = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK")) + r")\b")
 MACHINE_PATH = re.compile(r"(?<![\w./-])/(" + "|".join(("wo" + "rk", "ro" + "ot")) + r")/[\w.]")
 MARKER = re.compile(r"\[(disk|wire)\]")

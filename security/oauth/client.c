@@ -1,0 +1,345 @@
+/* A token from the provider serves all logins for most of its lifetime, or until a server rejects
+ * it. A file is read for each login. */
+#include "security/oauth/client.h"
+
+#include <assert.h>
+#include <math.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/list.h"
+#include "base/memory.h"
+#include "io/clock.h"
+#include "security/jaas.h"
+#include "security/oauth/endpoint.h"
+#include "security/oauth/jwt.h"
+#include "security/setting.h"
+
+#define LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+#define TOKEN_LETTERS LETTERS "0123456789-._~+/="
+
+enum { REUSE_PERCENT = 80 };
+
+struct oauth_client {
+    struct sasl_provider provider;
+    struct buffer extensions; /* "name=value\1" for each */
+    json_t *claims;           /* of an unsigned token; null: the token is the endpoint's */
+    int64_t lifetime_s;
+    struct oauth_endpoint endpoint;
+    struct buffer user; /* these three end with a zero */
+    struct buffer password;
+    struct buffer body;
+    pthread_mutex_t lock; /* held during a fetch */
+    struct buffer token;
+    atomic_llong reuse_until_ms;
+};
+
+struct login {
+    struct sasl_exchange exchange;
+    struct oauth_client *client;
+};
+
+static void append(struct buffer *buffer, const char *text)
+{
+    buffer_append(buffer, text, strlen(text));
+}
+
+static bool store_token(struct oauth_client *client, struct view text,
+                        struct security_failure *failure)
+{
+    struct view token = VIEW_NULL;
+    bool is_valid = setting_take_item(&text, '\0', &token);
+    for (size_t i = 0; i < token.length; i++) {
+        is_valid = is_valid && strchr(TOKEN_LETTERS, token.data[i]) != NULL;
+    }
+    assert(client->token.length == 0);
+    if (is_valid) {
+        buffer_append(&client->token, token.data, token.length);
+    }
+    return is_valid || security_fail(failure, "%s: found no access token", client->endpoint.key);
+}
+
+/* An opaque token has no expiration time that can be read, and is not reused. */
+static void plan_reuse(struct oauth_client *client)
+{
+    struct security_failure ignored;
+    struct jwt jwt;
+    int64_t expires_ms;
+    int64_t now_ms = clock_wall_ms();
+    if (jwt_parse(buffer_view(&client->token), &jwt, &ignored) &&
+        jwt_time(&jwt, "exp", &expires_ms)) {
+        client->reuse_until_ms = now_ms + (expires_ms - now_ms) / 100 * REUSE_PERCENT;
+    }
+    jwt_free(&jwt);
+}
+
+static bool fetch_token(struct oauth_client *client, struct security_failure *failure)
+{
+    const struct oauth_form form = {(const char *)client->user.data,
+                                    (const char *)client->password.data,
+                                    (const char *)client->body.data};
+    struct buffer content = {0};
+    bool is_fetched = oauth_endpoint_read(&client->endpoint, &form, &content, failure);
+    struct view text = buffer_view(&content);
+    if (is_fetched && client->endpoint.path != NULL) {
+        is_fetched = store_token(client, text, failure);
+    } else if (is_fetched) {
+        json_t *response = json_loadb((const char *)text.data, text.length, 0, NULL);
+        const char *token = json_string_value(json_object_get(response, "access_token"));
+        token = token != NULL ? token : json_string_value(json_object_get(response, "id_token"));
+        is_fetched = store_token(client, view_text(token), failure);
+        json_decref(response);
+        plan_reuse(client);
+    }
+    buffer_free(&content);
+    return is_fetched;
+}
+
+/* With the lock held. */
+static bool renew_token(struct oauth_client *client, struct security_failure *failure)
+{
+    int64_t now_ms = clock_wall_ms();
+    if (now_ms < client->reuse_until_ms) {
+        assert(client->token.length > 0);
+        return true;
+    }
+    client->token.length = 0;
+    client->reuse_until_ms = 0;
+    if (client->claims == NULL) {
+        return fetch_token(client, failure);
+    }
+    /* Rounded down, and a second early: the server's default allows for no clock skew. */
+    json_object_set_new(client->claims, "iat", json_integer(now_ms / 1000 - 1));
+    json_object_set_new(client->claims, "exp",
+                        json_integer((now_ms + 999) / 1000 + client->lifetime_s));
+    jwt_write_unsecured(client->claims, &client->token);
+    return true;
+}
+
+static enum sasl_outcome take_verdict(struct sasl_exchange *exchange, struct view input,
+                                      struct buffer *output)
+{
+    assert(output->length == 0);
+    if (exchange->failure.text[0] != '\0') {
+        return SASL_FAILED;
+    }
+    if (input.length == 0) {
+        return SASL_DONE;
+    }
+    container_of(exchange, struct login, exchange)->client->reuse_until_ms = 0;
+    security_fail(&exchange->failure, "the server rejected the token");
+    append(output, "\1");
+    return SASL_CONTINUE;
+}
+
+static enum sasl_outcome send_token(struct sasl_exchange *exchange, struct view input,
+                                    struct buffer *output)
+{
+    struct oauth_client *client = container_of(exchange, struct login, exchange)->client;
+    assert(input.data == NULL && output->length == 0);
+    pthread_mutex_lock(&client->lock);
+    struct security_failure failure;
+    bool has_token = renew_token(client, &failure);
+    if (has_token) {
+        assert(client->token.length > 0);
+        append(output, "n,,\1auth=Bearer ");
+        buffer_append(output, client->token.data, client->token.length);
+        append(output, "\1");
+        buffer_append(output, buffer_view(&client->extensions).data, client->extensions.length);
+        append(output, "\1");
+    } else {
+        exchange->failure = failure;
+    }
+    pthread_mutex_unlock(&client->lock);
+    exchange->step = take_verdict;
+    exchange->may_block = false;
+    return has_token ? SASL_CONTINUE : SASL_FAILED;
+}
+
+static struct sasl_exchange *begin(struct sasl_provider *provider, const char *host)
+{
+    struct login *login = memory_new_zero(1, sizeof *login);
+    login->client = container_of(provider, struct oauth_client, provider);
+    login->exchange.step = send_token;
+    login->exchange.may_block = login->client->claims == NULL;
+    (void)host;
+    return &login->exchange;
+}
+
+static void client_free(struct sasl_provider *provider)
+{
+    struct oauth_client *client = container_of(provider, struct oauth_client, provider);
+    buffer_free(&client->extensions);
+    json_decref(client->claims);
+    oauth_endpoint_free(&client->endpoint);
+    buffer_free(&client->user);
+    buffer_free(&client->password);
+    buffer_free(&client->body);
+    buffer_free(&client->token);
+    pthread_mutex_destroy(&client->lock);
+    free(client);
+}
+
+/* The rest of the name if it starts with the prefix, else null. */
+static const char *after(const char *name, const char *prefix)
+{
+    return strncmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix) : NULL;
+}
+
+static bool read_extensions(struct oauth_client *client, const struct sasl_settings *settings,
+                            const char *prefix, struct security_failure *failure)
+{
+    for (size_t i = 0; settings->jaas != NULL && i < settings->jaas->option_count; i++) {
+        const struct jaas_option *option = &settings->jaas->options[i];
+        const char *name = after(option->name, prefix);
+        if (name == NULL) {
+            continue;
+        }
+        if (name[0] == '\0' || name[strspn(name, LETTERS)] != '\0' || strcmp(name, "auth") == 0 ||
+            strchr(option->value, '\1') != NULL) {
+            return security_fail(failure, "%s: the option %s is not a valid SASL extension",
+                                 settings->jaas_source, option->name);
+        }
+        append(&client->extensions, name);
+        append(&client->extensions, "=");
+        append(&client->extensions, option->value);
+        append(&client->extensions, "\1");
+    }
+    return true;
+}
+
+/* The first character of a list is its separator. */
+static json_t *list_claim(const char *text)
+{
+    json_t *list = json_array();
+    struct view rest = view_text(text);
+    struct view item;
+    while (setting_take_item(&rest, text[0], &item)) {
+        json_array_append_new(list, json_stringn((const char *)item.data, item.length));
+    }
+    return list;
+}
+
+/* False if the option is a claim with an invalid value. */
+static bool add_claim(json_t *claims, const struct jaas_option *option)
+{
+    const char *text = after(option->name, "unsecuredLoginStringClaim_");
+    const char *list = after(option->name, "unsecuredLoginListClaim_");
+    const char *number = after(option->name, "unsecuredLoginNumberClaim_");
+    if (number != NULL) {
+        char *end;
+        double value = strtod(option->value, &end);
+        return *end == '\0' && isfinite(value) &&
+               json_object_set_new(claims, number, json_real(value)) == 0;
+    }
+    return (text == NULL || json_object_set_new(claims, text, json_string(option->value)) == 0) &&
+           (list == NULL || json_object_set_new(claims, list, list_claim(option->value)) == 0);
+}
+
+static bool open_unsecured(struct oauth_client *client, const struct sasl_settings *settings,
+                           struct security_failure *failure)
+{
+    const char *user_claim = setting_of_option(settings, "unsecuredLoginPrincipalClaimName").value;
+    user_claim = user_claim != NULL ? user_claim : "sub";
+    client->claims = json_object();
+    client->lifetime_s = 3600;
+    for (size_t i = 0; settings->jaas != NULL && i < settings->jaas->option_count; i++) {
+        if (!add_claim(client->claims, &settings->jaas->options[i])) {
+            return security_fail(failure, "%s: the option %s has an invalid value",
+                                 settings->jaas_source, settings->jaas->options[i].name);
+        }
+    }
+    if (!json_is_string(json_object_get(client->claims, user_claim))) {
+        return security_fail(failure,
+                             "OAUTHBEARER needs sasl.oauthbearer.token.endpoint.url, or in %s an "
+                             "OAuthBearerLoginModule with the option unsecuredLoginStringClaim_%s",
+                             settings->jaas_source, user_claim);
+    }
+    return setting_number(setting_of_option(settings, "unsecuredLoginLifetimeSeconds"), 1,
+                          &client->lifetime_s, failure) &&
+           read_extensions(client, settings, "unsecuredLoginExtension_", failure);
+}
+
+/* Kafka 4.1 moved these from the login module's options to keys. */
+static const char *key_or_option(const struct sasl_settings *settings, const char *key,
+                                 const char *option)
+{
+    const char *value = setting_of(settings, key).value;
+    return value != NULL ? value : setting_of_option(settings, option).value;
+}
+
+static bool read_credentials(struct oauth_client *client, const struct sasl_settings *settings,
+                             struct security_failure *failure)
+{
+    const char *id =
+        key_or_option(settings, "sasl.oauthbearer.client.credentials.client.id", "clientId");
+    const char *secret = key_or_option(
+        settings, "sasl.oauthbearer.client.credentials.client.secret", "clientSecret");
+    const char *scope = key_or_option(settings, "sasl.oauthbearer.scope", "scope");
+    if (id == NULL || secret == NULL) {
+        return security_fail(failure,
+                             "%s needs sasl.oauthbearer.client.credentials.client.id and "
+                             ".client.secret, or the options clientId and clientSecret in %s; "
+                             "JWT assertions are not supported",
+                             client->endpoint.key, settings->jaas_source);
+    }
+    assert(client->user.length == 0 && client->body.length == 0);
+    bool is_encoded = setting_is_true(setting_of(settings, "sasl.oauthbearer.header.urlencode"));
+    (is_encoded ? oauth_append_encoded : append)(&client->user, id);
+    (is_encoded ? oauth_append_encoded : append)(&client->password, secret);
+    append(&client->body, "grant_type=client_credentials");
+    if (scope != NULL) {
+        append(&client->body, "&scope=");
+        oauth_append_encoded(&client->body, scope);
+    }
+    buffer_append(&client->user, "", 1);
+    buffer_append(&client->password, "", 1);
+    buffer_append(&client->body, "", 1);
+    return true;
+}
+
+static bool open_endpoint(struct oauth_client *client, struct sasl_setting url,
+                          const struct sasl_settings *settings, struct security_failure *failure)
+{
+    if (url.value == NULL) {
+        return security_fail(failure, "%s must be set to get a token", url.name);
+    }
+    return oauth_endpoint_open(&client->endpoint, url, "sasl.login.retry.backoff.ms",
+                               "sasl.login.retry.backoff.max.ms", settings, failure) &&
+           (client->endpoint.path != NULL || read_credentials(client, settings, failure)) &&
+           read_extensions(client, settings, "extension_", failure);
+}
+
+struct sasl_provider *oauth_client_open(const struct sasl_settings *settings,
+                                        struct security_failure *failure)
+{
+    struct sasl_setting handler = setting_of(settings, "sasl.login.callback.handler.class");
+    struct sasl_setting retriever = setting_of(settings, "sasl.oauthbearer.jwt.retriever.class");
+    struct sasl_setting url = setting_of(settings, "sasl.oauthbearer.token.endpoint.url");
+    bool wants_endpoint = setting_is_kafka_class(handler, "OAuthBearerLoginCallbackHandler");
+    bool wants_none = setting_is_kafka_class(handler, "OAuthBearerUnsecuredLoginCallbackHandler");
+    bool is_handler_known = handler.value == NULL || wants_endpoint || wants_none;
+    if (!is_handler_known ||
+        (retriever.value != NULL && !setting_is_kafka_class(retriever, "DefaultJwtRetriever") &&
+         !setting_is_kafka_class(retriever, "ClientCredentialsJwtRetriever") &&
+         !setting_is_kafka_class(retriever, "FileJwtRetriever"))) {
+        struct sasl_setting unknown = is_handler_known ? retriever : handler;
+        security_fail(failure,
+                      "%s: Ottla cannot load the Java class %s; it gets tokens by client "
+                      "credentials or from a file, see sasl.oauthbearer.token.endpoint.url",
+                      unknown.name, unknown.value);
+        return NULL;
+    }
+    struct oauth_client *client = memory_new_zero(1, sizeof *client);
+    client->provider = (struct sasl_provider){begin, client_free};
+    pthread_mutex_init(&client->lock, NULL);
+    wants_none |= !wants_endpoint && (url.value == NULL ||
+                                      jaas_option(settings->jaas, "unsecuredLoginStringClaim_sub"));
+    if (wants_none ? open_unsecured(client, settings, failure)
+                   : open_endpoint(client, url, settings, failure)) {
+        return &client->provider;
+    }
+    client_free(&client->provider);
+    return NULL;
+}

@@ -1,0 +1,306 @@
+/* Each request has its own connection: they are minutes apart. Redirects are not followed. */
+#include "security/oauth/endpoint.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define CURL_DISABLE_TYPECHECK
+#include <curl/curl.h>
+#include <jansson.h>
+
+#include "base/memory.h"
+#include "io/clock.h"
+#include "io/config_file.h"
+#include "io/file_whole.h"
+#include "security/key_store.h"
+#include "security/library.h"
+#include "security/setting.h"
+
+/* curl.h also defines this function as a macro. */
+#undef curl_easy_setopt
+#undef curl_easy_getinfo
+
+/* clang-format off */
+#define CURL_FUNCTIONS(F) \
+    F(easy_cleanup) F(easy_getinfo) F(easy_init) F(easy_perform) F(easy_setopt) F(easy_strerror) \
+    F(global_init)
+/* clang-format on */
+#define CURL_FIELD(name) __typeof__(curl_##name) *(name);
+#define CURL_PLACE(name) {"curl_" #name, offsetof(struct curl_table, name)},
+
+enum { DEFAULT_TIMEOUT_MS = 10000, PAUSE_SLICE_MS = 100 };
+
+struct curl_table {
+    CURL_FUNCTIONS(CURL_FIELD)
+};
+
+static struct curl_table curl;
+static pthread_once_t once = PTHREAD_ONCE_INIT;
+static struct security_failure load_failure; /* empty: loaded */
+
+static void load(void)
+{
+    static const struct library_symbol symbols[] = {CURL_FUNCTIONS(CURL_PLACE){NULL, 0}};
+    library_load("libcurl.so.4", "libcurl (Debian's package libcurl4)", symbols, &curl,
+                 &load_failure);
+    if (load_failure.text[0] == '\0' && curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+        security_fail(&load_failure, "cannot initialize libcurl");
+    }
+}
+
+static bool has_prefix(const char *text, const char *prefix)
+{
+    return strncasecmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Takes file:/a, file:///a and file://localhost/a. */
+static char *path_of(const char *url)
+{
+    assert(has_prefix(url, "file:"));
+    const char *at = url + strlen("file:");
+    at += has_prefix(at, "//localhost/") ? strlen("//localhost") : has_prefix(at, "///") ? 2 : 0;
+    char *path = memory_new_zero(strlen(at) + 1, 1);
+    for (char *end = path; *at != '\0'; at++, end++) {
+        *end = *at;
+        if (*at == '%' && isxdigit((uint8_t)at[1]) && isxdigit((uint8_t)at[2])) {
+            *end = (char)strtol((char[]){at[1], at[2], '\0'}, NULL, 16);
+            at += 2;
+        }
+    }
+    return path;
+}
+
+static void append_pem(const struct key_store *store, struct buffer *pem)
+{
+    assert(pem->length == 0);
+    BIO *memory = openssl.BIO_new(openssl.BIO_s_mem());
+    for (size_t i = 0; i < store->certificate_count && memory != NULL; i++) {
+        openssl.PEM_write_bio_X509(memory, store->certificates[i]);
+    }
+    char *text = NULL;
+    long length = openssl.BIO_ctrl(memory, BIO_CTRL_INFO, 0, (void *)&text);
+    if (length > 0) {
+        buffer_append(pem, text, (size_t)length);
+    }
+    openssl.BIO_free(memory);
+}
+
+static bool read_trust(struct oauth_endpoint *endpoint, const struct sasl_settings *settings,
+                       struct security_failure *failure)
+{
+    struct sasl_setting file = setting_of_option(settings, "ssl.truststore.location");
+    struct sasl_setting text = setting_of_option(settings, "ssl.truststore.certificates");
+    if (setting_of_option(settings, "ssl.keystore.location").value != NULL ||
+        setting_of_option(settings, "ssl.keystore.key").value != NULL) {
+        return security_fail(failure,
+                             "%s: a client certificate for the identity provider (ssl.keystore.*) "
+                             "is not supported",
+                             settings->jaas_source);
+    }
+    if (file.value == NULL && text.value == NULL) {
+        return true;
+    }
+    const struct key_store_passwords passwords = {
+        setting_of_option(settings, "ssl.truststore.password").value, NULL, true};
+    struct key_store store = {0};
+    struct buffer bytes = {0};
+    bool is_read =
+        openssl_load(failure) &&
+        (file.value == NULL ||
+         file_read_whole(file.value, KEY_STORE_MAX_BYTES, &bytes) == STATUS_OK ||
+         security_fail(failure, "cannot read %s", file.value)) &&
+        key_store_read(&store, file.value != NULL ? buffer_view(&bytes) : view_text(text.value),
+                       &passwords, failure);
+    if (is_read) {
+        append_pem(&store, &endpoint->trusted);
+        is_read = endpoint->trusted.length > 0 || security_fail(failure, "it has no certificate");
+    }
+    key_store_free(&store);
+    buffer_free(&bytes);
+    return is_read || security_fail(failure, "%s: the option %s: %s", settings->jaas_source,
+                                    file.value != NULL ? file.name : text.name, failure->text);
+}
+
+bool oauth_endpoint_open(struct oauth_endpoint *endpoint, struct sasl_setting url,
+                         const char *backoff_key, const char *backoff_max_key,
+                         const struct sasl_settings *settings, struct security_failure *failure)
+{
+    assert(endpoint->url == NULL && url.value != NULL);
+    endpoint->key = memory_copy_text(url.name);
+    endpoint->url = memory_copy_text(url.value);
+    endpoint->connect_ms = endpoint->read_ms = endpoint->backoff_max_ms = DEFAULT_TIMEOUT_MS;
+    endpoint->backoff_ms = 100;
+    if (has_prefix(url.value, "file:")) {
+        endpoint->path = path_of(url.value);
+        return true;
+    }
+    if (!has_prefix(url.value, "http://") && !has_prefix(url.value, "https://")) {
+        return security_fail(failure, "%s must start with http://, https:// or file:", url.name);
+    }
+    pthread_once(&once, load);
+    return (load_failure.text[0] == '\0' ||
+            security_fail(failure, "%s: %s", url.name, load_failure.text)) &&
+           setting_number(setting_of(settings, "sasl.login.connect.timeout.ms"), 1,
+                          &endpoint->connect_ms, failure) &&
+           setting_number(setting_of(settings, "sasl.login.read.timeout.ms"), 1, &endpoint->read_ms,
+                          failure) &&
+           setting_number(setting_of(settings, backoff_key), 0, &endpoint->backoff_ms, failure) &&
+           setting_number(setting_of(settings, backoff_max_key), 0, &endpoint->backoff_max_ms,
+                          failure) &&
+           read_trust(endpoint, settings, failure);
+}
+
+void oauth_endpoint_free(struct oauth_endpoint *endpoint)
+{
+    free(endpoint->key);
+    free(endpoint->url);
+    free(endpoint->path);
+    buffer_free(&endpoint->trusted);
+}
+
+static size_t on_data(char *bytes, size_t size, size_t count, void *context)
+{
+    struct buffer *content = context;
+    assert(size == 1 && content->length <= ENDPOINT_MAX_BYTES);
+    if (count == 0 || count > ENDPOINT_MAX_BYTES - content->length) {
+        return 0;
+    }
+    buffer_append(content, bytes, count);
+    return count;
+}
+
+static int on_progress(void *context, curl_off_t down_total, curl_off_t down, curl_off_t up_total,
+                       curl_off_t up)
+{
+    (void)down_total, (void)down, (void)up_total, (void)up;
+    return atomic_load(&((struct oauth_endpoint *)context)->is_cancelled);
+}
+
+static CURLcode perform(CURL *request, struct oauth_endpoint *endpoint,
+                        const struct oauth_form *form, struct buffer *content)
+{
+    struct curl_blob trusted = {endpoint->trusted.data, endpoint->trusted.length, CURL_BLOB_COPY};
+    CURLcode code = curl.easy_setopt(request, CURLOPT_URL, endpoint->url);
+    curl.easy_setopt(request, CURLOPT_NOSIGNAL, 1L);
+    curl.easy_setopt(request, CURLOPT_PROXY, "");
+    curl.easy_setopt(request, CURLOPT_USERAGENT, "ottla");
+    curl.easy_setopt(request, CURLOPT_CONNECTTIMEOUT_MS, (long)endpoint->connect_ms);
+    curl.easy_setopt(request, CURLOPT_TIMEOUT_MS, (long)(endpoint->connect_ms + endpoint->read_ms));
+    curl.easy_setopt(request, CURLOPT_WRITEFUNCTION, on_data);
+    curl.easy_setopt(request, CURLOPT_WRITEDATA, content);
+    curl.easy_setopt(request, CURLOPT_NOPROGRESS, 0L);
+    curl.easy_setopt(request, CURLOPT_XFERINFOFUNCTION, on_progress);
+    curl.easy_setopt(request, CURLOPT_XFERINFODATA, endpoint);
+    if (code == CURLE_OK && trusted.len > 0) {
+        curl.easy_setopt(request, CURLOPT_CAPATH, NULL);
+        code = curl.easy_setopt(request, CURLOPT_CAINFO_BLOB, &trusted);
+    }
+    if (form != NULL) {
+        curl.easy_setopt(request, CURLOPT_USERNAME, form->user);
+        curl.easy_setopt(request, CURLOPT_PASSWORD, form->password);
+        curl.easy_setopt(request, CURLOPT_POSTFIELDS, form->body);
+    }
+    return code == CURLE_OK ? curl.easy_perform(request) : code;
+}
+
+/* Adds the error code of RFC 6749, section 5.2, if the response has one. */
+static void describe_status(long status, struct view body, struct security_failure *failure)
+{
+    json_t *json = json_loadb((const char *)body.data, body.length, 0, NULL);
+    const char *error = json_string_value(json_object_get(json, "error"));
+    error = error != NULL ? error : "";
+    int length = (int)strspn(error, "abcdefghijklmnopqrstuvwxyz_");
+    security_fail(failure, "HTTP status %ld%s%.*s", status, length > 0 ? ", " : "", length, error);
+    json_decref(json);
+}
+
+static bool request_once(struct oauth_endpoint *endpoint, const struct oauth_form *form,
+                         struct buffer *content, bool *is_retriable,
+                         struct security_failure *failure)
+{
+    assert(curl.easy_init != NULL);
+    CURL *request = curl.easy_init();
+    long status = 0;
+    content->length = 0;
+    CURLcode code =
+        request != NULL ? perform(request, endpoint, form, content) : CURLE_OUT_OF_MEMORY;
+    if (code == CURLE_OK) {
+        curl.easy_getinfo(request, CURLINFO_RESPONSE_CODE, &status);
+    }
+    curl.easy_cleanup(request);
+    *is_retriable = code == CURLE_OK ? status >= 500 || status == 429
+                                     : code != CURLE_WRITE_ERROR && code != CURLE_URL_MALFORMAT &&
+                                           code != CURLE_PEER_FAILED_VERIFICATION;
+    if (code != CURLE_OK) {
+        return security_fail(failure, "%s",
+                             code == CURLE_WRITE_ERROR ? "the response is larger than 1 MiB"
+                                                       : curl.easy_strerror(code));
+    }
+    if (status != 200 && status != 201) {
+        describe_status(status, buffer_view(content), failure);
+        return false;
+    }
+    return true;
+}
+
+/* False if the request was cancelled. */
+static bool pause_until(struct oauth_endpoint *endpoint, uint64_t end_ms)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    for (; now_ms < end_ms && !atomic_load(&endpoint->is_cancelled);
+         now_ms = clock_monotonic_ms()) {
+        poll(NULL, 0, end_ms - now_ms < PAUSE_SLICE_MS ? (int)(end_ms - now_ms) : PAUSE_SLICE_MS);
+    }
+    return !atomic_load(&endpoint->is_cancelled);
+}
+
+static bool read_file(const char *path, struct buffer *content, struct security_failure *failure)
+{
+    struct arena arena;
+    struct view text;
+    struct view why;
+    arena_init(&arena, SIZE_MAX);
+    bool is_read = config_file_read(path, &arena, &text, &why) == STATUS_OK;
+    if (is_read) {
+        buffer_append(content, text.data, text.length);
+    } else {
+        security_fail(failure, "%.*s", VIEW_PRINT(why));
+    }
+    arena_free(&arena);
+    return is_read;
+}
+
+bool oauth_endpoint_read(struct oauth_endpoint *endpoint, const struct oauth_form *form,
+                         struct buffer *content, struct security_failure *failure)
+{
+    assert(endpoint->url != NULL && content->length == 0);
+    uint64_t end_ms = clock_monotonic_ms() + (uint64_t)endpoint->backoff_max_ms;
+    bool is_retriable = false;
+    for (uint64_t wait_ms = (uint64_t)endpoint->backoff_ms;; wait_ms = 2 * wait_ms + 1) {
+        if (endpoint->path != NULL
+                ? read_file(endpoint->path, content, failure)
+                : request_once(endpoint, form, content, &is_retriable, failure)) {
+            return true;
+        }
+        uint64_t next_ms = clock_monotonic_ms() + wait_ms;
+        if (!is_retriable || next_ms >= end_ms || !pause_until(endpoint, next_ms)) {
+            return security_fail(failure, "%s: %s", endpoint->key, failure->text);
+        }
+    }
+}
+
+void oauth_append_encoded(struct buffer *buffer, const char *text)
+{
+    for (; *text != '\0'; text++) {
+        char escaped[4];
+        (void)snprintf(escaped, sizeof escaped, "%%%02X", (uint8_t)*text);
+        bool is_plain = isalnum((uint8_t)*text) || strchr("-._*", *text) != NULL;
+        buffer_append(buffer, is_plain ? text : escaped, is_plain ? 1 : 3);
+    }
+}

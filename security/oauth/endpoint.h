@@ -1,0 +1,48 @@
+/* A URL of an identity provider: http:, https: or file:. libcurl is loaded for the first two. As
+ * in Kafka, the trust store for https: is in the login module's ssl.* options, and the proxy
+ * variables of the environment are not used. */
+#ifndef OTTLA_SECURITY_OAUTH_ENDPOINT_H
+#define OTTLA_SECURITY_OAUTH_ENDPOINT_H
+
+#include <stdatomic.h>
+
+#include "security/sasl.h"
+
+enum { ENDPOINT_MAX_BYTES = 1024 * 1024 };
+
+struct oauth_endpoint {
+    char *key; /* for messages, which never show the URL: it may have a password */
+    char *url;
+    char *path;            /* of a file: URL, else null */
+    struct buffer trusted; /* PEM; empty: the system's certificates */
+    int64_t connect_ms;
+    int64_t read_ms;
+    int64_t backoff_ms;
+    int64_t backoff_max_ms;
+    atomic_bool is_cancelled; /* any thread may set it, to end a request within a second */
+};
+
+/* A POST with HTTP Basic authentication. */
+struct oauth_form {
+    const char *user;
+    const char *password;
+    const char *body;
+};
+
+/* Reads the URL, the timeouts, and the keys `backoff_key` and `backoff_max_key`, into a zeroed
+ * endpoint. oauth_endpoint_free releases it, also after a failure. */
+MUST_USE bool oauth_endpoint_open(struct oauth_endpoint *endpoint, struct sasl_setting url,
+                                  const char *backoff_key, const char *backoff_max_key,
+                                  const struct sasl_settings *settings,
+                                  struct security_failure *failure);
+void oauth_endpoint_free(struct oauth_endpoint *endpoint);
+
+/* Sets the empty buffer to the content; `form` is null for a GET. Blocks, and retries after network
+ * and server errors for up to backoff_max_ms. */
+MUST_USE bool oauth_endpoint_read(struct oauth_endpoint *endpoint, const struct oauth_form *form,
+                                  struct buffer *content, struct security_failure *failure);
+
+/* Appends the text with percent-encoding. */
+void oauth_append_encoded(struct buffer *buffer, const char *text);
+
+#endif

@@ -1,0 +1,13 @@
+/* The server side of OAUTHBEARER (RFC 7628). It validates JWTs against the keys of
+ * sasl.oauthbearer.jwks.endpoint.url. Without that key it accepts unsigned tokens, as Kafka does,
+ * and logs a warning. */
+#ifndef OTTLA_SECURITY_OAUTH_SERVER_H
+#define OTTLA_SECURITY_OAUTH_SERVER_H
+
+#include "security/sasl.h"
+
+/* Null on a failure, whose text names the key and the cause. */
+struct sasl_provider *oauth_server_open(const struct sasl_settings *settings,
+                                        struct security_failure *failure);
+
+#endif
