@@ -2,10 +2,12 @@
  * the first argument. */
 #include <malloc.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/prctl.h>
 
+#include "base/java_options.h"
 #include "cli/help.h"
 #include "cli/image/container.h"
 #include "cli/node_command.h"
@@ -60,10 +62,23 @@ static void restore_process_name(const char *program)
     }
 }
 
+/* The Kerberos library takes the path only from the environment, which may be changed only while
+ * there is one thread. */
+static void export_kerberos_file(void)
+{
+    struct view given = java_options_path(view_text(getenv("KAFKA_OPTS")), JAVA_KERBEROS_FILE);
+    if (given.data != NULL) {
+        char *path = view_copy_text(given);
+        setenv("KRB5_CONFIG", path, 1);
+        free(path);
+    }
+}
+
 int main(int count, char **words)
 {
     restore_process_name(words[0]);
     tune_allocator();
+    export_kerberos_file();
     const struct tool *tool = count > 0 ? tools_find(words[0]) : NULL;
     if (tool != NULL) {
         return tool->main(count, words);

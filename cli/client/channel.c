@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "broker/version.h"
+#include "cli/client/login.h"
 #include "io/clock.h"
 #include "messages/header.h"
 #include "protocol/codec.h"
@@ -31,6 +32,8 @@ void channel_close(struct channel *channel)
     channel->output_sent = 0;
     channel->input_taken = 0;
     channel->in_flight = 0;
+    channel->login_due_ms = 0;
+    channel->has_served = false;
 }
 
 void channel_free(struct channel *channel)
@@ -147,6 +150,10 @@ bool channel_send(struct channel *channel, const struct channel_request *request
     if (!channel_is_open(channel)) {
         return false;
     }
+    if (channel->in_flight == 0 && login_is_due(channel) &&
+        !login_run(channel, clock_monotonic_ms() + (uint64_t)channel->config->request_timeout_ms)) {
+        return false;
+    }
     int16_t version = channel_version(channel, request);
     if (version < 0) {
         return failure_set(&channel->failure, KAFKA_UNSUPPORTED_VERSION,
@@ -197,6 +204,12 @@ static bool read_input(struct channel *channel)
     compact(&channel->input, &channel->input_taken);
     uint8_t *space = buffer_extend(&channel->input, READ_BYTES);
     ssize_t count = client_socket_read(&channel->socket, space, READ_BYTES, &channel->failure);
+    if (count < 0 && channel->config->sasl == NULL && !channel->has_served &&
+        channel->versions.api_keys_count > 0 && channel->failure.code == KAFKA_NETWORK_EXCEPTION) {
+        failure_set(&channel->failure, KAFKA_NETWORK_EXCEPTION,
+                    "%s; if the listener requires SASL, set security.protocol",
+                    channel->failure.message);
+    }
     if (count < 0) {
         return fail(channel, channel->failure.code, channel->failure.message);
     }
@@ -317,6 +330,7 @@ bool channel_receive(struct channel *channel, uint64_t deadline, struct arena *a
     channel->input_taken += LENGTH_BYTES + frame.length;
     channel->first_pending = (channel->first_pending + 1) % CHANNEL_MAX_IN_FLIGHT;
     channel->in_flight--;
+    channel->has_served |= pending.api != API_API_VERSIONS;
     if (copy.data == NULL || decode(pending, copy, arena, response) != STATUS_OK) {
         return fail(channel, FAILURE_PROTOCOL, "malformed response");
     }
@@ -371,5 +385,5 @@ bool channel_connect(struct channel *channel, struct addresses addresses, uint64
     return (config->tls == NULL ||
             client_socket_secure(&channel->socket, config->tls, &channel->address, deadline,
                                  config->interrupt_fd, &channel->failure)) &&
-           negotiate(channel, deadline);
+           negotiate(channel, deadline) && (config->sasl == NULL || login_run(channel, deadline));
 }

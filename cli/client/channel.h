@@ -44,13 +44,15 @@ struct channel {
     struct channel_pending pending[CHANNEL_MAX_IN_FLIGHT];
     int first_pending;
     int32_t next_correlation_id;
+    uint64_t login_due_ms; /* 0: the session does not expire */
+    bool has_served;       /* a request other than ApiVersions got a response */
 };
 
 /* Starts a closed channel; the configuration must outlive it. channel_free releases it. */
 void channel_init(struct channel *channel, const struct client_config *config);
 void channel_free(struct channel *channel);
 
-/* Connects to one of the addresses and exchanges ApiVersions. */
+/* Connects to one of the addresses, exchanges ApiVersions and logs in. */
 MUST_USE bool channel_connect(struct channel *channel, struct addresses addresses,
                               uint64_t deadline);
 
@@ -63,9 +65,9 @@ bool channel_is_open(const struct channel *channel);
 /* The version that channel_send would use; -1 when there is no common one. */
 int16_t channel_version(const struct channel *channel, const struct channel_request *request);
 
-/* Encodes the request and writes as much as the socket takes; it never blocks. channel_wait and
- * channel_receive write the rest. Needs in_flight < CHANNEL_MAX_IN_FLIGHT. The channel stays open
- * after KAFKA_UNSUPPORTED_VERSION and FAILURE_ARGUMENT. */
+/* Encodes the request and writes as much as the socket takes; it blocks only to renew a login.
+ * channel_wait and channel_receive write the rest. Needs in_flight < CHANNEL_MAX_IN_FLIGHT. The
+ * channel stays open after KAFKA_UNSUPPORTED_VERSION and FAILURE_ARGUMENT. */
 MUST_USE bool channel_send(struct channel *channel, const struct channel_request *request);
 
 /* The bytes of requests that are not yet written, for backpressure. */

@@ -42,6 +42,7 @@ void client_free(struct client *client)
     }
     client_free_metadata(client);
     tls_context_free(client->config.tls);
+    sasl_provider_free(client->config.sasl);
     free(client);
 }
 

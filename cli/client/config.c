@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cli/client/login.h"
 #include "security/tls_context.h"
 
 bool client_parse_address(struct arena *arena, const char *text, struct address *address)
@@ -95,15 +96,20 @@ static const char *read_security(struct arena *arena, struct props *props,
 {
     const char *protocol = props_take(props, "security.protocol");
     protocol = protocol != NULL ? text_trim(arena, protocol) : "PLAINTEXT";
-    if (strcasecmp(protocol, "SSL") == 0) {
-        return read_tls(arena, props, config);
+    bool has_login = strncasecmp(protocol, "SASL_", strlen("SASL_")) == 0;
+    const char *transport = protocol + (has_login ? strlen("SASL_") : 0);
+    bool has_tls = strcasecmp(transport, "SSL") == 0;
+    if (!has_tls && strcasecmp(transport, "PLAINTEXT") != 0) {
+        return text_format(
+            arena, "security.protocol=%s is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL",
+            protocol);
     }
-    return strcasecmp(protocol, "PLAINTEXT") == 0
-               ? NULL
-               : text_format(arena,
-                             "security.protocol=%s is not supported: these tools connect to "
-                             "PLAINTEXT and SSL listeners only",
-                             protocol);
+    const char *error = has_tls ? read_tls(arena, props, config) : NULL;
+    error = error == NULL && has_login ? login_read_config(arena, props, config) : error;
+    if (error != NULL) {
+        tls_context_free(config->tls);
+    }
+    return error;
 }
 
 const char *client_config_read(struct arena *arena, struct props *props,

@@ -3,6 +3,7 @@
 #define OTTLA_CLI_CLIENT_CONFIG_H
 
 #include "cli/util/props.h"
+#include "security/sasl.h"
 
 struct address {
     const char *host; /* a name or a literal address, without brackets */
@@ -25,7 +26,9 @@ struct client_config {
     int32_t backoff_max_ms;     /* retry.backoff.max.ms */
     bool auto_creates_topics;   /* sets allowAutoTopicCreation in Metadata requests */
     struct tls_context *tls;    /* null: PLAINTEXT. The client that gets it frees it */
-    int interrupt_fd;           /* -1, or a descriptor (a signalfd) that ends every wait */
+    struct sasl_provider *sasl; /* null: no login. The client frees it too */
+    enum sasl_mechanism mechanism;
+    int interrupt_fd; /* -1, or a descriptor (a signalfd) that ends every wait */
 };
 
 /* Parses "host:port", "[v6]:port" or "PROTOCOL://host:port". */

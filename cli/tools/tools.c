@@ -5,6 +5,7 @@
 #include <string.h>
 
 const struct tool tools[] = {
+    {"kafka-acls", "AclCommand", "Add, remove and list ACLs", kafka_acls_main},
     {"kafka-broker-api-versions", "BrokerApiVersionsCommand",
      "Print the API versions of each broker", kafka_broker_api_versions_main},
     {"kafka-cluster", "ClusterTool", "Show the cluster id and nodes; unregister a broker",
@@ -18,6 +19,8 @@ const struct tool tools[] = {
      "List, describe and delete groups; reset offsets", kafka_consumer_groups_main},
     {"kafka-consumer-perf-test", "ConsumerPerformance", "Measure the throughput of a consumer",
      kafka_consumer_perf_test_main},
+    {"kafka-delegation-tokens", "DelegationTokenCommand",
+     "Create, renew, expire and describe delegation tokens", kafka_delegation_tokens_main},
     {"kafka-delete-records", "DeleteRecordsCommand", "Delete the records before an offset",
      kafka_delete_records_main},
     {"kafka-dump-log", "DumpLogSegments", "Print and check log segments and indexes",

@@ -16,6 +16,7 @@ extern const struct tool tools[];
 const struct tool *tools_find(const char *program);
 
 /* The entry functions. */
+int kafka_acls_main(int count, char **words);
 int kafka_broker_api_versions_main(int count, char **words);
 int kafka_cluster_main(int count, char **words);
 int kafka_configs_main(int count, char **words);
@@ -23,6 +24,7 @@ int kafka_console_consumer_main(int count, char **words);
 int kafka_console_producer_main(int count, char **words);
 int kafka_consumer_groups_main(int count, char **words);
 int kafka_consumer_perf_test_main(int count, char **words);
+int kafka_delegation_tokens_main(int count, char **words);
 int kafka_delete_records_main(int count, char **words);
 int kafka_dump_log_main(int count, char **words);
 int kafka_features_main(int count, char **words);

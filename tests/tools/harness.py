@@ -34,6 +34,7 @@ TWIN = "TWIN"
 TIMEOUT_S = 90
 TOOLS = "org.apache.kafka.tools."
 JAVA_CLASSES = {
+    "kafka-acls": TOOLS + "AclCommand",
     "kafka-broker-api-versions": TOOLS + "BrokerApiVersionsCommand",
     "kafka-cluster": TOOLS + "ClusterTool",
     "kafka-configs": TOOLS + "ConfigCommand",
@@ -41,6 +42,7 @@ JAVA_CLASSES = {
     "kafka-console-producer": TOOLS + "ConsoleProducer",
     "kafka-consumer-groups": TOOLS + "consumer.group.ConsumerGroupCommand",
     "kafka-consumer-perf-test": TOOLS + "ConsumerPerformance",
+    "kafka-delegation-tokens": TOOLS + "DelegationTokenCommand",
     "kafka-delete-records": TOOLS + "DeleteRecordsCommand",
     "kafka-dump-log": TOOLS + "DumpLogSegments",
     "kafka-features": TOOLS + "FeatureCommand",

@@ -89,7 +89,7 @@ def test_client_properties():
     text = f"bootstrap.servers={broker().bootstrap}\r\nlinger.ms=1\r\nacks=all"
     result = ours(*LIST, "--command-config", file_with(text.encode("utf-16")))
     assert result.code == 0 and result.err.endswith(": linger.ms, acks\n"), result
-    fails("and SSL listeners only", *LIST, *server(), *impatient("security.protocol=SASL_SSL"))
+    fails("is none of PLAINTEXT", *LIST, *server(), *impatient("security.protocol=TLS"))
     fails("request.timeout.ms", *LIST, *server(), *impatient("request.timeout.ms=soon"))
 
 

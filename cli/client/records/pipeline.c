@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "cli/client/login.h"
 #include "io/clock.h"
 
 enum {
@@ -41,7 +42,7 @@ bool pipeline_connect(struct pipeline *pipeline, struct pipeline_node *node, boo
     uint64_t now = clock_monotonic_ms();
     *has_failed = false;
     if (is_open(node) || node->in_flight > 0 || now < node->retry_ms) {
-        return is_open(node);
+        return is_open(node) && (node->in_flight == 0 || !login_is_due(node->channel));
     }
     /* A lane for each node, in case two nodes advertise the same address. */
     int lane = 1;

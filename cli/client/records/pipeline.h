@@ -35,7 +35,7 @@ enum pipeline_event {
 struct pipeline_node *pipeline_node(struct pipeline *pipeline, int32_t id);
 
 /* Whether requests can be sent to the broker; connects if necessary. `*has_failed` is set if an
- * attempt was made and failed. */
+ * attempt was made and failed. Before a login is renewed, the requests in flight must end. */
 bool pipeline_connect(struct pipeline *pipeline, struct pipeline_node *node, bool *has_failed);
 
 /* Sends a request that the broker may hold for `wait_ms`. If it has no response, it is over. */
