@@ -388,6 +388,13 @@ static void rebalance(const char *bootstrap, char **args) {
     create(bootstrap, args[0], 4);
     rd_kafka_t *first = consumer(bootstrap, args[0]);
     rd_kafka_t *second = consumer(bootstrap, args[0]);
+    /* With committed offsets there is no ListOffsets. If its response comes after a revocation,
+     * librdkafka fetches the revoked partition again. */
+    rd_kafka_topic_partition_list_t *start = rd_kafka_topic_partition_list_new(4);
+    for (int32_t partition = 0; partition < 4; partition++)
+        rd_kafka_topic_partition_list_add(start, args[0], partition)->offset = 0;
+    must(rd_kafka_commit(first, start, 0), "commit of the start");
+    rd_kafka_topic_partition_list_destroy(start);
     subscribe(first, args[0]);
     until(first, 4, NULL, 0, &got, 0);
     subscribe(second, args[0]);

@@ -134,6 +134,9 @@ def scenario_rebalance(tag):
                 member.commit(message, asynchronous=False)
         return [len(member.assignment()) for member in members] == list(counts)
 
+    # With committed offsets there is no ListOffsets. If its response comes after a revocation,
+    # librdkafka fetches the revoked partition again.
+    first.commit(offsets=[TopicPartition(topic, p, 0) for p in range(4)], asynchronous=False)
     first.subscribe([topic])
     until(lambda: owned(4), "the first owns all")
     members.append(second)

@@ -115,19 +115,22 @@ class Member:
 
 def scenario_rebalance(tag):
     """A second member takes half of the partitions; every record is consumed once; it leaves."""
-    produce(tag, [b"first"], "-p", "0")
+    # librdkafka fetches a revoked partition again if a ListOffsets response comes late. So the
+    # second member joins when the first has a position in each partition.
+    for partition in range(4):
+        produce(tag, [b"first-%d" % partition], "-p", str(partition))
     first = Member(tag, tag)
-    until(lambda: first.owned() == 4 and first.values(), "the first owns all")
+    until(lambda: first.owned() == 4 and len(first.values()) == 4, "the first owns all")
     second = Member(tag, tag)
     until(lambda: first.owned() == 2 and second.owned() == 2, "each owns half")
     for partition in range(4):
         produce(tag, [b"%d-%d" % (partition, i) for i in range(10)], "-p", str(partition))
-    until(lambda: len(first.values() + second.values()) >= 41, "40 records")
+    until(lambda: len(first.values() + second.values()) >= 44, "40 records")
     second.leave()
     until(lambda: first.owned() == 4, "the first owns all again")
     first.leave()
     got = first.values() + second.values()
-    assert len(got) == 41 and len(set(got)) == 41, got
+    assert len(got) == 44 and len(set(got)) == 44, got
 
 
 def scenario_committed_write(tag):
