@@ -70,6 +70,7 @@ struct broker {
     struct connection_register *connection_register;
     struct connection_quota *connection_quota;
     const struct connection_handler *connection_handler;
+    struct workers *workers;
 
     /* peer/ */
     struct liveness *liveness;

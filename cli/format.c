@@ -8,7 +8,9 @@
 
 #include "base/memory.h"
 #include "broker/config/config.h"
+#include "broker/security/credentials.h"
 #include "broker/server/data_directory.h"
+#include "cli/format_scram.h"
 #include "cli/format_voters.h"
 #include "broker/quorum/history.h"
 #include "broker/quorum/quorum_file.h"
@@ -22,6 +24,7 @@ struct format {
     const struct config *config;
     const struct format_settings *settings;
     struct quorum_list voters;   /* that the node begins with; none: it will know them otherwise */
+    struct record_list users;    /* SCRAM credentials */
 };
 
 /* One of log.dirs. */
@@ -80,6 +83,21 @@ static enum status make_first(const struct format *format, struct log_dir *dir)
     return status;
 }
 
+static enum status add_users(const struct format *format, const char *path, bool is_new)
+{
+    assert(format->users.count > 0);
+    if (!is_new) {
+        printf("%s was formatted before, so --add-scram has no effect.\n", path);
+        return STATUS_OK;
+    }
+    enum status status = credentials_file_write(path, &format->users);
+    if (status != STATUS_OK) {
+        fprintf(stderr, "ottla: cannot write the users of --add-scram to %s: %s. Remove the "
+                "directory and format it again.\n", path, status_text(status));
+    }
+    return status;
+}
+
 /* Makes it, or checks that one that is there belongs to this node and cluster. */
 static enum status make(const struct format *format, struct place *place)
 {
@@ -109,6 +127,9 @@ static enum status make(const struct format *format, struct place *place)
         status = format->voters.count > 0 && place->is_used
                      ? quorum_file_write(place->path, format->voters, format->voters)
                      : STATUS_OK;
+    }
+    if (status == STATUS_OK && place->is_used && format->users.count > 0) {
+        status = add_users(format, place->path, log_dir_is_new(dir));
     }
     log_dir_close(dir);
     return status;
@@ -162,15 +183,29 @@ static bool format_directories(const struct format *format)
     return is_done;
 }
 
+static bool parse_users(struct format *format)
+{
+    struct security_failure failure;
+    for (int i = 0; i < format->settings->user_count; i++) {
+        if (!format_scram_parse(view_text(format->settings->users[i]), &format->users, &failure)) {
+            fprintf(stderr, "ottla: --add-scram number %d: %s. Nothing was formatted.\n", i + 1,
+                    failure.text);
+            return false;
+        }
+    }
+    return true;
+}
+
 int format_run(const struct config *config, const struct format_settings *settings)
 {
     struct format format = {.config = config, .settings = settings};
     struct arena arena;
     assert(settings->cluster_id != NULL && settings->cluster_id[0] != '\0');
     arena_init(&arena, ARENA_BYTES);
-    bool is_done = format_check_features(config, settings) &&
+    bool is_done = format_check_features(config, settings) && parse_users(&format) &&
                    format_find_voters(config, settings, &arena, &format.voters) &&
                    format_directories(&format);
+    record_list_free(&format.users);
     arena_free(&arena);
     return is_done ? 0 : 1;
 }

@@ -23,6 +23,8 @@ struct format_settings {
     const char *release;         /* of Kafka, whose features are asked for; null: not asked */
     const char **features;       /* name=level */
     int feature_count;
+    const char **users;          /* the values of --add-scram (format_scram.h) */
+    int user_count;
 };
 
 /* Formats the directories of log.dirs and says so on standard output. Exit code: 0 when all are

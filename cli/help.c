@@ -28,6 +28,7 @@ static const char node_commands[] =
     "      -c, --config FILE           the properties file\n"
     "      -g, --ignore-formatted      skips formatted directories instead of failing\n"
     "      -r, --release-version V     only " FEATURES_RELEASE " is supported\n"
+    "      -S, --add-scram USER        as 'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'\n"
     "      -f, --feature NAME=LEVEL    only the feature's current level is supported\n"
     "\n"
     "      Without controller.quorum.voters, one of these sets up a dynamic metadata quorum\n"

@@ -64,6 +64,7 @@ cli_dep = declare_dependency(link_with: cli_lib,
 # The rest of the program.
 cli_sources = files(
   'format.c',
+  'format_scram.c',
   'format_voters.c',
   'help.c',
   'image/container.c',

@@ -40,7 +40,7 @@ static const struct {
     const char *options;
 } commands[COMMAND_COUNT] = {
     [COMMAND_SERVER] = {"server", "p"},
-    [COMMAND_FORMAT] = {"format", "tcgrfsIN"},
+    [COMMAND_FORMAT] = {"format", "tcgrfsINS"},
     [COMMAND_RECOVER] = {"recover", "tca"},
     [COMMAND_RANDOM_UUID] = {"random-uuid", ""},
 };
@@ -101,6 +101,9 @@ static int take_option(int option, struct arguments *arguments)
         return -1;
     case 'f':
         arguments->format.features[arguments->format.feature_count++] = optarg;
+        return -1;
+    case 'S':
+        arguments->format.users[arguments->format.user_count++] = optarg;
         return -1;
     case 'p':
         return -1;
@@ -168,6 +171,7 @@ static int parse(int count, char **words, struct arguments *arguments)
         {"ignore-formatted", no_argument, NULL, 'g'},
         {"release-version", required_argument, NULL, 'r'},
         {"feature", required_argument, NULL, 'f'},
+        {"add-scram", required_argument, NULL, 'S'},
         {"standalone", no_argument, NULL, 's'},
         {"initial-controllers", required_argument, NULL, 'I'},
         {"print-settings", no_argument, NULL, 'p'},
@@ -178,7 +182,7 @@ static int parse(int count, char **words, struct arguments *arguments)
         {NULL, 0, NULL, 0},
     };
     int option;
-    while ((option = getopt_long(count, words, "o:t:c:gr:f:sI:NaphV", options, NULL)) != -1) {
+    while ((option = getopt_long(count, words, "o:t:c:gr:f:sI:NS:aphV", options, NULL)) != -1) {
         int code = take_option(option, arguments);
         if (code >= 0) {
             return code;
@@ -303,6 +307,7 @@ int node_command_main(int count, char **words, void (*print_help)(void))
     struct arguments arguments = {
         .overrides = memory_new_zero((size_t)count, sizeof(const char *)),
         .format.features = memory_new_zero((size_t)count, sizeof(const char *)),
+        .format.users = memory_new_zero((size_t)count, sizeof(const char *)),
         .print_help = print_help,
     };
     int code = parse(count, words, &arguments);
@@ -311,5 +316,6 @@ int node_command_main(int count, char **words, void (*print_help)(void))
     }
     free(arguments.overrides);
     free(arguments.format.features);
+    free(arguments.format.users);
     return code;
 }

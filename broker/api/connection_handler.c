@@ -6,6 +6,7 @@
 
 #include "broker/api/login.h"
 #include "broker/api/records/fetch_session.h"
+#include "broker/api/security/sasl_login.h"
 #include "broker/peer/liveness.h"
 #include "broker/request/request.h"
 #include "broker/request/request_order.h"
@@ -13,6 +14,9 @@
 static void frame_received(struct connection *connection, struct block *frame, size_t length,
                            struct frame_charge charge)
 {
+    if (connection->has_bare_frames) {
+        frame = sasl_login_wrap_token(frame, &length);
+    }
     struct request *request = request_new(connection, frame, length);
     request->charge = charge;
     requests_add(connection, request);
@@ -26,6 +30,7 @@ static void closed(struct connection *connection)
     }
     requests_forget(connection);
     requests_cancel(connection);
+    sasl_login_close(connection);
 }
 
 static void leaving(struct connection *connection)

@@ -7,6 +7,7 @@
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/api/peer/peer_access.h"
+#include "broker/api/security/sasl_login.h"
 #include "broker/config/listeners.h"
 #include "broker/request/authorize.h"
 #include "broker/request/parking.h"
@@ -44,6 +45,7 @@ static const struct service services[] = {
     {API_SYNC_GROUP, ON_BROKER, NAMED(READ, GROUP), sync_group_handle},
     {API_DESCRIBE_GROUPS, ON_BROKER, EACH(DESCRIBE, GROUP), describe_groups_handle},
     {API_LIST_GROUPS, ON_BROKER, EACH(DESCRIBE, GROUP), list_groups_handle},
+    {API_SASL_HANDSHAKE, ON_BOTH, OPEN, sasl_handshake_handle, .changes = true, .is_routine = true},
     {API_API_VERSIONS, ON_BOTH, OPEN, api_versions_handle},
     {API_CREATE_TOPICS, ON_BROKER | INSIDE, EACH(CREATE, TOPIC), create_topics_handle,
      create_topics_refuse, .changes = true},
@@ -69,8 +71,19 @@ static const struct service services[] = {
     {API_ALTER_REPLICA_LOG_DIRS, ON_BROKER, EACH(ALTER, CLUSTER), alter_replica_log_dirs_handle,
      .changes = true},
     {API_DESCRIBE_LOG_DIRS, ON_BROKER, CLUSTER(DESCRIBE), describe_log_dirs_handle},
+    {API_SASL_AUTHENTICATE, ON_BOTH, OPEN, sasl_authenticate_handle, .changes = true,
+     .is_routine = true},
     {API_CREATE_PARTITIONS, ON_BROKER | INSIDE, EACH(ALTER, TOPIC), create_partitions_handle,
      create_partitions_refuse, .changes = true},
+    {API_CREATE_DELEGATION_TOKEN, ON_BOTH | INSIDE, EACH(CREATE_TOKENS, USER),
+     create_delegation_token_handle, delegation_token_refuse, delegation_token_check,
+     .changes = true},
+    {API_RENEW_DELEGATION_TOKEN, ON_BOTH | INSIDE, LOGIN, renew_delegation_token_handle,
+     delegation_token_refuse, delegation_token_check, .changes = true},
+    {API_EXPIRE_DELEGATION_TOKEN, ON_BOTH | INSIDE, LOGIN, expire_delegation_token_handle,
+     delegation_token_refuse, delegation_token_check, .changes = true},
+    {API_DESCRIBE_DELEGATION_TOKEN, ON_BOTH, EACH(DESCRIBE, DELEGATION_TOKEN),
+     describe_delegation_token_handle},
     {API_DELETE_GROUPS, ON_BROKER, EACH(DELETE, GROUP), delete_groups_handle, .changes = true},
     {API_ELECT_LEADERS, ON_BOTH, CLUSTER(ALTER), elect_leaders_handle, .changes = true},
     {API_INCREMENTAL_ALTER_CONFIGS, ON_BOTH | INSIDE, EACH(ALTER_CONFIGS, TOPIC),
@@ -81,6 +94,10 @@ static const struct service services[] = {
     {API_LIST_PARTITION_REASSIGNMENTS, ON_BOTH | INSIDE, CLUSTER(DESCRIBE),
      list_partition_reassignments_handle, list_partition_reassignments_refuse},
     {API_OFFSET_DELETE, ON_BROKER, NAMED(DELETE, GROUP), offset_delete_handle, .changes = true},
+    {API_DESCRIBE_USER_SCRAM_CREDENTIALS, ON_BOTH, CLUSTER(DESCRIBE),
+     describe_user_scram_credentials_handle},
+    {API_ALTER_USER_SCRAM_CREDENTIALS, ON_BOTH | INSIDE, CLUSTER(ALTER),
+     alter_user_scram_credentials_handle, alter_user_scram_credentials_refuse, .changes = true},
     {API_DESCRIBE_QUORUM, ON_BOTH | INSIDE, CLUSTER(DESCRIBE), describe_quorum_handle,
      describe_quorum_refuse},
     {API_UPDATE_FEATURES, ON_BOTH, CLUSTER(ALTER), update_features_handle, .changes = true},
@@ -183,7 +200,7 @@ static void dispatch(struct request *request)
         request_refuse(request, "the request header is malformed");
         return;
     }
-    if (parking_takes(request)) {
+    if (!sasl_login_admits(request) || parking_takes(request)) {
         return;
     }
     const struct service *service = service_find(request->api_key);

@@ -62,6 +62,14 @@ void peer_format_level_handle(struct request *request);
 void peer_raft_handle(struct request *request);
 void peer_leaders_handle(struct request *request);
 void peer_clean_handle(struct request *request);
+void sasl_handshake_handle(struct request *request);
+void sasl_authenticate_handle(struct request *request);
+void describe_user_scram_credentials_handle(struct request *request);
+void alter_user_scram_credentials_handle(struct request *request);
+void create_delegation_token_handle(struct request *request);
+void renew_delegation_token_handle(struct request *request);
+void expire_delegation_token_handle(struct request *request);
+void describe_delegation_token_handle(struct request *request);
 void peer_confirm_handle(struct request *request);
 void peer_install_handle(struct request *request);
 void peer_read_handle(struct request *request);
@@ -88,7 +96,12 @@ void create_partitions_refuse(struct request *request, int16_t error);
 void describe_quorum_refuse(struct request *request, int16_t error);
 void add_raft_voter_refuse(struct request *request, int16_t error);
 void remove_raft_voter_refuse(struct request *request, int16_t error);
+void alter_user_scram_credentials_refuse(struct request *request, int16_t error);
+void delegation_token_refuse(struct request *request, int16_t error);
 void peer_hello_deny(struct request *request, int16_t error);
 void unregister_broker_refuse(struct request *request, int16_t error);
+
+/* False if the client may not use the token APIs; it has then been answered. */
+bool delegation_token_check(struct request *request);
 
 #endif

@@ -21,6 +21,9 @@ void login_by_certificate(struct connection *connection)
     struct buffer subject = {0};
     struct buffer name = {0};
     assert(listener->security != NULL && !connection->closed);
+    if (listener->security->sasl != NULL) {
+        return; /* the SASL login names the user */
+    }
     if (!tls_stream_peer_subject(transport_tls(connection->transport), &subject)) {
         connection_authenticated(connection, VIEW_NULL);
     } else if (principal_rules_apply(listener->security->principal_rules, text_of(&subject),

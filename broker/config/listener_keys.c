@@ -29,14 +29,14 @@ static bool names_key_of(struct view name, struct view listener, const char *key
 struct listener_value listener_value(const struct config *config, struct view listener,
                                      enum config_key key)
 {
-    assert(listener_key_is_used(key));
+    assert(key < BROKER_CONFIG_COUNT);
     struct listener_value found = {view_text(config_keys[key].name), config_text(config, key)};
     struct view name;
     struct view value;
     /* Stronger sources come later. */
     for (int i = 0; config_extra_at(config, i, &name, &value); i++) {
         if (names_key_of(name, listener, config_keys[key].name)) {
-            found = (struct listener_value){name, value};
+            found = (struct listener_value){name, value, true};
         }
     }
     found.value = found.value.data != NULL ? config_trim(found.value) : VIEW_NULL;
@@ -46,6 +46,38 @@ struct listener_value listener_value(const struct config *config, struct view li
 bool listener_key_is_used(enum config_key key)
 {
     assert(key < BROKER_CONFIG_COUNT);
-    return strncmp(config_keys[key].name, "ssl.", strlen("ssl.")) == 0 &&
+    const char *name = config_keys[key].name;
+    return (strncmp(name, "ssl.", strlen("ssl.")) == 0 ||
+            strncmp(name, "sasl.", strlen("sasl.")) == 0 ||
+            key == CONFIG_CONNECTIONS_MAX_REAUTH_MS) &&
            config_keys[key].status == CONFIG_STATUS_SUPPORTED;
+}
+
+static struct view without_prefix(struct view text, const char *prefix)
+{
+    size_t length = strlen(prefix);
+    bool has_it = text.length >= length && memcmp(text.data, prefix, length) == 0;
+    return has_it ? view_slice(text, length, text.length - length) : text;
+}
+
+/* Compose files often leave quotes in the value. Java takes "==PATH" and a file URL too. */
+struct view java_property(const struct config *config, const char *name)
+{
+    struct view options = config_extra(config, "opts");
+    struct view found = VIEW_NULL;
+    for (size_t at = 0; at < options.length; at++) {
+        struct view rest = view_slice(options, at, options.length - at);
+        struct view value = without_prefix(without_prefix(without_prefix(rest, "-D"), name), "=");
+        if (rest.length - value.length != strlen("-D=") + strlen(name)) {
+            continue;
+        }
+        value = without_prefix(without_prefix(without_prefix(value, "="), "\""), "'");
+        value = without_prefix(value, "file:");
+        size_t length = 0;
+        while (length < value.length && strchr(" \t\r\n\"'", value.data[length]) == NULL) {
+            length++;
+        }
+        found = view_slice(value, 0, length);
+    }
+    return found;
 }

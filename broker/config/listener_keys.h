@@ -8,11 +8,13 @@
 #include "broker/config/config.h"
 
 #define LISTENER_KEY_PREFIX "listener.name."
+#define JAAS_FILE_PROPERTY "java.security.auth.login.config"
 
 /* Both live as long as the configuration. */
 struct listener_value {
     struct view name;  /* of the key that gave it */
     struct view value; /* trimmed; null: not set */
+    bool is_own;       /* the listener has the key for itself */
 };
 
 /* The listener's own value, or else the broker's. Case does not matter in the listener's name, and
@@ -22,5 +24,8 @@ struct listener_value listener_value(const struct config *config, struct view li
 
 /* Whether listener_value is asked for the key. */
 bool listener_key_is_used(enum config_key key);
+
+/* The value of -DNAME=value in KAFKA_OPTS, or the null view. */
+struct view java_property(const struct config *config, const char *name);
 
 #endif

@@ -184,12 +184,6 @@ static enum status resolve_protocol(struct resolver *to, struct listener *listen
                       "listener.security.protocol.map: has no entry for the listener %.*s",
                       VIEW_PRINT(listener->name));
     }
-    if (listener->protocol != SECURITY_PLAINTEXT && listener->protocol != SECURITY_SSL) {
-        return REFUSE(to, STATUS_UNSUPPORTED,
-                      "listeners, listener.security.protocol.map: %.*s uses %s, which this version "
-                      "does not support; use PLAINTEXT or SSL",
-                      VIEW_PRINT(listener->name), protocol_names[listener->protocol]);
-    }
     return STATUS_OK;
 }
 

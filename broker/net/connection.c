@@ -20,7 +20,6 @@
 #include "broker/net/file_range.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
-#include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "security/tls_stream.h"
 
@@ -58,7 +57,7 @@ void connections_init(struct connections *connections)
     *connections = (struct connections){0};
     list_init(&connections->all);
     list_init(&connections->paused);
-    list_init(&connections->unauthenticated);
+    unauthenticated_set_init(&connections->unauthenticated);
     list_init(&connections->parked);
     list_init(&connections->leaderless);
     list_init(&connections->forwards);
@@ -81,12 +80,21 @@ static void touch(struct connection *connection)
     list_push_back(&connection->shard->connections->all, &connection->link);
 }
 
+static bool is_unauthenticated(const struct connection *connection)
+{
+    return unauthenticated_is_pending(&connection->unauthenticated);
+}
+
 /* Whether another request may be begun. */
 static bool may_take(struct connection *connection)
 {
     bool is_peer = connection->peer != NULL;
     unsigned pipelined = is_peer ? CONNECTION_PEER_PIPELINED : CONNECTION_MAX_PIPELINED;
     size_t unsent_bytes = is_peer ? PEER_UNSENT_BYTES : MAX_UNSENT_BYTES;
+    if (is_unauthenticated(connection)) {
+        pipelined = 1;
+        unsent_bytes = 1;
+    }
     return !connection->closed && !connection->closing_after_answers &&
            connection->request_count < pipelined && !list_contains(&connection->paused) &&
            evbuffer_get_length(connection->out) < unsent_bytes;
@@ -149,17 +157,10 @@ static void uncount(struct connection *connection)
     }
 }
 
-static void end_authentication(struct connection *connection)
-{
-    if (list_contains(&connection->unauthenticated)) {
-        list_remove(&connection->unauthenticated);
-    }
-}
-
 void connection_authenticated(struct connection *connection, struct view principal)
 {
-    assert(list_contains(&connection->unauthenticated) && connection->principal == NULL);
-    end_authentication(connection);
+    assert(is_unauthenticated(connection) && connection->principal == NULL);
+    unauthenticated_remove(connection);
     connection->principal = principal.data != NULL ? view_copy_text(principal) : NULL;
 }
 
@@ -216,11 +217,11 @@ void connection_close(struct connection *connection, const char *reason)
     if (connection->closed) {
         return;
     }
-    if (reason != NULL) {
+    if (reason != NULL && (!is_unauthenticated(connection) || log_event_admit(LOG_EVENT_LOGIN))) {
         log_info("net", "Closing the connection from %s: %s.", connection->address, reason);
     }
     connection->closed = true;
-    end_authentication(connection);
+    unauthenticated_remove(connection);
     leave_shard(connection);
     evbuffer_free(connection->out);
     buffer_free(&connection->rest);
@@ -389,11 +390,39 @@ static struct block *new_block(struct connection *connection, size_t length)
     return block_pool_take(connections->pool, length);
 }
 
+static bool login_frame_begin(struct connection *connection, uint32_t length)
+{
+    char reason[200];
+    size_t most = limits_of(connection)->max_login_frame_bytes;
+    most = most < limits_of(connection)->max_frame_bytes ? most
+                                                         : limits_of(connection)->max_frame_bytes;
+    if (length > most || (length < 8 && !connection->has_bare_frames)) {
+        snprintf(reason, sizeof reason,
+                 "the size %u of a request before the login is outside 8 to %zu "
+                 "(sasl.server.max.receive.size). Check the client's security.protocol",
+                 length, most);
+        connection_close(connection, reason);
+    } else if (++connection->unauthenticated.frame_count > UNAUTHENTICATED_MAX_FRAMES) {
+        connection_close(connection, "it sent too many requests without logging in");
+    } else if (length == 0) {
+        connection->frame.block = block_new(1);
+        frame_complete(connection);
+    } else {
+        connection->frame.length = length;
+        return true;
+    }
+    return false;
+}
+
+/* Whether the frame's bytes are to be read next. */
 static bool frame_begin(struct connection *connection)
 {
     struct frame_reader *frame = &connection->frame;
     assert(frame->block == NULL && frame->head_have == sizeof frame->head);
     uint32_t length = load_be32(frame->head);
+    if (is_unauthenticated(connection)) {
+        return login_frame_begin(connection, length);
+    }
     size_t most = connection->peer != NULL ? CONNECTION_PEER_FRAME_MAX_BYTES
                                            : limits_of(connection)->max_frame_bytes;
     if (length > most || length < 8) {
@@ -424,7 +453,9 @@ static bool frame_allocate(struct connection *connection)
     struct frame_reader *frame = &connection->frame;
     struct frame_demand demand = demand_of(connection);
     size_t capacity = frame->wanted_bytes;
-    if (connection->peer == NULL) {
+    if (is_unauthenticated(connection)) {
+        unauthenticated_charge_frame(connection, capacity);
+    } else if (connection->peer == NULL) {
         if (!frame_budget_charge(&connection->shard->connections->budget, &frame->charge,
                                  &demand)) {
             return false;
@@ -453,7 +484,7 @@ static bool frame_make_room(struct connection *connection, size_t arrived)
     frame->wanted_bytes = wanted < frame->length ? wanted : frame->length;
     struct frame_demand demand = demand_of(connection);
     bool is_next = list_is_empty(&connections->paused) || connection->peer != NULL ||
-                   frame_demand_is_exempt(&demand);
+                   frame_demand_is_exempt(&demand) || is_unauthenticated(connection);
     if (is_next && frame_allocate(connection)) {
         return true;
     }
@@ -533,8 +564,9 @@ static bool has_read(struct connection *connection, ssize_t got, int error)
 {
     if (got <= 0 && error != EAGAIN && error != EINTR) {
         close_for_error(connection, error);
-    } else if (list_contains(&connection->unauthenticated) &&
+    } else if (connection->unauthenticated.awaits_tls &&
                tls_stream_is_established(transport_tls(connection->transport))) {
+        connection->unauthenticated.awaits_tls = false;
         handler_of(connection)->secured(connection);
     }
     return got > 0 && !connection->closed;
@@ -562,6 +594,10 @@ static bool read_once(struct connection *connection)
     bool is_contended = !list_is_empty(&connection->shard->connections->paused) &&
                         connection->peer == NULL;
     size_t behind = direct > SCRATCH_BYTES || is_contended ? SCRATCH_BEHIND_BYTES : SCRATCH_BYTES;
+    if (is_unauthenticated(connection)) {
+        behind = UNAUTHENTICATED_READ_AHEAD_BYTES;
+        unauthenticated_start_tls(connection);
+    }
     parts[count++] = (struct iovec){scratch, behind};
     ssize_t got = transport_read(connection->transport, parts, count);
     if (!has_read(connection, got, got < 0 ? errno : 0)) {
@@ -627,20 +663,6 @@ static void moved_in(struct shard *shard, struct mail *mail)
     }
 }
 
-static struct connection *oldest_unauthenticated(const struct connections *connections)
-{
-    struct list_link *link = list_first(&connections->unauthenticated);
-    return link != NULL ? container_of(link, struct connection, unauthenticated) : NULL;
-}
-
-static void begin_authentication(struct connection *connection, struct connections *connections)
-{
-    assert(connection->listener->security->tls != NULL);
-    connection->opened_ms = clock_monotonic_ms();
-    list_push_back(&connections->unauthenticated, &connection->unauthenticated);
-    transport_use_tls(connection->transport, connection->listener->security->tls, NULL);
-}
-
 struct connection *connection_open(struct shard *shard, struct transport *transport,
                                    const struct listener *listener, const char *address)
 {
@@ -657,10 +679,10 @@ struct connection *connection_open(struct shard *shard, struct transport *transp
     list_init(&connection->requests);
     list_init(&connection->ranges);
     snprintf(connection->address, sizeof connection->address, "%s", address);
-    if (listener != NULL && listener->security != NULL) {
-        begin_authentication(connection, shard->connections);
-    }
     enter_shard(connection, shard);
+    if (listener != NULL && listener->security != NULL) {
+        unauthenticated_add(connection);
+    }
     return connection;
 }
 
@@ -697,11 +719,7 @@ static bool has_unread(const struct connection *connection)
 void connections_tick(struct shard *shard, uint64_t now_ms)
 {
     struct connections *connections = shard->connections;
-    struct connection *oldest;
-    while ((oldest = oldest_unauthenticated(connections)) != NULL &&
-           oldest->opened_ms + limits_of(oldest)->authentication_ms < now_ms) {
-        connection_close(oldest, "it did not authenticate within ottla.authentication.timeout.ms");
-    }
+    unauthenticated_tick(shard, now_ms);
     struct list_link *link = list_first(&connections->all);
     while (link != NULL) {
         struct list_link *next = list_next(&connections->all, link);

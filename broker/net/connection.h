@@ -19,10 +19,12 @@
 #include "base/view.h"
 #include "broker/net/frame_budget.h"
 #include "broker/net/shard.h"
+#include "broker/net/unauthenticated.h"
 
 struct fetch_session;
 struct listener;
 struct liveness_node;
+struct sasl_login;
 struct transport;
 
 enum {
@@ -49,7 +51,7 @@ struct connection {
     struct shard_task flush;
     struct list_link link;       /* in the shard's connections, least recently active first */
     struct list_link paused;     /* in the list of those waiting for memory */
-    struct list_link unauthenticated; /* in the list of those that have yet to authenticate */
+    struct unauthenticated unauthenticated;
     struct shard *shard;
     const struct listener *listener;
     struct transport *transport; /* null when closed */
@@ -60,10 +62,11 @@ struct connection {
     bool came_late;              /* while the broker stops */
     bool counted;                /* in the process's register of connections */
     bool spliced;                /* a file range is among what is still to be written */
+    bool has_bare_frames;        /* SASL tokens come without a request header */
     bool has_unreadable;         /* a file range could not be read: the connection is to close */
     char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
     bool is_delegated;           /* it logged in with a delegation token */
-    uint64_t opened_ms;          /* monotonic */
+    struct sasl_login *login;    /* broker/api/security/sasl_login.h; null before a handshake */
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */
     struct shard *works_for;     /* the shard that all its last requests went to, if another one */
     unsigned worked_for;         /* how many those are */
@@ -92,7 +95,7 @@ struct connection_handler {
     /* Takes over the frame's reference and its charge, and adds one to request_count. */
     void (*frame_received)(struct connection *connection, struct block *frame, size_t length,
                            struct frame_charge charge);
-    /* The TLS handshake is complete. It authenticates or closes the connection. */
+    /* The TLS handshake is complete. Without SASL, it authenticates or closes the connection. */
     void (*secured)(struct connection *connection);
     /* Begins the requests that had to wait for earlier ones. */
     void (*begin_requests)(struct connection *connection);
@@ -112,7 +115,7 @@ struct connection_handler {
 struct connections {
     struct list all;             /* least recently active first */
     struct list paused;          /* waiting for frame memory, oldest first */
-    struct list unauthenticated; /* oldest first */
+    struct unauthenticated_set unauthenticated;
     struct frame_budget budget;
     struct shard_task resume;    /* gives freed memory to the paused ones */
     uint64_t received_bytes;     /* of complete frames, since the start */
@@ -130,6 +133,7 @@ struct connection_limits {
     size_t max_frame_bytes;          /* socket.request.max.bytes */
     size_t max_queued_bytes;         /* each shard's frame budget */
     uint64_t max_idle_ms;            /* connections.max.idle.ms */
+    size_t max_login_frame_bytes;    /* sasl.server.max.receive.size */
     uint64_t authentication_ms;      /* ottla.authentication.timeout.ms */
     int receive_buffer_bytes; /* of sockets; 0: the system's own, which grow with what is needed */
     int send_buffer_bytes;

@@ -73,12 +73,20 @@ struct transport *transport_connect(const struct sockaddr_storage *address,
     return transport;
 }
 
+static void ready(evutil_socket_t fd, short events, void *argument);
+
 void transport_use_tls(struct transport *transport, struct tls_context *context, const char *host)
 {
-    assert(transport->secured == NULL && transport->callbacks == NULL);
+    assert(transport->secured == NULL);
+    assert(transport->callbacks == NULL || tls_context_is_server(context));
     transport->secured = memory_new_zero(1, sizeof *transport->secured);
     transport->secured->stream = tls_stream_new(context, transport->fd, host);
     transport->secured->is_connecting = !tls_context_is_server(context);
+    if (transport->callbacks != NULL) {
+        event_assign(&transport->secured->input_event, event_get_base(&transport->read_event), -1,
+                     0, ready, transport);
+        transport->secured->is_reading = event_pending(&transport->read_event, EV_READ, NULL) != 0;
+    }
 }
 
 const struct tls_stream *transport_tls(const struct transport *transport)

@@ -41,7 +41,8 @@ struct transport *transport_connect(const struct sockaddr_storage *address,
                                     unsigned unacknowledged_ms);
 
 /* Makes a new transport speak TLS, as the context's side; see tls_stream_new for `host`. An attempt
- * to connect then includes the handshake. Its errors are EPROTO. */
+ * to connect then includes the handshake. Its errors are EPROTO. A server may wait with it until
+ * its first read. */
 void transport_use_tls(struct transport *transport, struct tls_context *context, const char *host);
 
 /* Null for plain TCP. */

@@ -15,6 +15,7 @@
 #include "broker/net/connection.h"
 #include "broker/node.h"
 #include "broker/peer/hello.h"
+#include "broker/peer/link_login.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/node_level.h"
 #include "broker/peer/peer_table.h"
@@ -29,6 +30,7 @@ enum {
     BACKOFF_REFUSED_MS = 5000,   /* only an operator changes that */
     CONNECT_MS = 1000,           /* patience for a connection */
     HELLO_MS = 2000,             /* and for the answer to hello */
+    LOGIN_MS = 10000,
     UNACKNOWLEDGED_MS = 2000,    /* TCP_USER_TIMEOUT */
     UNSENT_BYTES = 32 * 1024 * 1024,
     FRAME_BYTES = 4 * 1024 * 1024, /* then Raft messages go on in another frame */
@@ -77,6 +79,8 @@ static void close_socket(struct peer_link *link)
     transport_close(link->transport);
     link->transport = NULL;
     link->life++;
+    link_login_free(link->login);
+    link->login = NULL;
     forget_answer(link);
 }
 
@@ -196,6 +200,37 @@ static void greet(struct peer_link *link)
     arm(link, HELLO_MS);
 }
 
+static void send_login(struct peer_link *link)
+{
+    const struct node_login *login = link_login_state(link->login);
+    write_request(link, login->api_key, NODE_LOGIN_VERSION, buffer_view(&login->request));
+}
+
+static void login_stepped(void *owner, enum sasl_outcome outcome, const struct node_login *login)
+{
+    struct peer_link *link = owner;
+    assert(link->state == LINK_GREETING && link->login != NULL);
+    if (outcome == SASL_CONTINUE) {
+        send_login(link);
+    } else if (outcome == SASL_DONE) {
+        link_login_free(link->login);
+        link->login = NULL;
+        greet(link);
+    } else {
+        char text[sizeof link->said];
+        snprintf(text, sizeof text, "SASL failed: %.180s", login->exchange->failure.text);
+        broken(link, text);
+    }
+}
+
+static void login_answered(struct peer_link *link, struct view frame)
+{
+    if ((int32_t)load_be32(frame.data) != link->correlation_id ||
+        !link_login_take(link->login, view_slice(frame, 4, frame.length - 4))) {
+        broken_for(link, "the address is not an Ottla node", BACKOFF_REFUSED_MS);
+    }
+}
+
 static void come_up(struct peer_link *link)
 {
     link->state = LINK_UP;
@@ -247,7 +282,9 @@ static void answer_complete(struct peer_link *link)
     struct slice frame = slice_of(answer->block, 0, answer->length);
     *answer = (struct answer_reader){0};
     link->shard->work++;
-    if (link->state == LINK_GREETING) {
+    if (link->login != NULL) {
+        login_answered(link, slice_view(frame));
+    } else if (link->state == LINK_GREETING) {
         hello_answered(link, frame);
     } else {
         struct liveness_node *node = liveness_add(link->shard->broker->liveness, link->node);
@@ -335,10 +372,25 @@ static void readable(void *argument)
 
 static void try_address(struct peer_link *link);
 
+/* Null for PLAINTEXT. */
+static const struct dial_security *dial_of(const struct peer_link *link)
+{
+    return link->place.is_broker ? link->place.dial
+                                 : node_security_dial_controller(link->shard->broker->security);
+}
+
 static void connected(struct peer_link *link)
 {
+    const struct dial_security *dial = dial_of(link);
     transport_set_reading(link->transport, true);
-    greet(link);
+    if (dial == NULL || dial->sasl == NULL) {
+        greet(link);
+        return;
+    }
+    link->login = link_login_new(link->shard, dial, link->place.host, login_stepped, link);
+    link->state = LINK_GREETING;
+    send_login(link);
+    arm(link, LOGIN_MS);
 }
 
 static void writable(void *argument)
@@ -370,9 +422,7 @@ static void writable(void *argument)
 static void try_address(struct peer_link *link)
 {
     static const struct transport_callbacks callbacks = {readable, writable};
-    const struct dial_security *dial =
-        link->place.is_broker ? link->place.dial
-                              : node_security_dial_controller(link->shard->broker->security);
+    const struct dial_security *dial = dial_of(link);
     if (dial != NULL && dial->failure != NULL) {
         broken_for(link, dial->failure, BACKOFF_REFUSED_MS);
         return;
@@ -382,7 +432,7 @@ static void try_address(struct peer_link *link)
             transport_connect(&link->addresses.list[link->address], UNACKNOWLEDGED_MS);
         if (link->transport != NULL) {
             link->state = LINK_CONNECTING;
-            if (dial != NULL) {
+            if (dial != NULL && dial->tls != NULL) {
                 transport_use_tls(link->transport, dial->tls, link->place.host);
             }
             transport_attach(link->transport, link->shard, &callbacks, link);
@@ -457,7 +507,7 @@ static void timer_due(struct shard_timer *timer)
         try_address(link);
         break;
     case LINK_GREETING:
-        broken(link, "PeerHello timed out");
+        broken(link, link->login != NULL ? "the SASL login timed out" : "PeerHello timed out");
         break;
     case LINK_RESOLVING:
     case LINK_UP:

@@ -1,7 +1,8 @@
 /* One outgoing connection of a shard to another node.
  *
- * Happy path: the host is resolved, the socket connects, PeerHello is answered, and from then on
- * the link is up: what was collected in a turn goes out at its end. Failures: whatever breaks is
+ * Happy path: the host is resolved, the socket connects, the node logs in if the listener has
+ * SASL, PeerHello is answered, and from then on the link is up: what was collected in a turn goes
+ * out at its end. Failures: whatever breaks is
  * said in the log, and the link is made again after 20 ms to 1 s (5 s when the other node refused
  * it), at the next of the node's places when no connection was made. What was to be sent is gone
  * then.
@@ -56,6 +57,7 @@ struct peer_link {
     unsigned life;               /* counts connections that ended */
     struct shard_timer timer;    /* next try, or the end of patience */
     struct resolve_job *job;     /* while resolving */
+    struct link_login *login;    /* while greeting, before PeerHello */
     struct peer_addresses addresses;
     int address;                 /* the one being tried */
     uint32_t backoff_ms;

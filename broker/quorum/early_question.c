@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "broker/peer/frames.h"
+#include "broker/peer/node_login.h"
 #include "broker/security/node_security.h"
 #include "messages/api_keys.h"
 #include "messages/describe_cluster.h"
@@ -114,6 +115,43 @@ static bool receive_answer(const struct channel *channel, struct buffer *body)
            receive(channel, buffer_extend(body, length), length);
 }
 
+static bool send_login(const struct channel *channel, const struct node_login *login)
+{
+    struct buffer frame = {0};
+    peer_frame_begin(&frame, login->api_key, NODE_LOGIN_VERSION, 0);
+    buffer_append(&frame, login->request.data, login->request.length);
+    store_be32(frame.data, (uint32_t)(frame.length - 4));
+    bool is_sent = send_all(channel, buffer_view(&frame));
+    buffer_free(&frame);
+    return is_sent;
+}
+
+static bool log_in(const struct channel *channel, const struct early_target *target)
+{
+    if (target->dial == NULL || target->dial->sasl == NULL) {
+        return true;
+    }
+    char *host = view_copy_text(target->host);
+    enum sasl_outcome outcome = SASL_CONTINUE;
+    struct buffer response = {0};
+    struct node_login login;
+    node_login_begin(&login, target->dial, host);
+    while (outcome == SASL_CONTINUE && send_login(channel, &login) &&
+           receive_answer(channel, &response)) {
+        outcome = node_login_step(&login, view_slice(buffer_view(&response), 4,
+                                                     response.length - 4));
+        response.length = 0;
+    }
+    if (outcome == SASL_FAILED) {
+        log_warn("cluster", "No connection to %s:%u: SASL failed: %s.", host, target->port,
+                 login.exchange->failure.text);
+    }
+    node_login_end(&login);
+    buffer_free(&response);
+    free(host);
+    return outcome == SASL_DONE;
+}
+
 bool early_question_connects(const struct early_target *target)
 {
     int fd = connect_to(target->host, target->port);
@@ -129,13 +167,14 @@ bool early_question_ask(const struct early_question *question, const struct earl
     if (channel.fd < 0) {
         return false;
     }
-    if (target->dial != NULL) {
+    if (target->dial != NULL && target->dial->tls != NULL) {
         char *host = target->is_this_node ? NULL : view_copy_text(target->host);
         channel.tls = tls_stream_new(target->dial->tls, channel.fd, host);
         free(host);
     }
     bool is_answered = (channel.tls == NULL || tls_stream_handshake(channel.tls)) &&
-                       send_question(&channel, question) && receive_answer(&channel, answer);
+                       log_in(&channel, target) && send_question(&channel, question) &&
+                       receive_answer(&channel, answer);
     if (!is_answered && channel.tls != NULL && errno == EPROTO) {
         log_warn("cluster", "No connection to %.*s:%u: TLS failed: %s.", VIEW_PRINT(target->host),
                  target->port, tls_stream_failure(channel.tls));

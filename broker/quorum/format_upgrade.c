@@ -11,6 +11,8 @@
 #include "broker/peer/node_level.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/security/credentials.h"
+#include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/ottla_records.h"
@@ -73,6 +75,10 @@ static void run(struct metadata_command *command, struct image *image, struct re
     if (record.level > image_format_level(image)) {
         node_level_raise(log->broker, record.level); /* the record is of that level itself */
         record_list_add(records, &format_level_record_type, 0, &record);
+    }
+    if (record.level >= FORMAT_LEVEL_SECURITY &&
+        image_format_level(image) < FORMAT_LEVEL_SECURITY) {
+        credentials_bootstrap_records(node_security_credentials(log->broker->security), records);
     }
 }
 

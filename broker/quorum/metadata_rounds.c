@@ -5,6 +5,8 @@
  * for what was in it is told. Nothing here can fail: a group that cannot be opened is there,
  * offline. A round is shared by all shards and freed on shard 0. */
 #include "broker/quorum/metadata_state.h"
+#include "broker/security/credentials.h"
+#include "broker/security/node_security.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -246,6 +248,7 @@ static void send_round(struct metadata_log *log, struct metadata_update *update)
     log->update = update;
     if (update->brokers_changed) {
         update->cluster = cluster_image_new(log->image, &broker->self);
+        credentials_update(node_security_credentials(broker->security), &update->cluster->security);
     }
     atomic_init(&update->shards_left, broker->shard_count);
     for (int i = 0; i < broker->shard_count; i++) {

@@ -22,7 +22,11 @@ static bool is_early(const struct request *request)
     const struct connection *connection = request->connection;
     bool is_for_voters = request->api_key == API_DESCRIBE_CLUSTER && connection != NULL &&
                          connection->listener != NULL && connection->listener->is_controller;
-    return is_for_voters || api_is_private(request->api_key) ||
+    /* Nodes log in before they have the metadata log; they send no client id. */
+    bool is_login = request->api_key == API_SASL_AUTHENTICATE ||
+                    (request->api_key == API_SASL_HANDSHAKE && connection != NULL &&
+                     (request->client_id.data == NULL || connection->listener->is_controller));
+    return is_for_voters || is_login || api_is_private(request->api_key) ||
            request->api_key == API_API_VERSIONS;
 }
 

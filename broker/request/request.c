@@ -329,7 +329,7 @@ void request_write_answer(struct request *request, struct evbuffer *out)
     if (request->silent) {
         return;
     }
-    assert(request->answer.length > 4);
+    assert(request->answer.length >= 4);
     struct buffer *answer = &request->answer;
     struct connection *connection = request->connection;
     connection->spliced &= evbuffer_get_length(out) > 0;

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/config/listener_keys.h"
+#include "broker/security/credentials.h"
 
 enum { ENTRIES_MOST = 3 * LISTENER_LIMIT, RELOAD_EVERY_MS = 1000 };
 
@@ -25,6 +26,8 @@ struct entry {
 
 struct node_security {
     const struct config *config;
+    struct view controller_name; /* of the listener on which controllers are reached */
+    struct credentials *credentials;
     pthread_mutex_t lock; /* for adding entries and reading their count */
     struct entry *entries[ENTRIES_MOST];
     int count;
@@ -56,6 +59,10 @@ static struct tls_context *make_tls(const struct config *config, struct entry *e
         assert(view_is(view_text(config_keys[keys[i]].name), tls_key_name((enum tls_key)i)));
         settings[i].name = (const char *)arena_copy(&arena, found.name).data;
         settings[i].value = (const char *)arena_copy(&arena, found.value).data;
+        /* As in Kafka, a SASL listener asks for certificates only by a key of its own. */
+        if (i == TLS_CLIENT_AUTH && entry->protocol == SECURITY_SASL_SSL && !found.is_own) {
+            settings[i].value = "none";
+        }
     }
     struct tls_context *tls = tls_context_new(settings, entry->is_server, &entry->failure);
     arena_free(&arena);
@@ -85,6 +92,40 @@ static bool prepare_server(const struct config *config, struct entry *entry)
            security_fail(&entry->failure, "%.*s: %s", VIEW_PRINT(rules.name), entry->failure.text);
 }
 
+static bool prepare_tls(const struct config *config, struct entry *entry)
+{
+    entry->tls = make_tls(config, entry);
+    entry->dial.tls = entry->tls;
+    return entry->tls != NULL && (!entry->is_server || prepare_server(config, entry));
+}
+
+static bool prepare_login(struct node_security *security, struct entry *entry, struct view name,
+                          struct security_failure *failure)
+{
+    enum config_key key = view_equal(name, security->controller_name)
+                              ? CONFIG_SASL_MECHANISM_CONTROLLER_PROTOCOL
+                              : CONFIG_SASL_MECHANISM_INTER_BROKER_PROTOCOL;
+    assert(entry->dial.sasl == NULL);
+    entry->dial.sasl = sasl_node_login_open(security->config, name, key, security->credentials,
+                                            &entry->dial.mechanism, failure);
+    return entry->dial.sasl != NULL;
+}
+
+/* Kafka's controllers never connect to brokers, so their configurations have no login for that. */
+static bool prepare_sasl(struct node_security *security, struct entry *entry)
+{
+    struct view name = view_text(entry->name);
+    struct security_failure second;
+    if (entry->is_server) {
+        entry->listener.sasl =
+            sasl_listener_open(security->config, name, security->credentials, &entry->failure);
+        return entry->listener.sasl != NULL;
+    }
+    return prepare_login(security, entry, name, &entry->failure) ||
+           (config_is_controller_only(security->config) &&
+            prepare_login(security, entry, security->controller_name, &second));
+}
+
 /* An entry that has failed stays in the table, with dial.failure set. */
 static struct entry *add_entry(struct node_security *security, struct view name,
                                enum security_protocol protocol, bool is_server)
@@ -95,12 +136,8 @@ static struct entry *add_entry(struct node_security *security, struct view name,
     entry->name = view_copy_text(name);
     entry->protocol = protocol;
     entry->is_server = is_server;
-    entry->tls = protocol == SECURITY_SSL ? make_tls(security->config, entry) : NULL;
-    entry->dial.tls = entry->tls;
-    if (protocol != SECURITY_SSL) {
-        security_fail(&entry->failure, "this version does not support SASL");
-    }
-    if (entry->tls == NULL || (is_server && !prepare_server(security->config, entry))) {
+    if ((protocol != SECURITY_SASL_PLAINTEXT && !prepare_tls(security->config, entry)) ||
+        (protocol != SECURITY_SSL && !prepare_sasl(security, entry))) {
         entry->dial.failure = entry->failure.text;
         log_error("security", "Cannot %s listener %s: %s.", is_server ? "secure" : "connect to",
                   entry->name, entry->failure.text);
@@ -137,6 +174,12 @@ const struct dial_security *node_security_dial_controller(const struct node_secu
     return security != NULL ? security->controller : NULL;
 }
 
+struct credentials *node_security_credentials(const struct node_security *security)
+{
+    assert(security != NULL);
+    return security->credentials;
+}
+
 static bool can_dial(struct node_security *security, const struct listener *listener)
 {
     const struct dial_security *dial =
@@ -145,11 +188,14 @@ static bool can_dial(struct node_security *security, const struct listener *list
 }
 
 enum status node_security_open(const struct config *config, struct listeners *listeners,
-                               bool in_cluster, struct node_security **security)
+                               bool in_cluster, const atomic_bool *is_serving,
+                               struct node_security **security)
 {
     assert(*security == NULL);
     struct node_security *made = memory_new_zero(1, sizeof *made);
     made->config = config;
+    made->controller_name = listeners->to_controllers.name;
+    made->credentials = credentials_new(config, is_serving);
     pthread_mutex_init(&made->lock, NULL);
     *security = made;
     for (int i = 0; i < listeners->count; i++) {
@@ -182,9 +228,12 @@ void node_security_free(struct node_security *security)
         struct entry *entry = security->entries[i];
         tls_context_free(entry->tls);
         principal_rules_free(entry->listener.principal_rules);
+        sasl_listener_free(entry->listener.sasl);
+        sasl_provider_free(entry->dial.sasl);
         free(entry->name);
         free(entry);
     }
+    credentials_free(security->credentials);
     pthread_mutex_destroy(&security->lock);
     free(security);
 }

@@ -3,33 +3,39 @@
 #ifndef OTTLA_BROKER_SECURITY_NODE_SECURITY_H
 #define OTTLA_BROKER_SECURITY_NODE_SECURITY_H
 
+#include <stdatomic.h>
 #include <stdint.h>
 
 #include "base/status.h"
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
 #include "broker/security/principal_rules.h"
+#include "broker/security/sasl_listener.h"
 #include "security/tls_context.h"
 
 struct node_security;
 
 /* The requirements of a secured listener for its connections. */
 struct listener_security {
-    struct tls_context *tls;
+    struct tls_context *tls; /* null: SASL_PLAINTEXT */
     struct principal_rules *principal_rules;
+    struct sasl_listener *sasl; /* null: SSL */
 };
 
 /* How this node connects to a listener that is not PLAINTEXT. */
 struct dial_security {
-    struct tls_context *tls;
+    struct tls_context *tls;    /* null: SASL_PLAINTEXT */
+    struct sasl_provider *sasl; /* null: SSL */
+    enum sasl_mechanism mechanism;
     const char *failure; /* null, or why the node cannot connect there */
 };
 
 /* Sets the `security` of each listener, and prepares the connections to other nodes if there are
  * any. On a failure it logs the key and the cause. The result is to be freed in any case, and the
- * configuration must outlive it. */
+ * configuration and `is_serving` must outlive it. */
 MUST_USE enum status node_security_open(const struct config *config, struct listeners *listeners,
-                                        bool in_cluster, struct node_security **security);
+                                        bool in_cluster, const atomic_bool *is_serving,
+                                        struct node_security **security);
 
 /* Null is allowed. No connection may be left. */
 void node_security_free(struct node_security *security);
@@ -41,6 +47,9 @@ const struct dial_security *node_security_dial(struct node_security *security, s
 
 /* The same for the listener on which the controllers are reached. */
 const struct dial_security *node_security_dial_controller(const struct node_security *security);
+
+/* The users that SCRAM logins are checked against. */
+struct credentials *node_security_credentials(const struct node_security *security);
 
 /* Reloads the key stores and trust stores that have changed, at most once a second. One thread
  * calls it. */

@@ -29,6 +29,8 @@
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
 #include "broker/security/audit_output.h"
+#include "broker/net/workers.h"
+#include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 #include "broker/server/cluster_id.h"
 #include "broker/server/data_directory.h"
@@ -281,6 +283,7 @@ static void read_limits(struct broker *broker)
         .max_frame_bytes = (size_t)config_int(config, CONFIG_SOCKET_REQUEST_MAX_BYTES),
         .max_queued_bytes = (size_t)memory->frame_bytes / (size_t)broker->shard_count,
         .max_idle_ms = (uint64_t)config_long(config, CONFIG_CONNECTIONS_MAX_IDLE_MS),
+        .max_login_frame_bytes = (size_t)config_int(config, CONFIG_SASL_SERVER_MAX_RECEIVE_SIZE),
         .authentication_ms = (uint64_t)config_int(config, CONFIG_OTTLA_AUTHENTICATION_TIMEOUT_MS),
         .receive_buffer_bytes = buffer_bytes(config, CONFIG_SOCKET_RECEIVE_BUFFER_BYTES),
         .send_buffer_bytes = buffer_bytes(config, CONFIG_SOCKET_SEND_BUFFER_BYTES),
@@ -449,6 +452,7 @@ static void broker_ready(struct broker *broker)
 {
     assert(!atomic_load(&broker->serving));
     atomic_store(&broker->serving, true);
+    credentials_end_bootstrap(node_security_credentials(broker->security), broker->data_path);
     for (int i = 0; i < broker->shard_count && broker->in_cluster; i++) {
         struct mail *mail = memory_new_zero(1, sizeof *mail);
         mail->run = serve_parked;
@@ -542,6 +546,7 @@ static void close_shards(struct broker *broker)
         }
     }
     cluster_close_links(broker); /* groups that still live would send */
+    workers_free(broker->workers);
     drain_shards(broker);
     for (int i = 0; i < broker->shard_count; i++) {
         struct shard *shard = &broker->shards[i];
@@ -611,6 +616,7 @@ struct broker *broker_new(const struct config *config, bool threaded)
     server_of(broker)->started_ns = clock_monotonic_ns();
     broker->config = config;
     broker->threaded = threaded;
+    broker->workers = workers_new();
     broker->node_id = config_int(config, CONFIG_NODE_ID);
     broker->rack = config_string(config, CONFIG_BROKER_RACK);
     arena_init(&broker->arena, ARENA_BYTES);
@@ -640,6 +646,10 @@ static enum status open_storage(struct broker *broker)
     enum status status = open_directory(broker);
     if (status == STATUS_OK) {
         status = history_check(broker);
+    }
+    if (status == STATUS_OK) {
+        status = credentials_file_read(node_security_credentials(broker->security),
+                                       broker->data_path);
     }
     if (status == STATUS_OK) {
         status = cluster_find_voters(broker);
@@ -673,7 +683,7 @@ enum status broker_open(struct broker *broker)
     }
     if (status == STATUS_OK) {
         status = node_security_open(broker->config, &broker->listeners, broker->in_cluster,
-                                    &broker->security);
+                                    &broker->serving, &broker->security);
     }
     if (status == STATUS_OK) {
         status = open_authorization(broker);

@@ -21,8 +21,8 @@ static const struct option_spec specs[] = {
     {"release-version|r", "release", "A Kafka release; format supports only 4.4.", 0,
      "format|version-mapping"},
     {"feature|f", "name=level", "A feature level.", OPTION_REPEATS, "format|feature-dependencies"},
-    {"add-scram|S", "credential", "Not supported: the broker has no SASL.", OPTION_REPEATS,
-     "format"},
+    {"add-scram|S", "credential", "A first user: SCRAM-SHA-256=[name=NAME,password=PASSWORD].",
+     OPTION_REPEATS, "format"},
     {0},
 };
 
@@ -31,10 +31,6 @@ static int format(struct command *command)
     const struct options *options = command->options;
     if (!command_require(command, "config") || !command_require(command, "cluster-id")) {
         return 1;
-    }
-    if (options_has(options, "add-scram")) {
-        return command_error("--add-scram is not supported: the broker has no SASL. Nothing was "
-                             "formatted.");
     }
     /* `ottla format` has the same long options. */
     char **words = ARRAY_NEW(command->arena, options->given.count + 3, char *);

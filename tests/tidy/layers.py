@@ -14,8 +14,8 @@ Violation = tuple[str, int, str]
 # the layer of its parent unless it is listed.
 LAYERS = (
     "broker/config/",
-    "broker/security/",
     "broker/metadata/",
+    "broker/security/",
     "broker/authorizer/",
     "broker/controller/",
     "broker/coordinator/common/",

@@ -1,0 +1,167 @@
+/* Turns the keys of a listener into providers. */
+#include "broker/security/sasl_listener.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "broker/config/listener_keys.h"
+#include "broker/config/value.h"
+#include "broker/security/credentials.h"
+#include "broker/security/sasl_settings.h"
+#include "security/jaas.h"
+#include "security/plain.h"
+#include "security/scram.h"
+
+#define HANDLER_KEY "sasl.server.callback.handler.class"
+
+static bool parse_mechanism(struct view key, struct view text, enum sasl_mechanism *mechanism,
+                            struct security_failure *failure)
+{
+    uint8_t upper[32];
+    text = config_trim(text);
+    size_t length = text.length < sizeof upper ? text.length : sizeof upper;
+    for (size_t i = 0; i < length; i++) {
+        upper[i] = (uint8_t)toupper(text.data[i]);
+    }
+    return sasl_mechanism_parse((struct view){upper, length}, mechanism) ||
+           security_fail(failure,
+                         "%.*s: \"%.*s\" is none of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, "
+                         "OAUTHBEARER and GSSAPI",
+                         VIEW_PRINT(key), VIEW_PRINT(text));
+}
+
+/* A Java class that checks passwords cannot be run, and must not be replaced in silence. */
+static bool has_stock_handler(const struct listener_settings *own, const char *stock,
+                              struct security_failure *failure)
+{
+    struct sasl_setting handler = own->settings.find(&own->settings, HANDLER_KEY);
+    const char *dot = handler.value != NULL ? strrchr(handler.value, '.') : NULL;
+    return handler.value == NULL || handler.value[0] == '\0' ||
+           !listener_settings_is_own(own, handler.name, HANDLER_KEY) ||
+           (dot != NULL && strcmp(dot + 1, stock) == 0) ||
+           security_fail(failure, "%s: the Java class %s cannot be run; remove the key",
+                         handler.name, handler.value);
+}
+
+static struct sasl_provider *open_server(const struct listener_settings *own,
+                                         struct credentials *credentials,
+                                         struct security_failure *failure)
+{
+    switch (own->mechanism) {
+    case SASL_PLAIN:
+        return has_stock_handler(own, "PlainServerCallbackHandler", failure)
+                   ? plain_server_open(&own->settings, failure)
+                   : NULL;
+    case SASL_SCRAM_SHA_256:
+    case SASL_SCRAM_SHA_512:
+        return has_stock_handler(own, "ScramServerCallbackHandler", failure)
+                   ? scram_server_open(own->mechanism, credentials_directory(credentials), failure)
+                   : NULL;
+    default:
+        security_fail(failure, "%s is not supported", sasl_mechanism_name(own->mechanism));
+        return NULL;
+    }
+}
+
+static bool read_max_session(const struct listener_settings *own, int64_t *ms,
+                             struct security_failure *failure)
+{
+    struct sasl_setting limit =
+        own->settings.find(&own->settings, config_keys[CONFIG_CONNECTIONS_MAX_REAUTH_MS].name);
+    *ms = 0;
+    return limit.value == NULL || (config_number_parse(view_text(limit.value), ms) && *ms >= 0) ||
+           security_fail(failure, "%s: \"%s\" is not a number of milliseconds", limit.name,
+                         limit.value);
+}
+
+static bool enable(struct sasl_listener *listener, const struct listener_settings *own,
+                   struct credentials *credentials, struct security_failure *failure)
+{
+    enum sasl_mechanism mechanism = own->mechanism;
+    assert(mechanism < SASL_MECHANISM_COUNT);
+    if (listener->servers[mechanism] == NULL) {
+        listener->servers[mechanism] = open_server(own, credentials, failure);
+    }
+    return listener->servers[mechanism] != NULL &&
+           read_max_session(own, &listener->max_session_ms[mechanism], failure);
+}
+
+struct sasl_listener *sasl_listener_open(const struct config *config, struct view name,
+                                         struct credentials *credentials,
+                                         struct security_failure *failure)
+{
+    struct listener_value enabled = listener_value(config, name, CONFIG_SASL_ENABLED_MECHANISMS);
+    struct sasl_listener *listener = memory_new_zero(1, sizeof *listener);
+    struct view rest = enabled.value;
+    struct view item = VIEW_EMPTY;
+    struct arena arena;
+    bool is_open;
+    arena_init(&arena, SIZE_MAX / 2);
+    scram_take_field(&rest, &item);
+    do {
+        struct listener_settings own;
+        enum sasl_mechanism mechanism;
+        is_open = parse_mechanism(enabled.name, item, &mechanism, failure) &&
+                  listener_settings_init(&own, config, name, mechanism, &arena, failure) &&
+                  enable(listener, &own, credentials, failure);
+    } while (is_open && scram_take_field(&rest, &item));
+    arena_free(&arena);
+    if (is_open) {
+        return listener;
+    }
+    if (!enabled.is_own &&
+        config_origin(config, CONFIG_SASL_ENABLED_MECHANISMS) == CONFIG_ORIGIN_DEFAULT) {
+        security_fail(failure, "sasl.enabled.mechanisms is not set, so it is GSSAPI: %s",
+                      failure->text);
+    }
+    sasl_listener_free(listener);
+    return NULL;
+}
+
+void sasl_listener_free(struct sasl_listener *listener)
+{
+    for (int i = 0; i < SASL_MECHANISM_COUNT && listener != NULL; i++) {
+        sasl_provider_free(listener->servers[i]);
+    }
+    free(listener);
+}
+
+struct sasl_exchange *sasl_listener_begin(const struct sasl_listener *listener,
+                                          enum sasl_mechanism mechanism)
+{
+    assert(mechanism < SASL_MECHANISM_COUNT);
+    struct sasl_provider *server = listener->servers[mechanism];
+    return server != NULL ? server->begin(server, NULL) : NULL;
+}
+
+struct sasl_provider *sasl_node_login_open(const struct config *config, struct view name,
+                                           enum config_key key, struct credentials *credentials,
+                                           enum sasl_mechanism *mechanism,
+                                           struct security_failure *failure)
+{
+    struct view key_name = view_text(config_keys[key].name);
+    struct sasl_provider *client = NULL;
+    struct listener_settings own;
+    struct arena arena;
+    assert(key == CONFIG_SASL_MECHANISM_CONTROLLER_PROTOCOL ||
+           key == CONFIG_SASL_MECHANISM_INTER_BROKER_PROTOCOL);
+    if (!parse_mechanism(key_name, config_text(config, key), mechanism, failure)) {
+        return NULL;
+    }
+    arena_init(&arena, SIZE_MAX / 2);
+    if (listener_settings_init(&own, config, name, *mechanism, &arena, failure)) {
+        client = sasl_client_open(*mechanism, &own.settings, failure);
+    }
+    if (client == NULL) {
+        security_fail(failure, "%.*s is %s: %s", VIEW_PRINT(key_name),
+                      sasl_mechanism_name(*mechanism), failure->text);
+    } else if (scram_is_mechanism((int)*mechanism)) {
+        credentials_add_own(credentials, *mechanism, jaas_option(own.settings.jaas, "username"),
+                            jaas_option(own.settings.jaas, "password"));
+    }
+    arena_free(&arena);
+    return client;
+}
