@@ -118,7 +118,7 @@ void log_events_end_period(void)
 {
     static const char *const subjects[LOG_EVENTS] = {
         "leader changes", "ISR changes", "consumer group rebalances", "topic changes",
-        "transaction timeouts", "logins"};
+        "transaction timeouts", "logins", "throttled clients"};
     for (int i = 0; i < LOG_EVENTS; i++) {
         unsigned long count = atomic_exchange_explicit(&event_counts[i], 0, memory_order_relaxed);
         if (count > LOG_EVENT_MAX_LINES) {

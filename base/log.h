@@ -38,6 +38,7 @@ enum log_event {
     LOG_EVENT_TOPIC,
     LOG_EVENT_TRANSACTION,
     LOG_EVENT_LOGIN,
+    LOG_EVENT_THROTTLE,
     LOG_EVENTS
 };
 

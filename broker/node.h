@@ -61,6 +61,9 @@ struct broker {
     /* authorizer/ */
     const struct authorizer *authorizer; /* null: none */
 
+    /* quota/ */
+    struct quota_ledger *quotas;
+
     /* storage/ */
     struct log_dir *log_dir;
     struct journal *journal;

@@ -2,11 +2,15 @@
 #include "broker/api/controller_request.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "broker/api/forward.h"
 #include "broker/node.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/request/request_quota.h"
+#include "messages/api_keys.h"
 #include "messages/errors.h"
+#include "protocol/api_table.h"
 
 struct controller_request {
     struct metadata_command command;
@@ -15,15 +19,32 @@ struct controller_request {
     const struct controller_request_kind *kind;
 };
 
+/* Older versions do not know THROTTLING_QUOTA_EXCEEDED: they succeed and are muted (KIP-599). */
+static enum quota_mode mutation_mode(const struct request *request)
+{
+    int first_strict = request->api_key == API_CREATE_TOPICS   ? 6
+                       : request->api_key == API_DELETE_TOPICS ? 5
+                                                               : 3;
+    return request->api_version >= first_strict ? QUOTA_STRICT : QUOTA_PERMISSIVE;
+}
+
 static void run(struct metadata_command *command, struct image *image,
                 struct record_list *records)
 {
     struct controller_request *asked = container_of(command, struct controller_request, command);
-    const struct controller controller = {image};
+    struct mutation_quota quota;
+    bool has_quota = mutation_quota_begin(&quota, asked->request, image_security(image)->quotas,
+                                          mutation_mode(asked->request));
+    const struct controller controller = {image, has_quota ? mutation_quota_admits : NULL, &quota};
     enum status status =
         asked->kind->make(&controller, asked->request, records, asked->response);
     assert(status == STATUS_OK);
     (void)status;
+    if (quota.throttle_ms > 0) {
+        const struct message_field *first = asked->request->api->response->body->fields;
+        assert(strcmp(first->name, "throttleTimeMs") == 0);
+        memcpy((char *)asked->response + first->offset, &quota.throttle_ms, sizeof(int32_t));
+    }
     request_encode(asked->request, asked->response);
 }
 

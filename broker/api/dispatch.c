@@ -9,8 +9,10 @@
 #include "broker/api/peer/peer_access.h"
 #include "broker/api/security/sasl_login.h"
 #include "broker/config/listeners.h"
+#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/parking.h"
+#include "broker/request/request_quota.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
 
@@ -94,6 +96,10 @@ static const struct service services[] = {
     {API_LIST_PARTITION_REASSIGNMENTS, ON_BOTH | INSIDE, CLUSTER(DESCRIBE),
      list_partition_reassignments_handle, list_partition_reassignments_refuse},
     {API_OFFSET_DELETE, ON_BROKER, NAMED(DELETE, GROUP), offset_delete_handle, .changes = true},
+    {API_DESCRIBE_CLIENT_QUOTAS, ON_BROKER, CLUSTER(DESCRIBE_CONFIGS),
+     describe_client_quotas_handle},
+    {API_ALTER_CLIENT_QUOTAS, ON_BOTH | INSIDE, CLUSTER(ALTER_CONFIGS), alter_client_quotas_handle,
+     alter_client_quotas_refuse, .changes = true},
     {API_DESCRIBE_USER_SCRAM_CREDENTIALS, ON_BOTH, CLUSTER(DESCRIBE),
      describe_user_scram_credentials_handle},
     {API_ALTER_USER_SCRAM_CREDENTIALS, ON_BOTH | INSIDE, CLUSTER(ALTER),
@@ -192,6 +198,18 @@ const struct service *service_table(size_t *count)
     return services;
 }
 
+static void serve(const struct service *service, struct request *request)
+{
+    if (!access_check(service, request) || (service->check != NULL && !service->check(request))) {
+        return;
+    }
+    if (service->refuse != NULL && forward_is_needed(request)) {
+        forward_to_controller(request);
+    } else {
+        service->handle(request);
+    }
+}
+
 static void dispatch(struct request *request)
 {
     assert(request->frame_length >= 8);
@@ -249,14 +267,14 @@ static void dispatch(struct request *request)
         return;
     }
     request_identify(request);
-    if (!access_check(service, request) || (service->check != NULL && !service->check(request))) {
+    bool has_quotas = record_table_count(request->home->replicas->cluster->security.quotas) > 0;
+    if (has_quotas && !request_quota_begin(request)) {
         return;
     }
-    if (service->refuse != NULL && forward_is_needed(request)) {
-        forward_to_controller(request);
-    } else {
-        service->handle(request);
-    }
+    struct quota_span span;
+    quota_span_begin(&span, request, request->home);
+    serve(service, request);
+    quota_span_end(&span);
 }
 
 static bool dispatch_inside(struct shard *shard, const struct inside_request *inside)

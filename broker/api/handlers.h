@@ -40,6 +40,8 @@ void describe_transactions_handle(struct request *request);
 void list_transactions_handle(struct request *request);
 void describe_configs_handle(struct request *request);
 void create_partitions_handle(struct request *request);
+void alter_client_quotas_handle(struct request *request);
+void describe_client_quotas_handle(struct request *request);
 void alter_configs_handle(struct request *request);
 void incremental_alter_configs_handle(struct request *request);
 void delete_groups_handle(struct request *request);
@@ -84,6 +86,7 @@ void peer_auto_create_handle(struct request *request);
 void peer_moved_handle(struct request *request);
 
 /* Each answers a request of its API with an error for all that is asked. */
+void alter_client_quotas_refuse(struct request *request, int16_t error);
 bool alter_configs_check(struct request *request);
 void alter_configs_refuse(struct request *request, int16_t error);
 bool incremental_alter_configs_check(struct request *request);

@@ -171,3 +171,14 @@ size_t key_set_find(const struct key_set *set, struct view key)
         bsearch(&key, set->sorted, set->count, sizeof(const struct view *), compare_to_key);
     return found == NULL ? set->count : (size_t)(*found - set->keys);
 }
+
+struct refusal command_mutate(const struct command *command, int32_t partitions)
+{
+    const struct controller *controller = command->controller;
+    assert(partitions >= 0);
+    if (controller->admits == NULL || controller->admits(controller->quota, partitions)) {
+        return REFUSAL_NONE;
+    }
+    return (struct refusal){KAFKA_THROTTLING_QUOTA_EXCEEDED,
+                            VIEW_LITERAL("The quota controller_mutation_rate is exceeded.")};
+}

@@ -38,6 +38,9 @@ bool command_can_take(const struct command *command, int32_t id);
 /* Whether it is registered, and takes no new replicas. */
 bool command_is_cordoned(const struct command *command, int32_t id);
 
+/* Charges the mutation quota for partitions that are about to be created or deleted. */
+struct refusal command_mutate(const struct command *command, int32_t partitions);
+
 enum key_mark {
     KEY_ONCE,  /* there is no other like it */
     KEY_FIRST, /* the first of several */

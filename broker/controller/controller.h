@@ -42,6 +42,9 @@ enum {
 
 struct controller {
     const struct image *image;
+    /* controller_mutation_rate: whether so many partitions may be created or deleted. Null: yes. */
+    bool (*admits)(void *quota, int32_t partitions);
+    void *quota;
 };
 
 /* The configuration by which its node decides. */

@@ -106,6 +106,9 @@ static enum status add_partitions(struct command *command, const struct WISH *wi
         status = place(command, wish, topic, &record, refusal);
     }
     if (status == STATUS_OK && refusal->error == KAFKA_NONE && !validate_only) {
+        *refusal = command_mutate(command, wish->count - topic->partition_count);
+    }
+    if (status == STATUS_OK && refusal->error == KAFKA_NONE && !validate_only) {
         record.topic_id = topic->id;
         record_list_add(command->records, &partition_groups_record_type, 0, &record);
     }

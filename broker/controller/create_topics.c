@@ -99,6 +99,9 @@ static enum status create(struct creator *creator, const struct CREATABLE *topic
     if (status != STATUS_OK) {
         return status;
     }
+    if (refusal.error == KAFKA_NONE && !creator->request->validate_only) {
+        refusal = command_mutate(&creator->command, plan.partition_count);
+    }
     if (refusal.error != KAFKA_NONE) {
         refuse(result, refusal);
         return STATUS_OK;

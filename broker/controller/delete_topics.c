@@ -145,8 +145,11 @@ static void refuse_both_ways(struct deleter *deleter)
 static void delete_topic(struct deleter *deleter, const struct topic_image *topic)
 {
     struct remove_topic_record record = {.topic_id = topic->id};
-    record_list_add(deleter->command.records, &remove_topic_record_type, 0, &record);
-    answer(deleter, topic->name, topic->id, REFUSAL_NONE);
+    struct refusal refusal = command_mutate(&deleter->command, topic->partition_count);
+    if (refusal.error == KAFKA_NONE) {
+        record_list_add(deleter->command.records, &remove_topic_record_type, 0, &record);
+    }
+    answer(deleter, topic->name, topic->id, refusal);
 }
 
 static void delete_rest(struct deleter *deleter)

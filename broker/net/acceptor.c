@@ -29,6 +29,7 @@ enum {
     PAUSE_MS = 100,
     SOCKETS_PER_LISTENER = 8,    /* addresses of one host name */
     THROTTLE_LOG_MS = 60000,
+    MAX_HELD = 128,              /* throttled sockets of a listener; more are closed at once */
     FILES_KEPT = 4096,           /* of the limit of open files, or half of it, for all else */
 };
 
@@ -48,11 +49,22 @@ struct acceptor {
     unsigned next_shard;
     bool is_rate_limited;        /* max.connection.creation.rate applies */
     uint64_t throttle_logged_ms;
+    struct list held;
+    int held_count;
+};
+
+/* A socket over its address's connection rate. Closing it late slows a client that reconnects. */
+struct held_socket {
+    struct list_link link;
+    struct shard_timer timer;
+    struct acceptor *acceptor;
+    int fd;
 };
 
 struct arrival {
     struct mail mail;
     int fd;
+    bool is_over_rate;
     const struct listener *listener;
     char address[CONNECTION_ADDRESS_BYTES];
 };
@@ -189,8 +201,9 @@ static void arrived(struct shard *shard, struct mail *mail)
         close(arrival->fd);
         acceptor_connection_gone(shard->broker, arrival->address);
     } else {
-        connection_open(shard, transport_from_socket(arrival->fd), arrival->listener,
-                        arrival->address);
+        struct connection *connection = connection_open(shard, transport_from_socket(arrival->fd),
+                                                        arrival->listener, arrival->address);
+        connection->is_over_rate = arrival->is_over_rate;
     }
     free(arrival);
 }
@@ -218,11 +231,65 @@ static void set_buffer(int fd, int option, int bytes)
     }
 }
 
+static void close_held(struct shard_timer *timer)
+{
+    struct held_socket *held = container_of(timer, struct held_socket, timer);
+    assert(held->acceptor->held_count > 0);
+    held->acceptor->held_count--;
+    shard_timer_stop(timer);
+    list_remove(&held->link);
+    close(held->fd);
+    free(held);
+}
+
+static void close_later(struct acceptor *acceptor, int fd, int32_t wait_ms)
+{
+    assert(wait_ms > 0);
+    if (acceptor->held_count == MAX_HELD) {
+        close(fd);
+        return;
+    }
+    struct held_socket *held = memory_new_zero(1, sizeof *held);
+    *held = (struct held_socket){.timer.run = close_held, .acceptor = acceptor, .fd = fd};
+    list_push_back(&acceptor->held, &held->link);
+    acceptor->held_count++;
+    shard_timer_set(&acceptor->broker->shards[0], &held->timer, (uint64_t)wait_ms);
+}
+
+/* The throttle time by connection_creation_rate; 0 if the connection is within it. */
+static int32_t charge_address(const struct acceptor *acceptor, const struct sockaddr_storage *peer,
+                              const char *address)
+{
+    struct broker *broker = acceptor->broker;
+    struct quota_verdict verdict = connection_quota_admit(
+        broker->connection_quota, broker->quotas, (const void *)peer, clock_monotonic_ms());
+    if (verdict.is_admitted) {
+        return 0;
+    }
+    broker->shards[0].counters.throttled[QUOTA_CONNECTION]++;
+    broker->shards[0].counters.throttle_ms[QUOTA_CONNECTION] += (uint64_t)verdict.throttle_ms;
+    if (verdict.should_log) {
+        log_event(LOG_EVENT_THROTTLE, "quota",
+                  "Rejecting the connection from %s: connection_creation_rate is exceeded.",
+                  address);
+    }
+    return verdict.throttle_ms;
+}
+
 static void hand_over(struct acceptor *acceptor, int fd, const struct sockaddr_storage *peer)
 {
     struct broker *broker = acceptor->broker;
     struct arrival *arrival = memory_new_zero(1, sizeof *arrival);
     print_address(peer, arrival->address);
+    int32_t throttle_ms =
+        acceptor->is_rate_limited ? charge_address(acceptor, peer, arrival->address) : 0;
+    /* Where nodes and clients share the listener, only the first request tells them apart. */
+    arrival->is_over_rate = throttle_ms > 0;
+    if (arrival->is_over_rate && !(broker->in_cluster && acceptor->listener->is_inter_broker)) {
+        close_later(acceptor, fd, throttle_ms);
+        free(arrival);
+        return;
+    }
     bool bounded = !acceptor->listener->is_controller;
     if (admit(broker, peer, arrival->address, bounded) != NULL) {
         close(fd);
@@ -436,6 +503,7 @@ enum status acceptor_open(struct broker *broker, struct listener *listener, stru
     assert((listener->protocol == SECURITY_PLAINTEXT) == (listener->security == NULL));
     acceptor->broker = broker;
     acceptor->listener = listener;
+    list_init(&acceptor->held);
     acceptor->is_rate_limited = is_rate_limited(&broker->listeners, listener);
     enum status status = bind_listener(acceptor, listener);
     if (status != STATUS_OK) {
@@ -463,6 +531,10 @@ void acceptor_close(struct acceptor *acceptor)
     for (int i = 0; i < acceptor->fd_count; i++) {
         event_free(acceptor->events[i]);
         close(acceptor->fds[i]);
+    }
+    struct list_link *link;
+    while ((link = list_first(&acceptor->held)) != NULL) {
+        close_held(&container_of(link, struct held_socket, link)->timer);
     }
     event_free(acceptor->resume);
     free(acceptor);

@@ -3,6 +3,7 @@
  * Bounds: max.connections and max.connections.per.ip. Past a bound the new connection is closed and
  * the log says so, at most once a second. Out of descriptors, accepting pauses for a moment.
  * Above max.connection.creation.rate it pauses too, and new connections wait in the backlog.
+ * A connection above the connection_creation_rate of its address is closed after a delay.
  */
 #ifndef OTTLA_BROKER_NET_ACCEPTOR_H
 #define OTTLA_BROKER_NET_ACCEPTOR_H

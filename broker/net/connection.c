@@ -95,7 +95,7 @@ static bool may_take(struct connection *connection)
         pipelined = 1;
         unsent_bytes = 1;
     }
-    return !connection->closed && !connection->closing_after_answers &&
+    return !connection->closed && !connection->closing_after_answers && !connection->mute.set &&
            connection->request_count < pipelined && !list_contains(&connection->paused) &&
            evbuffer_get_length(connection->out) < unsent_bytes;
 }
@@ -110,6 +110,28 @@ static void update_reading(struct connection *connection)
     transport_set_reading(connection->transport, wanted);
     if (wanted && connection->rest.length > 0) {
         transport_wake_reader(connection->transport);
+    }
+}
+
+static void unmute(struct shard_timer *timer)
+{
+    struct connection *connection = container_of(timer, struct connection, mute);
+    assert(!connection->closed);
+    touch(connection);
+    update_reading(connection);
+}
+
+void connection_mute(struct connection *connection, int32_t duration_ms)
+{
+    if (duration_ms <= 0 || connection->closed) {
+        return;
+    }
+    uint64_t until_ms = clock_monotonic_ms() + (uint64_t)duration_ms;
+    if (until_ms > connection->muted_until_ms) {
+        connection->muted_until_ms = until_ms;
+        connection->mute.run = unmute;
+        shard_timer_set(connection->shard, &connection->mute, (uint64_t)duration_ms);
+        update_reading(connection);
     }
 }
 
@@ -221,6 +243,7 @@ void connection_close(struct connection *connection, const char *reason)
         log_info("net", "Closing the connection from %s: %s.", connection->address, reason);
     }
     connection->closed = true;
+    shard_timer_stop(&connection->mute);
     unauthenticated_remove(connection);
     leave_shard(connection);
     evbuffer_free(connection->out);
@@ -334,7 +357,7 @@ static void write_out(struct connection *connection)
     }
     /* With a flush to come something was answered in this turn: that flush moves it. */
     if (connection->moves_to != NULL && !connection->closing_when_idle && is_between(connection) &&
-        !list_contains(&connection->flush.link)) {
+        !list_contains(&connection->flush.link) && !connection->mute.set) {
         move(connection);
         return;
     }

@@ -61,6 +61,7 @@ struct connection {
     bool closing_when_idle;      /* with the answer behind which nothing is under way */
     bool came_late;              /* while the broker stops */
     bool counted;                /* in the process's register of connections */
+    bool is_over_rate;           /* beyond its address's connection rate: only a node may stay */
     bool spliced;                /* a file range is among what is still to be written */
     bool has_bare_frames;        /* SASL tokens come without a request header */
     bool has_unreadable;         /* a file range could not be read: the connection is to close */
@@ -84,6 +85,8 @@ struct connection {
     unsigned waiting_count;      /* of them, not begun (broker/request/request_order.h) */
     uint64_t synced_partition_group; /* the coordinator's, at its last SyncGroup here; 0: none */
     struct validation *validating; /* its last Produce request that is not validated yet */
+    struct shard_timer mute;     /* while it is set, the connection is not read */
+    uint64_t muted_until_ms;     /* monotonic */
     uint64_t active_ms;          /* monotonic: last byte read or written */
     char address[CONNECTION_ADDRESS_BYTES];
     char software_name[64];      /* from ApiVersions, for logs */
@@ -172,6 +175,9 @@ void connection_works_for(struct connection *connection, struct shard *shard);
 /* Called when a request at any place of the queue has its answer: writes what is due in order; to
  * another node whatever has its answer. */
 void connection_answered(struct connection *connection);
+
+/* Throttling: reads nothing for so long, unless it is muted for longer already. 0 does nothing. */
+void connection_mute(struct connection *connection, int32_t duration_ms);
 
 /* Returns a frame's charge to the shard's budget. */
 void connection_release_frame(struct connection *connection, struct frame_charge *charge);

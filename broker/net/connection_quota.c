@@ -101,6 +101,61 @@ bool connection_quota_override(const struct connection_quota *quota, const struc
     return false;
 }
 
+static int compare_addresses(const void *left, const void *right)
+{
+    const struct address_override *a = left;
+    const struct address_override *b = right;
+    return memcmp(&a->address, &b->address, sizeof a->address);
+}
+
+void connection_quota_set_address_rates(struct connection_quota *quota, struct record_table *quotas)
+{
+    struct address_overrides *rates = &quota->address_rates;
+    if (quotas == quota->quotas) {
+        return;
+    }
+    record_table_unref(quota->quotas);
+    quota->quotas = record_table_ref(quotas);
+    quota->default_address_rate = 0;
+    rates->count = 0;
+    rates->items =
+        memory_resize(rates->items, record_table_count(quotas) + 1, sizeof *rates->items);
+    for (size_t i = 0; i < record_table_count(quotas); i++) {
+        const struct client_quota_record *record = record_table_at(quotas, i);
+        struct address_override *next = &rates->items[rates->count];
+        if (quota_type_of(record->key) != QUOTA_CONNECTION || record->entity_count != 1 ||
+            !(record->value >= 1 && record->value <= INT32_MAX)) {
+            continue;
+        }
+        next->count = (uint32_t)record->value;
+        if (record->entity[0].entity_name.data == NULL) {
+            quota->default_address_rate = next->count;
+        } else if (quota_address_parse(record->entity[0].entity_name, &next->address)) {
+            rates->count++;
+        }
+    }
+    qsort(rates->items, rates->count, sizeof *rates->items, compare_addresses);
+}
+
+struct quota_verdict connection_quota_admit(const struct connection_quota *quota,
+                                            struct quota_ledger *ledger,
+                                            const struct sockaddr *client, uint64_t now_ms)
+{
+    const struct address_overrides *rates = &quota->address_rates;
+    const struct address_override key = {address_of(client), quota->default_address_rate};
+    const struct address_override *own =
+        rates->count > 0 ? bsearch(&key, rates->items, rates->count, sizeof key, compare_addresses)
+                         : NULL;
+    const struct quota_limit limit = {(own != NULL ? own : &key)->count, .is_per_user = true};
+    if (limit.rate == 0) {
+        return (struct quota_verdict){.is_admitted = true};
+    }
+    const struct quota_account account =
+        quota_ledger_account(ledger, QUOTA_CONNECTION, limit,
+                             (struct view){key.address.s6_addr, sizeof key.address}, VIEW_NULL);
+    return quota_ledger_charge(ledger, &account, 1, QUOTA_STRICT, now_ms);
+}
+
 static uint64_t paid_to_after_next(const struct connection_quota *quota, uint64_t now_ns)
 {
     uint64_t from_ns = quota->paid_to_ns > now_ns ? quota->paid_to_ns : now_ns;
@@ -123,6 +178,8 @@ void connection_quota_free(struct connection_quota *quota)
 {
     free(quota->configured.items);
     free(quota->dynamic.items);
+    free(quota->address_rates.items);
+    record_table_unref(quota->quotas);
     free(quota->dynamic_text);
     *quota = (struct connection_quota){0};
 }

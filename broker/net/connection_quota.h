@@ -1,6 +1,6 @@
-/* Quotas on new connections: max.connection.creation.rate (KIP-612) and
- * max.connections.per.ip.overrides. Used on shard 0 only, or before the shards run. All zero is a
- * valid state with no override. */
+/* Quotas on new connections: max.connection.creation.rate and connection_creation_rate (KIP-612),
+ * and max.connections.per.ip.overrides. Used on shard 0 only, or before the shards run. All zero is
+ * a valid state with no override. */
 #ifndef OTTLA_BROKER_NET_CONNECTION_QUOTA_H
 #define OTTLA_BROKER_NET_CONNECTION_QUOTA_H
 
@@ -12,6 +12,8 @@
 
 #include "base/status.h"
 #include "base/view.h"
+#include "broker/metadata/record_table.h"
+#include "broker/quota/ledger.h"
 
 struct address_override {
     struct in6_addr address; /* IPv4 as a mapped address */
@@ -27,7 +29,10 @@ struct connection_quota {
     struct address_overrides configured; /* at startup */
     struct address_overrides dynamic;    /* replaces `configured` while dynamic_text is not null */
     char *dynamic_text;
-    uint32_t rate;       /* connections per second */
+    struct record_table *quotas;            /* a reference; the source of the next two */
+    struct address_overrides address_rates; /* sorted by address */
+    uint32_t default_address_rate;          /* 0: none */
+    uint32_t rate;                          /* connections per second */
     uint64_t paid_to_ns; /* token bucket: when the connections so far are paid for at that rate */
 };
 
@@ -43,6 +48,15 @@ void connection_quota_update(struct connection_quota *quota, uint32_t rate, stru
 /* The override for the client's address; false when it has none. */
 bool connection_quota_override(const struct connection_quota *quota, const struct sockaddr *client,
                                uint32_t *count);
+
+/* Takes connection_creation_rate from the image's quotas. Cheap when nothing has changed. */
+void connection_quota_set_address_rates(struct connection_quota *quota,
+                                        struct record_table *quotas);
+
+/* Charges a new connection to the rate of its address, unless that is used up. */
+struct quota_verdict connection_quota_admit(const struct connection_quota *quota,
+                                            struct quota_ledger *ledger,
+                                            const struct sockaddr *client, uint64_t now_ms);
 
 /* Milliseconds until the rate allows another connection; 0 when it does now. A second's worth of
  * connections may arrive at once. A rate of 0 acts as 1, so an operator can still connect. */

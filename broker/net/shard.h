@@ -33,6 +33,7 @@ struct shard {
     uint64_t work_at_tick;
     bool slow_ticks;
     bool keeps_time;             /* ticks stay fast though nothing happens */
+    bool is_in_quota_span;       /* broker/request/request_quota.h */
     bool started;
     bool stopping;
     bool handing_over;           /* others are asked to lead the groups of this shard */

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/histogram.h"
+#include "broker/quota/quota.h"
 #include "broker/security/acl.h"
 
 enum { COUNTED_API_KEYS = 128 }; /* Kafka's API keys are below this, and the peers' are above */
@@ -16,6 +17,8 @@ struct shard_counters {
     uint64_t elections_won;                      /* by partition groups */
     uint64_t isr_shrinks;                        /* in partitions */
     uint64_t isr_expands;
+    uint64_t throttled[QUOTA_TYPES];
+    uint64_t throttle_ms[QUOTA_TYPES];
     uint64_t transactions_committed; /* as the coordinators here decided */
     uint64_t transactions_aborted;
     uint64_t transactions_timed_out;    /* these are among the aborted */

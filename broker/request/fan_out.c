@@ -6,6 +6,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/request_quota.h"
 #include "messages/errors.h"
 
 struct fan_leg {
@@ -90,11 +91,14 @@ static void leg_arrived(struct shard *shard, struct mail *mail)
     struct part *part = leg->first;
     assert(part != NULL);
     assert(part->group_id % (unsigned)leg->fan->shard_count == (unsigned)shard->number);
+    struct quota_span span;
+    quota_span_begin(&span, leg->fan->request, shard);
     while (part != NULL) {
         struct part *next = part->next;
         leg->fan->run(shard, part);
         part = next;
     }
+    quota_span_end(&span);
 }
 
 void fan_out_go(struct fan_out *fan)

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/request/request_header.h"
+#include "broker/request/request_quota.h"
 #include "io/clock.h"
 #include "messages/header.h"
 #include "protocol/api_table.h"
@@ -224,6 +225,9 @@ static void arrive_home(struct shard *shard, struct mail *mail)
     if (connection == NULL) {
         request->came_home(request);
         return;
+    }
+    if (request->quota != NULL) {
+        request_quota_settle(request);
     }
     if (request->silent && request->close_after) {
         /* The request is gone then, with the others. */

@@ -28,6 +28,7 @@
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
+#include "broker/quota/ledger.h"
 #include "broker/security/audit_output.h"
 #include "broker/net/workers.h"
 #include "broker/security/credentials.h"
@@ -171,6 +172,8 @@ static void update_connection_quota(struct broker *broker)
     }
     connection_quota_update(broker->connection_quota, (uint32_t)rate,
                             dynamic_setting(broker, CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES));
+    connection_quota_set_address_rates(broker->connection_quota,
+                                       broker->shards[0].replicas->cluster->security.quotas);
 }
 
 static void shard_tick(struct shard *shard)
@@ -598,12 +601,24 @@ void broker_free(struct broker *broker)
     boot_free(broker->boot);
     connection_register_free(broker->connection_register);
     connection_quota_free(broker->connection_quota);
+    quota_ledger_free(broker->quotas);
     node_security_free(broker->security);
     audit_output_close();
     directory_free(broker->directory);
     free(broker->data_path);
     arena_free(&broker->arena);
     free(server_of(broker));
+}
+
+static struct quota_ledger *new_quota_ledger(const struct config *config)
+{
+    const struct quota_window window = {
+        (uint32_t)config_int(config, CONFIG_QUOTA_WINDOW_NUM),
+        (uint64_t)config_int(config, CONFIG_QUOTA_WINDOW_SIZE_SECONDS) * 1000};
+    const struct quota_window mutation_window = {
+        (uint32_t)config_int(config, CONFIG_CONTROLLER_QUOTA_WINDOW_NUM),
+        (uint64_t)config_int(config, CONFIG_CONTROLLER_QUOTA_WINDOW_SIZE_SECONDS) * 1000};
+    return quota_ledger_new(window, mutation_window, random_below(UINT64_MAX));
 }
 
 struct broker *broker_new(const struct config *config, bool threaded)
@@ -622,6 +637,7 @@ struct broker *broker_new(const struct config *config, bool threaded)
     arena_init(&broker->arena, ARENA_BYTES);
     liveness_init(broker->liveness,
                   (uint32_t)config_int(config, CONFIG_OTTLA_NODE_SILENT_MS));
+    broker->quotas = new_quota_ledger(config);
     broker->shard_count = count_shards(config);
     broker->shards = memory_new_zero((size_t)broker->shard_count, sizeof *broker->shards);
     assert(broker->shard_count >= 1 && broker->shard_count <= SHARDS_MAX);

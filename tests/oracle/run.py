@@ -21,6 +21,7 @@ import groups  # noqa: E402
 import known  # noqa: E402
 import malformed  # noqa: E402
 import mutations  # noqa: E402
+import quotas  # noqa: E402
 import records  # noqa: E402
 import topic_partitions  # noqa: E402
 import topic_settings  # noqa: E402
@@ -54,7 +55,7 @@ SCENES = {
     topics.create_partitions: 40, topics.delete_topics: 40, topics.describe_configs: 40,
     topics.alter_configs: 60, topics.admin: 100, topics.odd_versions: 60,
     groups.list_groups: 30, groups.offsets: 60, groups.group: 25,
-    topic_partitions.topic_pages: 1,
+    topic_partitions.topic_pages: 1, quotas.client_quotas: 100,
     # These enumerate their cases. They come last because a difference can leave a topic on one
     # broker only, which the scenes above would report again and again.
     transactions.list_transactions: 1, transactions.transactional_ids: 1,

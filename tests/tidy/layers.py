@@ -17,6 +17,7 @@ LAYERS = (
     "broker/metadata/",
     "broker/security/",
     "broker/authorizer/",
+    "broker/quota/",
     "broker/controller/",
     "broker/coordinator/common/",
     "broker/coordinator/group/",

@@ -24,7 +24,7 @@ def settled(text, *words):
 
 def needs_kafka():
     if not REFERENCE:
-        raise cases.Skip("Ottla has no quotas, SCRAM, group or client metrics configuration")
+        raise cases.Skip("Ottla has no SCRAM, group or client metrics configuration")
 
 
 def test_topics():
@@ -110,8 +110,6 @@ def test_loggers():
 
 
 def test_quotas():
-    needs_kafka()
-
     def sorted_values(text):
         return re.sub(r"(?<= are ).*", lambda found: ", ".join(sorted(found[0].split(", "))), text)
 

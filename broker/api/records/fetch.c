@@ -17,6 +17,7 @@
 #include "broker/api/handlers.h"
 #include "broker/node.h"
 #include "broker/request/request.h"
+#include "broker/request/request_quota.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
@@ -606,6 +607,9 @@ void fetch_handle(struct request *request)
     assert(request->message != NULL);
     int32_t broker_max = config_int(request->home->broker->config, CONFIG_FETCH_MAX_BYTES);
     fetch->max_bytes = bytes_of(message->max_bytes < broker_max ? message->max_bytes : broker_max);
+    if (request->quota != NULL) {
+        fetch->max_bytes = request_quota_fetch_limit(request, fetch->max_bytes);
+    }
     fetch->request = request;
     fetch->reads_committed = message->isolation_level == READ_COMMITTED;
     fetch->wake.run = wake_deferred;

@@ -13,6 +13,7 @@
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/request.h"
+#include "broker/request/request_quota.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/file_range.h"
 #include "io/file.h"
@@ -97,8 +98,8 @@ static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
 }
 
 /* Each shard applied the response's limit, and exempted its own first batch from all limits. Only
- * the first batch of the whole response is exempt. */
-static void keep_to_limit(struct fetch *fetch)
+ * the first batch of the whole response is exempt. Returns the bytes that are left. */
+static size_t keep_to_limit(struct fetch *fetch)
 {
     size_t total = 0;
     for (int32_t i = 0; i < fetch->part_count; i++) {
@@ -114,6 +115,7 @@ static void keep_to_limit(struct fetch *fetch)
         }
         total += bytes;
     }
+    return total;
 }
 
 static bool worth_telling(const struct fetch_part *part)
@@ -245,12 +247,28 @@ static void count_traffic(const struct fetch *fetch)
     }
 }
 
+/* As in Kafka, it has no partitions and starts no session (KIP-219). */
+static void answer_throttled(struct fetch *fetch)
+{
+    struct fetch_response response = fetch_response_default;
+    if (fetch->session != NULL && fetch->new_session) {
+        fetch_session_end(fetch->request->home->sessions, fetch->session);
+        fetch->session = NULL;
+    }
+    response.session_id = fetch->session != NULL ? fetch->session->id : FETCH_SESSION_NONE;
+    answer(fetch->request, &response);
+}
+
 void fetch_answer(struct fetch *fetch)
 {
     struct request *request = fetch->request;
     struct fetch_response response = fetch_response_default;
     bool incremental = fetch->session != NULL && !fetch->new_session;
-    keep_to_limit(fetch);
+    size_t bytes = keep_to_limit(fetch);
+    if (request->quota != NULL && !request_quota_admits_fetch(request, bytes)) {
+        answer_throttled(fetch);
+        return;
+    }
     count_traffic(fetch);
     struct fetch_part **told =
         request_take(request, (size_t)fetch->part_count + 1, sizeof *told);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/request/request_quota.h"
 #include "messages/errors.h"
 
 enum {
@@ -47,12 +48,15 @@ static bool run_checks(struct validation *validation, struct batch_checker *chec
                        int64_t *credit)
 {
     int64_t before = *credit;
+    struct quota_span span;
+    quota_span_begin(&span, validation->request, validation->request->home);
     while (validation->next<validation->count && * credit> 0) {
         struct batch_check *check = &validation->checks[validation->next];
         if (check->settings == NULL || batch_checker_run(checker, check, credit)) {
             validation->next++;
         }
     }
+    quota_span_end(&span);
     validation->spent += before - *credit;
     return validation->next == validation->count;
 }

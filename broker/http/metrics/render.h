@@ -33,6 +33,9 @@ void render_node(struct exposition *out, const struct snapshot *snapshot);
 /* Requests, their latency and the shards' load. Advances `load`. */
 void render_load(struct exposition *out, const struct snapshot *snapshot, struct recent_load *load);
 
+/* Throttling by client quotas. */
+void render_quotas(struct exposition *out, const struct snapshot *snapshot);
+
 /* Topics and partitions, and their totals. */
 void render_topics(struct exposition *out, const struct snapshot *snapshot);
 

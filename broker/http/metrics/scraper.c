@@ -74,6 +74,7 @@ static void respond_to_all(struct scraper *scraper)
         render_node(&out, scraper->snapshot);
         render_cleaner(&out, scraper->snapshot);
         render_load(&out, scraper->snapshot, &scraper->load);
+        render_quotas(&out, scraper->snapshot);
         render_topics(&out, scraper->snapshot);
         render_transactions(&out, scraper->snapshot);
         render_consumers(&out, scraper->snapshot);
