@@ -142,3 +142,30 @@ void config_log_notes(const struct config *config)
     key_list_log(&ignored);
     key_list_log(&unknown);
 }
+
+static bool is_supported_with(enum config_key key, const char *prefix)
+{
+    assert(key < BROKER_CONFIG_COUNT);
+    return config_keys[key].status == CONFIG_STATUS_SUPPORTED &&
+           starts_with(view_text(config_keys[key].name), prefix);
+}
+
+void config_log_unused(const struct config *config, const char *prefix, const char *title)
+{
+    struct key_list unused = {.title = title};
+    for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
+        enum config_key key = (enum config_key)i;
+        if (config_origin(config, key) != CONFIG_ORIGIN_DEFAULT && is_supported_with(key, prefix)) {
+            key_list_add(&unused, view_text(config_keys[key].name));
+        }
+    }
+    struct view name = VIEW_NULL;
+    struct view value = VIEW_NULL;
+    for (int i = 0; config_extra_at(config, i, &name, &value); i++) {
+        enum config_key key = CONFIG_KEY_COUNT;
+        if (is_listener_key(name, &key) && is_supported_with(key, prefix)) {
+            key_list_add(&unused, name);
+        }
+    }
+    key_list_log(&unused);
+}

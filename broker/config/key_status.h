@@ -33,4 +33,7 @@ MUST_USE enum status config_check_rejected(const struct config *config);
 /* Logs the ignored keys and the unknown names that are set. Values are never logged. */
 void config_log_notes(const struct config *config);
 
+/* Logs the supported keys with this prefix that are set, also for one listener, under the title. */
+void config_log_unused(const struct config *config, const char *prefix, const char *title);
+
 #endif

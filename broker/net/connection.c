@@ -619,7 +619,9 @@ static bool read_once(struct connection *connection)
     size_t behind = direct > SCRATCH_BYTES || is_contended ? SCRATCH_BEHIND_BYTES : SCRATCH_BYTES;
     if (is_unauthenticated(connection)) {
         behind = UNAUTHENTICATED_READ_AHEAD_BYTES;
-        unauthenticated_start_tls(connection);
+        if (!unauthenticated_start_tls(connection)) {
+            return false;
+        }
     }
     parts[count++] = (struct iovec){scratch, behind};
     ssize_t got = transport_read(connection->transport, parts, count);

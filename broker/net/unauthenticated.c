@@ -10,6 +10,7 @@
 
 /* OpenSSL's state and buffers in the middle of a handshake, rounded up. */
 enum { TLS_BYTES = 56 * 1024 };
+enum { HANDSHAKES_PER_TURN = 4 };
 
 static struct unauthenticated_set *set_of(const struct connection *connection)
 {
@@ -71,15 +72,29 @@ static void charge(struct connection *connection, size_t bytes)
     }
 }
 
-void unauthenticated_start_tls(struct connection *connection)
+static void end_turn(struct shard_task *task)
+{
+    container_of(task, struct unauthenticated_set, end_of_turn)->handshakes = 0;
+}
+
+bool unauthenticated_start_tls(struct connection *connection)
 {
     struct unauthenticated *state = &connection->unauthenticated;
-    if (state->awaits_tls && !state->has_tls) {
-        assert(transport_tls(connection->transport) == NULL);
-        state->has_tls = true;
-        charge(connection, TLS_BYTES);
-        transport_use_tls(connection->transport, connection->listener->security->tls, NULL);
+    struct unauthenticated_set *set = set_of(connection);
+    if (!state->awaits_tls || state->has_tls) {
+        return true;
     }
+    if (set->handshakes == HANDSHAKES_PER_TURN) {
+        return false;
+    }
+    assert(transport_tls(connection->transport) == NULL);
+    set->handshakes++;
+    set->end_of_turn.run = end_turn;
+    shard_defer(connection->shard, &set->end_of_turn);
+    state->has_tls = true;
+    charge(connection, TLS_BYTES);
+    transport_use_tls(connection->transport, connection->listener->security->tls, NULL);
+    return true;
 }
 
 void unauthenticated_charge_frame(struct connection *connection, size_t bytes)

@@ -11,9 +11,9 @@
 #include <stdint.h>
 
 #include "base/list.h"
+#include "broker/net/shard.h"
 
 struct connection;
-struct shard;
 
 enum {
     UNAUTHENTICATED_POOL_BYTES = 48 * 1024 * 1024, /* of all shards together */
@@ -38,6 +38,8 @@ struct unauthenticated_set {
     struct list all;     /* oldest first */
     struct list charged; /* charged first, first */
     size_t charged_bytes;
+    unsigned handshakes; /* begun in this turn of the loop */
+    struct shard_task end_of_turn;
 };
 
 /* Starts with none. */
@@ -49,8 +51,9 @@ void unauthenticated_add(struct connection *connection);
 /* It has authenticated or is closed. Nothing happens if it was removed before. */
 void unauthenticated_remove(struct connection *connection);
 
-/* Bytes have arrived: starts TLS if the listener has it and that is not done yet. */
-void unauthenticated_start_tls(struct connection *connection);
+/* Bytes have arrived: starts TLS if the listener has it and that is not done yet. False if they
+ * must stay unread until a later turn, so that a crowd of handshakes cannot hold the loop. */
+MUST_USE bool unauthenticated_start_tls(struct connection *connection);
 
 /* Its frame's buffer is to have this size. Other connections may be closed to make room. */
 void unauthenticated_charge_frame(struct connection *connection, size_t bytes);

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/config/key_status.h"
 #include "broker/config/listener_keys.h"
 #include "broker/security/credentials.h"
 
@@ -187,6 +188,25 @@ static bool can_dial(struct node_security *security, const struct listener *list
     return dial == NULL || dial->failure == NULL;
 }
 
+static void log_unused_keys(const struct config *config, const struct listeners *listeners)
+{
+    bool has_tls = false;
+    bool has_sasl = false;
+    for (int i = 0; i <= listeners->count; i++) {
+        enum security_protocol protocol =
+            (i < listeners->count ? &listeners->items[i] : &listeners->to_controllers)->protocol;
+        has_tls |= protocol == SECURITY_SSL || protocol == SECURITY_SASL_SSL;
+        has_sasl |= protocol == SECURITY_SASL_PLAINTEXT || protocol == SECURITY_SASL_SSL;
+    }
+    if (!has_tls) {
+        config_log_unused(config, "ssl.", "No listener uses TLS, so these keys protect no client");
+    }
+    if (!has_sasl) {
+        config_log_unused(config, "sasl.",
+                          "No listener uses SASL, so these keys protect no client");
+    }
+}
+
 enum status node_security_open(const struct config *config, struct listeners *listeners,
                                bool in_cluster, const atomic_bool *is_serving,
                                struct node_security **security)
@@ -198,6 +218,7 @@ enum status node_security_open(const struct config *config, struct listeners *li
     made->credentials = credentials_new(config, is_serving);
     pthread_mutex_init(&made->lock, NULL);
     *security = made;
+    log_unused_keys(config, listeners);
     for (int i = 0; i < listeners->count; i++) {
         struct listener *listener = &listeners->items[i];
         if (listener->protocol == SECURITY_PLAINTEXT) {

@@ -17,3 +17,5 @@ executable('fuzz_security', 'fuzz_security.c', dependencies: node_security_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_tokens', 'fuzz_tokens.c', dependencies: security_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
+executable('fuzz_login', 'fuzz_login.c', '../../cli/format_scram.c',
+  dependencies: node_security_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')

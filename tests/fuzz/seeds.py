@@ -92,6 +92,16 @@ def security_seeds():
         yield header + b'\0\0\0' + tag + b'\0\1a' + bytes(8) + entry + bytes(20)
 
 
+def login_seeds():
+    yield b'a.PlainLoginModule required user_a="b\\101" /* c */ d=e;'
+    yield b"KafkaServer { // x\n PlainLoginModule optional username='a'; };"
+    yield b'a\0a\0b'
+    for extension in (b'', b',tokenauth=true'):
+        yield b'n,a=a=2C,n=a=2C,r=x' + extension + b'\xffc=biws,r=@,e=1,p=' + b'A' * 43 + b'='
+    yield b'r=@x,s=c2FsdA==,i=409\xffv=AAAA'
+    yield b'SCRAM-SHA-512=[name=a,salt=c2FsdA==,iterations=4096,saltedpassword="c2FsdA=="]'
+
+
 def tokens_seeds():
     yield b'n,a=a=2Cb,\1auth=Bearer eyJhbGciOiJub25lIn0.eyJzdWIiOiJhLGIiLCJleHAiOjFlMTF9.\1a=b\1\1'
     yield b'{"sub":"a","exp":1e11,"nbf":1,"iat":2.5,"aud":["b"],"iss":"c"}'
@@ -107,7 +117,7 @@ def main():
     makers = {'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
-              'tokens': tokens_seeds}
+              'login': login_seeds, 'tokens': tokens_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)
     for seed in makers[sys.argv[1]]():
         if len(seed) <= SEED_LIMIT_BYTES:

@@ -95,7 +95,7 @@ def test_rejected_keys_cannot_be_altered():
 
 
 def test_one_line_lists_the_ignored_keys():
-    settings = {"num.io.threads": 9, "metadata.log.dir": "/m", "sasl.jaas.config": "hunter2"}
+    settings = {"num.io.threads": 9, "metadata.log.dir": "/m", "sasl.kerberos.kinit.cmd": "hunter2"}
     env = {"KAFKA_HEAP_OPTS": "-Xmx1G", "KAFKA_CREATE_TOPICS": "a:1:1", "KAFKA_NUM_PARTITONS": "3"}
     with Broker({**settings, "num.partitions": 2}, env=env) as broker:
         (line,) = lines(broker, "ignored keys")
@@ -104,6 +104,14 @@ def test_one_line_lists_the_ignored_keys():
         assert "num.partitons" in lines(broker, "unknown keys")[0]
     with Broker({"num.partitions": 2}) as broker:
         assert not lines(broker, "ignored")
+
+
+def test_security_keys_without_a_secured_listener_are_named():
+    jaas = "listener.name.plaintext.plain.sasl.jaas.config"
+    with Broker({jaas: "hunter2", "ssl.client.auth": "required"}) as broker:
+        assert lines(broker, "no listener uses sasl")[0].endswith(": " + jaas)
+        assert lines(broker, "no listener uses tls")[0].endswith(": ssl.client.auth")
+        assert not lines(broker, "hunter2")
 
 
 def test_a_long_list_of_ignored_keys_loses_none():

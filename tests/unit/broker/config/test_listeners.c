@@ -167,13 +167,6 @@ END_TEST
 
 START_TEST(security_is_refused_clearly)
 {
-    refused(SETTINGS("listeners=SASL_SSL://:9092"), STATUS_UNSUPPORTED,
-            "listeners, listener.security.protocol.map: SASL_SSL uses SASL_SSL, which this version "
-            "does not support; use PLAINTEXT or SSL");
-    refused(SETTINGS("process.roles=broker", "listener.security.protocol.map=CONTROLLER:SASL_SSL"),
-            STATUS_UNSUPPORTED,
-            "listeners, listener.security.protocol.map: CONTROLLER uses SASL_SSL, which this "
-            "version does not support; use PLAINTEXT or SSL");
     refused(SETTINGS("listeners=A://:9092", "listener.security.protocol.map=A:SSLX"),
             STATUS_INVALID,
             "listener.security.protocol.map: A:SSLX must end in PLAINTEXT, SSL, SASL_PLAINTEXT or "
