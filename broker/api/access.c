@@ -5,31 +5,19 @@
 #include <string.h>
 
 #include "broker/api/dispatch.h"
+#include "broker/api/security/message_walk.h"
 #include "broker/request/authorize.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"
-
-static void *field_of(const struct message_type *type, void *message, const char *name,
-                      enum field_kind kind)
-{
-    for (int i = 0; i < type->body->field_count; i++) {
-        const struct message_field *field = &type->body->fields[i];
-        if (strcmp(field->name, name) == 0) {
-            assert(field->kind == kind && (field->flags & FIELD_ARRAY) == 0);
-            return (char *)message + field->offset;
-        }
-    }
-    return NULL;
-}
 
 void access_respond_with_error(struct request *request, int16_t error)
 {
     const struct message_type *type = request->api->response;
     void *response = request_take(request, 1, type->body->size_bytes);
     message_init(type, response);
-    int16_t *error_code = field_of(type, response, "errorCode", FIELD_INT16);
-    assert(error_code != NULL && error != KAFKA_NONE);
-    *error_code = error;
+    const char *field = walk_find((struct walked){type->body, response}, "errorCode", FIELD_INT16);
+    assert(field != NULL && error != KAFKA_NONE);
+    memcpy((char *)response + (field - (char *)response), &error, sizeof error);
     request_answer(request, request->home, response);
 }
 
@@ -40,19 +28,10 @@ static struct view resource_name(const struct request *request, enum acl_resourc
     }
     assert(resource == ACL_GROUP || resource == ACL_TRANSACTIONAL_ID);
     const struct view *name =
-        field_of(request->api->request, request->message,
-                 resource == ACL_GROUP ? "groupId" : "transactionalId", FIELD_STRING);
+        walk_find((struct walked){request->api->request->body, request->message},
+                  resource == ACL_GROUP ? "groupId" : "transactionalId", FIELD_STRING);
     assert(name != NULL);
     return *name;
-}
-
-static int16_t denial_error(enum acl_resource resource)
-{
-    if (resource == ACL_CLUSTER) {
-        return KAFKA_CLUSTER_AUTHORIZATION_FAILED;
-    }
-    return resource == ACL_GROUP ? KAFKA_GROUP_AUTHORIZATION_FAILED
-                                 : KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
 }
 
 bool access_check(const struct service *service, struct request *request)
@@ -64,7 +43,7 @@ bool access_check(const struct service *service, struct request *request)
                     resource_name(request, access->resource))) {
         return true;
     }
-    int16_t error = denial_error(access->resource);
+    int16_t error = (int16_t)acl_denial_error(access->resource);
     if (service->deny != NULL) {
         service->deny(request, error);
     } else if (api_is_private(request->api_key)) {

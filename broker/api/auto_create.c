@@ -12,9 +12,12 @@
 #include "broker/node.h"
 #include "broker/quorum/brokers_to_come.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/request/authorize.h"
+#include "broker/security/audit.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer_controller.h"
+#include "protocol/api_table.h"
 
 void auto_create_begin(struct auto_create *create, struct request *request)
 {
@@ -36,6 +39,16 @@ void auto_create_add(struct auto_create *create, struct view name)
     create->names[create->count++] = name;
 }
 
+static void audit_creation(const struct request *request, struct view name)
+{
+    struct buffer json = {0};
+    buffer_append(&json, "{\"name\":", strlen("{\"name\":"));
+    audit_quote(&json, name);
+    buffer_append(&json, "}", 1);
+    audit_change(request_principal(request), request->api->name, buffer_view(&json), "NONE");
+    buffer_free(&json);
+}
+
 static void created(struct controller_call *call, int16_t error, struct view body)
 {
     struct auto_create *create = container_of(call, struct auto_create, call);
@@ -48,6 +61,10 @@ static void created(struct controller_call *call, int16_t error, struct view bod
     for (int32_t i = 0; i < create->count; i++) {
         /* Retriable: the client asks again. */
         create->errors[i] = is_made ? response.error_codes[i] : KAFKA_LEADER_NOT_AVAILABLE;
+        if (create->errors[i] == KAFKA_NONE ||
+            create->errors[i] == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
+            audit_creation(request, create->names[i]);
+        }
     }
     create->done(create);
 }

@@ -7,6 +7,7 @@
 #include "broker/api/forward.h"
 #include "broker/node.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -28,6 +29,16 @@ static enum quota_mode mutation_mode(const struct request *request)
     return request->api_version >= first_strict ? QUOTA_STRICT : QUOTA_PERMISSIVE;
 }
 
+static bool client_may(void *client, enum acl_operation operation, enum acl_resource resource,
+                       struct view name, bool is_quiet)
+{
+    const struct request *request = client;
+    struct shard *here = &request->home->broker->shards[0];
+    assert(request->message != NULL && !request->answered);
+    return is_quiet ? request_may_quietly(request, here, operation, resource, name)
+                    : request_may(request, here, operation, resource, name);
+}
+
 static void run(struct metadata_command *command, struct image *image,
                 struct record_list *records)
 {
@@ -35,7 +46,11 @@ static void run(struct metadata_command *command, struct image *image,
     struct mutation_quota quota;
     bool has_quota = mutation_quota_begin(&quota, asked->request, image_security(image)->quotas,
                                           mutation_mode(asked->request));
-    const struct controller controller = {image, has_quota ? mutation_quota_admits : NULL, &quota};
+    const struct controller controller = {.image = image,
+                                          .admits = has_quota ? mutation_quota_admits : NULL,
+                                          .quota = &quota,
+                                          .may = client_may,
+                                          .client = asked->request};
     enum status status =
         asked->kind->make(&controller, asked->request, records, asked->response);
     assert(status == STATUS_OK);

@@ -7,12 +7,14 @@
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/api/peer/peer_access.h"
+#include "broker/api/security/change_audit.h"
 #include "broker/api/security/sasl_login.h"
 #include "broker/config/listeners.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/parking.h"
 #include "broker/request/request_quota.h"
+#include "broker/security/audit_output.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
 
@@ -36,11 +38,11 @@ static const struct service services[] = {
     {API_FETCH, ON_BROKER, EACH(READ, TOPIC), fetch_handle},
     {API_LIST_OFFSETS, ON_BROKER | INSIDE, EACH(DESCRIBE, TOPIC), list_offsets_handle},
     {API_METADATA, ON_BROKER, EACH(DESCRIBE, TOPIC), metadata_handle},
-    {API_OFFSET_COMMIT, ON_BROKER, EACH(READ, GROUP), offset_commit_handle, .changes = true,
-     .is_routine = true},
+    {API_OFFSET_COMMIT, ON_BROKER, NAMED(READ, GROUP), offset_commit_handle, .changes = true,
+     .is_routine = true, .deny = group_call_refuse},
     {API_OFFSET_FETCH, ON_BROKER | INSIDE, EACH(DESCRIBE, GROUP), offset_fetch_handle},
     {API_FIND_COORDINATOR, ON_BROKER, EACH(DESCRIBE, GROUP), find_coordinator_handle},
-    {API_JOIN_GROUP, ON_BROKER, NAMED(READ, GROUP), join_group_handle},
+    {API_JOIN_GROUP, ON_BROKER, NAMED(READ, GROUP), join_group_handle, .deny = group_call_refuse},
     {API_HEARTBEAT, ON_BROKER, NAMED(READ, GROUP), heartbeat_handle},
     {API_LEAVE_GROUP, ON_BROKER, NAMED(READ, GROUP), leave_group_handle, .changes = true,
      .is_routine = true},
@@ -65,8 +67,14 @@ static const struct service services[] = {
      .is_routine = true},
     {API_WRITE_TXN_MARKERS, ON_BROKER | INSIDE, EACH(ALTER, CLUSTER), write_txn_markers_handle,
      .changes = true},
-    {API_TXN_OFFSET_COMMIT, ON_BROKER, EACH(WRITE, TRANSACTIONAL_ID), txn_offset_commit_handle,
-     .changes = true, .is_routine = true},
+    {API_TXN_OFFSET_COMMIT, ON_BROKER, NAMED(WRITE, TRANSACTIONAL_ID), txn_offset_commit_handle,
+     .changes = true, .is_routine = true,
+     .deny = group_call_refuse},
+    {API_DESCRIBE_ACLS, ON_BOTH, CLUSTER(DESCRIBE), describe_acls_handle},
+    {API_CREATE_ACLS, ON_BOTH | INSIDE, CLUSTER(ALTER), create_acls_handle, create_acls_refuse,
+     create_acls_check, .changes = true},
+    {API_DELETE_ACLS, ON_BOTH | INSIDE, CLUSTER(ALTER), delete_acls_handle, delete_acls_refuse,
+     delete_acls_check, .changes = true},
     {API_DESCRIBE_CONFIGS, ON_BOTH, EACH(DESCRIBE_CONFIGS, TOPIC), describe_configs_handle},
     {API_ALTER_CONFIGS, ON_BOTH | INSIDE, EACH(ALTER_CONFIGS, TOPIC), alter_configs_handle,
      alter_configs_refuse, alter_configs_check, .changes = true},
@@ -87,7 +95,8 @@ static const struct service services[] = {
     {API_DESCRIBE_DELEGATION_TOKEN, ON_BOTH, EACH(DESCRIBE, DELEGATION_TOKEN),
      describe_delegation_token_handle},
     {API_DELETE_GROUPS, ON_BROKER, EACH(DELETE, GROUP), delete_groups_handle, .changes = true},
-    {API_ELECT_LEADERS, ON_BOTH, CLUSTER(ALTER), elect_leaders_handle, .changes = true},
+    {API_ELECT_LEADERS, ON_BOTH, CLUSTER(ALTER), elect_leaders_handle, .changes = true,
+     .deny = elect_leaders_deny},
     {API_INCREMENTAL_ALTER_CONFIGS, ON_BOTH | INSIDE, EACH(ALTER_CONFIGS, TOPIC),
      incremental_alter_configs_handle, incremental_alter_configs_refuse,
      incremental_alter_configs_check, .changes = true},
@@ -267,6 +276,9 @@ static void dispatch(struct request *request)
         return;
     }
     request_identify(request);
+    if (service->changes && !service->is_routine && audit_output_is_on()) {
+        request->audit = change_audit;
+    }
     bool has_quotas = record_table_count(request->home->replicas->cluster->security.quotas) > 0;
     if (has_quotas && !request_quota_begin(request)) {
         return;

@@ -66,7 +66,7 @@ void forward_to_controller(struct request *request)
     forward->call = (struct controller_call){.api_key = request->api_key,
                                              .api_version = request->api_version,
                                              .client_id = request->client_id,
-                                             .sender = keeps_sender ? &request->sender : NULL,
+                                             .sender = &request->sender,
                                              .body = request->body,
                                              .repeatable = !service->changes,
                                              .done = forwarded};
@@ -126,6 +126,7 @@ static struct request_sender read_sender(const struct request *request)
     const struct authorizer *authorizer = request->home->broker->authorizer;
     struct request_sender sender = {{message->user, message->address, message->is_delegated},
                                     ACL_POLICY_DENY};
+    assert(request->connection->peer != NULL); /* only a node may name a principal */
     if (authorizer != NULL) {
         sender.policy = authorizer_policy(authorizer, message->user);
     } else if (message->policy == ACL_POLICY_ALLOW || message->policy == ACL_POLICY_UNRESTRICTED) {

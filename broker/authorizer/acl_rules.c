@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/authorizer/acl_host.h"
+#include "broker/config/describe.h"
 #include "messages/metadata_records.h"
 
 enum { ALL_OPERATIONS = (1U << ACL_OPERATION_END) - (1U << ACL_READ) };
@@ -205,4 +206,30 @@ bool acl_allows_any(const struct acl_question *question, enum acl_operation oper
         }
     }
     return false;
+}
+
+enum acl_resource acl_resource_of_config(int8_t config_resource_type, struct view *name)
+{
+    if (config_resource_type == CONFIG_RESOURCE_TOPIC) {
+        return ACL_TOPIC;
+    }
+    if (config_resource_type == CONFIG_RESOURCE_GROUP) {
+        return ACL_GROUP;
+    }
+    *name = ACL_CLUSTER_NAME;
+    return ACL_CLUSTER;
+}
+
+enum kafka_error acl_denial_error(enum acl_resource resource)
+{
+    static const enum kafka_error errors[ACL_RESOURCE_END] = {
+        [ACL_TOPIC] = KAFKA_TOPIC_AUTHORIZATION_FAILED,
+        [ACL_GROUP] = KAFKA_GROUP_AUTHORIZATION_FAILED,
+        [ACL_CLUSTER] = KAFKA_CLUSTER_AUTHORIZATION_FAILED,
+        [ACL_TRANSACTIONAL_ID] = KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+        [ACL_DELEGATION_TOKEN] = KAFKA_DELEGATION_TOKEN_AUTHORIZATION_FAILED,
+        [ACL_USER] = KAFKA_DELEGATION_TOKEN_AUTHORIZATION_FAILED,
+    };
+    assert(resource >= ACL_TOPIC && resource < ACL_RESOURCE_END);
+    return errors[resource];
 }

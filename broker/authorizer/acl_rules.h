@@ -8,6 +8,7 @@
 
 #include "broker/metadata/record_table.h"
 #include "broker/security/acl.h"
+#include "messages/errors.h"
 
 /* The decision for a resource that no ACL applies to, or for all resources. The numbers are part of
  * PeerForward. */
@@ -29,5 +30,11 @@ uint32_t acl_allowed_operations(const struct acl_question *question, struct view
 
 /* Whether the operation is allowed on at least one resource of the type (KIP-679). */
 bool acl_allows_any(const struct acl_question *question, enum acl_operation operation);
+
+/* The resource whose ACLs cover a configuration resource. It replaces the name for the cluster. */
+enum acl_resource acl_resource_of_config(int8_t config_resource_type, struct view *name);
+
+/* The error that reports a denial on a resource of the type. */
+enum kafka_error acl_denial_error(enum acl_resource resource);
 
 #endif

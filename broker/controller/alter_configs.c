@@ -122,6 +122,12 @@ static enum status alter_one(struct alterer *alterer, size_t at)
     if (wishes == NULL) {
         return STATUS_LIMIT;
     }
+    struct view name = resource->resource_name;
+    enum acl_resource type = acl_resource_of_config(resource->resource_type, &name);
+    alterer->refusals[at] = command_authorize(&alterer->command, ACL_ALTER_CONFIGS, type, name);
+    if (alterer->refusals[at].error != KAFKA_NONE) {
+        return STATUS_OK;
+    }
     if (resource->resource_type == CONFIG_RESOURCE_BROKER) {
         alterer->refusals[at] = check_effect(alterer->command.arena, resource);
         if (alterer->refusals[at].error != KAFKA_NONE) {

@@ -182,3 +182,23 @@ struct refusal command_mutate(const struct command *command, int32_t partitions)
     return (struct refusal){KAFKA_THROTTLING_QUOTA_EXCEEDED,
                             VIEW_LITERAL("The quota controller_mutation_rate is exceeded.")};
 }
+
+struct refusal command_authorize(const struct command *command, enum acl_operation operation,
+                                 enum acl_resource resource, struct view name)
+{
+    const struct controller *controller = command->controller;
+    assert(name.data != NULL);
+    if (controller->may == NULL ||
+        controller->may(controller->client, operation, resource, name, false)) {
+        return REFUSAL_NONE;
+    }
+    return (struct refusal){acl_denial_error(resource), VIEW_LITERAL("Authorization failed.")};
+}
+
+bool command_may(const struct command *command, enum acl_operation operation,
+                 enum acl_resource resource, struct view name)
+{
+    const struct controller *controller = command->controller;
+    return controller->may == NULL ||
+           controller->may(controller->client, operation, resource, name, true);
+}

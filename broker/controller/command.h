@@ -3,6 +3,7 @@
 #ifndef OTTLA_BROKER_CONTROLLER_COMMAND_H
 #define OTTLA_BROKER_CONTROLLER_COMMAND_H
 
+#include "broker/authorizer/acl_rules.h"
 #include "broker/controller/controller.h"
 
 struct command {
@@ -40,6 +41,14 @@ bool command_is_cordoned(const struct command *command, int32_t id);
 
 /* Charges the mutation quota for partitions that are about to be created or deleted. */
 struct refusal command_mutate(const struct command *command, int32_t partitions);
+
+/* No refusal if the client may do it; else the denial, which is audited. */
+struct refusal command_authorize(const struct command *command, enum acl_operation operation,
+                                 enum acl_resource resource, struct view name);
+
+/* Whether the client may do it. Nothing is audited. */
+bool command_may(const struct command *command, enum acl_operation operation,
+                 enum acl_resource resource, struct view name);
 
 enum key_mark {
     KEY_ONCE,  /* there is no other like it */

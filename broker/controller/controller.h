@@ -22,6 +22,7 @@
 #include "broker/config/config.h"
 #include "broker/metadata/image.h"
 #include "broker/metadata/metadata_record.h"
+#include "broker/security/acl.h"
 #include "messages/add_raft_voter.h"
 #include "messages/alter_configs.h"
 #include "messages/alter_partition_reassignments.h"
@@ -45,6 +46,10 @@ struct controller {
     /* controller_mutation_rate: whether so many partitions may be created or deleted. Null: yes. */
     bool (*admits)(void *quota, int32_t partitions);
     void *quota;
+    /* Authorizes the client; a quiet denial is not audited. Null: everything is allowed. */
+    bool (*may)(void *client, enum acl_operation operation, enum acl_resource resource,
+                struct view name, bool is_quiet);
+    void *client;
 };
 
 /* The configuration by which its node decides. */

@@ -169,9 +169,11 @@ enum status controller_create_partitions(const struct controller *controller,
         if (set.marks[i] != KEY_ONCE) {
             continue;
         }
-        struct refusal refusal = REFUSAL_NONE;
         const struct WISH *wish = &request->topics[i];
-        status = add_partitions(&command, wish, request->validate_only, &refusal);
+        struct refusal refusal = command_authorize(&command, ACL_ALTER, ACL_TOPIC, wish->name);
+        if (refusal.error == KAFKA_NONE) {
+            status = add_partitions(&command, wish, request->validate_only, &refusal);
+        }
         add_result(response, wish->name, refusal);
     }
     return status;

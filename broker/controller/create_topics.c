@@ -110,6 +110,10 @@ static enum status create(struct creator *creator, const struct CREATABLE *topic
         topic_plan_record(&creator->command, &plan);
     }
     result->topic_id = plan.id;
+    if (!command_may(&creator->command, ACL_DESCRIBE_CONFIGS, ACL_TOPIC, topic->name)) {
+        result->topic_config_error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+        return STATUS_OK;
+    }
     result->num_partitions = plan.partition_count;
     result->replication_factor = (int16_t)plan.replication;
     return answer_configs(creator, &plan, result);
@@ -122,6 +126,14 @@ static enum status answer(struct creator *creator, const struct CREATABLE *topic
         refuse(result, (struct refusal){KAFKA_INVALID_REQUEST,
                                         VIEW_LITERAL("__cluster_metadata is the broker's own")});
         return STATUS_OK;
+    }
+    if (!command_may(&creator->command, ACL_CREATE, ACL_CLUSTER, ACL_CLUSTER_NAME)) {
+        struct refusal denial =
+            command_authorize(&creator->command, ACL_CREATE, ACL_TOPIC, topic->name);
+        if (denial.error != KAFKA_NONE) {
+            refuse(result, denial);
+            return STATUS_OK;
+        }
     }
     if (creator->is_too_large) {
         refuse(result, (struct refusal){KAFKA_POLICY_VIOLATION,

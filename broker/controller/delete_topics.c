@@ -123,6 +123,38 @@ static size_t find_by_id(const struct deleter *deleter, struct uuid id)
     return key_set_find(&deleter->ids, (struct view){id.bytes, UUID_BYTES});
 }
 
+static bool may_delete_any(const struct deleter *deleter)
+{
+    return command_may(&deleter->command, ACL_DELETE, ACL_CLUSTER, ACL_CLUSTER_NAME);
+}
+
+/* A client without Describe learns neither whether a name exists nor the name of an id. */
+static void refuse_denied(struct deleter *deleter)
+{
+    for (size_t i = 0; i < deleter->count && !may_delete_any(deleter); i++) {
+        const struct topic_image *topic = find_topic(deleter, i);
+        struct view told = deleter->names.keys[i];
+        struct view name = topic != NULL ? topic->name : told;
+        if (deleter->is_done[i] || name.data == NULL) {
+            continue;
+        }
+        const struct command *command = &deleter->command;
+        struct refusal denial = REFUSAL_NONE;
+        if (told.data != NULL) {
+            denial = command_authorize(command, ACL_DESCRIBE, ACL_TOPIC, name);
+        } else if (command_may(command, ACL_DESCRIBE, ACL_TOPIC, name)) {
+            told = name;
+        }
+        if (denial.error == KAFKA_NONE && topic != NULL) {
+            denial = command_authorize(command, ACL_DELETE, ACL_TOPIC, name);
+        }
+        if (denial.error != KAFKA_NONE) {
+            deleter->is_done[i] = true;
+            answer(deleter, told, deleter->states[i].topic_id, denial);
+        }
+    }
+}
+
 /* A topic that is named once by name and once by id is answered once and stays. */
 static void refuse_both_ways(struct deleter *deleter)
 {
@@ -215,6 +247,7 @@ enum status controller_delete_topics(const struct controller *controller,
         return STATUS_OK;
     }
     refuse_wrong_states(&deleter);
+    refuse_denied(&deleter);
     refuse_both_ways(&deleter);
     delete_rest(&deleter);
     return STATUS_OK;

@@ -20,6 +20,11 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
     struct replicas *replicas = hosted_shard(owner)->replicas;
     struct topic_image *topic = name.data != NULL ? replicas_topic(replicas, name)
                                                   : replicas_topic_by_id(replicas, id);
+    struct view known_as = topic != NULL ? topic->name : name;
+    if (known_as.data != NULL && call->may_use_topic != NULL &&
+        !call->may_use_topic(call, hosted_shard(owner), known_as)) {
+        return KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    }
     if (topic == NULL) {
         return name.data != NULL ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION : KAFKA_UNKNOWN_TOPIC_ID;
     }

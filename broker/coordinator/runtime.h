@@ -73,6 +73,9 @@ struct coordinator_call {
     struct coordinator_context context; /* the runtime sets its time, token and arena */
     struct arena *arena;
     void (*answered)(struct coordinator_call *call, enum api_key api, const void *response);
+    /* Whether the client may use the topic in this call; on the coordinator's shard. Null: yes. */
+    bool (*may_use_topic)(struct coordinator_call *call, struct shard *here, struct view topic);
+    const void *client; /* for may_use_topic */
 
     /* Private to the runtime. */
     struct confirm confirm;

@@ -12,7 +12,7 @@
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/quorum/cluster.h"
-#include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -141,21 +141,6 @@ static void peer_done(struct peer_call *peer, enum status status, struct slice b
     wait_to_try(call, TRY_AGAIN_MS);
 }
 
-/* Returns the message version. */
-static int16_t add_sender(const struct controller_call *call, struct peer_forward_request *request)
-{
-    const struct request_sender *sender = call->sender;
-    if (sender == NULL) {
-        return 0;
-    }
-    assert(call->shard->replicas->cluster->format_level >= FORMAT_LEVEL_SECURITY);
-    request->user = sender->principal.user;
-    request->address = sender->principal.address;
-    request->is_delegated = sender->principal.is_delegated;
-    request->policy = (int8_t)sender->policy;
-    return 1;
-}
-
 static void ask_peer(struct controller_call *call, int32_t node)
 {
     struct controller_calls *calls = call->shard->controller_calls;
@@ -164,7 +149,7 @@ static void ask_peer(struct controller_call *call, int32_t node)
                                            .client_id = call->client_id,
                                            .body = call->body};
     struct buffer bytes = {0};
-    int16_t version = add_sender(call, &request);
+    int16_t version = request_sender_forward(call->sender, call->shard, &request);
     enum status status = message_encode_to(&peer_forward_request_type, version, &request, &bytes);
     assert(status == STATUS_OK);
     (void)status;

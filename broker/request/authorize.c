@@ -6,6 +6,7 @@
 #include "broker/authorizer/authorizer.h"
 #include "broker/replica/replicas.h"
 #include "broker/security/audit.h"
+#include "messages/peer_controller.h"
 #include "protocol/api_table.h"
 
 void request_identify(struct request *request)
@@ -64,6 +65,21 @@ bool request_may_on_cluster(const struct request *request, struct shard *here,
     return request_may(request, here, operation, ACL_CLUSTER, ACL_CLUSTER_NAME);
 }
 
+int16_t request_authorize(const struct request *request, struct shard *here,
+                          enum acl_operation operation, enum acl_resource resource,
+                          struct view name)
+{
+    return (int16_t)(request_may(request, here, operation, resource, name)
+                         ? KAFKA_NONE
+                         : acl_denial_error(resource));
+}
+
+int16_t request_authorize_topic(const struct request *request, enum acl_operation operation,
+                                struct view name)
+{
+    return request_authorize(request, request->home, operation, ACL_TOPIC, name);
+}
+
 bool request_may_on_any(const struct request *request, struct shard *here,
                         enum acl_operation operation, enum acl_resource resource)
 {
@@ -71,8 +87,8 @@ bool request_may_on_any(const struct request *request, struct shard *here,
     return acl_allows_any(&question, operation);
 }
 
-int32_t request_authorized_operations(const struct request *request, struct shard *here,
-                                      enum acl_resource resource, struct view name)
+int32_t request_authorized_operations(const struct request *request, enum acl_resource resource,
+                                      struct view name)
 {
     enum { COMMON = 1 << ACL_DESCRIBE | 1 << ACL_DESCRIBE_CONFIGS | 1 << ACL_ALTER_CONFIGS };
     static const uint32_t supported[ACL_RESOURCE_END] = {
@@ -83,5 +99,21 @@ int32_t request_authorized_operations(const struct request *request, struct shar
                         1 << ACL_IDEMPOTENT_WRITE,
     };
     assert(resource < ACL_RESOURCE_END && supported[resource] != 0);
-    return (int32_t)(supported[resource] & allowed_operations(request, here, resource, name));
+    uint32_t allowed = allowed_operations(request, request->home, resource, name);
+    bool is_hidden = resource == ACL_CLUSTER && (allowed & 1U << ACL_DESCRIBE) == 0;
+    return is_hidden ? 0 : (int32_t)(supported[resource] & allowed);
+}
+
+int16_t request_sender_forward(const struct request_sender *sender, const struct shard *here,
+                               struct peer_forward_request *forward)
+{
+    if (sender == NULL || here->replicas->cluster->format_level < FORMAT_LEVEL_SECURITY) {
+        return 0;
+    }
+    assert(sender->principal.user.data != NULL);
+    forward->user = sender->principal.user;
+    forward->address = sender->principal.address;
+    forward->is_delegated = sender->principal.is_delegated;
+    forward->policy = (int8_t)sender->policy;
+    return 1;
 }

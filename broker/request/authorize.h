@@ -10,6 +10,8 @@
 #include "broker/request/request.h"
 #include "broker/security/acl.h"
 
+struct peer_forward_request;
+
 /* For the dispatcher: sets request->sender from the connection's login. */
 void request_identify(struct request *request);
 
@@ -39,12 +41,27 @@ bool request_may_quietly(const struct request *request, struct shard *here,
 bool request_may_on_cluster(const struct request *request, struct shard *here,
                             enum acl_operation operation);
 
+/* request_may as an error code: KAFKA_NONE, or acl_denial_error. */
+int16_t request_authorize(const struct request *request, struct shard *here,
+                          enum acl_operation operation, enum acl_resource resource,
+                          struct view name);
+
+/* The same for a topic, on the request's home shard. */
+int16_t request_authorize_topic(const struct request *request, enum acl_operation operation,
+                                struct view name);
+
 /* Whether the operation is allowed on at least one resource of the type. Quiet. */
 bool request_may_on_any(const struct request *request, struct shard *here,
                         enum acl_operation operation, enum acl_resource resource);
 
-/* The value of an authorized-operations field (KIP-430) for a topic, a group or the cluster. */
-int32_t request_authorized_operations(const struct request *request, struct shard *here,
-                                      enum acl_resource resource, struct view name);
+/* The value of an authorized-operations field (KIP-430) for a topic, a group or the cluster, on
+ * the request's home shard. That of the cluster is 0 without Describe. */
+int32_t request_authorized_operations(const struct request *request, enum acl_resource resource,
+                                      struct view name);
+
+/* Puts the sender into a request for another node. Returns the version to encode it with: 0, which
+ * has no sender, for a null one and below FORMAT_LEVEL_SECURITY. */
+int16_t request_sender_forward(const struct request_sender *sender, const struct shard *here,
+                               struct peer_forward_request *forward);
 
 #endif

@@ -226,6 +226,9 @@ static void arrive_home(struct shard *shard, struct mail *mail)
         request->came_home(request);
         return;
     }
+    if (request->audit != NULL) {
+        request->audit(request);
+    }
     if (request->quota != NULL) {
         request_quota_settle(request);
     }

@@ -53,6 +53,7 @@ struct request {
     void *state;                  /* a handler's own, in the arena */
     void (*release)(struct request *request); /* lets go of what `state` holds; may be null */
     void (*cancel)(struct request *request);  /* the client is gone: stop waiting; may be null */
+    void (*audit)(struct request *request);   /* at home, once it is answered; may be null */
     bool begun;                   /* request_order.h */
     bool answered;
     bool silent;                  /* no answer is written (Produce with acks 0) */

@@ -201,36 +201,11 @@ static void derive_listeners(struct plan *plan, const struct config *config)
     }
 }
 
-static bool is_stock_authorizer(struct view name)
-{
-    return view_is(name, "org.apache.kafka.metadata.authorizer.StandardAuthorizer") ||
-           view_is(name, "kafka.security.authorizer.AclAuthorizer") ||
-           view_is(name, "kafka.security.auth.SimpleAclAuthorizer");
-}
-
-/* On PLAINTEXT listeners every client is User:ANONYMOUS, and no ACL can be created, so Kafka's own
- * authorizers allow everything with these settings. Any other use of the key stops the start. */
-static void drop_open_authorizer(struct plan *plan, const struct config *config)
-{
-    struct view open = config_trim(config_text(config, CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND));
-    struct view users = config_trim(config_text(config, CONFIG_SUPER_USERS));
-    bool allows_all = view_is(upper_case(&plan->arena, open), "TRUE") ||
-                      (users.length > 0 && strstr(plan_text(plan, ";%.*s;", VIEW_PRINT(users)),
-                                                  ";User:ANONYMOUS;") != NULL);
-    if (allows_all && is_stock_authorizer(config_text(config, CONFIG_AUTHORIZER_CLASS_NAME))) {
-        log_warn(PLAN_LOG,
-                 "Running without authorizer.class.name: it is configured to allow "
-                 "anonymous clients everything. This version cannot create or enforce ACLs.");
-        plan_set(plan, CONFIG_AUTHORIZER_CLASS_NAME, "");
-    }
-}
-
 void rules_derive(struct plan *plan, const struct config *config)
 {
     assert(plan->data_path != NULL && config != NULL);
     derive_ids(plan, config);
     derive_listeners(plan, config);
-    drop_open_authorizer(plan, config);
     if (config_origin(config, CONFIG_OTTLA_HTTP_LISTENER) == CONFIG_ORIGIN_DEFAULT) {
         plan_set(plan, CONFIG_OTTLA_HTTP_LISTENER, ":9404");
     }

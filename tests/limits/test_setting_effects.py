@@ -63,7 +63,6 @@ def alter(client, kind, name, key, value):
 
 PROTECTION = {
     "alter.config.policy.class.name": "com.example.Policy",
-    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "client.quota.callback.class": "com.example.Quotas",
     "create.topic.policy.class.name": "com.example.Policy",
     "principal.builder.class": "com.example.Principals",

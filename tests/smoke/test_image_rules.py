@@ -125,16 +125,14 @@ def test_sasl_stops_the_start():
                                           KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP="X:" + protocol)
 
 
-def test_only_an_authorizer_that_allows_everything_is_dropped():
-    stock = {"KAFKA_AUTHORIZER_CLASS_NAME": "kafka.security.authorizer.AclAuthorizer"}
+def test_an_authorizer_is_kept():
+    stock = "kafka.security.authorizer.AclAuthorizer"
     with Root() as root:
-        for allows in ({"KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND": "True"},
-                       {"KAFKA_SUPER_USERS": "User:admin;User:ANONYMOUS"}):
-            assert root.settings(**stock, **allows)["authorizer.class.name"] == ""
-            assert "WARN container: Running without authorizer" in root.log
-            assert "authorizer" in root.error(KAFKA_AUTHORIZER_CLASS_NAME="my.Own", **allows)
-        assert "authorizer" in root.error(**stock, KAFKA_SUPER_USERS="User:ANONYMOUS2",
-                                          KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND="false")
+        settings = root.settings(KAFKA_AUTHORIZER_CLASS_NAME=stock,
+                                 KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND="True")
+        assert settings["authorizer.class.name"] == stock
+        assert settings["allow.everyone.if.no.acl.found"].lower() == "true"
+        assert "authorizer" in root.error(KAFKA_AUTHORIZER_CLASS_NAME="my.Own")
 
 
 def test_ids():

@@ -11,6 +11,7 @@
 #include "broker/config/describe.h"
 #include "broker/config/value.h"
 #include "broker/node.h"
+#include "broker/request/authorize.h"
 #include "messages/errors.h"
 
 #define PLAIN alter_configs_request_alter_configs_resource
@@ -39,6 +40,10 @@ static struct view fault_of(struct request *request, int8_t type, struct view re
         !config_number_parse(resource, &id) ||
         !view_is(name, config_keys[CONFIG_CORDONED_LOG_DIRS].name)) {
         return VIEW_NULL;
+    }
+    if (!request_may_quietly(request, request->home, ACL_ALTER_CONFIGS, ACL_CLUSTER,
+                             ACL_CLUSTER_NAME)) {
+        return VIEW_NULL; /* the controller denies it */
     }
     assert(name.length > 0);
     enum status status = cordon_check(broker->config, value, &request->arena, &why);

@@ -6,7 +6,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/node.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
 #include "messages/alter_replica_log_dirs.h"
@@ -34,15 +34,15 @@ static enum kafka_error place(const struct request *request, const struct topic_
 }
 
 static struct TOPIC_RESULT answer_topic(struct request *request, const struct TOPIC *from,
-                                        bool is_own_dir)
+                                        enum kafka_error error_of_all)
 {
     struct topic_image *topic = replicas_topic(request->home->replicas, from->name);
     size_t count = from->partitions_count < 0 ? 0 : (size_t)from->partitions_count;
     struct TOPIC_RESULT out = {.topic_name = from->name};
     out.partitions = request_take(request, count + 1, sizeof *out.partitions);
     for (size_t i = 0; i < count; i++) {
-        enum kafka_error error = is_own_dir ? place(request, topic, from->partitions[i])
-                                            : KAFKA_LOG_DIR_NOT_FOUND;
+        enum kafka_error error =
+            error_of_all == KAFKA_NONE ? place(request, topic, from->partitions[i]) : error_of_all;
         out.partitions[out.partitions_count++] =
             (struct RESULT){.partition_index = from->partitions[i], .error_code = (int16_t)error};
     }
@@ -54,6 +54,7 @@ void alter_replica_log_dirs_handle(struct request *request)
     const struct alter_replica_log_dirs_request *message = request->message;
     struct alter_replica_log_dirs_response response = alter_replica_log_dirs_response_default;
     struct view own_path = view_text(log_dir_path(request->home->broker->log_dir));
+    bool is_allowed = request_may_on_cluster(request, request->home, ACL_ALTER);
     size_t topics = 0;
     assert(message != NULL);
     for (int32_t i = 0; i < message->dirs_count; i++) {
@@ -62,9 +63,12 @@ void alter_replica_log_dirs_handle(struct request *request)
     response.results = request_take(request, topics + 1, sizeof *response.results);
     for (int32_t i = 0; i < message->dirs_count; i++) {
         const struct DIR *dir = &message->dirs[i];
+        enum kafka_error error =
+            view_equal(dir->path, own_path) ? KAFKA_NONE : KAFKA_LOG_DIR_NOT_FOUND;
+        error = is_allowed ? error : KAFKA_CLUSTER_AUTHORIZATION_FAILED;
         for (int32_t t = 0; t < dir->topics_count; t++) {
             response.results[response.results_count++] =
-                answer_topic(request, &dir->topics[t], view_equal(dir->path, own_path));
+                answer_topic(request, &dir->topics[t], error);
         }
     }
     request_answer(request, request->home, &response);

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "broker/config/describe.h"
 #include "broker/config/value.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "messages/errors.h"
 #include "messages/incremental_alter_configs.h"
 
@@ -38,6 +38,9 @@ static bool read_level(struct request *request, const struct RESOURCE *resource,
 {
     int32_t node_id = request->home->broker->node_id;
     int64_t id = -1;
+    if (!request_may_on_cluster(request, request->home, ACL_ALTER_CONFIGS)) {
+        return reject(result, KAFKA_CLUSTER_AUTHORIZATION_FAILED, VIEW_NULL);
+    }
     if (!config_number_parse(resource->resource_name, &id) || id != node_id) {
         return reject(result, KAFKA_INVALID_REQUEST,
                       arena_format(&request->arena,

@@ -5,11 +5,13 @@
 #include "broker/api/handlers.h"
 #include "broker/node.h"
 #include "broker/request/name_set.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "broker/config/describe.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
+
+#define RESULT describe_configs_response_describe_configs_result
 
 static bool find_topic(void *context, struct view name, const struct topic_override **overrides,
                        uint32_t *count)
@@ -55,9 +57,37 @@ static void drop_repeated(struct request *request)
     }
 }
 
+/* Takes the denied resources out of the request, and returns their results. */
+static struct RESULT *take_denied(struct request *request, int32_t *denied_count)
+{
+    struct describe_configs_request *message = request->message;
+    int32_t count = message->resources_count;
+    struct RESULT *denied = request_take(request, (size_t)count, sizeof *denied);
+    message->resources_count = 0;
+    for (int32_t i = 0; i < count; i++) {
+        struct view name = message->resources[i].resource_name;
+        int8_t type = message->resources[i].resource_type;
+        enum acl_resource resource = acl_resource_of_config(type, &name);
+        int16_t denial =
+            request_authorize(request, request->home, ACL_DESCRIBE_CONFIGS, resource, name);
+        if (denial == KAFKA_NONE) {
+            message->resources[message->resources_count++] = message->resources[i];
+        } else {
+            denied[(*denied_count)++] =
+                (struct RESULT){.error_code = denial,
+                                .resource_type = type,
+                                .resource_name = message->resources[i].resource_name};
+        }
+    }
+    assert(message->resources_count + *denied_count == count);
+    return denied;
+}
+
 void describe_configs_handle(struct request *request)
 {
     drop_repeated(request);
+    int32_t denied_count = 0;
+    struct RESULT *results = take_denied(request, &denied_count);
     struct describe_configs_response response = describe_configs_response_default;
     struct describe_sources sources = {.find_topic = find_topic,
                                        .find_setting = find_setting,
@@ -67,5 +97,10 @@ void describe_configs_handle(struct request *request)
                                           &request->arena, &response);
     assert(status == STATUS_OK);
     (void)status;
+    for (int32_t i = 0; i < response.results_count; i++) {
+        results[denied_count + i] = response.results[i];
+    }
+    response.results = results;
+    response.results_count += denied_count;
     request_answer(request, request->home, &response);
 }

@@ -415,3 +415,28 @@ void elect_leaders_handle(struct request *request)
     }
     send_orders(state);
 }
+
+void elect_leaders_deny(struct request *request, int16_t error)
+{
+    const struct elect_leaders_request *message = request->message;
+    struct elect_leaders_response response = elect_leaders_response_default;
+    assert(error == KAFKA_CLUSTER_AUTHORIZATION_FAILED && request->state == NULL);
+    int32_t count = message->topic_partitions_count > 0 ? message->topic_partitions_count : 0;
+    struct elect_leaders_response_replica_election_result *topics =
+        request_take(request, (size_t)count, sizeof *topics);
+    for (int32_t t = 0; t < count; t++) {
+        const struct elect_leaders_request_topic_partitions *asked = &message->topic_partitions[t];
+        topics[t].topic = asked->topic;
+        topics[t].partition_result_count = asked->partitions_count;
+        topics[t].partition_result = request_take(request, (size_t)asked->partitions_count,
+                                                  sizeof *topics[t].partition_result);
+        for (int32_t p = 0; p < asked->partitions_count; p++) {
+            topics[t].partition_result[p].partition_id = asked->partitions[p];
+            topics[t].partition_result[p].error_code = error;
+        }
+    }
+    response.error_code = request->api_version >= 1 ? error : KAFKA_NONE;
+    response.replica_election_results = topics;
+    response.replica_election_results_count = count;
+    request_answer(request, request->home, &response);
+}

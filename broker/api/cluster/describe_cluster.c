@@ -3,11 +3,10 @@
  * is told that this is the wrong place. */
 #include <assert.h>
 
-#include "broker/api/authorized.h"
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
 #include "broker/node.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "broker/metadata/image.h"
 #include "broker/peer/directory.h"
 #include "broker/quorum/cluster.h"
@@ -72,13 +71,28 @@ static bool check_type(const struct request *request, struct describe_cluster_re
     return false;
 }
 
+/* A controller listener needs Alter, as in Kafka. A node that looks for the quorum asks there with
+ * ClusterAction. */
+static bool is_allowed(const struct request *request)
+{
+    return !request->connection->listener->is_controller ||
+           request_may_quietly(request, request->home, ACL_CLUSTER_ACTION, ACL_CLUSTER,
+                               ACL_CLUSTER_NAME) ||
+           request_may_on_cluster(request, request->home, ACL_ALTER);
+}
+
 void describe_cluster_handle(struct request *request)
 {
     const struct describe_cluster_request *message = request->message;
     struct describe_cluster_response response = describe_cluster_response_default;
     assert(request->message != NULL);
     response.endpoint_type = message->endpoint_type;
-    if (check_type(request, &response)) {
+    if (!is_allowed(request)) {
+        response.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+        response.error_message = arena_format(
+            &request->arena, "User:%.*s lacks Alter on the cluster. If it is a node, add it to "
+            "super.users.", VIEW_PRINT(request_principal(request)->user));
+    } else if (check_type(request, &response)) {
         response.cluster_id = view_text(request->home->broker->cluster_id);
         if (message->endpoint_type == ENDPOINT_CONTROLLERS) {
             add_controllers(request, &response);
@@ -86,7 +100,8 @@ void describe_cluster_handle(struct request *request)
             add_brokers(request, &response);
         }
         if (message->include_cluster_authorized_operations) {
-            response.cluster_authorized_operations = AUTHORIZED_CLUSTER;
+            response.cluster_authorized_operations =
+                request_authorized_operations(request, ACL_CLUSTER, ACL_CLUSTER_NAME);
         }
     }
     request_answer(request, request->home, &response);

@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/api/authorized.h"
 #include "broker/api/cluster/metadata.h"
 #include "broker/api/handlers.h"
 #include "broker/config/topic_name.h"
 #include "broker/node.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
 #include "messages/describe_topic_partitions.h"
 #include "messages/errors.h"
 
@@ -45,7 +45,11 @@ static void add_name(struct page *page, struct view name)
 
 static void add_existing(void *context, struct topic_image *topic)
 {
-    add_name(context, topic->name);
+    struct page *page = context;
+    if (request_may_quietly(page->request, page->request->home, ACL_DESCRIBE, ACL_TOPIC,
+                            topic->name)) {
+        add_name(page, topic->name);
+    }
 }
 
 /* A request without topics asks for all. */
@@ -119,10 +123,13 @@ static void describe_topic(struct page *page, struct view name)
 {
     struct request *request = page->request;
     const struct topic_image *topic = replicas_topic(request->home->replicas, name);
-    struct TOPIC *out = add_topic(page, name, KAFKA_NONE);
+    struct TOPIC *out = add_topic(page, name, request_authorize_topic(request, ACL_DESCRIBE, name));
     struct view why;
+    if (out->error_code != KAFKA_NONE) {
+        return;
+    }
     out->is_internal = topic_is_internal(name);
-    out->topic_authorized_operations = AUTHORIZED_TOPIC;
+    out->topic_authorized_operations = request_authorized_operations(request, ACL_TOPIC, name);
     if (topic == NULL) {
         out->error_code = topic_name_check(name, &request->arena, &why) == STATUS_OK
                               ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION

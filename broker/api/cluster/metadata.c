@@ -10,14 +10,13 @@
 #include <assert.h>
 #include <string.h>
 
-#include "broker/api/authorized.h"
 #include "broker/api/auto_create.h"
 #include "broker/api/handlers.h"
 #include "broker/api/leader_wait.h"
 #include "broker/node.h"
 #include "broker/request/name_set.h"
 #include "broker/api/node_endpoint.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/directory.h"
@@ -172,9 +171,8 @@ static struct metadata_response_metadata_response_topic *next_topic(struct reque
     return topic;
 }
 
-static void add_topic(void *context, struct topic_image *topic)
+static void add_topic(struct request *request, struct topic_image *topic)
 {
-    struct request *request = context;
     const struct metadata_request *message = request->message;
     struct metadata_response_metadata_response_topic *out = next_topic(request);
     /* The image may be replaced before the answer is encoded only if this returned to the loop. */
@@ -185,9 +183,22 @@ static void add_topic(void *context, struct topic_image *topic)
         out->error_code = KAFKA_LEADER_NOT_AVAILABLE; /* its metadata record was invalid */
     }
     if (message->include_topic_authorized_operations) {
-        out->topic_authorized_operations = AUTHORIZED_TOPIC;
+        out->topic_authorized_operations =
+            request_authorized_operations(request, ACL_TOPIC, topic->name);
     }
     fill_partitions(request, topic, out);
+}
+
+static bool is_visible(const struct request *request, struct view name)
+{
+    return request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC, name);
+}
+
+static void add_if_visible(void *request, struct topic_image *topic)
+{
+    if (is_visible(request, topic->name)) {
+        add_topic(request, topic);
+    }
 }
 
 static void add_missing(struct request *request, struct view name, struct uuid id, int16_t error)
@@ -196,7 +207,8 @@ static void add_missing(struct request *request, struct view name, struct uuid i
     out->error_code = error;
     out->name = name.data == NULL && request->api_version < VERSION_IDS ? VIEW_EMPTY : name;
     out->topic_id = id;
-    out->is_internal = name.data != NULL && topic_is_internal(name);
+    out->is_internal =
+        name.data != NULL && topic_is_internal(name) && error != KAFKA_TOPIC_AUTHORIZATION_FAILED;
 }
 
 static bool asks_for_all(const struct request *request)
@@ -225,6 +237,33 @@ static struct topic_image *find_asked(const struct request *request,
                            : replicas_topic(replicas, asked->name);
 }
 
+static bool may_create(const struct request *request)
+{
+    const struct metadata_request *message = request->message;
+    bool asked = request->api_version < VERSION_AUTO_CREATE_FLAG ||
+                 message->allow_auto_topic_creation;
+    return asked && config_bool(request->home->broker->config, CONFIG_AUTO_CREATE_TOPICS_ENABLE);
+}
+
+static bool may_create_any(const struct request *request)
+{
+    return request_may_quietly(request, request->home, ACL_CREATE, ACL_CLUSTER, ACL_CLUSTER_NAME);
+}
+
+/* Without Describe the error does not reveal whether the topic exists. */
+static int16_t authorize(const struct request *request, const struct topic_image *topic,
+                         struct view name)
+{
+    if (topic != NULL || name.data == NULL) {
+        return topic != NULL ? request_authorize_topic(request, ACL_DESCRIBE, topic->name)
+                             : KAFKA_NONE;
+    }
+    int16_t denial = request_authorize_topic(request, ACL_DESCRIBE, name);
+    return denial == KAFKA_NONE && may_create(request) && !may_create_any(request)
+               ? request_authorize_topic(request, ACL_CREATE, name)
+               : denial;
+}
+
 static void add_asked(struct request *request)
 {
     const struct metadata_request *message = request->message;
@@ -242,7 +281,10 @@ static void add_asked(struct request *request)
         int16_t error = by_name ? auto_create_next_error(&state->create, asked->name, topic != NULL)
                         : topic != NULL ? KAFKA_NONE
                                         : KAFKA_UNKNOWN_TOPIC_ID;
+        int16_t denial = authorize(request, topic, by_name ? asked->name : VIEW_NULL);
+        error = denial != KAFKA_NONE ? denial : error;
         if (error == KAFKA_NONE) {
+            assert(topic != NULL);
             add_topic(request, topic);
         } else {
             add_missing(request, by_name ? asked->name : VIEW_NULL, asked->topic_id, error);
@@ -275,10 +317,11 @@ static void answer(struct request *request)
     response->cluster_id = view_text(request->home->broker->cluster_id);
     response->controller_id = node_endpoint_controller(request);
     if (message->include_cluster_authorized_operations) {
-        response->cluster_authorized_operations = AUTHORIZED_CLUSTER;
+        response->cluster_authorized_operations =
+            request_authorized_operations(request, ACL_CLUSTER, ACL_CLUSTER_NAME);
     }
     if (asks_for_all(request)) {
-        replicas_each_topic(request->home->replicas, add_topic, request);
+        replicas_each_topic(request->home->replicas, add_if_visible, request);
     } else {
         add_asked(request);
     }
@@ -292,7 +335,7 @@ static bool lacks_leader(struct request *request)
     for (int32_t i = 0; i < message->topics_count; i++) {
         struct topic_image *topic = find_asked(request, &message->topics[i]);
         for (uint32_t g = 0; topic != NULL && g < topic->group_count; g++) {
-            if (leader_is_coming(request, &topic->groups[g])) {
+            if (leader_is_coming(request, &topic->groups[g]) && is_visible(request, topic->name)) {
                 return true;
             }
         }
@@ -309,14 +352,6 @@ static void created(struct auto_create *create)
     leader_wait_begin(&state->wait);
 }
 
-static bool may_create(const struct request *request)
-{
-    const struct metadata_request *message = request->message;
-    bool asked = request->api_version < VERSION_AUTO_CREATE_FLAG ||
-                 message->allow_auto_topic_creation;
-    return asked && config_bool(request->home->broker->config, CONFIG_AUTO_CREATE_TOPICS_ENABLE);
-}
-
 void metadata_handle(struct request *request)
 {
     const struct metadata_request *message = request->message;
@@ -331,6 +366,9 @@ void metadata_handle(struct request *request)
         for (int32_t i = 0; i < message->topics_count; i++) {
             struct view name = message->topics[i].name;
             if (name.data != NULL && replicas_topic(request->home->replicas, name) == NULL &&
+                is_visible(request, name) &&
+                (may_create_any(request) ||
+                 request_may_quietly(request, request->home, ACL_CREATE, ACL_TOPIC, name)) &&
                 name_set_add(&seen, name)) {
                 auto_create_add(&state->create, name);
             }

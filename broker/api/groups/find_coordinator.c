@@ -8,7 +8,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
 #include "broker/api/transactions/host.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/coordinator/offsets_group.h"
@@ -21,12 +21,25 @@ struct find_state {
     struct auto_create create;
 };
 
+static enum acl_resource resource_of(const struct find_coordinator_request *asked)
+{
+    return asked->key_type == KEY_TRANSACTION ? ACL_TRANSACTIONAL_ID : ACL_GROUP;
+}
+
 /* Where the coordinator of the key is; an error with its message when nobody can be told. */
 static int16_t find(const struct request *request, struct view key,
                     struct node_endpoint *endpoint, struct view *message)
 {
     const struct find_coordinator_request *asked = request->message;
     bool is_transaction = asked->key_type == KEY_TRANSACTION;
+    int16_t denial = is_transaction || asked->key_type == KEY_GROUP
+                         ? request_authorize(request, request->home, ACL_DESCRIBE,
+                                             resource_of(asked), key)
+                         : KAFKA_NONE;
+    if (denial != KAFKA_NONE) {
+        *message = VIEW_NULL;
+        return denial;
+    }
     if (is_transaction && !transactions_are_enabled(request->home)) {
         *message = VIEW_LITERAL("Transactions are off until every node has been upgraded.");
         return KAFKA_COORDINATOR_NOT_AVAILABLE;
@@ -95,6 +108,20 @@ static void answer(struct auto_create *create)
     request_answer(request, request->home, &response);
 }
 
+/* A client without rights does not get an internal topic created. */
+static bool has_allowed_key(const struct request *request)
+{
+    const struct find_coordinator_request *asked = request->message;
+    bool is_batched = request->api_version >= VERSION_BATCHED;
+    const struct view *keys = is_batched ? asked->coordinator_keys : &asked->key;
+    bool found = !request_is_restricted(request);
+    for (int32_t i = 0; i < (is_batched ? asked->coordinator_keys_count : 1) && !found; i++) {
+        found =
+            request_may_quietly(request, request->home, ACL_DESCRIBE, resource_of(asked), keys[i]);
+    }
+    return found;
+}
+
 void find_coordinator_handle(struct request *request)
 {
     const struct find_coordinator_request *asked = request->message;
@@ -102,11 +129,12 @@ void find_coordinator_handle(struct request *request)
     assert(request->message != NULL);
     request->state = state;
     auto_create_begin(&state->create, request);
-    if (asked->key_type == KEY_GROUP && group_call_topic(request) == NULL) {
+    if (asked->key_type == KEY_GROUP && group_call_topic(request) == NULL &&
+        has_allowed_key(request)) {
         auto_create_add(&state->create, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
     }
     if (asked->key_type == KEY_TRANSACTION && transactions_are_enabled(request->home) &&
-        transaction_topic(request->home) == NULL) {
+        transaction_topic(request->home) == NULL && has_allowed_key(request)) {
         auto_create_add(&state->create, VIEW_LITERAL(TOPIC_TRANSACTION_STATE));
     }
     auto_create_go(&state->create, answer);

@@ -16,6 +16,7 @@
 #include "broker/peer/directory.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
 #include "io/clock.h"
 #include "messages/heartbeat.h"
 #include "messages/join_group.h"
@@ -68,12 +69,42 @@ struct topic_image *group_call_topic(const struct request *request)
     return topic != NULL && topic->partition_count > 0 ? topic : NULL;
 }
 
+bool group_call_may_use_topic(struct coordinator_call *call, struct shard *here, struct view topic)
+{
+    assert(call->client != NULL);
+    return request_may(call->client, here, call->api == API_OFFSET_FETCH ? ACL_DESCRIBE : ACL_READ,
+                       ACL_TOPIC, topic);
+}
+
 static void answered(struct coordinator_call *call, enum api_key api, const void *response)
 {
     struct group_request *group = container_of(call, struct group_request, call);
     assert((int16_t)api == group->request->api_key);
     (void)api;
     request_answer(group->request, group->shard, response);
+}
+
+/* A denied topic keeps its own error, as in Kafka. */
+static void reject_commit(struct group_request *group, int16_t error)
+{
+    struct request *request = group->request;
+    struct txn_offset_commit_response response;
+    assert(request->api_key == API_TXN_OFFSET_COMMIT && error != KAFKA_NONE);
+    coordinator_refuse(API_TXN_OFFSET_COMMIT, request->api_version, request->message,
+                       (enum kafka_error)error, &request->arena, &response);
+    for (int32_t t = 0; t < response.topics_count; t++) {
+        struct txn_offset_commit_response_txn_offset_commit_response_topic *out =
+            &response.topics[t];
+        const struct topic_image *by_id =
+            replicas_topic_by_id(group->shard->replicas, out->topic_id);
+        struct view name = by_id != NULL ? by_id->name : out->name;
+        bool is_denied =
+            name.length > 0 && !group_call_may_use_topic(&group->call, group->shard, name);
+        for (int32_t p = 0; p < out->partitions_count && is_denied; p++) {
+            out->partitions[p].error_code = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+        }
+    }
+    request_answer(request, group->shard, &response);
 }
 
 static void verified(struct transaction_write *write, int16_t error)
@@ -89,7 +120,7 @@ static void verified(struct transaction_write *write, int16_t error)
     } else if (error == KAFKA_NOT_LEADER_OR_FOLLOWER) {
         error = KAFKA_NOT_COORDINATOR;
     }
-    group_coordinator_type.reject(&group->call, (enum kafka_error)error);
+    reject_commit(group, error);
 }
 
 /* Offsets in a transaction are a transactional write to the group's partition. */
@@ -127,11 +158,11 @@ static void arrived(struct shard *shard, struct mail *mail)
     }
 }
 
-static void refuse(struct request *request, enum kafka_error error)
+void group_call_refuse(struct request *request, int16_t error)
 {
     void *response = request_take(request, 1, request->api->response->body->size_bytes);
     coordinator_refuse((enum api_key)request->api_key, request->api_version, request->message,
-                       error, &request->arena, response);
+                       (enum kafka_error)error, &request->arena, response);
     request_answer(request, request->home, response);
 }
 
@@ -139,7 +170,7 @@ void group_call(struct request *request, struct view group_id)
 {
     struct topic_image *topic = group_call_topic(request);
     if (topic == NULL) {
-        refuse(request, KAFKA_NOT_COORDINATOR);
+        group_call_refuse(request, KAFKA_NOT_COORDINATOR);
         return;
     }
     struct broker *broker = request->home->broker;
@@ -151,7 +182,9 @@ void group_call(struct request *request, struct view group_id)
                                             .request = request->message,
                                             .context = group_call_context(request),
                                             .arena = &request->arena,
-                                            .answered = answered};
+                                            .answered = answered,
+                                            .may_use_topic = group_call_may_use_topic,
+                                            .client = request};
     group->partition = coordinator_partition_for(group_id, topic->partition_count);
     group->partition_group = topic_image_group(topic, group->partition)->id;
     group->shard = broker_shard_of(broker, group->partition_group);
@@ -195,8 +228,10 @@ void offset_commit_handle(struct request *request)
 void txn_offset_commit_handle(struct request *request)
 {
     const struct txn_offset_commit_request *message = request->message;
-    if (message->group_id.length == 0) {
-        refuse(request, KAFKA_INVALID_GROUP_ID);
+    if (!request_may(request, request->home, ACL_READ, ACL_GROUP, message->group_id)) {
+        group_call_refuse(request, KAFKA_GROUP_AUTHORIZATION_FAILED);
+    } else if (message->group_id.length == 0) {
+        group_call_refuse(request, KAFKA_INVALID_GROUP_ID);
     } else {
         group_call(request, message->group_id);
     }

@@ -8,6 +8,7 @@
 #include "broker/request/request.h"
 #include "broker/coordinator/group/coordinator.h"
 
+struct coordinator_call;
 struct topic_image;
 
 /* The whole request goes to the coordinator of this group, whose answer is the answer. */
@@ -18,5 +19,8 @@ struct coordinator_context group_call_context(struct request *request);
 
 /* __consumer_offsets as this shard knows it; null before it was made. Borrowed. */
 struct topic_image *group_call_topic(const struct request *request);
+
+/* The may_use_topic of a coordinator call whose `client` is its request. */
+bool group_call_may_use_topic(struct coordinator_call *call, struct shard *here, struct view topic);
 
 #endif

@@ -3,8 +3,8 @@
  * coordinator; the parts' answers are put together at home. */
 #include <assert.h>
 
-#include "broker/api/authorized.h"
 #include "broker/node.h"
+#include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/groups/group_call.h"
 #include "broker/api/handlers.h"
@@ -105,30 +105,30 @@ static struct calls *calls_begin(struct request *request, int32_t count,
                                                .api = (enum api_key)request->api_key,
                                                .context = context,
                                                .arena = &part->arena,
-                                               .answered = part_answered};
+                                               .answered = part_answered,
+                                               .may_use_topic = group_call_may_use_topic,
+                                               .client = request};
     }
     return calls;
 }
 
-/* Adds the part for a partition of __consumer_offsets; without that topic it is refused here. */
-static void calls_add(struct request *request, struct calls_part *part, int32_t partition)
+/* Adds the part for the group's coordinator, or rejects it here. */
+static void calls_add(struct request *request, struct calls_part *part,
+                      enum acl_operation operation, struct view group_id)
 {
     struct calls *calls = request->state;
     struct topic_image *topic = group_call_topic(request);
-    if (topic != NULL) {
-        fan_out_add(calls->fan, &part->part, topic, partition);
+    bool is_allowed = request_may(request, request->home, operation, ACL_GROUP, group_id);
+    assert(part->message != NULL && part->response == NULL);
+    if (is_allowed && topic != NULL) {
+        fan_out_add(calls->fan, &part->part, topic,
+                    coordinator_partition_for(group_id, topic->partition_count));
         return;
     }
     part->response = arena_take(&part->arena, 1, request->api->response->body->size_bytes);
     coordinator_refuse((enum api_key)request->api_key, request->api_version, part->message,
-                       KAFKA_NOT_COORDINATOR, &part->arena, part->response);
-}
-
-static int32_t partition_of(const struct request *request, struct view group_id)
-{
-    struct topic_image *topic = group_call_topic(request);
-    return topic == NULL ? 0
-                         : coordinator_partition_for(group_id, topic->partition_count);
+                       is_allowed ? KAFKA_NOT_COORDINATOR : KAFKA_GROUP_AUTHORIZATION_FAILED,
+                       &part->arena, part->response);
 }
 
 static void merge_fetched(struct request *request, struct calls *calls)
@@ -168,8 +168,8 @@ void offset_fetch_handle(struct request *request)
             one->groups_count = 1;
         }
         calls->parts[i].message = one;
-        calls_add(request, &calls->parts[i],
-                  partition_of(request, many ? one->groups[0].group_id : one->group_id));
+        calls_add(request, &calls->parts[i], ACL_DESCRIBE,
+                  many ? one->groups[0].group_id : one->group_id);
     }
     fan_out_go(calls->fan);
 }
@@ -185,7 +185,8 @@ static void merge_described(struct request *request, struct calls *calls)
         struct describe_groups_response_described_group *group = &response.groups[i];
         *group = one->groups[0];
         if (message->include_authorized_operations && group->error_code == KAFKA_NONE) {
-            group->authorized_operations = AUTHORIZED_GROUP;
+            group->authorized_operations =
+                request_authorized_operations(request, ACL_GROUP, group->group_id);
         }
         response.groups_count++;
     }
@@ -206,7 +207,7 @@ void describe_groups_handle(struct request *request)
         one->groups = &message->groups[i];
         one->groups_count = 1;
         calls->parts[i].message = one;
-        calls_add(request, &calls->parts[i], partition_of(request, message->groups[i]));
+        calls_add(request, &calls->parts[i], ACL_DESCRIBE, message->groups[i]);
     }
     fan_out_go(calls->fan);
 }
@@ -247,7 +248,7 @@ void delete_groups_handle(struct request *request)
         one->groups_names = &names[i];
         one->groups_names_count = 1;
         calls->parts[i].message = one;
-        calls_add(request, &calls->parts[i], partition_of(request, names[i]));
+        calls_add(request, &calls->parts[i], ACL_DELETE, names[i]);
     }
     fan_out_go(calls->fan);
 }
@@ -265,11 +266,16 @@ static void merge_listed(struct request *request, struct calls *calls)
             response.error_code = one->error_code;
         }
     }
+    struct shard *home = request->home;
+    bool sees_all = request_may_quietly(request, home, ACL_DESCRIBE, ACL_CLUSTER, ACL_CLUSTER_NAME);
     response.groups = request_take(request, total, sizeof *response.groups);
     for (int32_t i = 0; i < calls->count && response.error_code == KAFKA_NONE; i++) {
         const struct list_groups_response *one = calls->parts[i].response;
         for (int32_t k = 0; k < one->groups_count; k++) {
-            response.groups[response.groups_count++] = one->groups[k];
+            if (sees_all || request_may_quietly(request, home, ACL_DESCRIBE, ACL_GROUP,
+                                                one->groups[k].group_id)) {
+                response.groups[response.groups_count++] = one->groups[k];
+            }
         }
     }
     request_answer(request, request->home, &response);
@@ -283,7 +289,7 @@ void list_groups_handle(struct request *request)
     assert(request->message != NULL);
     for (int32_t i = 0; i < count; i++) {
         calls->parts[i].message = request->message;
-        calls_add(request, &calls->parts[i], i);
+        fan_out_add(calls->fan, &calls->parts[i].part, topic, i);
     }
     fan_out_go(calls->fan);
 }

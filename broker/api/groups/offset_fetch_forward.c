@@ -7,6 +7,7 @@
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
+#include "broker/request/authorize.h"
 #include "messages/peer_controller.h"
 
 enum { FORWARD_TIMEOUT_MS = 2000 };
@@ -57,12 +58,14 @@ static void forward(struct request *request, int32_t node)
                                          .client_id = request->client_id,
                                          .body = request->body};
     struct buffer body = {0};
-    enum status status = message_encode_to(&peer_forward_request_type, 0, &outer, &body);
+    int16_t version = request_sender_forward(&request->sender, request->home, &outer);
+    enum status status = message_encode_to(&peer_forward_request_type, version, &outer, &body);
     assert(status == STATUS_OK); /* its parts came in a frame */
     (void)status;
     fetch->request = request;
     fetch->call = (struct peer_call){.node = node,
                                      .api_key = API_PEER_FORWARD,
+                                     .api_version = version,
                                      .timeout_ms = FORWARD_TIMEOUT_MS,
                                      .done = forwarded};
     peers_call(request->home, &fetch->call, buffer_view(&body));

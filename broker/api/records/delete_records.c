@@ -2,6 +2,7 @@
  * it survives a restart and holds on every replica. */
 #include <assert.h>
 
+#include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/topic_image.h"
@@ -103,6 +104,7 @@ void delete_records_handle(struct request *request)
         struct delete_records_response_delete_records_topic_result *out =
             &state->response.topics[t];
         struct topic_image *topic = replicas_topic(request->home->replicas, asked->name);
+        int16_t denial = request_authorize_topic(request, ACL_DELETE, asked->name);
         out->name = asked->name;
         out->partitions_count = asked->partitions_count;
         out->partitions =
@@ -113,7 +115,7 @@ void delete_records_handle(struct request *request)
             part->out->partition_index = partition;
             part->proposal.deadline_ms = deadline_ms;
             part->offset = asked->partitions[p].offset;
-            part->part.error = check_topic(topic, partition);
+            part->part.error = denial != KAFKA_NONE ? denial : check_topic(topic, partition);
             if (part->part.error == KAFKA_NONE) {
                 fan_out_add(fan, &part->part, topic, partition);
             }

@@ -16,7 +16,7 @@
 #include "broker/api/records/fetch_state.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
@@ -439,12 +439,33 @@ static void read_round(struct fetch *fetch)
     fan_out_go(fetch->fan);
 }
 
+/* A fetch that names a replica needs ClusterAction in place of Read, as in Kafka. */
+static bool may_read(struct fetch *fetch, struct view topic)
+{
+    const struct request *request = fetch->request;
+    const struct fetch_request *message = request->message;
+    if (!request_is_restricted(request)) {
+        return true;
+    }
+    assert(topic.data != NULL); /* the initial authorized_topic is null */
+    if (!view_equal(topic, fetch->authorized_topic)) {
+        fetch->authorized_topic = topic;
+        fetch->is_topic_allowed =
+            message->replica_id >= 0 || message->replica_state.replica_id >= 0
+                ? request_may_on_cluster(request, request->home, ACL_CLUSTER_ACTION)
+                : request_may(request, request->home, ACL_READ, ACL_TOPIC, topic);
+    }
+    return fetch->is_topic_allowed;
+}
+
 static void find_topic(struct fetch *fetch, struct fetch_part *part, bool by_id)
 {
     struct replicas *replicas = fetch->request->home->replicas;
     struct topic_image *topic = by_id ? replicas_topic_by_id(replicas, part->topic_id)
                                       : replicas_topic(replicas, part->topic_name);
-    if (topic == NULL) {
+    if ((topic != NULL || !by_id) && !may_read(fetch, by_id ? topic->name : part->topic_name)) {
+        part->part.error = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    } else if (topic == NULL) {
         part->part.error = by_id ? KAFKA_UNKNOWN_TOPIC_ID : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     } else if (part->asked.partition < 0 ||
                part->asked.partition >= topic->partition_count) {

@@ -70,6 +70,8 @@ struct fetch {
     bool waiting;
     bool timed_out;
     bool woken;
+    bool is_topic_allowed;
+    struct view authorized_topic;        /* the last one, while the parts are being listed */
     struct fetch_part *parts;            /* in the order they are answered */
     int32_t part_count;
     struct fetch_leg *legs;              /* one for each shard */

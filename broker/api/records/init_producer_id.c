@@ -7,7 +7,7 @@
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "broker/controller/controller.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/allocate_producer_ids.h"
@@ -120,14 +120,30 @@ static void id_came(struct producer_id_wait *wait, int16_t error, int64_t id)
     request_answer(state->request, state->request->home, &response);
 }
 
+/* Write on any topic is enough for an idempotent producer (KIP-679). */
+static int16_t authorize(const struct request *request)
+{
+    const struct init_producer_id_request *message = request->message;
+    struct shard *home = request->home;
+    if (message->transactional_id.data != NULL) {
+        return request_authorize(request, home, ACL_WRITE, ACL_TRANSACTIONAL_ID,
+                                 message->transactional_id);
+    }
+    return request_may_on_any(request, home, ACL_WRITE, ACL_TOPIC)
+               ? KAFKA_NONE
+               : request_authorize(request, home, ACL_IDEMPOTENT_WRITE, ACL_CLUSTER,
+                                   ACL_CLUSTER_NAME);
+}
+
 void init_producer_id_handle(struct request *request)
 {
     const struct init_producer_id_request *message = request->message;
     assert(request->message != NULL);
     bool is_half_given = (message->producer_id == -1) != (message->producer_epoch == -1);
-    if (is_half_given) {
+    int16_t denial = authorize(request);
+    if (denial != KAFKA_NONE || is_half_given) {
         struct init_producer_id_response response = init_producer_id_response_default;
-        response.error_code = KAFKA_INVALID_REQUEST;
+        response.error_code = denial != KAFKA_NONE ? denial : KAFKA_INVALID_REQUEST;
         response.producer_epoch = -1;
         request_answer(request, request->home, &response);
         return;

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/request/authorize.h"
 #include "broker/request/confirmed_part.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
@@ -211,6 +212,9 @@ static void begin_part(struct request *request, struct fan_out *fan, struct list
     part->out->partition_index = partition;
     part->confirmed.leader_epoch = part->asked->current_leader_epoch;
     part->confirmed.look_up = look_up;
+    if (part->confirmed.part.error != KAFKA_NONE) {
+        return; /* denied */
+    }
     part->confirmed.part.error =
         part->is_repeated ? KAFKA_INVALID_REQUEST : check_asked(request, part->asked->timestamp);
     if (part->confirmed.part.error == KAFKA_NONE) {
@@ -242,7 +246,9 @@ void list_offsets_handle(struct request *request)
             request, (size_t)asked->partitions_count,
             &list_offsets_response_list_offsets_partition_response_default,
             sizeof *out->partitions);
+        int16_t denial = request_authorize_topic(request, ACL_DESCRIBE, asked->name);
         for (int32_t p = 0; p < asked->partitions_count; p++, part++) {
+            part->confirmed.part.error = denial;
             part->asked = &asked->partitions[p];
             part->out = &out->partitions[p];
             part->topic_name = asked->name;

@@ -1,6 +1,7 @@
 /* OffsetForLeaderEpoch: where an epoch ends, for consumers that look for truncation (KIP-320). */
 #include <assert.h>
 
+#include "broker/request/authorize.h"
 #include "broker/request/confirmed_part.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
@@ -45,7 +46,9 @@ static void begin_part(struct fan_out *fan, struct epoch_part *part, struct topi
     part->out->partition = part->asked->partition;
     part->confirmed.leader_epoch = part->asked->current_leader_epoch;
     part->confirmed.look_up = look_up;
-    confirmed_part_add(fan, &part->confirmed, topic, part->asked->partition);
+    if (part->confirmed.part.error == KAFKA_NONE) {
+        confirmed_part_add(fan, &part->confirmed, topic, part->asked->partition);
+    }
 }
 
 void offset_for_leader_epoch_handle(struct request *request)
@@ -64,12 +67,16 @@ void offset_for_leader_epoch_handle(struct request *request)
     request->state = state;
     struct fan_out *fan = fan_out_begin(request, confirmed_part_run, epoch_done);
     struct epoch_part *part = state->parts;
+    bool is_node = request_may_quietly(request, request->home, ACL_CLUSTER_ACTION, ACL_CLUSTER,
+                                       ACL_CLUSTER_NAME);
     for (size_t t = 0; t < topic_count; t++) {
         const struct offset_for_leader_epoch_request_offset_for_leader_topic *asked =
             &message->topics[t];
         struct offset_for_leader_epoch_response_offset_for_leader_topic_result *out =
             &state->response.topics[t];
         struct topic_image *topic = replicas_topic(request->home->replicas, asked->topic);
+        int16_t denial =
+            is_node ? KAFKA_NONE : request_authorize_topic(request, ACL_DESCRIBE, asked->topic);
         out->topic = asked->topic;
         out->partitions_count = asked->partitions_count;
         out->partitions =
@@ -79,6 +86,7 @@ void offset_for_leader_epoch_handle(struct request *request)
         for (int32_t p = 0; p < asked->partitions_count; p++, part++) {
             part->asked = &asked->partitions[p];
             part->out = &out->partitions[p];
+            part->confirmed.part.error = denial;
             begin_part(fan, part, topic);
         }
     }

@@ -16,7 +16,7 @@
 #include "broker/api/records/produce_forward.h"
 #include "broker/api/records/validation.h"
 #include "broker/api/transactions/verification.h"
-#include "broker/request/request.h"
+#include "broker/request/authorize.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/batch_limit.h"
 #include "broker/replica/partition.h"
@@ -394,6 +394,47 @@ static void set_payload(struct request *request, struct produce_part *part)
                                     check->batch.length + GROUP_PAYLOAD_PREFIX);
 }
 
+static bool has_transactional_batch(const struct produce_request *message)
+{
+    for (int32_t t = 0; t < message->topic_data_count; t++) {
+        for (int32_t p = 0; p < message->topic_data[t].partition_data_count; p++) {
+            struct view batch = message->topic_data[t].partition_data[p].records.bytes;
+            struct batch_header header;
+            if (batch.length > 0 && batch_read_header(batch, &header) == STATUS_OK &&
+                batch_has(&header, BATCH_TRANSACTIONAL)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A denied transactional id fails the whole request. */
+static int16_t authorize_transaction(const struct request *request)
+{
+    const struct produce_request *message = request->message;
+    if (!request_is_restricted(request) || message->transactional_id.data == NULL ||
+        !has_transactional_batch(message)) {
+        return KAFKA_NONE;
+    }
+    return request_authorize(request, request->home, ACL_WRITE, ACL_TRANSACTIONAL_ID,
+                             message->transactional_id);
+}
+
+/* A name is authorized whether or not the topic exists. An unknown id has no name. */
+static int16_t authorize_topic(const struct request *request,
+                               const struct produce_request_topic_produce_data *data)
+{
+    if (!request_is_restricted(request)) {
+        return KAFKA_NONE;
+    }
+    if (request->api_version < 13) {
+        return request_authorize_topic(request, ACL_WRITE, data->name);
+    }
+    const struct topic_image *topic = find_topic(request, data);
+    return topic != NULL ? request_authorize_topic(request, ACL_WRITE, topic->name) : KAFKA_NONE;
+}
+
 /* Checks the header of one partition's batch, and prepares the validation of its records. */
 static void begin_part(struct request *request, struct produce_part *part,
                        const struct produce_request_topic_produce_data *topic_data,
@@ -401,6 +442,9 @@ static void begin_part(struct request *request, struct produce_part *part,
 {
     const struct produce_request *message = request->message;
     part->part.partition = data->index;
+    if (part->part.error != KAFKA_NONE) {
+        return; /* denied */
+    }
     part->topic = find_topic(request, topic_data);
     if (part->topic == NULL) {
         part->part.error = request->api_version >= 13 ? KAFKA_UNKNOWN_TOPIC_ID
@@ -520,9 +564,13 @@ void produce_handle(struct request *request)
     state->fan = fan_out_begin(request, produce_run, produce_done);
     struct batch_check *checks = request_take(request, (size_t)state->part_count, sizeof *checks);
     struct produce_part *part = state->parts;
+    int16_t denial_of_all = authorize_transaction(request);
     for (int32_t t = 0; t < message->topic_data_count; t++) {
         const struct produce_request_topic_produce_data *data = &message->topic_data[t];
+        int16_t denial =
+            denial_of_all != KAFKA_NONE ? denial_of_all : authorize_topic(request, data);
         for (int32_t p = 0; p < data->partition_data_count; p++) {
+            part->part.error = denial;
             part->check = &checks[part - state->parts];
             begin_part(request, part++, data, &data->partition_data[p]);
         }

@@ -2,10 +2,12 @@
  * versions, to verify a write or to add its partition for a client of transaction version 2. */
 #include <assert.h>
 
+#include "broker/api/access.h"
 #include "broker/api/handlers.h"
 #include "broker/api/transactions/calls.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
 #include "messages/add_partitions_to_txn.h"
 
 #define IN_TRANSACTION add_partitions_to_txn_request_add_partitions_to_txn_transaction
@@ -44,6 +46,12 @@ static void begin_transaction(struct request *request, const struct IN_TRANSACTI
         .version = request->api_version >= BATCHED_VERSION ? TRANSACTION_VERSION_2 : 0,
         .topics = topics,
         .topic_count = in->topics_count};
+    bool is_client = request->api_version < BATCHED_VERSION;
+    if (is_client) {
+        asked->error = request_authorize(request, request->home, ACL_WRITE, ACL_TRANSACTIONAL_ID,
+                                         in->transactional_id);
+    }
+    int16_t denial_of_all = (int16_t)asked->error;
     out->transactional_id = in->transactional_id;
     out->topic_results = request_take(request, topic_count, sizeof *out->topic_results);
     out->topic_results_count = in->topics_count;
@@ -55,8 +63,15 @@ static void begin_transaction(struct request *request, const struct IN_TRANSACTI
         result->results_by_partition =
             request_take(request, (size_t)count, sizeof *result->results_by_partition);
         result->results_by_partition_count = count;
+        int16_t denial = denial_of_all;
+        if (is_client && denial == KAFKA_NONE) {
+            denial = request_authorize_topic(request, ACL_WRITE, result->name);
+        }
         for (int32_t p = 0; p < count; p++) {
-            int16_t error = partition_error_of(request, result->name, in->topics[t].partitions[p]);
+            int16_t error = denial;
+            if (error == KAFKA_NONE) {
+                error = partition_error_of(request, result->name, in->topics[t].partitions[p]);
+            }
             result->results_by_partition[p].partition_index = in->topics[t].partitions[p];
             result->results_by_partition[p].partition_error_code = error;
             asked->error = error != KAFKA_NONE ? KAFKA_OPERATION_NOT_ATTEMPTED : asked->error;
@@ -116,6 +131,10 @@ void add_partitions_to_txn_handle(struct request *request)
                                           .topics_count = message->v3_and_below_topics_count};
     bool is_batched = request->api_version >= BATCHED_VERSION;
     int32_t count = is_batched ? message->transactions_count : 1;
+    if (is_batched && !request_may_on_cluster(request, request->home, ACL_CLUSTER_ACTION)) {
+        access_respond_with_error(request, KAFKA_CLUSTER_AUTHORIZATION_FAILED);
+        return;
+    }
     if (transaction_calls_exceed(request, count)) {
         return;
     }

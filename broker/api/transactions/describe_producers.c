@@ -8,6 +8,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
 #include "messages/describe_producers.h"
 
 #define OUT_PRODUCER describe_producers_response_producer_state
@@ -99,6 +100,8 @@ static void add_topic(struct request *request, struct fan_out *fan,
     struct view why = VIEW_NULL;
     bool is_valid = topic != NULL || in->partition_indexes_count == 0 ||
                     topic_name_check(in->name, &request->arena, &why) == STATUS_OK;
+    bool is_denied =
+        is_valid && !request_may(request, request->home, ACL_READ, ACL_TOPIC, in->name);
     out->name = in->name;
     out->partitions_count = in->partition_indexes_count;
     out->partitions = request_take(request, (size_t)out->partitions_count, sizeof *out->partitions);
@@ -106,7 +109,9 @@ static void add_topic(struct request *request, struct fan_out *fan,
         struct producers_part *part = &state->parts[state->count++];
         part->out = &out->partitions[p];
         part->out->partition_index = in->partition_indexes[p];
-        if (topic != NULL && topic_image_has(topic, in->partition_indexes[p])) {
+        if (is_denied) {
+            part->part.error = KAFKA_TOPIC_AUTHORIZATION_FAILED;
+        } else if (topic != NULL && topic_image_has(topic, in->partition_indexes[p])) {
             fan_out_add(fan, &part->part, topic, in->partition_indexes[p]);
         } else {
             part->part.error =

@@ -6,10 +6,25 @@
 #include "broker/api/transactions/calls.h"
 #include "broker/api/transactions/id_pattern.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/request/authorize.h"
 #include "broker/request/name_set.h"
 
 /* Each repetition of an id repeats its partitions in the response. */
 enum { MOST_REPEATED_IDS = 16 };
+
+static void hide_topics(const struct request *request,
+                        struct describe_transactions_response_transaction_state *state)
+{
+    int32_t count = state->topics_count;
+    assert(count >= 0);
+    state->topics_count = 0;
+    for (int32_t i = 0; i < count; i++) {
+        if (request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC,
+                                state->topics[i].topic)) {
+            state->topics[state->topics_count++] = state->topics[i];
+        }
+    }
+}
 
 static void respond_to_describe(struct request *request)
 {
@@ -23,6 +38,7 @@ static void respond_to_describe(struct request *request)
         const struct transaction_request *result = &calls->parts[i].call.request;
         if (result->error == KAFKA_NONE) {
             response.transaction_states[i] = result->description;
+            hide_topics(request, &response.transaction_states[i]);
         }
         response.transaction_states[i].transactional_id = result->id;
         response.transaction_states[i].error_code = (int16_t)result->error;
@@ -56,7 +72,10 @@ void describe_transactions_handle(struct request *request)
         transaction_calls_begin(request, message->transactional_ids_count, respond_to_describe);
     for (int32_t i = 0; i < calls->count; i++) {
         calls->parts[i].call.request = (struct transaction_request){
-            .operation = TRANSACTION_DESCRIBE, .id = message->transactional_ids[i]};
+            .operation = TRANSACTION_DESCRIBE,
+            .id = message->transactional_ids[i],
+            .error = request_authorize(request, request->home, ACL_DESCRIBE, ACL_TRANSACTIONAL_ID,
+                                       message->transactional_ids[i])};
     }
     transaction_calls_go(request);
 }
@@ -74,12 +93,17 @@ static int16_t count_listed(const struct transaction_calls *calls, size_t *total
     return KAFKA_NONE;
 }
 
-static int16_t collect(const struct transaction_calls *calls, struct id_pattern *pattern,
+static int16_t collect(const struct request *request, struct id_pattern *pattern,
                        struct list_transactions_response *response)
 {
+    const struct transaction_calls *calls = request->state;
     for (int32_t i = 0; i < calls->count; i++) {
         const struct transaction_request *result = &calls->parts[i].call.request;
         for (int32_t k = 0; k < result->listed_count && result->error == KAFKA_NONE; k++) {
+            if (!request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TRANSACTIONAL_ID,
+                                     result->listed[k].transactional_id)) {
+                continue;
+            }
             enum status status = pattern != NULL
                                      ? id_pattern_match(pattern, result->listed[k].transactional_id)
                                      : STATUS_OK;
@@ -111,7 +135,7 @@ static void respond_to_list(struct request *request)
     if (response->error_code == KAFKA_NONE) {
         response->transaction_states =
             request_take(request, total, sizeof *response->transaction_states);
-        response->error_code = collect(calls, pattern, response);
+        response->error_code = collect(request, pattern, response);
     }
     id_pattern_free(pattern);
     request_answer(request, request->home, response);

@@ -8,6 +8,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/request/authorize.h"
 #include "messages/add_offsets_to_txn.h"
 #include "messages/end_txn.h"
 #include "messages/init_producer_id.h"
@@ -82,13 +83,14 @@ void add_offsets_to_txn_handle(struct request *request)
     topic->partition_ids_count = 1;
     topic->partition_ids[0] =
         coordinator_partition_for(message->group_id, offsets_partition_count(request));
-    *begin_one(request, respond_to_add_offsets) =
-        (struct transaction_request){.operation = TRANSACTION_ADD,
-                                     .id = message->transactional_id,
-                                     .producer_id = message->producer_id,
-                                     .epoch = message->producer_epoch,
-                                     .topics = topic,
-                                     .topic_count = 1};
+    *begin_one(request, respond_to_add_offsets) = (struct transaction_request){
+        .operation = TRANSACTION_ADD,
+        .id = message->transactional_id,
+        .producer_id = message->producer_id,
+        .epoch = message->producer_epoch,
+        .topics = topic,
+        .topic_count = 1,
+        .error = request_authorize(request, request->home, ACL_READ, ACL_GROUP, message->group_id)};
     transaction_calls_go(request);
 }
 

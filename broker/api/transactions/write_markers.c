@@ -6,6 +6,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/transactions/marker.h"
+#include "broker/request/authorize.h"
 #include "messages/write_txn_markers.h"
 
 #define IN_MARKER write_txn_markers_request_writable_txn_marker
@@ -23,6 +24,7 @@ struct markers_state {
     struct fan_out *fan;
     struct marker_part *parts;
     int32_t count;
+    bool is_allowed;
     struct write_txn_markers_response response;
 };
 
@@ -66,7 +68,9 @@ static void add_part(struct request *request, const struct IN_MARKER *in, struct
                                                       .raises_epoch = in->transaction_version >=
                                                                       TRANSACTION_VERSION_2};
     part->append.done = appended;
-    if (topic == NULL || !topic_image_has(topic, out->partition_index)) {
+    if (!state->is_allowed) {
+        part->part.error = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    } else if (topic == NULL || !topic_image_has(topic, out->partition_index)) {
         part->part.error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     } else if (in->producer_id < 0 || in->producer_epoch < 0) {
         part->part.error = KAFKA_UNKNOWN_SERVER_ERROR; /* as in Kafka */
@@ -109,6 +113,9 @@ void write_txn_markers_handle(struct request *request)
     }
     struct markers_state *state = request_take(request, 1, sizeof *state);
     request->state = state;
+    state->is_allowed =
+        request_may_quietly(request, request->home, ACL_ALTER, ACL_CLUSTER, ACL_CLUSTER_NAME) ||
+        request_may_on_cluster(request, request->home, ACL_CLUSTER_ACTION);
     state->fan = fan_out_begin(request, run_part, respond);
     state->parts = request_take(request, (size_t)count, sizeof *state->parts);
     state->response.markers =

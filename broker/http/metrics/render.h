@@ -45,6 +45,10 @@ void render_cleaner(struct exposition *out, const struct snapshot *snapshot);
 /* Open transactions. */
 void render_transactions(struct exposition *out, const struct snapshot *snapshot);
 
+/* Denials, and dropped audit lines. */
+void render_authorization(struct exposition *out, const struct broker *broker,
+                          const struct snapshot *snapshot);
+
 /* Consumer groups and their lag. */
 void render_consumers(struct exposition *out, const struct snapshot *snapshot);
 

@@ -11,9 +11,6 @@ from pathlib import Path
 
 # These name keys only to validate, describe or log them.
 NOT_READERS = {"settings.c", "key_status.c", "describe.c", "image_settings.c", "alter_configs.c"}
-# The image's rules look at this key only to remove it when it would allow everything.
-ONLY_REMOVED = {"cli/image/rules.c": "CONFIG_AUTHORIZER_CLASS_NAME"}
-ONLY_REMOVED["broker/authorizer/authorizer.c"] = "CONFIG_AUTHORIZER_CLASS_NAME"
 # The field of struct topic_settings for each key that is not in the table of topic_config.c.
 OTHER_FIELDS = {
     "TOPIC_CONFIG_CLEANUP_POLICY": "deletes",
@@ -39,8 +36,6 @@ def read_keys(root, rows):
         for path in (root / folder).rglob("*.c")
         if path.name not in NOT_READERS
     }
-    for path, key in ONLY_REMOVED.items():
-        code[root / path] = code[root / path].replace(key, "")
     resolver = code.pop(root / "broker/config/topic_config.c")
     users = "\n".join(code.values())
     read = set(re.findall(r"\b(?:[A-Z_]+_)?CONFIG_\w+", users))

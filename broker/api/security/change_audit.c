@@ -1,0 +1,181 @@
+/* A response lists a result for each resource, or has only a top-level error. A result belongs to
+ * the request's element of the same name, or of the same index if results have no names. */
+#include "broker/api/security/change_audit.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/api/security/message_walk.h"
+#include "broker/request/authorize.h"
+#include "broker/security/audit.h"
+#include "messages/errors.h"
+#include "protocol/api_table.h"
+
+enum { OUTCOME_PARTIAL = INT16_MAX }; /* besides Kafka's error codes */
+
+struct item {
+    struct walked element;
+    const struct message_field *field;
+    struct view name;
+};
+
+struct items {
+    struct item *in_order;
+    struct item *by_name;
+    size_t count;
+};
+
+static int16_t own_error(struct walked at)
+{
+    const int16_t *error = walk_find(at, "errorCode", FIELD_INT16);
+    return (int16_t)(error != NULL ? *error : KAFKA_NONE);
+}
+
+/* The error of a result and its partitions together. */
+static int16_t outcome_of(struct walked result) /* NOLINT(misc-no-recursion): bounded by schemas */
+{
+    int16_t error = own_error(result);
+    bool has_success = false;
+    assert(error != OUTCOME_PARTIAL);
+    for (int i = 0; i < result.type->field_count && own_error(result) == KAFKA_NONE; i++) {
+        const struct message_field *field = &result.type->fields[i];
+        for (int32_t k = 0; field->kind == FIELD_STRUCT && k < walk_count(result, field); k++) {
+            int16_t inner = outcome_of(walk_element(result, field, k));
+            has_success |= inner == KAFKA_NONE;
+            error =
+                (int16_t)(inner != KAFKA_NONE && error != KAFKA_REQUEST_TIMED_OUT ? inner : error);
+        }
+    }
+    return (int16_t)(has_success && error != KAFKA_NONE ? OUTCOME_PARTIAL : error);
+}
+
+/* After the last two errors it is not known whether the change was made. */
+static bool may_have_changed(int16_t outcome)
+{
+    return outcome == KAFKA_NONE || outcome == OUTCOME_PARTIAL ||
+           outcome == KAFKA_REQUEST_TIMED_OUT || outcome == KAFKA_UNKNOWN_SERVER_ERROR;
+}
+
+static struct view name_of(struct walked element, const struct message_field *array)
+{
+    if (array->kind != FIELD_STRUCT) {
+        return array->kind == FIELD_STRING ? *(const struct view *)element.data : VIEW_NULL;
+    }
+    for (int i = 0; i < element.type->field_count; i++) {
+        const struct message_field *field = &element.type->fields[i];
+        const struct view *text = walk_find(element, field->name, FIELD_STRING);
+        if (text != NULL && strcmp(field->name, "errorMessage") != 0) {
+            return text->data != NULL ? *text : VIEW_EMPTY;
+        }
+    }
+    return VIEW_NULL;
+}
+
+static int by_name(const void *left, const void *right)
+{
+    struct view a = ((const struct item *)left)->name;
+    struct view b = ((const struct item *)right)->name;
+    return view_compare(a.data != NULL ? a : VIEW_EMPTY, b.data != NULL ? b : VIEW_EMPTY);
+}
+
+/* The elements of all top-level arrays. */
+static struct items list_items(struct request *request, struct walked message)
+{
+    struct items items = {0};
+    size_t count = 0;
+    for (int i = 0; i < message.type->field_count; i++) {
+        count += (size_t)walk_count(message, &message.type->fields[i]);
+    }
+    items.in_order = request_take(request, 2 * count + 1, sizeof *items.in_order);
+    items.by_name = items.in_order + count;
+    for (int i = 0; i < message.type->field_count; i++) {
+        const struct message_field *field = &message.type->fields[i];
+        for (int32_t k = 0; k < walk_count(message, field); k++) {
+            struct walked element = walk_element(message, field, k);
+            items.in_order[items.count++] = (struct item){element, field, name_of(element, field)};
+        }
+    }
+    assert(items.count == count);
+    memcpy(items.by_name, items.in_order, count * sizeof *items.by_name);
+    qsort(items.by_name, count, sizeof *items.by_name, by_name);
+    return items;
+}
+
+/* The result itself stands in for an element that is not found, as for a topic deleted by id. */
+static const struct item *find_asked(const struct items *asked, const struct item *result,
+                                     size_t index)
+{
+    if (index < asked->count &&
+        (result->name.data == NULL || by_name(result, &asked->in_order[index]) == 0)) {
+        return &asked->in_order[index];
+    }
+    const struct item *found =
+        bsearch(result, asked->by_name, asked->count, sizeof *found, by_name);
+    return found != NULL && result->name.data != NULL ? found : result;
+}
+
+/* Without an item the line has the whole request. */
+static void write_line(const struct request *request, struct walked message,
+                       const struct item *item, int16_t outcome)
+{
+    struct buffer json = {0};
+    assert(may_have_changed(outcome));
+    buffer_append(&json, "{", 1);
+    walk_print(message, item == NULL, &json);
+    if (item != NULL) {
+        walk_print_element(item->element, item->field, &json);
+    }
+    buffer_append(&json, "}", 1);
+    audit_change(request_principal(request), request->api->name, buffer_view(&json),
+                 outcome == OUTCOME_PARTIAL ? "PARTIAL" : kafka_error_name(outcome));
+    buffer_free(&json);
+}
+
+static bool lists_results(struct walked response)
+{
+    for (int i = 0; i < response.type->field_count; i++) {
+        const struct message_field *field = &response.type->fields[i];
+        if ((field->flags & FIELD_ARRAY) != 0 && field->kind == FIELD_STRUCT &&
+            walk_has(response, field)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void audit_results(struct request *request, struct walked message, struct walked response)
+{
+    const struct items asked = list_items(request, message);
+    const struct items results = list_items(request, response);
+    for (size_t i = 0; i < results.count; i++) {
+        const struct item *result = &results.in_order[i];
+        assert(result->field->kind == FIELD_STRUCT);
+        int16_t outcome = outcome_of(result->element);
+        if (may_have_changed(outcome)) {
+            write_line(request, message, find_asked(&asked, result, i), outcome);
+        }
+    }
+}
+
+void change_audit(struct request *request)
+{
+    const struct api *api = request->api;
+    const struct walked message = {api->request->body, request->message, request->api_version};
+    const bool *validate_only = walk_find(message, "validateOnly", FIELD_BOOL);
+    assert(request->answered && request->connection != NULL);
+    if (validate_only != NULL && *validate_only) {
+        return;
+    }
+    void *decoded = request_take(request, 1, api->response->body->size_bytes);
+    const struct walked response = {api->response->body, decoded, request->api_version};
+    struct view body = request_answer_body(request);
+    if (request->silent || message_decode(api->response, request->api_version, &body,
+                                          &request->arena, decoded) != STATUS_OK) {
+        write_line(request, message, NULL, KAFKA_UNKNOWN_SERVER_ERROR);
+    } else if (own_error(response) == KAFKA_NONE && lists_results(response)) {
+        audit_results(request, message, response);
+    } else if (may_have_changed(own_error(response))) {
+        write_line(request, message, NULL, own_error(response));
+    }
+}
