@@ -109,7 +109,8 @@ static void wait_for_events(struct shard *shard)
     bool busy = !list_is_empty(&shard->background);
     atomic_store(&shard->asleep, true);
     bool mail = atomic_load(&shard->mailbox.newest) != NULL;
-    event_base_loop(shard->base, busy || mail ? EVLOOP_NONBLOCK : EVLOOP_ONCE);
+    /* Without EVLOOP_ONCE, the loop would go on for as long as any socket stays readable. */
+    event_base_loop(shard->base, EVLOOP_ONCE | (busy || mail ? EVLOOP_NONBLOCK : 0));
     atomic_store(&shard->asleep, false);
 }
 

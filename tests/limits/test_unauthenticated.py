@@ -4,6 +4,7 @@
 import contextlib
 import os
 import resource
+import signal
 import socket
 import ssl
 import struct
@@ -40,20 +41,29 @@ def client_hello():
     return output.read()
 
 
+@contextlib.contextmanager
+def crowded_broker():
+    """Yields a started broker with a SASL_SSL listener at `tls_port`, and a stack for sockets."""
+    with (
+        tempfile.TemporaryDirectory(prefix="ottla-crowd-") as folder,
+        contextlib.ExitStack() as stack,
+    ):
+        ca = Authority(folder)
+        broker = sasl.sasl_broker({"ssl.keystore.location": ca.issue("broker").pem})
+        broker.overrides["sasl.jaas.config"] = sasl.plain_users("alice")
+        broker.tls_port, broker.trust = free_port(), ca.certificate
+        broker.overrides["listeners"] += f",SASL_SSL://127.0.0.1:{broker.tls_port}"
+        yield stack.enter_context(broker), stack
+
+
 def crowd_costs_little(uses_tls, first_bytes):
     """Each of the crowd sends these bytes and stalls; a new client then still logs in."""
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     if most < COUNT + 1000:
         raise cases.Skip(f"only {most} descriptors")
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    with tempfile.TemporaryDirectory(prefix="ottla-crowd-") as folder, contextlib.ExitStack() as stack:
-        ca = Authority(folder)
-        broker = sasl.sasl_broker({"ssl.keystore.location": ca.issue("broker").pem})
-        broker.overrides["sasl.jaas.config"] = sasl.plain_users("alice")
-        tls_port = free_port()
-        broker.overrides["listeners"] += f",SASL_SSL://127.0.0.1:{tls_port}"
-        stack.enter_context(broker)
-        before, port = peak_bytes(broker), tls_port if uses_tls else broker.sasl_port
+    with crowded_broker() as (broker, stack):
+        before, port = peak_bytes(broker), broker.tls_port if uses_tls else broker.sasl_port
         for _ in range(COUNT):
             connection = stack.enter_context(socket.create_connection(("127.0.0.1", port), 30))
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -63,7 +73,7 @@ def crowd_costs_little(uses_tls, first_bytes):
         each = (peak_bytes(broker) - before) // COUNT
         with Client(port) as client:
             if uses_tls:
-                trust = ssl.create_default_context(cafile=ca.certificate)
+                trust = ssl.create_default_context(cafile=broker.trust)
                 client.socket = trust.wrap_socket(client.socket, server_hostname="localhost")
             assert sasl.log_in(client, "alice")["errorCode"] == NONE
             client.create_topic("t")
@@ -82,6 +92,21 @@ def test_a_crowd_with_large_partial_requests():
 
 def test_a_crowd_in_the_middle_of_tls_handshakes():
     crowd_costs_little(True, client_hello())
+
+
+def test_a_client_is_served_in_the_middle_of_a_burst_of_handshakes():
+    with crowded_broker() as (broker, stack), Client(broker.port) as client:
+        client.create_topic("t")
+        address, hello = ("127.0.0.1", broker.tls_port), client_hello()
+        crowd = [stack.enter_context(socket.create_connection(address, 30)) for _ in range(400)]
+        assert client.produce("t", 0, batch([b"before"])) == (NONE, 0)
+        os.kill(broker.pid, signal.SIGSTOP)
+        for connection in crowd:
+            connection.sendall(hello)
+        os.kill(broker.pid, signal.SIGCONT)
+        for offset in range(1, 20):
+            assert client.produce("t", 0, batch([b"during"])) == (NONE, offset)
+        assert all(connection.recv(1) == b"\x16" for connection in crowd)
 
 
 def test_a_login_is_bounded_in_size_requests_and_time():
