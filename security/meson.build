@@ -28,6 +28,7 @@ security_lib = static_library('security',
   'scram_client.c',
   'scram_server.c',
   'setting.c',
+  'subject.c',
   'tls_context.c',
   'tls_stream.c',
   include_directories: root, dependencies: security_needs)

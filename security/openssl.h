@@ -19,6 +19,7 @@
 #define OPENSSL_FUNCTIONS(F) \
     F(ASN1_STRING_get0_data) \
     F(ASN1_STRING_length) \
+    F(ASN1_STRING_to_UTF8) \
     F(BIO_clear_flags) \
     F(BIO_ctrl) \
     F(BIO_free) \
@@ -36,6 +37,7 @@
     F(BN_bin2bn) \
     F(BN_free) \
     F(BN_num_bits) \
+    F(CRYPTO_free) \
     F(CRYPTO_memcmp) \
     F(ECDSA_SIG_free) \
     F(ECDSA_SIG_new) \
@@ -61,6 +63,7 @@
     F(EVP_sha256) \
     F(EVP_sha512) \
     F(HMAC) \
+    F(OBJ_obj2txt) \
     F(OPENSSL_cipher_name) \
     F(OPENSSL_sk_free) \
     F(OPENSSL_sk_num) \
@@ -109,7 +112,11 @@
     F(SSL_shutdown) \
     F(SSL_write_ex) \
     F(TLS_method) \
-    F(X509_NAME_print_ex) \
+    F(X509_NAME_ENTRY_get_data) \
+    F(X509_NAME_ENTRY_get_object) \
+    F(X509_NAME_ENTRY_set) \
+    F(X509_NAME_entry_count) \
+    F(X509_NAME_get_entry) \
     F(X509_SIG_free) \
     F(X509_SIG_get0) \
     F(X509_STORE_add_cert) \
@@ -126,6 +133,7 @@
     F(d2i_PKCS12) \
     F(d2i_X509) \
     F(d2i_X509_SIG) \
+    F(i2d_ASN1_PRINTABLE) \
     F(i2d_ECDSA_SIG)
 /* clang-format on */
 

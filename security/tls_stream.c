@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "security/openssl.h"
+#include "security/subject.h"
 
 struct tls_stream {
     struct tls_context *context;
@@ -246,17 +247,8 @@ bool tls_stream_peer_subject(const struct tls_stream *stream, struct buffer *sub
 {
     assert(stream->is_established);
     X509 *certificate = openssl.SSL_get0_peer_certificate(stream->ssl);
-    BIO *text = certificate != NULL ? openssl.BIO_new(openssl.BIO_s_mem()) : NULL;
-    if (text == NULL) {
-        return false;
+    if (certificate != NULL) {
+        subject_write(openssl.X509_get_subject_name(certificate), subject);
     }
-    char *bytes = NULL;
-    openssl.X509_NAME_print_ex(text, openssl.X509_get_subject_name(certificate), 0,
-                               XN_FLAG_RFC2253 & ~(unsigned long)ASN1_STRFLGS_ESC_MSB);
-    long length = openssl.BIO_ctrl(text, BIO_CTRL_INFO, 0, (void *)&bytes);
-    if (length > 0) {
-        buffer_append(subject, bytes, (size_t)length);
-    }
-    openssl.BIO_free(text);
-    return true;
+    return certificate != NULL;
 }

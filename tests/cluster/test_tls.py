@@ -204,6 +204,42 @@ def test_clients_without_a_valid_certificate_are_rejected_with_the_reason():
                 assert anonymous.metadata() == {}
 
 
+JAVA_SUBJECTS = """
+class Subjects {
+    public static void main(String[] paths) throws Exception {
+        var factory = java.security.cert.CertificateFactory.getInstance("X.509");
+        for (String path : paths) {
+            var found = factory.generateCertificate(new java.io.FileInputStream(path));
+            var name = ((java.security.cert.X509Certificate) found).getSubjectX500Principal();
+            System.out.write((name.getName() + "\\n").getBytes("UTF-8"));
+        }
+    }
+}
+"""
+
+
+def test_a_subject_is_written_as_java_writes_it():
+    subjects = (
+        "/C=DE/ST=a/L=b/street=c/O=d/OU=e/DC=f/UID=g/CN=h/emailAddress=h@example.com",
+        "/serialNumber=7/title=x/CN=a=b#c,d;e<f>\\+g",
+        "/O=x/CN=one+OU=two/CN= space ",
+    )
+    with authority() as ca:
+        clients = [ca.issue(f"client{i}", subject) for i, subject in enumerate(subjects)]
+        source = write(ca.folder, "Subjects.java", JAVA_SUBJECTS.encode())
+        paths = [client.certificate for client in clients]
+        names = subprocess.check_output(["java", source, *paths], text=True, timeout=120)
+        settings = {
+            "ssl.keystore.location": ca.issue("broker").pem,
+            "ssl.truststore.location": ca.certificate,
+            "ssl.client.auth": "required",
+        }
+        with secured(settings) as broker:
+            for client, name in zip(clients, names.splitlines(), strict=True):
+                assert is_served(broker, ca.client_context(client))
+                assert f" is User:{name} on " in broker.log_tail(), (name, broker.log_tail())
+
+
 def test_versions_and_suites_are_those_configured():
     with authority() as ca:
         own = {"ssl.keystore.location": ca.issue("broker").pem}
