@@ -110,7 +110,8 @@ static bool is_used(const struct config *config, struct view name)
     }
     enum config_key key = CONFIG_KEY_COUNT;
     return starts_with(name, "config.providers.") ||
-           (view_is(name, "opts") && java_property(config, JAAS_FILE_PROPERTY).data != NULL) ||
+           (view_is(name, "opts") && (java_property(config, JAVA_JAAS_FILE).data != NULL ||
+                                      java_property(config, JAVA_KERBEROS_FILE).data != NULL)) ||
            (is_listener_key(name, &key) && listener_key_is_used(key));
 }
 

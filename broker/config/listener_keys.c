@@ -53,31 +53,7 @@ bool listener_key_is_used(enum config_key key)
            config_keys[key].status == CONFIG_STATUS_SUPPORTED;
 }
 
-static struct view without_prefix(struct view text, const char *prefix)
-{
-    size_t length = strlen(prefix);
-    bool has_it = text.length >= length && memcmp(text.data, prefix, length) == 0;
-    return has_it ? view_slice(text, length, text.length - length) : text;
-}
-
-/* Compose files often leave quotes in the value. Java takes "==PATH" and a file URL too. */
 struct view java_property(const struct config *config, const char *name)
 {
-    struct view options = config_extra(config, "opts");
-    struct view found = VIEW_NULL;
-    for (size_t at = 0; at < options.length; at++) {
-        struct view rest = view_slice(options, at, options.length - at);
-        struct view value = without_prefix(without_prefix(without_prefix(rest, "-D"), name), "=");
-        if (rest.length - value.length != strlen("-D=") + strlen(name)) {
-            continue;
-        }
-        value = without_prefix(without_prefix(without_prefix(value, "="), "\""), "'");
-        value = without_prefix(value, "file:");
-        size_t length = 0;
-        while (length < value.length && strchr(" \t\r\n\"'", value.data[length]) == NULL) {
-            length++;
-        }
-        found = view_slice(value, 0, length);
-    }
-    return found;
+    return java_options_path(config_extra(config, "opts"), name);
 }

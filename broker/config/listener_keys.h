@@ -4,11 +4,11 @@
 
 #include <stdbool.h>
 
+#include "base/java_options.h"
 #include "base/view.h"
 #include "broker/config/config.h"
 
 #define LISTENER_KEY_PREFIX "listener.name."
-#define JAAS_FILE_PROPERTY "java.security.auth.login.config"
 
 /* Both live as long as the configuration. */
 struct listener_value {

@@ -12,6 +12,8 @@
 #include "broker/security/credentials.h"
 #include "broker/security/sasl_settings.h"
 #include "security/jaas.h"
+#include "security/kerberos/server.h"
+#include "security/oauth/server.h"
 #include "security/plain.h"
 #include "security/scram.h"
 
@@ -60,9 +62,11 @@ static struct sasl_provider *open_server(const struct listener_settings *own,
         return has_stock_handler(own, "ScramServerCallbackHandler", failure)
                    ? scram_server_open(own->mechanism, credentials_directory(credentials), failure)
                    : NULL;
+    case SASL_OAUTHBEARER:
+        return oauth_server_open(&own->settings, failure);
     default:
-        security_fail(failure, "%s is not supported", sasl_mechanism_name(own->mechanism));
-        return NULL;
+        assert(own->mechanism == SASL_GSSAPI);
+        return gssapi_server_open(&own->settings, failure);
     }
 }
 

@@ -95,8 +95,7 @@ static bool use_file(struct listener_settings *own, const char *path,
     struct view text;
     struct view why;
     if (config_file_read(path, own->arena, &text, &why) != STATUS_OK) {
-        return security_fail(failure, "%s in KAFKA_OPTS: %.*s", JAAS_FILE_PROPERTY,
-                             VIEW_PRINT(why));
+        return security_fail(failure, "%s in KAFKA_OPTS: %.*s", JAVA_JAAS_FILE, VIEW_PRINT(why));
     }
     if (!jaas_parse_file(text, own->arena, &entries, failure)) {
         return security_fail(failure, "the JAAS file %s: %s", path, failure->text);
@@ -122,7 +121,7 @@ bool listener_settings_init(struct listener_settings *made, const struct config 
                                                             VIEW_PRINT(own_prefix(made)), JAAS_KEY)
                                      .data;
     struct sasl_setting value = find(&made->settings, JAAS_KEY);
-    const char *path = find(&made->settings, JAAS_FILE_PROPERTY).value;
+    const char *path = find(&made->settings, JAVA_JAAS_FILE).value;
     bool has_value = value.value != NULL && value.value[0] != '\0';
     if (has_value && listener_settings_is_own(made, value.name, JAAS_KEY)) {
         return use_value(made, value, failure);

@@ -11,7 +11,8 @@
 #include "messages/sasl_handshake.h"
 #include "security/jaas.h"
 
-enum { RENEWAL_PERCENT = 85, MAX_ROUNDS = 16 };
+/* A broker rejects renewals that are less than a second apart. */
+enum { RENEWAL_PERCENT = 85, MIN_RENEWAL_MS = 1000, MAX_ROUNDS = 16 };
 
 struct client_settings {
     struct sasl_settings settings;
@@ -76,7 +77,8 @@ const char *login_read_config(struct arena *arena, struct props *props,
     config->sasl = sasl_client_open(config->mechanism, &own.settings, &failure);
     return config->sasl != NULL
                ? NULL
-               : text_format(arena, "%s%s", name == NULL ? "sasl.mechanism is not set: " : "",
+               : text_format(arena, "%s%s",
+                             name == NULL ? "sasl.mechanism is not set, so it is GSSAPI: " : "",
                              failure.text);
 }
 
@@ -125,6 +127,15 @@ static bool send_message(struct channel *channel, struct view message, uint64_t 
            failure_set(&channel->failure, failure.code, "%s", failure.message);
 }
 
+static void plan_renewal(struct channel *channel, uint64_t start_ms, int64_t lifetime_ms)
+{
+    uint64_t due_ms = start_ms + (uint64_t)lifetime_ms / 100 * RENEWAL_PERCENT;
+    uint64_t earliest_ms = clock_monotonic_ms() + MIN_RENEWAL_MS;
+    if (lifetime_ms > 0) {
+        channel->login_due_ms = due_ms > earliest_ms ? due_ms : earliest_ms;
+    }
+}
+
 static bool exchange_messages(struct channel *channel, struct sasl_exchange *exchange,
                               uint64_t deadline, struct arena *arena)
 {
@@ -140,10 +151,8 @@ static bool exchange_messages(struct channel *channel, struct sasl_exchange *exc
             break;
         }
         if (outcome == SASL_DONE) {
-            int64_t lifetime_ms = response.session_lifetime_ms;
             assert(round > 0);
-            channel->login_due_ms =
-                lifetime_ms > 0 ? sent_ms + (uint64_t)lifetime_ms / 100 * RENEWAL_PERCENT : 0;
+            plan_renewal(channel, sent_ms, response.session_lifetime_ms);
             return true;
         }
         sent_ms = clock_monotonic_ms();

@@ -164,8 +164,7 @@ struct sasl_provider *gssapi_client_open(const struct sasl_settings *settings,
     struct sasl_setting service = setting_of(settings, "sasl.kerberos.service.name");
     const char *option = setting_of_option(settings, "serviceName").value;
     if (service.value == NULL && option == NULL) {
-        security_fail(failure, "%s must be set for GSSAPI, which is the default mechanism",
-                      service.name);
+        security_fail(failure, "%s must be set for GSSAPI", service.name);
         return NULL;
     }
     if (service.value != NULL && option != NULL && strcmp(service.value, option) != 0) {

@@ -143,9 +143,7 @@ struct sasl_provider *gssapi_server_open(const struct sasl_settings *settings,
                                          struct security_failure *failure)
 {
     if (settings->jaas == NULL) {
-        security_fail(failure,
-                      "GSSAPI is in sasl.enabled.mechanisms (it is the default), but %s has no "
-                      "Krb5LoginModule with the options keyTab and principal",
+        security_fail(failure, "%s has no Krb5LoginModule with the options keyTab and principal",
                       settings->jaas_source);
         return NULL;
     }

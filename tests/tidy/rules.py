@@ -284,9 +284,12 @@ def settings_that_count(tree):
     rows = [line.split("\t") for line in keys.text.splitlines()]
     code = "\n".join(source.code for source in product_files(tree))
     named = set(re.findall(r"\b(?:TOPIC_)?CONFIG_[A-Z0-9_]+", code))
+    # The mechanisms stand below the key table, and look their keys up by name.
+    quoted = {name for source in product_files(tree) if source.folder == "security"
+              for name in re.findall(r'"(sasl\.[a-z.]+)"[,)]', source.text)}
 
     def is_read(prefix, name):
-        return prefix + re.sub(r"[^A-Z0-9]", "_", name.upper()) in named
+        return name in quoted or prefix + re.sub(r"[^A-Z0-9]", "_", name.upper()) in named
 
     behind = {name for row in rows if row[0] == "topic" and is_read("TOPIC_CONFIG_", row[1])
               for name in re.split(r"[,*]", row[6])}

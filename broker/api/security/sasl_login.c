@@ -102,16 +102,6 @@ bool sasl_login_admits(struct request *request)
     return reason == NULL;
 }
 
-void sasl_login_close(struct connection *connection)
-{
-    assert(connection->closed);
-    if (connection->login != NULL) {
-        sasl_exchange_free(connection->login->exchange);
-        free(connection->login);
-        connection->login = NULL;
-    }
-}
-
 static void report(const struct connection *connection, const char *mechanism, const char *user,
                    const char *failure)
 {
@@ -124,6 +114,23 @@ static void report(const struct connection *connection, const char *mechanism, c
                   mechanism != NULL ? mechanism : "SASL", user != NULL ? "User:" : "a client",
                   user != NULL ? user : "", connection->address, VIEW_PRINT(listener), failure);
     }
+}
+
+void sasl_login_close(struct connection *connection)
+{
+    struct sasl_login *login = connection->login;
+    assert(connection->closed);
+    if (login == NULL) {
+        return;
+    }
+    /* Many clients close the connection instead of acknowledging a rejected OAuth token. */
+    if (login->exchange != NULL && !login->has_failed && login->exchange->failure.text[0] != '\0') {
+        report(connection, sasl_mechanism_name(login->mechanism), login->exchange->user,
+               login->exchange->failure.text);
+    }
+    sasl_exchange_free(login->exchange);
+    free(login);
+    connection->login = NULL;
 }
 
 /* ---- SaslHandshake ------------------------------------------------------------------------- */
