@@ -12,12 +12,15 @@
 #include "io/config_file.h"
 #include "base/properties.h"
 #include "cli/format.h"
+#include "cli/image/bitnami.h"
+#include "cli/image/early_users.h"
 #include "cli/image/health.h"
 #include "cli/image/owner.h"
 #include "cli/image/rules.h"
 #include "cli/image/startup.h"
 #include "cli/image/variables.h"
 #include "cli/image/volume.h"
+#include "io/random.h"
 
 struct container {
     enum container_purpose purpose;
@@ -39,22 +42,15 @@ static const char *const properties_paths[] = {
     "/etc/kafka/kraft/server.properties",
 };
 
-/* Null outside the image. */
-static const char *image_root(void)
-{
-    const char *root = variable("OTTLA_IMAGE_ROOT");
-    return root != NULL && strcmp(root, "/") == 0 ? "" : root;
-}
-
 struct container *container_open(enum container_purpose purpose)
 {
-    if (image_root() == NULL) {
+    if (variable_image_root() == NULL) {
         return NULL;
     }
     struct container *container = memory_new_zero(1, sizeof *container);
     container->purpose = purpose;
     arena_init(&container->plan.arena, SIZE_MAX / 2);
-    container->plan.root = plan_text(&container->plan, "%s", image_root());
+    container->plan.root = plan_text(&container->plan, "%s", variable_image_root());
     container->health_file = purpose == CONTAINER_SERVE ? health_begin(container->plan.root) : -1;
     return container;
 }
@@ -150,6 +146,13 @@ enum status container_configure(struct container *container, struct config **con
         rules_derive(plan, *config);
         status = reload(container, config);
     }
+    if (status == STATUS_OK && plan->is_bitnami) {
+        status = bitnami_derive(plan, *config, container->purpose == CONTAINER_SERVE);
+        status = status == STATUS_OK ? reload(container, config) : status;
+    }
+    if (container->purpose == CONTAINER_SERVE) {
+        early_users_take(plan);
+    }
     if (status == STATUS_OK && container->purpose != CONTAINER_INSPECT) {
         status = owner_become(plan, *config, container->health_file);
     }
@@ -164,27 +167,45 @@ const char *container_cluster_id(const struct container *container, const struct
     return stored[0] != '\0' && rules_is_only_controller(config) ? stored : wanted;
 }
 
-/* A dynamic quorum (KIP-853) begins with a formatted directory, which the images create. */
-static int format_dynamic_quorum(struct container *container, const struct config *config)
+/* A dynamic quorum (KIP-853) and the first SCRAM users need a formatted directory, which the images
+ * create. Otherwise the broker formats its directory itself. */
+static int format_if_needed(struct container *container, const struct config *config)
 {
-    if (container->plan.stored.cluster_id[0] != '\0' || !config_has_role(config, "controller") ||
-        plan_is_given(config, CONFIG_CONTROLLER_QUORUM_VOTERS) ||
-        !plan_is_given(config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS)) {
+    const struct plan *plan = &container->plan;
+    if (plan->stored.cluster_id[0] != '\0') {
+        if (plan->user_count > 0) {
+            log_info(PLAN_LOG, "SCRAM users are created only with a new volume; change them with "
+                               "kafka-configs.");
+        }
         return 0;
     }
+    bool has_voters = plan_is_given(config, CONFIG_CONTROLLER_QUORUM_VOTERS);
+    bool has_servers = plan_is_given(config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS);
     const char *voters = variable("OTTLA_INITIAL_CONTROLLERS");
-    const struct format_settings settings = {
-        .cluster_id = config_string(config, CONFIG_CLUSTER_ID),
-        .voters = voters != NULL ? FORMAT_VOTERS_LISTED : FORMAT_VOTERS_SELF,
-        .initial_voters = voters,
+    char new_id[UUID_TEXT_LENGTH + 1];
+    uuid_text(random_uuid(), new_id);
+    struct format_settings settings = {
+        .cluster_id = plan_is_given(config, CONFIG_CLUSTER_ID)
+                          ? config_string(config, CONFIG_CLUSTER_ID)
+                          : new_id,
+        .users = plan->users,
+        .user_count = plan->user_count,
     };
+    if ((has_voters || has_servers) && !config_has_role(config, "controller")) {
+        return 0;
+    }
+    if (has_voters || !has_servers) {
+        return plan->user_count > 0 ? format_run(config, &settings) : 0;
+    }
+    settings.voters = voters != NULL ? FORMAT_VOTERS_LISTED : FORMAT_VOTERS_SELF;
+    settings.initial_voters = voters;
     return voters != NULL || rules_is_only_controller(config) ? format_run(config, &settings) : 0;
 }
 
 int container_serve(struct container *container, const struct config *config)
 {
     assert(container->purpose == CONTAINER_SERVE && container->plan.data_path != NULL);
-    int code = format_dynamic_quorum(container, config);
+    int code = format_if_needed(container, config);
     fflush(stdout);
     return code != 0 ? code : startup_run_broker(config, container->health_file);
 }
@@ -207,5 +228,6 @@ int container_health_main(int count, char **words)
         fprintf(stderr, "ottla: unexpected argument: %s\nSee ottla --help.\n", words[1]);
         return 2;
     }
-    return health_check(image_root() != NULL ? image_root() : "");
+    const char *root = variable_image_root();
+    return health_check(root != NULL ? root : "");
 }

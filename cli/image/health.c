@@ -10,6 +10,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -21,25 +22,40 @@
 
 enum { ADDRESS_MAX_BYTES = 300 };
 
-static void state_path(const char *root, char path[PATH_MAX])
+void health_state_path(const char *root, const char *suffix, char path[PATH_MAX])
 {
     char host[HOST_NAME_MAX + 1] = "";
     assert(root != NULL);
     gethostname(host, sizeof host - 1);
-    snprintf(path, PATH_MAX, "%s/dev/shm/ottla-%s", root, host);
+    snprintf(path, PATH_MAX, "%s/dev/shm/ottla-%s%s", root, host, suffix);
 }
 
 int health_begin(const char *root)
 {
     char path[PATH_MAX];
-    state_path(root, path);
+    health_state_path(root, "", path);
     unlink(path);
     int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (file < 0) {
         log_warn(PLAN_LOG, "The built-in health check cannot see this broker: %s: %s.", path,
                  strerror(errno));
+    } else {
+        flock(file, LOCK_EX);
     }
     return file;
+}
+
+/* The start script creates the file too, but only a broker locks it. */
+bool health_has_begun(const char *root)
+{
+    char path[PATH_MAX];
+    health_state_path(root, "", path);
+    int file = open(path, O_RDONLY | O_CLOEXEC);
+    bool is_locked = file >= 0 && flock(file, LOCK_SH | LOCK_NB) != 0;
+    if (file >= 0) {
+        close(file);
+    }
+    return is_locked;
 }
 
 void health_publish(int file, struct view host, uint16_t port, bool is_secured)
@@ -63,7 +79,7 @@ int health_check(const char *root)
 {
     char path[PATH_MAX];
     char text[ADDRESS_MAX_BYTES];
-    state_path(root, path);
+    health_state_path(root, "", path);
     int file = open(path, O_RDONLY | O_CLOEXEC);
     if (file < 0) {
         *strrchr(path, '/') = '\0';

@@ -3,6 +3,7 @@
 #ifndef OTTLA_CLI_IMAGE_HEALTH_H
 #define OTTLA_CLI_IMAGE_HEALTH_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -10,6 +11,12 @@
 
 /* Marks the broker as starting. Returns the file's descriptor, or -1 with a warning. */
 int health_begin(const char *root);
+
+/* Whether a broker of this container has called health_begin and still runs. */
+bool health_has_begun(const char *root);
+
+/* The path of that file, or with a suffix of another that lasts until the container stops. */
+void health_state_path(const char *root, const char *suffix, char path[PATH_MAX]);
 
 /* Marks the broker as ready at this address. Does nothing for the descriptor -1. */
 void health_publish(int file, struct view host, uint16_t port, bool is_secured);

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 const char *plan_text(struct plan *plan, const char *format, ...)
 {
@@ -24,14 +25,44 @@ const char *plan_text(struct plan *plan, const char *format, ...)
 void plan_set(struct plan *plan, enum config_key key, const char *value)
 {
     assert(key < BROKER_CONFIG_COUNT && value != NULL);
-    assert(plan->setting_count < PLAN_SETTINGS_MAX);
-    plan->settings[plan->setting_count++] = plan_text(plan, "%s=%s", config_keys[key].name, value);
+    plan_set_named(plan, config_keys[key].name, value);
+}
+
+void plan_set_named(struct plan *plan, const char *name, const char *value)
+{
+    const char *setting = plan_text(plan, "%s=%s", name, value);
+    int at = 0;
+    while (at < plan->setting_count &&
+           strncmp(plan->settings[at], setting, strlen(name) + 1) != 0) {
+        at++;
+    }
+    assert(at < PLAN_SETTINGS_MAX);
+    plan->settings[at] = setting;
+    plan->setting_count += at == plan->setting_count;
+}
+
+void plan_add_user(struct plan *plan, const char *credential)
+{
+    size_t count = (size_t)plan->user_count;
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(plan->users[i], credential) == 0) {
+            return;
+        }
+    }
+    if ((count & (count - 1)) == 0) { /* the capacity is a power of two */
+        const char **users = arena_take(&plan->arena, count > 0 ? 2 * count : 1, sizeof *users);
+        assert(users != NULL);
+        for (size_t i = 0; i < count; i++) {
+            users[i] = plan->users[i];
+        }
+        plan->users = users;
+    }
+    plan->users[plan->user_count++] = credential;
 }
 
 void plan_consume(struct plan *plan, const char *name)
 {
-    assert(plan->setting_count < PLAN_SETTINGS_MAX);
-    plan->settings[plan->setting_count++] = plan_text(plan, "%s=", name);
+    plan_set_named(plan, name, "");
 }
 
 bool plan_is_given(const struct config *config, enum config_key key)

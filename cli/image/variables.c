@@ -12,6 +12,7 @@
 #include "io/config_file.h"
 #include "broker/config/environment.h"
 #include "broker/config/value.h"
+#include "cli/image/bitnami.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 #define FILE_SUFFIX "_FILE"
@@ -94,8 +95,13 @@ static void fill(const char *name, const char *value)
     }
 }
 
-/* The names of all variables, null-terminated; setenv invalidates environ itself. */
-static const char **names_of_variables(struct plan *plan)
+const char *variable_image_root(void)
+{
+    const char *root = variable("OTTLA_IMAGE_ROOT");
+    return root != NULL && strcmp(root, "/") == 0 ? "" : root;
+}
+
+const char **variable_names(struct plan *plan)
 {
     size_t count = 0;
     while (environ[count] != NULL) {
@@ -135,12 +141,13 @@ static bool takes_file(struct plan *plan, const char *name)
         return false;
     }
     return config_key_find(CONFIG_SCOPE_BROKER, key, &known) || view_is(key, "create.topics") ||
-           view_is(key, "zookeeper.connect") || strstr(name, "_LISTENER_NAME_") != NULL;
+           view_is(key, "zookeeper.connect") || strstr(name, "_LISTENER_NAME_") != NULL ||
+           bitnami_has_variable(name);
 }
 
 static enum status read_value_files(struct plan *plan)
 {
-    for (const char **at = names_of_variables(plan); *at != NULL; at++) {
+    for (const char **at = variable_names(plan); *at != NULL; at++) {
         size_t length = strlen(*at);
         size_t stem = length - strlen(FILE_SUFFIX);
         if (length <= strlen(FILE_SUFFIX) || strcmp(*at + stem, FILE_SUFFIX) != 0) {
@@ -221,7 +228,7 @@ static enum status substitute(struct plan *plan, const char *command, const char
         return status;
     }
     const char *mark = plan_text(plan, "_{%s}", command);
-    for (const char **at = names_of_variables(plan); *at != NULL; at++) {
+    for (const char **at = variable_names(plan); *at != NULL; at++) {
         const char *rest = strncmp(*at, "KAFKA_", strlen("KAFKA_")) == 0 ? variable(*at) : NULL;
         if (rest == NULL || strstr(rest, mark) == NULL) {
             continue;
@@ -316,6 +323,7 @@ enum status variables_normalize(struct plan *plan)
     if (status == STATUS_OK) {
         read_secrets(plan);
         apply_aliases(plan);
+        bitnami_take_variables(plan);
     }
     return status;
 }

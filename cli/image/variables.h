@@ -17,4 +17,10 @@ MUST_USE enum status variables_normalize(struct plan *plan);
 /* The value of a variable; null when it is not set or empty. */
 const char *variable(const char *name);
 
+/* The names of all variables, null-terminated; setenv invalidates environ itself. */
+const char **variable_names(struct plan *plan);
+
+/* The prefix of the image's fixed paths; null outside the image. */
+const char *variable_image_root(void);
+
 #endif

@@ -117,14 +117,6 @@ def test_listeners():
     assert listeners(**voter, NODE_ROLE="controller") == ("CONTROLLER://:9094", None)
 
 
-def test_sasl_stops_the_start():
-    with Root() as root:
-        for protocol in ("SASL_PLAINTEXT", "SASL_SSL"):
-            assert protocol in root.error(KAFKA_ADVERTISED_LISTENERS=protocol + "://kafka:9093")
-            assert protocol in root.error(KAFKA_CFG_LISTENERS="PLAINTEXT://:9092,X://:9093",
-                                          KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP="X:" + protocol)
-
-
 def test_an_authorizer_is_kept():
     stock = "kafka.security.authorizer.AclAuthorizer"
     with Root() as root:

@@ -1,10 +1,12 @@
 /* kafka-configs for users, clients and IP addresses: quotas and SCRAM credentials. */
 #include <assert.h>
+#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cli/admin/users.h"
+#include "cli/image/early_users.h"
 #include "cli/tools/configs/entities.h"
 
 #define CLIENT_QUOTAS \
@@ -123,6 +125,23 @@ static bool parse_credential(struct command *command, const struct prop *prop,
                        prop->key);
 }
 
+/* With ZooKeeper, users could be created before the broker. */
+static bool add_early(struct command *command, const char *user, struct scram_credentials changes)
+{
+    EACH(change, changes) {
+        assert(change->password != NULL);
+        if (!early_users_add(text_format(
+                command->arena, "%s=[name=\"%s\",iterations=%d,password=\"%s\"]",
+                admin_scram_name(change->mechanism), user, change->iterations, change->password))) {
+            return failure_set(client_last_failure(command->client), FAILURE_ARGUMENT,
+                               "Cannot store the user in /dev/shm: %s", strerror(errno));
+        }
+    }
+    command_error("This container's broker has not started. It will create the user if its volume "
+                  "is new.");
+    return true;
+}
+
 static bool alter_scram(struct command *command, const struct entities *entities)
 {
     assert(is_only(entities, "users"));
@@ -141,7 +160,18 @@ static bool alter_scram(struct command *command, const struct entities *entities
             return false;
         }
     }
-    return admin_alter_scram(command->client, command->arena, user, changes);
+    if (options_has(command->options, "zookeeper") && entities->deleted.count == 0 &&
+        early_users_are_possible()) {
+        return add_early(command, user, changes);
+    }
+    /* A request may name a user only once, and scripts often set both mechanisms. */
+    EACH(change, changes) {
+        if (!admin_alter_scram(command->client, command->arena, user,
+                               (struct scram_credentials){change, 1})) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool alter_values(struct command *command, const struct entities *entities)
