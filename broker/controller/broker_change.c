@@ -4,6 +4,7 @@
 #include "broker/controller/broker_change.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "broker/config/describe.h"
 #include "broker/config/settings.h"
@@ -43,9 +44,11 @@ static struct refusal check_key(struct arena *arena, struct view broker, struct 
                                 enum config_key *key)
 {
     if (!config_key_find(CONFIG_SCOPE_BROKER, name, key) || !setting_is_key(*key)) {
+        bool is_store = memmem(name.data, name.length, "store.", strlen("store.")) != NULL;
         return refuse(KAFKA_INVALID_REQUEST,
-                      arena_format(arena, "%.*s cannot be changed while the broker runs",
-                                   VIEW_PRINT(name)));
+                      arena_format(arena, "%.*s cannot be changed while the broker runs%s",
+                                   VIEW_PRINT(name),
+                                   is_store ? ". Replace the file instead; it is reloaded" : ""));
     }
     if (broker.length == 0 && !setting_is_for_all(*key)) {
         return refuse(KAFKA_INVALID_REQUEST,

@@ -424,5 +424,21 @@ def test_nodes_log_in_with_scram_before_they_have_the_metadata_log():
         assert login_error(cluster[2].sasl_port, "carol", mechanism=SHA256) == NONE
 
 
+def test_a_controller_without_a_broker_login_uses_its_controller_login():
+    cluster = sasl_cluster("PLAIN", "PLAIN")
+    settings = cluster[3].overrides
+    for key in [key for key in settings if "internal" in key or "inter.broker" in key]:
+        del settings[key]
+    settings["process.roles"] = "controller"
+    settings["listeners"] = settings["listeners"].split(",")[1]
+    settings["listener.security.protocol.map"] = "CONTROLLER:SASL_PLAINTEXT"
+    try:
+        for node in cluster:
+            cluster[node].spawn()
+        wait_log(cluster[3], "Connected to node 4")
+    finally:
+        cluster.close()
+
+
 if __name__ == "__main__":
     cases.main("cluster", globals())
