@@ -3,6 +3,8 @@
  *
  *   load produce|consume|latency BROKER TOPIC [KEY=VALUE..]
  *
+ * With LOAD_TLS_CA in the environment it uses TLS, and trusts the certificates of that file.
+ *
  * Happy path: it does the work it was told and prints one line of JSON with what it saw: records,
  * bytes of values, seconds from the first send to the last acknowledgement (or the last record
  * read), its own CPU seconds, and for `latency` quantiles in milliseconds. A latency is counted
@@ -141,6 +143,10 @@ static rd_kafka_t *new_client(struct run *run, rd_kafka_type_t type)
     rd_kafka_conf_t *conf = rd_kafka_conf_new();
     char error[256];
     set(conf, "bootstrap.servers", run->broker);
+    if (getenv("LOAD_TLS_CA") != NULL) {
+        set(conf, "security.protocol", "ssl");
+        set(conf, "ssl.ca.location", getenv("LOAD_TLS_CA"));
+    }
     set(conf, "socket.nagle.disable", "true");
     if (type == RD_KAFKA_PRODUCER) {
         set_number(conf, "batch.size", o->batch_bytes);
