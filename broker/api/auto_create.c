@@ -12,6 +12,8 @@
 #include "broker/node.h"
 #include "broker/quorum/brokers_to_come.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/replica/replicas.h"
+#include "broker/request/request_quota.h"
 #include "broker/request/authorize.h"
 #include "broker/security/audit.h"
 #include "messages/api_keys.h"
@@ -49,6 +51,15 @@ static void audit_creation(const struct request *request, struct view name)
     buffer_free(&json);
 }
 
+static void charge_quota(struct request *request, struct view name)
+{
+    const struct topic_image *topic =
+        request->quota != NULL ? replicas_topic(request->home->replicas, name) : NULL;
+    if (topic != NULL && !topic->is_internal && topic->partition_count > 0) {
+        request_quota_charge_partitions(request, topic->partition_count);
+    }
+}
+
 static void created(struct controller_call *call, int16_t error, struct view body)
 {
     struct auto_create *create = container_of(call, struct auto_create, call);
@@ -64,6 +75,7 @@ static void created(struct controller_call *call, int16_t error, struct view bod
         if (create->errors[i] == KAFKA_NONE ||
             create->errors[i] == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
             audit_creation(request, create->names[i]);
+            charge_quota(request, create->names[i]);
         }
     }
     create->done(create);

@@ -74,12 +74,21 @@ void quota_ledger_free(struct quota_ledger *ledger)
 {
     for (int i = 0; ledger != NULL && i < STRIPES; i++) {
         struct stripe *stripe = &ledger->stripes[i];
-        for (struct entry *entry; (entry = oldest_of(stripe)) != NULL;) {
-            drop(stripe, entry);
+        struct entry *entry = stripe->by_id;
+        HASH_CLEAR(hh, stripe->by_id);
+        while (entry != NULL) {
+            struct entry *next = entry->hh.next;
+            free(entry);
+            entry = next;
         }
         pthread_mutex_destroy(&stripe->lock);
     }
     free(ledger);
+}
+
+static uint64_t hash(struct view name, uint64_t seed)
+{
+    return name.data != NULL ? XXH64(name.data, name.length, seed) : XXH64("", 0, seed);
 }
 
 struct quota_account quota_ledger_account(const struct quota_ledger *ledger, enum quota_type type,
@@ -91,9 +100,8 @@ struct quota_account quota_ledger_account(const struct quota_ledger *ledger, enu
     /* The low bits of the seed tell a name that does not count from an empty one. */
     uint64_t seed = ledger->seed + (uint64_t)type * 4 + (limit.is_per_client_id ? 2 : 0) +
                     (limit.is_per_user ? 1 : 0);
-    account.id[0] = XXH64(user.data, limit.is_per_user ? user.length : 0, seed);
-    account.id[1] =
-        XXH64(client_id.data, limit.is_per_client_id ? client_id.length : 0, account.id[0]);
+    account.id[0] = hash(limit.is_per_user ? user : VIEW_EMPTY, seed);
+    account.id[1] = hash(limit.is_per_client_id ? client_id : VIEW_EMPTY, account.id[0]);
     return account;
 }
 
@@ -106,10 +114,9 @@ static struct entry *use(struct stripe *stripe, const struct quota_account *acco
     if (entry != NULL) {
         list_remove(&entry->link);
     } else {
-        struct entry *oldest;
-        while ((oldest = oldest_of(stripe)) != NULL &&
-               (oldest->used_ms + IDLE_MS < now_ms ||
-                HASH_COUNT(stripe->by_id) >= QUOTA_MAX_METERS / STRIPES)) {
+        struct entry *oldest = oldest_of(stripe);
+        if (oldest != NULL && (oldest->used_ms + IDLE_MS < now_ms ||
+                               HASH_COUNT(stripe->by_id) >= QUOTA_MAX_METERS / STRIPES)) {
             drop(stripe, oldest);
         }
         entry = memory_new_zero(1, sizeof *entry);

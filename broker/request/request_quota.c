@@ -139,6 +139,12 @@ bool request_quota_admits_fetch(struct request *request, size_t bytes)
     return charge_client(request, QUOTA_FETCH, (double)bytes, QUOTA_STRICT);
 }
 
+void request_quota_charge_partitions(struct request *request, int32_t partitions)
+{
+    assert(partitions > 0);
+    charge_client(request, QUOTA_MUTATION, partitions, QUOTA_PERMISSIVE);
+}
+
 /* Null if the version of the response has no throttle time. */
 static const struct message_field *throttle_field(const struct request *request)
 {

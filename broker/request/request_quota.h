@@ -57,6 +57,9 @@ size_t request_quota_fetch_limit(const struct request *request, size_t max_bytes
 /* Charges the bytes of a Fetch response. False: it must be sent empty. Needs request->quota. */
 bool request_quota_admits_fetch(struct request *request, size_t bytes);
 
+/* Charges automatically created partitions on this broker. Needs request->quota. */
+void request_quota_charge_partitions(struct request *request, int32_t partitions);
+
 /* On the connection's shard, when the response is encoded: writes the throttle time into it and
  * mutes the connection. Needs request->quota. */
 void request_quota_settle(struct request *request);

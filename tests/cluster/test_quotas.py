@@ -146,7 +146,12 @@ def test_an_invalid_entry_changes_nothing_and_does_not_fail_the_others():
         assert alter(client, entry(user, **good), entry(user, **good)) == [INVALID_REQUEST]
         assert describe(client) == {(("ok",), "consumer_byte_rate", 1)}
         assert describe(client, ("group", ANY, None)) == UNSUPPORTED_VERSION
-        for wrong in (("user", EXACT, None), ("user", ANY, "u"), ("user", 3, None), ("", ANY, None)):
+        for wrong in (
+            ("user", EXACT, None),
+            ("user", ANY, "u"),
+            ("user", 3, None),
+            ("", ANY, None),
+        ):
             assert describe(client, wrong) == INVALID_REQUEST, wrong
         for other in ("user", "ip"):
             assert describe(client, ("user", ANY, None), (other, ANY, None)) == INVALID_REQUEST
@@ -275,6 +280,14 @@ def test_the_mutation_quota_is_one_for_the_cluster():
         assert mutate(cluster[2], "CreateTopics", 5, topics=topics("c")) == (True, [0])
         assert mutate(cluster[3], "CreatePartitions", 2, topics=more) == (True, [0])
         assert mutate(cluster[1], "DeleteTopics", 4, topicNames=["a"]) == (True, [0])
+
+
+def test_automatic_creation_is_charged():
+    with Broker({"num.partitions": 3}) as broker, connect(broker) as client:
+        set_quota(broker, {"user": None}, controller_mutation_rate=0.001)
+        wanted = {"topics": [{"name": "new"}], "allowAutoTopicCreation": True}
+        assert 2_900_000 < client.call("Metadata", 12, **wanted)["throttleTimeMs"] < 3_000_000
+        assert is_muted(client)
 
 
 def is_served(port, source="127.0.0.1"):

@@ -49,7 +49,9 @@ def client_quotas(world):
             "entity": [{"entityType": kind, "entityName": name} for kind, name in entity],
             "ops": [
                 {"key": key, "value": value or 0.0, "remove": value is None}
-                for key, value in zip(rng.sample(KEYS, rng.randrange(3)), rng.sample(VALUES, 2), strict=False)
+                for key, value in zip(
+                    rng.sample(KEYS, rng.randrange(3)), rng.sample(VALUES, 2), strict=False
+                )
             ],
         }
         for entity in rng.sample(ENTITIES, rng.randrange(5))
@@ -68,7 +70,9 @@ def client_quotas(world):
     wait_for("equal quotas", agree, 5)  # Kafka's broker applies a change after the response
     for _ in range(3):
         components = [
-            dict(zip(("entityType", "matchType", "match"), (kind, *rng.choice(MATCHES)), strict=True))
+            dict(
+                zip(("entityType", "matchType", "match"), (kind, *rng.choice(MATCHES)), strict=True)
+            )
             for kind in rng.sample(TYPES, rng.randrange(3))
         ]
         results = described(world, components=components, strict=rng.random() < 0.5)
