@@ -214,6 +214,14 @@ static enum status check_controller_protocols(struct resolver *to)
     return status;
 }
 
+enum status listener_of_name(const struct config *config, struct view name, struct arena *arena,
+                             struct listener *listener, struct view *why)
+{
+    struct resolver to = {.config = config, .arena = arena, .why = why};
+    *listener = (struct listener){.name = upper_case(arena, config_trim(name))};
+    return resolve_protocol(&to, listener);
+}
+
 static enum status resolve_roles(struct resolver *to)
 {
     enum status status = check_controller_protocols(to);

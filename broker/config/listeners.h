@@ -56,6 +56,11 @@ MUST_USE enum status listeners_resolve(const struct config *config, const char *
                                        struct arena *arena, struct listeners *listeners,
                                        struct view *why);
 
+/* Sets only the name and protocol of a listener that need not be in `listeners`. Fails likewise. */
+MUST_USE enum status listener_of_name(const struct config *config, struct view name,
+                                      struct arena *arena, struct listener *listener,
+                                      struct view *why);
+
 /* The listener for the other brokers; null on a node that is only a controller. */
 const struct listener *listeners_inter_broker(const struct listeners *listeners);
 

@@ -8,12 +8,14 @@
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/listener.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/http/security/tls_relay.h"
 
 enum {
     MAX_UNPARSED_BYTES = 2 * HTTP_MAX_BODY_BYTES,
@@ -26,6 +28,8 @@ struct http_connections {
     struct evconnlistener *listener;
     struct list all; /* least recently used first */
     int count;
+    struct tls_context *tls; /* null: none */
+    struct list draining;    /* relays of closed connections */
     http_request_handler *handle;
     void *context;
 };
@@ -38,6 +42,8 @@ struct http_connection {
     struct event *timer;              /* adopts it, and then is its deadline */
     struct evhttp_request *parked;
     const void *parked_key;
+    struct tls_relay *relay; /* null without TLS */
+    char address[HTTP_ADDRESS_BYTES];
 };
 
 static struct http_connection *connection_of(struct list_link *link)
@@ -67,7 +73,44 @@ static void closed(struct evhttp_connection *evhttp, void *argument)
     if (connection->parked != NULL && evhttp_request_get_connection(connection->parked) != evhttp) {
         evhttp_request_free(connection->parked);
     }
+    if (connection->relay != NULL) {
+        tls_relay_drain(connection->relay, &connection->owner->draining, HTTP_MAX_CONNECTIONS);
+    }
     forget(connection);
+}
+
+/* Frees the connection, and sends nothing more. */
+static void cut_off(struct http_connection *connection)
+{
+    tls_relay_free(connection->relay);
+    connection->relay = NULL;
+    evhttp_connection_free(connection->evhttp);
+}
+
+/* As on the other listeners, an IPv4 client of a dual-stack socket has its IPv4 address. */
+static void note_address(struct http_connection *connection)
+{
+    char *host = NULL;
+    ev_uint16_t port = 0;
+    evhttp_connection_get_peer(connection->evhttp, &host, &port);
+    assert(host != NULL);
+    host[strcspn(host, "%")] = '\0';
+    if (strncmp(host, "::ffff:", strlen("::ffff:")) == 0 && strchr(host, '.') != NULL) {
+        host += strlen("::ffff:");
+    }
+    (void)snprintf(connection->address, sizeof connection->address,
+                   strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
+}
+
+static bool add_relay(struct http_connection *connection)
+{
+    struct bufferevent *stream = evhttp_connection_get_bufferevent(connection->evhttp);
+    short enabled = bufferevent_get_enabled(stream);
+    bufferevent_disable(stream, EV_READ | EV_WRITE);
+    connection->relay = tls_relay_new(bufferevent_get_base(stream), connection->owner->tls,
+                                      bufferevent_getfd(stream), connection->address);
+    bufferevent_enable(stream, enabled);
+    return connection->relay != NULL;
 }
 
 static void touch(struct http_connection *connection, int deadline_s)
@@ -93,10 +136,15 @@ static void adopt(struct http_connection *connection)
     }
     connection->evhttp = evhttp;
     evhttp_connection_set_closecb(evhttp, closed, connection);
+    note_address(connection);
+    if (owner->tls != NULL && !add_relay(connection)) {
+        cut_off(connection);
+        return;
+    }
     touch(connection, HTTP_FIRST_REQUEST_S);
     struct http_connection *oldest = connection_of(list_first(&owner->all));
     if (owner->count > HTTP_MAX_CONNECTIONS && oldest->evhttp != NULL) {
-        evhttp_connection_free(oldest->evhttp);
+        cut_off(oldest);
     }
 }
 
@@ -108,7 +156,7 @@ static void timer_due(evutil_socket_t fd, short what, void *argument)
     if (connection->evhttp == NULL) {
         adopt(connection);
     } else {
-        evhttp_connection_free(connection->evhttp);
+        cut_off(connection);
     }
 }
 
@@ -166,11 +214,14 @@ static void accept_failed(struct evconnlistener *listener, void *argument)
 }
 
 struct http_connections *http_connections_new(struct event_base *base, int fd,
-                                              http_request_handler *handle, void *context)
+                                              struct tls_context *tls, http_request_handler *handle,
+                                              void *context)
 {
     struct http_connections *connections = memory_new_zero(1, sizeof *connections);
     assert(fd >= 0 && handle != NULL);
     list_init(&connections->all);
+    list_init(&connections->draining);
+    connections->tls = tls;
     connections->handle = handle;
     connections->context = context;
     connections->http = evhttp_new(base);
@@ -192,6 +243,7 @@ void http_connections_free(struct http_connections *connections)
         return;
     }
     evhttp_free(connections->http);
+    tls_relay_free_all(&connections->draining);
     struct http_connection *connection = connection_of(list_first(&connections->all));
     while (connection != NULL) {
         struct http_connection *next = next_of(connection);
@@ -204,6 +256,15 @@ void http_connections_free(struct http_connections *connections)
     free(connections);
 }
 
+struct http_origin http_request_origin(struct http_connections *connections,
+                                       struct evhttp_request *request)
+{
+    const struct http_connection *connection = find(connections, request);
+    return (struct http_origin){connection->address, connection->relay != NULL
+                                                         ? tls_relay_stream(connection->relay)
+                                                         : NULL};
+}
+
 void http_request_park(struct http_connections *connections, struct evhttp_request *request,
                        const void *key)
 {
@@ -213,15 +274,27 @@ void http_request_park(struct http_connections *connections, struct evhttp_reque
     connection->parked_key = key;
 }
 
-struct evhttp_request *http_request_unpark(struct http_connections *connections, const void *key)
+static struct http_connection *find_parked(struct http_connections *connections, const void *key)
 {
     struct http_connection *connection = connection_of(list_first(&connections->all));
-    for (; connection != NULL; connection = next_of(connection)) {
-        struct evhttp_request *request = connection->parked;
-        if (request != NULL && connection->parked_key == key) {
-            connection->parked = NULL;
-            return request;
-        }
+    while (connection != NULL && (connection->parked == NULL || connection->parked_key != key)) {
+        connection = next_of(connection);
     }
-    return NULL;
+    return connection;
+}
+
+bool http_request_is_parked(struct http_connections *connections, const void *key)
+{
+    return find_parked(connections, key) != NULL;
+}
+
+struct evhttp_request *http_request_unpark(struct http_connections *connections, const void *key)
+{
+    struct http_connection *connection = find_parked(connections, key);
+    if (connection == NULL) {
+        return NULL;
+    }
+    struct evhttp_request *request = connection->parked;
+    connection->parked = NULL;
+    return request;
 }

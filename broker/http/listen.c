@@ -65,7 +65,7 @@ static int bind_host(struct view host, uint16_t port, int *fd)
     return error;
 }
 
-static void log_address(int fd)
+static void log_address(int fd, bool has_tls)
 {
     struct sockaddr_storage address = {0};
     socklen_t length = sizeof address;
@@ -75,11 +75,11 @@ static void log_address(int fd)
     getnameinfo((struct sockaddr *)&address, length, host, sizeof host, port, sizeof port,
                 NI_NUMERICHOST | NI_NUMERICSERV);
     bool is_ipv6 = address.ss_family == AF_INET6;
-    log_info("http", "Serving /metrics, /health/live and /health/ready on http://%s%s%s:%s",
-             is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
+    log_info("http", "Serving /metrics, /health/live and /health/ready on %s://%s%s%s:%s",
+             has_tls ? "https" : "http", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
 }
 
-enum status http_listen(const struct config *config, int *fd)
+enum status http_listen(const struct config *config, bool has_tls, int *fd)
 {
     struct view text = config_text(config, CONFIG_OTTLA_HTTP_LISTENER);
     struct view host = VIEW_EMPTY;
@@ -97,7 +97,7 @@ enum status http_listen(const struct config *config, int *fd)
     }
     int error = bind_host(host, port, fd);
     if (error == 0) {
-        log_address(*fd);
+        log_address(*fd, has_tls);
         return STATUS_OK;
     }
     assert(*fd < 0);

@@ -18,12 +18,14 @@
 #include "broker/http/listen.h"
 #include "broker/http/metrics/scraper.h"
 #include "broker/http/response.h"
+#include "broker/http/security/gate.h"
 #include "broker/node.h"
 
 struct http_server {
     struct broker *broker;
     struct event_base *base;
     struct http_connections *connections;
+    struct http_gate *gate;
     struct scraper *scraper;
     int stop_fd;
     struct event *stop_event;
@@ -31,57 +33,84 @@ struct http_server {
     bool has_thread;
 };
 
-static void get_index(struct http_server *server, struct evhttp_request *request)
+/* A request on its way to a route. It is valid during the route's call. */
+struct http_call {
+    struct http_server *server;
+    struct evhttp_request *request;
+    const struct principal *principal; /* null on an open route */
+};
+
+static void get_index(const struct http_call *call)
 {
-    (void)server;
-    http_respond_text(request, HTTP_OK, "Ottla serves /metrics, /health/live and /health/ready.");
+    http_respond_text(call->request, HTTP_OK,
+                      "Ottla serves /metrics, /health/live and /health/ready.");
 }
 
-static void get_live(struct http_server *server, struct evhttp_request *request)
+static void get_live(const struct http_call *call)
 {
-    (void)server;
-    http_respond_text(request, HTTP_OK, "live");
+    http_respond_text(call->request, HTTP_OK, "live");
 }
 
-static void get_ready(struct http_server *server, struct evhttp_request *request)
+static void get_ready(const struct http_call *call)
 {
-    const char *reason = health_unready_reason(server->broker);
-    http_respond_text(request, reason == NULL ? HTTP_OK : HTTP_SERVUNAVAIL,
+    const char *reason = health_unready_reason(call->server->broker);
+    http_respond_text(call->request, reason == NULL ? HTTP_OK : HTTP_SERVUNAVAIL,
                       reason == NULL ? "ready" : reason);
 }
 
-static void get_metrics(struct http_server *server, struct evhttp_request *request)
+static void get_metrics(const struct http_call *call)
 {
-    scraper_request(server->scraper, request);
+    if (http_gate_authorize(call->server->gate, call->request, call->principal, ACL_DESCRIBE,
+                            "/metrics")) {
+        scraper_request(call->server->scraper, call->request);
+    }
 }
 
-/* All routes take GET and HEAD, and change nothing: the listener has no authentication. */
+/* All routes take GET and HEAD, and change nothing. */
 static const struct route {
     const char *path;
-    void (*handle)(struct http_server *server, struct evhttp_request *request);
+    void (*handle)(const struct http_call *call);
+    bool is_open; /* it needs neither TLS nor a login */
 } routes[] = {
     {"/", get_index},
-    {"/health/live", get_live},
-    {"/health/ready", get_ready},
+    {"/health/live", get_live, .is_open = true},
+    {"/health/ready", get_ready, .is_open = true},
     {"/metrics", get_metrics},
 };
 
-static void dispatch(void *context, struct evhttp_request *request)
+static const struct route *route_of(struct evhttp_request *request)
 {
     const char *path = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request));
     for (size_t i = 0; path != NULL && i < sizeof routes / sizeof routes[0]; i++) {
-        if (strcmp(path, routes[i].path) != 0) {
-            continue;
+        if (strcmp(path, routes[i].path) == 0) {
+            return &routes[i];
         }
-        if ((evhttp_request_get_command(request) & (EVHTTP_REQ_GET | EVHTTP_REQ_HEAD)) != 0) {
-            routes[i].handle(context, request);
-        } else {
-            evhttp_add_header(evhttp_request_get_output_headers(request), "Allow", "GET, HEAD");
-            http_respond_text(request, HTTP_BADMETHOD, "This path takes only GET and HEAD.");
-        }
-        return;
     }
-    http_respond_text(request, HTTP_NOTFOUND, "No such path; / lists them.");
+    return NULL;
+}
+
+static void admitted(void *context, struct evhttp_request *request,
+                     const struct principal *principal)
+{
+    const struct route *route = route_of(request);
+    assert(route != NULL && route->is_open == (principal == NULL));
+    route->handle(&(struct http_call){context, request, principal});
+}
+
+static void dispatch(void *context, struct evhttp_request *request)
+{
+    struct http_server *server = context;
+    const struct route *route = route_of(request);
+    if (route == NULL) {
+        http_respond_text(request, HTTP_NOTFOUND, "No such path; / lists them.");
+    } else if ((evhttp_request_get_command(request) & (EVHTTP_REQ_GET | EVHTTP_REQ_HEAD)) == 0) {
+        evhttp_add_header(evhttp_request_get_output_headers(request), "Allow", "GET, HEAD");
+        http_respond_text(request, HTTP_BADMETHOD, "This path takes only GET and HEAD.");
+    } else if (route->is_open) {
+        admitted(server, request, NULL);
+    } else {
+        http_gate_check(server->gate, request);
+    }
 }
 
 static void stop_requested(evutil_socket_t fd, short what, void *argument)
@@ -108,9 +137,11 @@ static int start(struct http_server *server, int socket_fd)
         return EMFILE;
     }
     assert(socket_fd >= 0 && !server->has_thread);
-    server->connections = http_connections_new(server->base, socket_fd, dispatch, server);
+    server->connections = http_connections_new(server->base, socket_fd, http_gate_tls(server->gate),
+                                               dispatch, server);
     server->scraper = scraper_new(server->broker, server->base, server->connections);
-    if (server->scraper == NULL) {
+    if (server->scraper == NULL ||
+        !http_gate_start(server->gate, server->base, server->connections, admitted, server)) {
         return EMFILE;
     }
     server->stop_event =
@@ -128,13 +159,22 @@ enum status http_server_start(struct broker *broker, struct http_server **server
 {
     int socket_fd = -1;
     *server = NULL;
-    enum status status = http_listen(broker->config, &socket_fd);
+    if (config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER).length == 0) {
+        return STATUS_OK;
+    }
+    struct http_gate *gate = NULL;
+    enum status status = http_gate_open(broker, &gate);
+    if (status == STATUS_OK) {
+        status = http_listen(broker->config, http_gate_tls(gate) != NULL, &socket_fd);
+    }
     if (socket_fd < 0) {
+        http_gate_free(gate);
         return status;
     }
     assert(status == STATUS_OK);
     *server = memory_new_zero(1, sizeof **server);
     (*server)->broker = broker;
+    (*server)->gate = gate;
     int error = start(*server, socket_fd);
     if (error != 0) {
         log_error("http",
@@ -155,6 +195,8 @@ void http_server_stop(struct http_server *server)
         pthread_join(server->thread, NULL);
         server->has_thread = false;
     }
+    http_gate_free(server->gate);
+    server->gate = NULL;
     http_connections_free(server->connections);
     server->connections = NULL;
 }

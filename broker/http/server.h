@@ -7,8 +7,9 @@
 struct broker;
 struct http_server;
 
-/* Binds the port and serves from now on; the broker need not be open yet. *server is null if the
- * listener is off or the default port is taken. An error is logged, and is to fail the start. */
+/* Binds the port and serves from now on; the broker must be configured, but not open.
+ * *server is null if the listener is off or the default port is taken. An error is logged,
+ * and is to fail the start. */
 MUST_USE enum status http_server_start(struct broker *broker, struct http_server **server);
 
 /* Ends the thread and closes all sockets; before the broker is freed. Null is allowed. */

@@ -147,6 +147,14 @@ void credentials_update(struct credentials *credentials, const struct security_i
     security_image_free(&before);
 }
 
+struct record_table *credentials_acls(struct credentials *credentials)
+{
+    pthread_mutex_lock(&credentials->lock);
+    struct record_table *acls = record_table_ref(credentials->logged.acls);
+    pthread_mutex_unlock(&credentials->lock);
+    return acls;
+}
+
 bool credential_set_keys(struct user_scram_credential_record *record, struct view salted_password,
                          struct arena *arena)
 {

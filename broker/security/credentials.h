@@ -29,6 +29,9 @@ struct scram_directory *credentials_directory(struct credentials *credentials);
 /* Takes the tables of the metadata log that are in force from now on. */
 void credentials_update(struct credentials *credentials, const struct security_image *image);
 
+/* A reference to the ACLs of those tables, for a thread that is no shard. */
+struct record_table *credentials_acls(struct credentials *credentials);
+
 /* Completes a record from its mechanism, salt and iterations; the keys are in the arena. OpenSSL
  * must be loaded. False if it fails. */
 MUST_USE bool credential_set_keys(struct user_scram_credential_record *record,

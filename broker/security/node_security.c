@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -15,10 +16,13 @@
 
 enum { ENTRIES_MOST = 3 * LISTENER_LIMIT, RELOAD_EVERY_MS = 1000 };
 
+enum entry_kind { ENTRY_LISTENER, ENTRY_HTTP, ENTRY_DIAL };
+
 struct entry {
     char *name; /* of the listener */
     enum security_protocol protocol;
     bool is_server;
+    bool is_http;
     struct tls_context *tls;
     struct listener_security listener;
     struct dial_security dial;
@@ -64,6 +68,11 @@ static struct tls_context *make_tls(const struct config *config, struct entry *e
         if (i == TLS_CLIENT_AUTH && entry->protocol == SECURITY_SASL_SSL && !found.is_own) {
             settings[i].value = "none";
         }
+    }
+    const char **client_auth = &settings[TLS_CLIENT_AUTH].value;
+    if (entry->is_http && *client_auth != NULL && strcasecmp(*client_auth, "required") == 0) {
+        *client_auth = "requested";
+        entry->listener.requires_certificate = true;
     }
     struct tls_context *tls = tls_context_new(settings, entry->is_server, &entry->failure);
     arena_free(&arena);
@@ -129,14 +138,16 @@ static bool prepare_sasl(struct node_security *security, struct entry *entry)
 
 /* An entry that has failed stays in the table, with dial.failure set. */
 static struct entry *add_entry(struct node_security *security, struct view name,
-                               enum security_protocol protocol, bool is_server)
+                               enum security_protocol protocol, enum entry_kind kind)
 {
+    bool is_server = kind != ENTRY_DIAL;
     assert(protocol != SECURITY_PLAINTEXT && security->count < ENTRIES_MOST);
     struct entry *entry = memory_new_zero(1, sizeof *entry);
     security->entries[security->count++] = entry;
     entry->name = view_copy_text(name);
     entry->protocol = protocol;
     entry->is_server = is_server;
+    entry->is_http = kind == ENTRY_HTTP;
     if ((protocol != SECURITY_SASL_PLAINTEXT && !prepare_tls(security->config, entry)) ||
         (protocol != SECURITY_SSL && !prepare_sasl(security, entry))) {
         entry->dial.failure = entry->failure.text;
@@ -163,8 +174,9 @@ const struct dial_security *node_security_dial(struct node_security *security, s
         dial = is_same ? &entry->dial : NULL;
     }
     if (dial == NULL) {
-        dial = security->count < ENTRIES_MOST ? &add_entry(security, name, protocol, false)->dial
-                                              : &too_many;
+        dial = security->count < ENTRIES_MOST
+                   ? &add_entry(security, name, protocol, ENTRY_DIAL)->dial
+                   : &too_many;
     }
     pthread_mutex_unlock(&security->lock);
     return dial;
@@ -224,7 +236,8 @@ enum status node_security_open(const struct config *config, struct listeners *li
         if (listener->protocol == SECURITY_PLAINTEXT) {
             continue;
         }
-        const struct entry *entry = add_entry(made, listener->name, listener->protocol, true);
+        const struct entry *entry =
+            add_entry(made, listener->name, listener->protocol, ENTRY_LISTENER);
         if (entry->dial.failure != NULL) {
             return STATUS_INVALID;
         }
@@ -238,6 +251,13 @@ enum status node_security_open(const struct config *config, struct listeners *li
     return can_dial(made, controller) && can_dial(made, listeners_inter_broker(listeners))
                ? STATUS_OK
                : STATUS_INVALID;
+}
+
+const struct listener_security *node_security_add_http(struct node_security *security,
+                                                       const struct listener *like)
+{
+    const struct entry *entry = add_entry(security, like->name, like->protocol, ENTRY_HTTP);
+    return entry->dial.failure == NULL ? &entry->listener : NULL;
 }
 
 void node_security_free(struct node_security *security)
@@ -265,6 +285,7 @@ static void reload(const struct entry *entry)
     enum tls_reload result =
         entry->tls != NULL ? tls_context_reload(entry->tls, &failure) : TLS_UNCHANGED;
     const char *side = entry->is_server ? "of" : "for connections to";
+    side = entry->is_http ? "for HTTP of" : side;
     if (result == TLS_RELOADED) {
         log_info("security", "Reloaded the certificates %s listener %s.", side, entry->name);
         warn_if_expired(entry);

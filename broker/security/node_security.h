@@ -20,6 +20,7 @@ struct listener_security {
     struct tls_context *tls; /* null: SASL_PLAINTEXT */
     struct principal_rules *principal_rules;
     struct sasl_listener *sasl; /* null: SSL */
+    bool requires_certificate;  /* of HTTP, whose handshake does not enforce it */
 };
 
 /* How this node connects to a listener that is not PLAINTEXT. */
@@ -36,6 +37,12 @@ struct dial_security {
 MUST_USE enum status node_security_open(const struct config *config, struct listeners *listeners,
                                         bool in_cluster, const atomic_bool *is_serving,
                                         struct node_security **security);
+
+/* The security of the HTTP listener, by the name and protocol of `like`; before the shards run. Its
+ * handshake only requests a client certificate, so that health checks need none. Null, with a log
+ * line, on a failure. It lives as long as `security`. */
+const struct listener_security *node_security_add_http(struct node_security *security,
+                                                       const struct listener *like);
 
 /* Null is allowed. No connection may be left. */
 void node_security_free(struct node_security *security);

@@ -688,8 +688,9 @@ static enum status open_authorization(struct broker *broker)
     return status == STATUS_OK ? audit_output_open(setting, is_secured) : status;
 }
 
-enum status broker_open(struct broker *broker)
+enum status broker_configure(struct broker *broker)
 {
+    assert(broker->security == NULL);
     enum status status = resolve_listeners(broker);
     if (status == STATUS_OK) {
         status = choose_directory(broker);
@@ -709,6 +710,12 @@ enum status broker_open(struct broker *broker)
             broker->connection_quota,
             config_text(broker->config, CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES));
     }
+    return status;
+}
+
+enum status broker_open(struct broker *broker)
+{
+    enum status status = broker->security == NULL ? broker_configure(broker) : STATUS_OK;
     if (status != STATUS_OK) {
         return status;
     }

@@ -93,6 +93,10 @@ struct journal_settings broker_journal_settings(const struct config *config, con
  * shards, journal and log writer (simulation). The configuration must outlive it. */
 struct broker *broker_new(const struct config *config, bool threaded);
 
+/* The first part of broker_open, which calls it unless that was done: reads the listeners and their
+ * security. It opens no port and no data. On failure one line in the log says why. */
+MUST_USE enum status broker_configure(struct broker *broker);
+
 /* Opens ports, data directory and journal and starts the shards. On failure one line in the log
  * says why; stop and free it all the same. */
 MUST_USE enum status broker_open(struct broker *broker);

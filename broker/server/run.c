@@ -82,7 +82,10 @@ static int run_once(const struct config *config, const struct ready_listener *li
     struct broker *broker = broker_new(config, true);
     server_of(broker)->ready_listener = listener;
     struct http_server *http = NULL;
-    enum status status = http_server_start(broker, &http);
+    enum status status = broker_configure(broker);
+    if (status == STATUS_OK) {
+        status = http_server_start(broker, &http);
+    }
     if (status == STATUS_OK) {
         status = broker_open(broker);
     }

@@ -19,3 +19,5 @@ executable('fuzz_tokens', 'fuzz_tokens.c', dependencies: security_dep, c_args: '
   link_args: '-fsanitize=fuzzer')
 executable('fuzz_login', 'fuzz_login.c', '../../cli/format_scram.c',
   dependencies: node_security_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
+executable('fuzz_http', 'fuzz_http.c', '../../broker/http/security/authorization.c',
+  dependencies: base_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')

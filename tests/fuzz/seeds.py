@@ -113,8 +113,13 @@ def tokens_seeds():
     yield b'abab/host@R'
 
 
+def http_seeds():
+    yield from (b'Basic YWxpY2U6cDp3', b' bearer\ta.b.c ', b'alice:secret')
+
+
 def main():
-    makers = {'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
+    makers = {'http': http_seeds,
+              'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
               'login': login_seeds, 'tokens': tokens_seeds}

@@ -1,0 +1,66 @@
+/* Control characters are rejected because SASL messages use them as separators. */
+#include "broker/http/security/authorization.h"
+
+#include <assert.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/base64.h"
+
+static bool is_blank(uint8_t letter)
+{
+    return letter == ' ' || letter == '\t';
+}
+
+static struct view trim(struct view text)
+{
+    while (text.length > 0 && is_blank(text.data[0])) {
+        text = view_slice(text, 1, text.length - 1);
+    }
+    while (text.length > 0 && is_blank(text.data[text.length - 1])) {
+        text.length--;
+    }
+    return text;
+}
+
+/* The text after the scheme; the null view if the header has another one. */
+static struct view after_scheme(struct view header, const char *scheme)
+{
+    size_t length = strlen(scheme);
+    bool matches = header.length > length && is_blank(header.data[length]) &&
+                   strncasecmp((const char *)header.data, scheme, length) == 0;
+    return matches ? trim(view_slice(header, length, header.length - length)) : VIEW_NULL;
+}
+
+static const char *copy_printable(struct arena *arena, struct view text)
+{
+    for (size_t i = 0; i < text.length; i++) {
+        if (text.data[i] < ' ' || text.data[i] == 0x7f) {
+            return NULL;
+        }
+    }
+    return text.length > 0 ? (const char *)arena_copy(arena, text).data : NULL;
+}
+
+bool http_credentials_parse(struct view header, struct arena *arena,
+                            struct http_credentials *credentials)
+{
+    struct view basic = after_scheme(trim(header), "Basic");
+    struct view pair = VIEW_NULL;
+    assert(header.data != NULL);
+    *credentials = (struct http_credentials){0};
+    if (basic.data == NULL) {
+        credentials->secret = copy_printable(arena, after_scheme(trim(header), "Bearer"));
+        return credentials->secret != NULL;
+    }
+    const uint8_t *colon = base64_decode(arena, basic, &pair) && pair.length > 0
+                               ? memchr(pair.data, ':', pair.length)
+                               : NULL;
+    if (colon == NULL) {
+        return false;
+    }
+    size_t at = (size_t)(colon - pair.data);
+    credentials->user = copy_printable(arena, view_slice(pair, 0, at));
+    credentials->secret = copy_printable(arena, view_slice(pair, at + 1, pair.length - at - 1));
+    return credentials->user != NULL && credentials->secret != NULL;
+}

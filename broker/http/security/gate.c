@@ -1,0 +1,217 @@
+/* Every request logs in on its own, so a removed user or ACL takes effect at once. Only failures
+ * are audited, because a scraper logs in every few seconds. */
+#include "broker/http/security/gate.h"
+
+#include <assert.h>
+#include <event2/http.h>
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/authorizer/authorizer.h"
+#include "broker/http/response.h"
+#include "broker/http/security/login_queue.h"
+#include "broker/node.h"
+#include "broker/security/audit.h"
+#include "broker/security/credentials.h"
+#include "broker/security/node_security.h"
+#include "security/tls_stream.h"
+
+enum { HTTP_UNAUTHORIZED = 401, HTTP_FORBIDDEN = 403 };
+
+struct http_gate {
+    struct broker *broker;
+    struct listener_security security; /* all zero: open */
+    struct http_connections *connections;
+    struct login_queue *logins; /* null without SASL */
+    http_admitted_handler *admitted;
+    void *context;
+};
+
+enum status http_gate_open(struct broker *broker, struct http_gate **gate)
+{
+    struct view name = config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER_NAME);
+    struct listener listener = {0};
+    struct view why = VIEW_NULL;
+    assert(broker->security != NULL);
+    *gate = memory_new_zero(1, sizeof **gate);
+    (*gate)->broker = broker;
+    if (name.length == 0) {
+        return STATUS_OK;
+    }
+    if (listener_of_name(broker->config, name, &broker->arena, &listener, &why) != STATUS_OK) {
+        log_error("config", "ottla.http.listener.name: %.*s.", VIEW_PRINT(why));
+        return STATUS_INVALID;
+    }
+    if (listener.protocol == SECURITY_PLAINTEXT) {
+        log_warn("http", "ottla.http.listener.name=%.*s is PLAINTEXT: HTTP has no TLS or login.",
+                 VIEW_PRINT(name));
+        return STATUS_OK;
+    }
+    const struct listener_security *security = node_security_add_http(broker->security, &listener);
+    if (security == NULL) {
+        return STATUS_INVALID;
+    }
+    (*gate)->security = *security;
+    if (security->sasl != NULL && !http_takes_basic(security->sasl) &&
+        !http_takes_bearer(security->sasl)) {
+        log_error("config",
+                  "ottla.http.listener.name=%.*s: an HTTP login needs PLAIN, SCRAM or OAUTHBEARER "
+                  "in sasl.enabled.mechanisms.",
+                  VIEW_PRINT(name));
+        return STATUS_INVALID;
+    }
+    return STATUS_OK;
+}
+
+struct tls_context *http_gate_tls(const struct http_gate *gate)
+{
+    return gate->security.tls;
+}
+
+static void report(const char *address, const char *scheme, struct view user, const char *failure)
+{
+    audit_login(&(struct audit_login){VIEW_LITERAL("HTTP"), address, scheme, user, failure});
+    log_event(LOG_EVENT_LOGIN, "http", "The HTTP %s login of %s%.*s from %s failed: %s.", scheme,
+              user.data != NULL ? "User:" : "",
+              VIEW_PRINT(user.data != NULL ? user : VIEW_LITERAL("a client")), address, failure);
+}
+
+static void verified(void *context, const char *address, const char *scheme,
+                     const struct http_login *login)
+{
+    (void)context;
+    if (!login->is_valid) {
+        report(address, scheme, view_text(login->user), login->failure.text);
+    }
+}
+
+static void challenge(const struct http_gate *gate, struct evhttp_request *request)
+{
+    struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
+    if (http_takes_basic(gate->security.sasl)) {
+        evhttp_add_header(headers, "WWW-Authenticate", "Basic realm=\"Ottla\", charset=\"UTF-8\"");
+    }
+    if (http_takes_bearer(gate->security.sasl)) {
+        evhttp_add_header(headers, "WWW-Authenticate", "Bearer realm=\"Ottla\"");
+    }
+    http_respond_text(request, HTTP_UNAUTHORIZED, "This path needs a valid login.");
+}
+
+static void admit(const struct http_gate *gate, struct evhttp_request *request, struct view user)
+{
+    const struct principal principal = {
+        .user = user,
+        .address = view_text(http_request_origin(gate->connections, request).address)};
+    assert(user.data != NULL);
+    gate->admitted(gate->context, request, &principal);
+}
+
+static void login_done(void *context, struct evhttp_request *request, const char *user)
+{
+    if (user != NULL) {
+        admit(context, request, view_text(user));
+    } else {
+        challenge(context, request);
+    }
+}
+
+bool http_gate_start(struct http_gate *gate, struct event_base *base,
+                     struct http_connections *connections, http_admitted_handler *admitted,
+                     void *context)
+{
+    assert(gate->connections == NULL && admitted != NULL);
+    gate->connections = connections;
+    gate->admitted = admitted;
+    gate->context = context;
+    if (gate->security.sasl == NULL) {
+        return true;
+    }
+    gate->logins = login_queue_new(&(struct login_queue_settings){
+        base, connections, gate->security.sasl,
+        config_int(gate->broker->config, CONFIG_CONNECTION_FAILED_AUTHENTICATION_DELAY_MS),
+        verified, login_done, gate});
+    return gate->logins != NULL;
+}
+
+static void log_in_by_header(struct http_gate *gate, struct evhttp_request *request,
+                             const char *address)
+{
+    const char *header =
+        evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
+    struct http_credentials credentials;
+    struct arena arena;
+    arena_init(&arena, (size_t)8 * HTTP_MAX_HEADER_BYTES);
+    if (header != NULL && http_credentials_parse(view_text(header), &arena, &credentials)) {
+        login_queue_add(gate->logins, request, &credentials);
+    } else {
+        if (header != NULL) {
+            report(address, "header", VIEW_NULL, "it is no valid Basic or Bearer credential");
+        }
+        challenge(gate, request);
+    }
+    arena_free(&arena);
+}
+
+static void log_in_by_subject(const struct http_gate *gate, struct evhttp_request *request,
+                              const char *address, struct view subject)
+{
+    struct buffer name = {0};
+    if (principal_rules_apply(gate->security.principal_rules, subject, &name)) {
+        admit(gate, request, name.length > 0 ? buffer_view(&name) : VIEW_EMPTY);
+    } else {
+        report(address, "SSL", subject, "no rule of ssl.principal.mapping.rules applies");
+        http_respond_text(request, HTTP_FORBIDDEN, "This certificate names no user.");
+    }
+    buffer_free(&name);
+}
+
+void http_gate_check(struct http_gate *gate, struct evhttp_request *request)
+{
+    struct http_origin origin = http_request_origin(gate->connections, request);
+    struct buffer subject = {0};
+    bool has_certificate = origin.tls != NULL && tls_stream_peer_subject(origin.tls, &subject);
+    if (gate->security.tls != NULL && origin.tls == NULL) {
+        http_respond_text(request, HTTP_BADREQUEST, "This path needs https.");
+    } else if (gate->security.requires_certificate && !has_certificate) {
+        report(origin.address, "SSL", VIEW_NULL, "the client sent no certificate");
+        http_respond_text(request, HTTP_FORBIDDEN, "This path needs a client certificate.");
+    } else if (gate->security.sasl != NULL) {
+        log_in_by_header(gate, request, origin.address);
+    } else if (has_certificate) {
+        log_in_by_subject(gate, request, origin.address,
+                          subject.length > 0 ? buffer_view(&subject) : VIEW_EMPTY);
+    } else {
+        admit(gate, request, VIEW_LITERAL("ANONYMOUS"));
+    }
+    buffer_free(&subject);
+}
+
+bool http_gate_authorize(const struct http_gate *gate, struct evhttp_request *request,
+                         const struct principal *principal, enum acl_operation operation,
+                         const char *path)
+{
+    enum acl_policy policy = authorizer_policy(gate->broker->authorizer, principal->user);
+    assert(operation > ACL_ALL && operation < ACL_OPERATION_END);
+    if (policy == ACL_POLICY_UNRESTRICTED ||
+        (gate->security.sasl == NULL && !gate->security.requires_certificate)) {
+        return true;
+    }
+    struct record_table *acls = credentials_acls(node_security_credentials(gate->broker->security));
+    const struct acl_question question = {acls, principal, policy, ACL_CLUSTER};
+    bool is_allowed = (acl_allowed_operations(&question, ACL_CLUSTER_NAME) & 1U << operation) != 0;
+    record_table_unref(acls);
+    if (!is_allowed) {
+        audit_denial(principal, path, operation, ACL_CLUSTER, ACL_CLUSTER_NAME);
+        http_respond_text(request, HTTP_FORBIDDEN, "No ACL on the cluster allows this.");
+    }
+    return is_allowed;
+}
+
+void http_gate_free(struct http_gate *gate)
+{
+    if (gate != NULL) {
+        login_queue_free(gate->logins);
+        free(gate);
+    }
+}

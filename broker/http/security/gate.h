@@ -1,0 +1,41 @@
+/* The security of the HTTP listener, which is that of the listener name in
+ * ottla.http.listener.name: TLS, the login of each request, and its authorization. */
+#ifndef OTTLA_BROKER_HTTP_SECURITY_GATE_H
+#define OTTLA_BROKER_HTTP_SECURITY_GATE_H
+
+#include "base/status.h"
+#include "broker/http/connections.h"
+#include "broker/security/acl.h"
+
+struct broker;
+struct http_gate;
+
+/* Gets a request that has passed. The principal is valid during the call. */
+typedef void http_admitted_handler(void *context, struct evhttp_request *request,
+                                   const struct principal *principal);
+
+/* Reads the settings and the key stores; the broker's security must be open. On a failure it logs
+ * the key and the cause. The gate is to be freed in any case. */
+MUST_USE enum status http_gate_open(struct broker *broker, struct http_gate **gate);
+
+/* Null without TLS. */
+struct tls_context *http_gate_tls(const struct http_gate *gate);
+
+/* False if the system has no thread or descriptor left. */
+MUST_USE bool http_gate_start(struct http_gate *gate, struct event_base *base,
+                              struct http_connections *connections, http_admitted_handler *admitted,
+                              void *context);
+
+/* Authenticates the request, now or later: it goes to the handler, or gets an error response. */
+void http_gate_check(struct http_gate *gate, struct evhttp_request *request);
+
+/* Whether the principal may do this on the cluster; if not, it responds with 403. ACLs apply only
+ * to a listener that requires a login. `path` is for the audit log. */
+MUST_USE bool http_gate_authorize(const struct http_gate *gate, struct evhttp_request *request,
+                                  const struct principal *principal, enum acl_operation operation,
+                                  const char *path);
+
+/* After the HTTP thread has ended, and before the broker is freed. Null is allowed. */
+void http_gate_free(struct http_gate *gate);
+
+#endif
