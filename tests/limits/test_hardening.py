@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """The binary's mitigations, and the capabilities and seccomp filter of a running broker."""
 
+import ctypes
 import os
 import re
+import runpy
 import subprocess
 import sys
 from contextlib import closing
@@ -16,6 +18,12 @@ from client import Client, batch, wait_for
 from cluster import Cluster
 from ottla import TOP, Broker, free_port
 
+BINARY = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
+# Used only by tools or before the filter is installed, or libc makes another call of them.
+NOT_UNDER_THE_FILTER = set(
+    """chown eventfd fchown fork kill setgid setgroups setrlimit setsid setuid sigaction
+    signal signalfd sigprocmask recv send syscall readdir""".split()
+)
 OTHER_USER = 54321
 FILE_CAPABILITIES, NET_BIND_SERVICE = 0b1110, 1 << 10
 # Runs a command under a filter of its own, in which seccomp(2) fails as on a kernel without it.
@@ -62,14 +70,25 @@ def need_root():
 
 
 def test_the_binary_has_relro_pie_and_stack_protection():
-    binary = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
-    words = ["readelf", "--wide", "--segments", "--dynamic", "--dyn-syms", binary]
+    words = ["readelf", "--wide", "--segments", "--dynamic", "--dyn-syms", BINARY]
     text = subprocess.check_output(words, text=True, env={**os.environ, "LC_ALL": "C"})
     assert "GNU_RELRO" in text
     assert re.search(r"\(FLAGS_1\).* NOW PIE", text)
     assert re.search(r"GNU_STACK .* RW  0x", text)
     assert "__stack_chk_fail" in text
     assert "TEXTREL" not in text
+
+
+def test_the_allow_list_has_the_calls_that_the_binary_imports():
+    """A denied call fails in silence if its caller ignores the result."""
+    lists = runpy.run_path(os.path.join(TOP, "broker/server/hardening/generate_filter.py"))
+    allowed = {*" ".join(lists["ALLOWED"].values()).split(), *dict(lists["ALLOWED_IF"])}
+    symbols = subprocess.check_output(["nm", "--dynamic", "--undefined-only", BINARY], text=True)
+    resolve = ctypes.CDLL("libseccomp.so.2").seccomp_syscall_resolve_name
+    names = {name.removesuffix("64") for name in re.findall(r" U (\w+)", symbols)}
+    calls = {name for name in names if resolve(name.encode()) != -1 and name + "64" not in allowed}
+    assert "fdatasync" in calls
+    assert not calls - allowed - NOT_UNDER_THE_FILTER, calls - allowed - NOT_UNDER_THE_FILTER
 
 
 def test_every_thread_is_hardened():

@@ -30,8 +30,8 @@ ALLOWED = {
         pselect6 select timerfd_create timerfd_settime""",
     "sockets": """accept accept4 bind connect getpeername getsockname getsockopt listen recvfrom
         recvmmsg recvmsg sendmmsg sendmsg sendto setsockopt shutdown""",
-    "threads": """exit exit_group futex get_robust_list getcpu gettid rseq sched_getaffinity
-        sched_yield set_robust_list set_tid_address""",
+    "threads": """exit exit_group futex get_robust_list getcpu getpriority gettid rseq
+        sched_getaffinity sched_yield set_robust_list set_tid_address setpriority""",
     "signals": """restart_syscall rt_sigaction rt_sigprocmask rt_sigreturn rt_sigtimedwait
         sigaltstack tgkill""",
     "time": "clock_getres clock_gettime clock_nanosleep gettimeofday nanosleep time",
