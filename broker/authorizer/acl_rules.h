@@ -19,7 +19,7 @@ enum acl_policy {
 };
 
 struct acl_question {
-    const struct record_table *acls;
+    struct record_table *acls; /* borrowed */
     const struct principal *principal;
     enum acl_policy policy;
     enum acl_resource resource;

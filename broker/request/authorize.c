@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/replica/replicas.h"
 #include "broker/security/audit.h"
@@ -36,7 +37,7 @@ static uint32_t allowed_operations(const struct request *request, struct shard *
                                    enum acl_resource resource, struct view name)
 {
     const struct acl_question question = question_of(request, here, resource);
-    return acl_allowed_operations(&question, name);
+    return acl_cache_allowed_operations(&here->acl_cache, &question, name);
 }
 
 bool request_may_quietly(const struct request *request, struct shard *here,

@@ -22,6 +22,7 @@
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/records/producer_ids.h"
 #include "broker/api/records/validation.h"
+#include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/cordon.h"
 #include "broker/config/value.h"
@@ -560,6 +561,7 @@ static void close_shards(struct broker *broker)
             replicas_close(shard->replicas);
         }
         fetch_sessions_free(shard->sessions);
+        acl_cache_free(shard->acl_cache);
         controller_calls_close(shard);
         validator_close(shard);
         producer_ids_free(shard->producer_ids);
