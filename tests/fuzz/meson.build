@@ -21,3 +21,6 @@ executable('fuzz_login', 'fuzz_login.c', '../../cli/format_scram.c',
   dependencies: node_security_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_http', 'fuzz_http.c', '../../broker/http/security/authorization.c',
   dependencies: base_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
+executable('fuzz_acls', 'fuzz_acls.c', '../../broker/api/security/message_walk.c',
+  dependencies: [authorizer_dep, node_security_dep, jansson], c_args: '-fsanitize=fuzzer',
+  link_args: '-fsanitize=fuzzer')

@@ -92,6 +92,13 @@ def security_seeds():
         yield header + b'\0\0\0' + tag + b'\0\1a' + bytes(8) + entry + bytes(20)
 
 
+def acls_seeds():
+    yield from (b'10.0.0.0/8', b'0:0::1/127', b'[::1]:9092', 'a"\u2028\\\n'.encode())
+    for frame in request_seeds():  # the key, the version, and the body behind the client id
+        body = frame[10 + max(int.from_bytes(frame[8:10], 'big', signed=True), 0):]
+        yield from (frame[1:2] + frame[3:4] + rest for rest in (body, body[1:]))
+
+
 def login_seeds():
     yield b'a.PlainLoginModule required user_a="b\\101" /* c */ d=e;'
     yield b"KafkaServer { // x\n PlainLoginModule optional username='a'; };"
@@ -122,7 +129,7 @@ def main():
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
-              'login': login_seeds, 'tokens': tokens_seeds}
+              'login': login_seeds, 'tokens': tokens_seeds, 'acls': acls_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)
     for seed in makers[sys.argv[1]]():
         if len(seed) <= SEED_LIMIT_BYTES:

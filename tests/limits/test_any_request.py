@@ -15,6 +15,7 @@ import uuid
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import acls  # noqa: E402
 import cases  # noqa: E402
 import wire  # noqa: E402
 from client import NONE, Client, batch  # noqa: E402
@@ -156,6 +157,16 @@ def check(broker, ports):
 def test_any_request_to_a_broker_that_stands_alone():
     with Broker(SETTINGS, env=ENV) as broker:
         check(broker, [broker.port])
+
+
+def test_any_request_with_acls_and_an_audit_log():
+    settings = {**acls.AUTHORIZER, "super.users": "", "allow.everyone.if.no.acl.found": "true"}
+    with Broker({**SETTINGS, **settings}, env=ENV) as broker, Client(broker.port) as client:
+        kinds = (acls.TOPIC, acls.GROUP, acls.TRANSACTIONAL_ID)
+        acls.grant(client, *(acls.acl("*", acls.DESCRIBE, kind, "b") for kind in kinds),
+                   *(acls.acl("other", acls.ALL, kind, "c") for kind in kinds))
+        assert ask_anything(broker, [broker.port])[0] > 300
+        assert all(acls.audit_lines(broker.log_path, event) for event in ("denied", "change"))
 
 
 def test_any_request_to_a_voter():

@@ -7,6 +7,7 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import acls
 import cases
 import releases
 import wire
@@ -187,6 +188,25 @@ def old_controller(release):
         wait_level(cluster, cluster)
 
 
+def early_authorizer(release):
+    """An old controller takes no principal, so the upgraded broker authorizes for it."""
+    cluster = Cluster(2, voters=1)
+    with acls.users() as users:
+        cluster[1].binary = release
+        users.secure(cluster[2])
+        rule = acls.acl("alice", acls.CREATE, acls.TOPIC, "hers")
+        with cluster:
+            with cluster.connect(2) as admin, users.connect(cluster[2], "alice") as alice:
+                assert admin.create_topics([("t", 1, {})]) == {"t": NONE}
+                assert alice.create_topics([("hers", 1, {})]) == {"hers": acls.CLUSTER_DENIED}
+                assert acls.create(admin, [rule]) == [UNSUPPORTED_VERSION]
+                upgrade(cluster, 1)
+                wait_level(cluster, cluster)
+                acls.grant(admin, rule)
+                created = alice.create_topics([("hers", 1, {}), ("other", 1, {})])
+                assert created == {"hers": NONE, "other": acls.TOPIC_DENIED}
+
+
 def announced_level(release):
     """A peer's announcement marks the directory and ends the links to old nodes at once."""
     cluster = Cluster(3)
@@ -215,4 +235,5 @@ def announced_level(release):
 if __name__ == "__main__":
     cases.main("upgrade", {**globals(), **releases.for_each(
         a_late_voter=late_voter, a_dead_broker=dead_broker, an_old_controller=old_controller,
-        an_announced_level=announced_level, no_downgrade=downgrade)})
+        an_announced_level=announced_level, no_downgrade=downgrade,
+        an_early_authorizer=early_authorizer)})

@@ -31,3 +31,6 @@ foreach path : [
   test(name, executable('test_' + name, path + '.c', link_args: wraps,
     dependencies: [broker_dep, check]), suite: ['unit', 'broker'], protocol: 'tap')
 endforeach
+
+# For tests/cluster/test_acl_decisions.py.
+executable('acl_decide', 'authorizer/decide.c', dependencies: authorizer_dep)
