@@ -45,6 +45,7 @@ struct sasl_exchange {
     int64_t expires_ms; /* server: the wall-clock end of the credential; 0: none */
     /* After SASL_FAILED, for the log; a server never sends it to the client. No secret is in it. */
     struct security_failure failure;
+    const char *client_message; /* server: static text for the client of a failed login, or null */
 };
 
 /* One side of a mechanism with its settings and keys. A mechanism puts it at the start of its own

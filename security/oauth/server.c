@@ -15,6 +15,8 @@
 #include "security/setting.h"
 
 #define BEARER "auth=Bearer "
+#define INVALID_TOKEN "{\"status\":\"invalid_token\"}"
+#define INSUFFICIENT_SCOPE "{\"status\":\"insufficient_scope\"}"
 
 struct oauth_server {
     struct sasl_provider provider;
@@ -109,25 +111,25 @@ static bool check_signature(const struct oauth_server *server, const struct jwt 
                                   "is not set");
 }
 
-/* The status for the client's error message; null if the token is accepted. */
+/* The error for the client; null if the token is accepted. */
 static const char *validate(struct login *login, const struct jwt *jwt)
 {
     struct sasl_exchange *exchange = &login->exchange;
     const struct oauth_server *server = login->server;
     if (!check_signature(server, jwt, &exchange->failure)) {
-        return "invalid_token";
+        return INVALID_TOKEN;
     }
     int64_t now_ms = clock_wall_ms();
     const char *user = jwt_check_claims(jwt, &server->rules, now_ms, &exchange->failure);
     if (user == NULL) {
-        return "invalid_token";
+        return INVALID_TOKEN;
     }
     assert(exchange->user == NULL);
     exchange->user = memory_copy_text(user);
     jwt_time(jwt, "exp", &exchange->expires_ms);
     exchange->expires_ms += exchange->expires_ms <= now_ms ? server->rules.skew_ms : 0;
     assert(exchange->expires_ms > now_ms);
-    return check_scopes(server, jwt, &exchange->failure) ? NULL : "insufficient_scope";
+    return check_scopes(server, jwt, &exchange->failure) ? NULL : INSUFFICIENT_SCOPE;
 }
 
 static enum sasl_outcome fail(struct sasl_exchange *exchange, struct view input,
@@ -152,12 +154,11 @@ static enum sasl_outcome take_token(struct sasl_exchange *exchange, struct view 
     }
     const char *status = jwt_parse(message.token, &jwt, &exchange->failure)
                              ? validate(container_of(exchange, struct login, exchange), &jwt)
-                             : "invalid_token";
+                             : INVALID_TOKEN;
     jwt_free(&jwt);
     if (status != NULL) {
-        buffer_append(output, "{\"status\":\"", strlen("{\"status\":\""));
         buffer_append(output, status, strlen(status));
-        buffer_append(output, "\"}", 2);
+        exchange->client_message = status;
         return SASL_CONTINUE;
     }
     if (message.acts_as.length > 0 && !is_escaped_name(message.acts_as, exchange->user)) {

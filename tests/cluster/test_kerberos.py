@@ -28,7 +28,9 @@ def kdc():
 
 
 def broker_for(keytab, principal=SERVICE, **more):
-    login = {"listener.name.sasl_plaintext.gssapi.sasl.jaas.config": keytab_login(keytab, principal)}
+    login = {
+        "listener.name.sasl_plaintext.gssapi.sasl.jaas.config": keytab_login(keytab, principal)
+    }
     env = {"KAFKA_OPTS": "-Djava.security.krb5.conf=" + kdc().config, "KRB5RCACHEDIR": SCRATCH.name}
     return sasl_broker({"sasl.enabled.mechanisms": "GSSAPI", **login, **more}, env=env)
 

@@ -60,7 +60,8 @@ def accepts(broker, token):
         if not response["authBytes"]:
             return client.call("Metadata", 1, topics=[])["brokers"] != []
         assert response["authBytes"] == b'{"status":"invalid_token"}'
-        assert client.call("SaslAuthenticate", 2, authBytes=b"\1")["errorCode"] == FAILED
+        response = client.call("SaslAuthenticate", 2, authBytes=b"\1")
+        assert response["errorCode"] == FAILED and "invalid_token" in response["errorMessage"]
         return False
 
 
@@ -73,7 +74,9 @@ def test_signatures():
     rsa, weak = keys[0], key("weak", "RS256", 1024)
     with broker_for(Issuer([*keys, weak]).url + "/jwks") as broker:
         tokens = [one.token("alice") for one in keys]
-        tokens += [rsa.token("alice", name) for name in ("RS384", "RS512", "PS256", "PS384", "PS512")]
+        tokens += [
+            rsa.token("alice", name) for name in ("RS384", "RS512", "PS256", "PS384", "PS512")
+        ]
         tokens += [keys[1].token("alice", header={"kid": None}, padding="x" * 100000)]
         for token in tokens:
             header, _, signature = token.split(".")
@@ -150,7 +153,11 @@ def stops(reason, url, **more):
 def test_https():
     authority = Authority(SCRATCH.name)
     url = Issuer([key("a")], authority.issue("issuer")).url + "/jwks"
-    trust = {OWN + "sasl.jaas.config": jaas("OAUTHBEARER", **{"ssl.truststore.location": authority.certificate})}
+    trust = {
+        OWN + "sasl.jaas.config": jaas(
+            "OAUTHBEARER", **{"ssl.truststore.location": authority.certificate}
+        )
+    }
     with broker_for(url, **trust) as broker:
         assert accepts(broker, key("a").token("alice"))
     stops("endpoint.url: SSL peer certificate", url)

@@ -256,7 +256,11 @@ static struct view failure_message(struct request *request)
 {
     const struct connection *connection = request->connection;
     enum sasl_mechanism mechanism = connection->login->mechanism;
+    const struct step *step = request->state;
     /* Applications match on these texts. */
+    if (step->exchange->client_message != NULL) {
+        return view_text(step->exchange->client_message);
+    }
     if (mechanism == SASL_PLAIN) {
         return VIEW_LITERAL("Authentication failed: Invalid username or password");
     }
