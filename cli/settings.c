@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "broker/authorizer/authorizer.h"
 #include "broker/config/key_status.h"
 #include "broker/config/listeners.h"
 
@@ -26,7 +27,7 @@ static void print_value(const char *value)
     putchar('\n');
 }
 
-static bool has_valid_listeners(const struct config *config)
+static bool passes_checks(const struct config *config)
 {
     char host[HOST_NAME_MAX + 1] = "localhost";
     struct listeners listeners;
@@ -38,6 +39,8 @@ static bool has_valid_listeners(const struct config *config)
     if (status != STATUS_OK) {
         log_error("config", "%.*s", VIEW_PRINT(why));
     }
+    const struct authorizer *authorizer = NULL;
+    status = status == STATUS_OK ? authorizer_open(config, &arena, &authorizer) : status;
     arena_free(&arena);
     return status == STATUS_OK;
 }
@@ -54,5 +57,5 @@ int settings_print(const struct config *config)
         }
     }
     config_log_notes(config);
-    return config_check_rejected(config) == STATUS_OK && has_valid_listeners(config) ? 0 : 1;
+    return config_check_rejected(config) == STATUS_OK && passes_checks(config) ? 0 : 1;
 }
