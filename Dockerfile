@@ -16,7 +16,8 @@ RUN apt-get update -qq \
 COPY --from=build /build/ottla /usr/bin/ottla
 COPY packaging/image /usr/share/ottla/image
 RUN /usr/share/ottla/image/install
-ENV OTTLA_IMAGE_ROOT=/ OTTLA_BOOTSTRAP_SERVER=localhost:9092
+# The replay cache of Kerberos must be writable with a read-only root too.
+ENV OTTLA_IMAGE_ROOT=/ OTTLA_BOOTSTRAP_SERVER=localhost:9092 KRB5RCACHEDIR=/dev/shm
 VOLUME /data
 EXPOSE 9092 9404
 HEALTHCHECK --interval=5s --timeout=5s --start-period=120s CMD ["ottla", "container-health"]

@@ -199,6 +199,7 @@ static enum status derive_stores(struct derivation *own)
 /* Commas, semicolons and blanks all separate the items. Null at the end. */
 static const char *take_word(struct plan *plan, const char **rest)
 {
+    assert(*rest != NULL);
     *rest += strspn(*rest, ",; \t\r\n");
     int length = (int)strcspn(*rest, ",; \t\r\n");
     *rest += length;

@@ -37,7 +37,9 @@ class ImageRoot(Root):
     def serving(self, **env):
         env = {"OTTLA_IMAGE_ROOT": self.path, "KAFKA_OTTLA_HTTP_LISTENER": "", **env}
         with tempfile.NamedTemporaryFile() as log:
-            process = subprocess.Popen([BINARY, "server"], env=env, stdout=log, stderr=log, preexec_fn=on_leash())
+            process = subprocess.Popen(
+                [BINARY, "server"], env=env, stdout=log, stderr=log, preexec_fn=on_leash()
+            )
             try:
                 wait_for("the start", lambda: process.poll() or "Ready." in read(log.name))
                 assert process.poll() is None, read(log.name)
@@ -111,7 +113,9 @@ def test_bitnami_defaults_only_without_jaas():
     env, ports = bitnami(INTERNAL="PLAINTEXT", CLIENT="SASL_PLAINTEXT")
     with ImageRoot() as root:
         with root.serving(**env):
-            assert all(login_error(ports["CLIENT"], "user", "bitnami", m) == NONE for m in MECHANISMS)
+            assert all(
+                login_error(ports["CLIENT"], "user", "bitnami", m) == NONE for m in MECHANISMS
+            )
         assert "well-known default password" in root.broker_log
     with ImageRoot() as root:
         root.write(CONFIG + "kafka_jaas.conf", f'KafkaServer {{ {PLAIN_MODULE} user_a="b"; }};')
@@ -135,7 +139,12 @@ def test_bitnami_certificates():
             os.makedirs(certs)
             for name, path in files.items():
                 os.chmod(shutil.copy(path, certs + "kafka." + name), 0o644)
-            trust = ("-X", "security.protocol=SSL", "-X", "ssl.truststore.location=" + authority.certificate)
+            trust = (
+                "-X",
+                "security.protocol=SSL",
+                "-X",
+                "ssl.truststore.location=" + authority.certificate,
+            )
             anonymous = ("topic", "list", "-b", f"localhost:{ports['OTHER']}", *trust)
             with root.serving(**env, KAFKA_CERTIFICATE_PASSWORD=PASSWORD):
                 assert root.topics(ports["CLIENT"]) == []
@@ -157,7 +166,9 @@ def test_users_created_through_zookeeper():
         with root.serving(**env):
             assert root.run(*words, "--user", "late", **env)[0] == 0, root.log
             for user in ("early", "late"):
-                assert all(login_error(ports["CLIENT"], user, "a,b", m) == NONE for m in MECHANISMS[1:])
+                assert all(
+                    login_error(ports["CLIENT"], user, "a,b", m) == NONE for m in MECHANISMS[1:]
+                )
         assert not [name for name in os.listdir(root.path + "/dev/shm") if "users" in name]
 
 
