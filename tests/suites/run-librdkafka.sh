@@ -20,6 +20,7 @@
 #   SCENARIO        default, or noautocreate for a broker with auto.create.topics.enable=false
 #   TEST_TIMEOUT    seconds for one test process (300)
 #   TEST_FLAGS      flags of test-runner (-Q: quick mode)
+#   TEST_CONF       further client properties, one a line
 #   TEST_MULT       test.timeout.multiplier (2, as in librdkafka's CI)
 #   LOG_DIR         keep each test's output there (default: a temporary directory, removed)
 #   SUITE           first column (librdkafka)
@@ -47,13 +48,15 @@ logs=${LOG_DIR:-$work/logs}; mkdir -p "$logs"; logs=$(cd "$logs" && pwd)
 
 { echo "bootstrap.servers=$BOOT"
   echo "broker.address.family=v4"
+  echo "${TEST_CONF:-}"
   echo "test.timeout.multiplier=${TEST_MULT:-2}"; } > "$work/test.conf"
 
-# Some tests call $KAFKA_PATH/bin/kafka-topics.sh
+# Some tests call $KAFKA_PATH/bin/kafka-topics.sh or kafka-acls.sh
 if [ -n "${KAFKA_TOOL:-}" ]; then
   mkdir -p "$work/kafka/bin"
   printf '#!/bin/sh\nexec %s TopicCommand "$@"\n' "$KAFKA_TOOL" > "$work/kafka/bin/kafka-topics.sh"
-  chmod +x "$work/kafka/bin/kafka-topics.sh"
+  printf '#!/bin/sh\nexec %s AclCommand "$@"\n' "$KAFKA_TOOL" > "$work/kafka/bin/kafka-acls.sh"
+  chmod +x "$work"/kafka/bin/*.sh
   export KAFKA_PATH=$work/kafka BROKERS=$BOOT
 fi
 

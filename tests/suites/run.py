@@ -6,7 +6,8 @@ row that fails without being listed is a failure, and so is one that did not run
 
 Rows whose note says "3 nodes", and the suite franz-go-3node, run against three brokers as one
 cluster; all others against one broker. The suite librdkafka-3node repeats the rows about
-transactions and compaction on three brokers.
+transactions and compaction on three brokers. Each broker also has a SASL listener, and the rows about
+ACLs get a broker with an authorizer.
 
 usage: run.py [SUITE | NUMBER..]
 SUITE: librdkafka or franz-go, alone or with -3node; NUMBER: librdkafka's, e.g. 0030
@@ -26,8 +27,9 @@ import kafka_peer  # noqa: E402
 import tiers  # noqa: E402
 import toolchains  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from ottla import REFERENCE, new_broker  # noqa: E402
+from ottla import REFERENCE, free_port, new_broker  # noqa: E402
 from results import add_row  # noqa: E402
+from secured import BINARY, MECHANISMS, jaas  # noqa: E402
 
 LAYER = "suites"
 SETTINGS = {"num.partitions": 4, "auto.create.topics.enable": "true",
@@ -41,6 +43,38 @@ CLUSTER_SETTINGS = {
     "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector"}
 REPEATED_ON_THREE = ("0061", "0077", "0129", "0137")
 NOTHING = "ran nothing in this mode"
+USER, PASSWORD = "admin", "admin-secret"
+LOGIN = "security.protocol=sasl_plaintext\nsasl.mechanism=PLAIN\nsasl.username=%s\n" \
+        "sasl.password=%s" % (USER, PASSWORD)
+WITH_AUTHORIZER = ("0109", "0115", "0119", "0081:Acls", "0081:with authorized operations")
+AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+              "allow.everyone.if.no.acl.found": "true"}
+
+
+def add_sasl_listener(broker):
+    """Before the start. OAUTHBEARER takes unsigned tokens."""
+    broker.sasl_server = "127.0.0.1:%d" % free_port()
+    listeners = broker.overrides.get("listeners", "PLAINTEXT://" + broker.bootstrap)
+    broker.overrides.update({
+        "listeners": "%s,SASL://%s" % (listeners, broker.sasl_server),
+        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT"
+                                          + (",CONTROLLER:PLAINTEXT" if not REFERENCE else ""),
+        "sasl.enabled.mechanisms": ",".join(MECHANISMS[:4])})
+    options = {"PLAIN": {"user_" + USER: PASSWORD},
+               "OAUTHBEARER": {"unsecuredLoginStringClaim_sub": USER}}
+    for name in MECHANISMS[:4]:
+        key = "listener.name.sasl.%s.sasl.jaas.config" % name.lower()
+        broker.overrides[key] = jaas(name, **options.get(name, {}))
+    return broker
+
+
+def franz_logins(broker):
+    """Creates the SCRAM user, and returns the variables that enable franz-go's SASL tests."""
+    subprocess.run([BINARY, "kafka-configs", "--bootstrap-server", broker.bootstrap, "--alter",
+                    "--user", USER, "--add-config", "SCRAM-SHA-256=[password=%s]" % PASSWORD],
+                   check=True, stdout=subprocess.DEVNULL)
+    return {"KGO_TEST_SCRAM": "%s:%s" % (USER, PASSWORD), "KGO_TEST_SCRAM_SEEDS": broker.sasl_server,
+            "KGO_TEST_OAUTH_SEEDS": broker.sasl_server}
 
 
 def table(name):
@@ -132,6 +166,11 @@ class Suite:
                 add_row(LAYER, "%s:%s" % (self.name, test), "FAIL", seconds, note)
 
 
+def spec_of(test):
+    """The argument of run-librdkafka.sh for a row: NUMBER, or NUMBER:SUBTESTS."""
+    return "%s:%s" % (test[:4], test[test.index("(") + 1:-1]) if "(" in test else test[:4]
+
+
 def librdkafka_jobs(suite, broker, numbers):
     """(seconds on Kafka, alone, function): one process a test, in the control's mode."""
     tool = "%s %s" % (sys.executable, os.path.join(HERE, "..", "lib", "kafka_tool.py"))
@@ -141,34 +180,43 @@ def librdkafka_jobs(suite, broker, numbers):
         number = test[:4]
         if (numbers and number not in numbers) or THREE in note:
             continue
-        spec = "%s:%s" % (number, test[test.index("(") + 1:-1]) if "(" in test else number
+        spec = spec_of(test)
         flags = "-p1" if note.startswith("full") else "-Q"
         longest = max(float(seconds), found.get(spec, (0,))[0])
         found[spec] = (longest, "alone" in note, flags)
 
+    def run(server, spec, flags):
+        suite.script(server, spec, TEST_FLAGS=flags, KAFKA_TOOL=tool, LOG_DIR=logs("librdkafka"))
+
+    def run_authorized(spec, flags):
+        with new_broker(overrides={**SETTINGS, **AUTHORIZER}, name="broker-acls") as own:
+            run(own.bootstrap, spec, flags)
+
     def job(spec, flags):
-        return lambda: suite.script(broker.bootstrap, spec, TEST_FLAGS=flags, KAFKA_TOOL=tool,
-                                    LOG_DIR=logs("librdkafka"))
+        return lambda: (run_authorized(spec, flags) if spec in WITH_AUTHORIZER
+                        else run(broker.bootstrap, spec, flags))
 
     return [(seconds, alone, job(spec, flags)) for spec, (seconds, alone, flags) in found.items()]
 
 
-def franz_jobs(suite, broker):
+def franz_jobs(suite, broker, first_node):
     names = [row[1] for row in table("expected.tsv") if row[0] == suite.name] + suite.left_out
     skip = "^(%s)$" % "|".join(n.replace("*", ".*") for n in names if "/" not in n)
-    return [(10000, False, lambda: suite.script(broker.bootstrap, skip, LOG_DIR=logs("franz-go")))]
+    more = {"LOG_DIR": logs("franz-go"), **franz_logins(first_node)}
+    return [(10000, False, lambda: suite.script(broker.bootstrap, skip, **more))]
 
 
 def librdkafka_on_cluster(suite, cluster, numbers, auto_create):
     """Those of the suite's rows that want three brokers, with or without auto-creation."""
     tool = "%s %s" % (sys.executable, os.path.join(HERE, "..", "lib", "kafka_tool.py"))
     rows = [suite.control[test] for test in suite.wanted() if THREE in suite.control[test][4]]
-    for scenario in sorted({(row[1][:4], "auto.create.topics.enable=false" in row[4],
-                             row[4].startswith("full")) for row in rows}):
-        number, no_auto_create, full = scenario
-        if no_auto_create == auto_create or (numbers and number not in numbers):
+    for scenario in sorted({(spec_of(row[1]), "auto.create.topics.enable=false" in row[4],
+                             row[4].startswith("full"), "SASL" in row[4]) for row in rows}):
+        spec, no_auto_create, full, logs_in = scenario
+        if no_auto_create == auto_create or (numbers and spec[:4] not in numbers):
             continue
-        suite.script(cluster.bootstrap, number, TEST_FLAGS="-p1" if full else "-Q",
+        suite.script(cluster[1].sasl_server if logs_in else cluster.bootstrap, spec,
+                     TEST_FLAGS="-p1" if full else "-Q", TEST_CONF=LOGIN if logs_in else "",
                      SCENARIO="noautocreate" if no_auto_create else "default", KAFKA_TOOL=tool,
                      LOG_DIR=logs("librdkafka"))
 
@@ -177,12 +225,15 @@ def run_on_three(suites, numbers):
     """The rows of three brokers, one suite after the other: three brokers fill two cores."""
     for auto_create in (True, False):
         settings = {**CLUSTER_SETTINGS, "auto.create.topics.enable": str(auto_create).lower()}
-        with Cluster(NODES, settings, RACKS) as cluster:
+        cluster = Cluster(NODES, settings, RACKS)
+        for node in cluster:
+            add_sasl_listener(cluster[node])
+        with cluster:
             for suite in suites:
                 if suite.name.startswith("librdkafka"):
                     librdkafka_on_cluster(suite, cluster, numbers, auto_create)
                 elif suite.name == "franz-go-3node" and auto_create:
-                    for _, _, run in franz_jobs(suite, cluster):
+                    for _, _, run in franz_jobs(suite, cluster, cluster[1]):
                         run()
 
 
@@ -194,10 +245,10 @@ def main(words):
               for name in ("franz-go", "librdkafka", "franz-go-3node", "librdkafka-3node")
               if not words or name in words or (numbers and name.startswith("librdkafka"))]
     suites = [suite for suite in suites if suite.control and suite.build()]
-    with new_broker(overrides=SETTINGS, name="broker-suites") as broker:
+    with add_sasl_listener(new_broker(overrides=SETTINGS, name="broker-suites")) as broker:
         jobs = []
         for suite in [suite for suite in suites if not suite.name.endswith("-3node")]:
-            jobs += franz_jobs(suite, broker) if suite.name == "franz-go" else \
+            jobs += franz_jobs(suite, broker, broker) if suite.name == "franz-go" else \
                 librdkafka_jobs(suite, broker, numbers)
         jobs.sort(key=lambda job: -job[0])
         with ThreadPoolExecutor(PARALLEL) as pool:
