@@ -5,19 +5,23 @@ and groups whose names start with "open". With OTTLA_TEST_REFERENCE=kafka it is 
 """
 
 import atexit
+import contextlib
 import functools
+import json
 import os
 import subprocess
 import tempfile
 
 import ottla
 from certificates import Authority
+from client import wait_for
 from identity_providers import AUDIENCE, CLIENT_SECRET, ISSUER, REALM, Issuer, Kdc, SigningKey
 
 BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(ottla.TOP, "build", "ottla"))
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI")
 PASSWORD = "alice-secret"
 SESSION_MS = 2000
+RENEWAL_S = 5  # a client that runs for so long must re-authenticate twice
 PROTOCOLS = {
     "TLS": "SSL",
     "MUTUAL": "SSL",
@@ -147,6 +151,24 @@ class Secured:
             pairs = (settings | more).items()
             out.writelines(f"{key}={value}\n" for key, value in pairs if value is not None)
         return path
+
+    def audited(self, event, listener):
+        """The client addresses of such lines in the audit log."""
+        lines = self.broker.log_tail(100000).splitlines()
+        found = [json.loads(one) for one in lines if f'"event":"{event}"' in one and one[-1] == "}"]
+        return [line["address"] for line in found if line["listener"] == listener]
+
+    @contextlib.contextmanager
+    def expecting_renewal(self):
+        """A connection to BRIEF must log in again, which shows as a repeated address."""
+        before = len(self.audited("login", "BRIEF"))
+
+        def has_renewed():
+            addresses = self.audited("login", "BRIEF")[before:]
+            return ottla.REFERENCE or len(set(addresses)) < len(addresses)
+
+        yield
+        wait_for("a re-authentication", has_renewed)
 
     def close(self):
         self.kdc.process.kill()

@@ -137,7 +137,7 @@ def go_build(kind, source, *packages):
 
 def go_program(name):
     folder = go_build("go-clients", os.path.join(CLIENTS, "go"), "./franz", "./sarama", "./kafkago",
-                      "./processor")
+                      "./processor", "./secure")
     return os.path.join(folder, name)
 
 
@@ -160,14 +160,14 @@ def node_program(name):
 
 
 def java_classes():
-    source = os.path.join(CLIENTS, "java", "Client.java")
+    sources = files_in(os.path.join(CLIENTS, "java"), ".java")
     try:
         jars = os.path.join(kafka_peer.jars(), "lib", "*")
     except (OSError, subprocess.CalledProcessError) as error:
         raise missing("Kafka's jars: %s" % error)
-    with cached("java-clients", [source]) as (folder, new):
+    with cached("java-clients", sources) as (folder, new):
         if new:
-            run(["javac", "-d", folder, "-cp", jars, source])
+            run(["javac", "-d", folder, "-cp", jars, *sources])
     return folder
 
 

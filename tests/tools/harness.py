@@ -166,7 +166,7 @@ def same(tool, *words, code=0, normal=(), stdin=b"", err=None):
 
 @functools.cache
 def sasl_server():
-    """The SCRAM listener of broker(), if that is Apache Kafka."""
+    """The SCRAM listener of broker()."""
     return f"127.0.0.1:{ottla.free_port()}"
 
 
@@ -174,17 +174,17 @@ def sasl_server():
 def broker():
     """The script's shared broker, started at the first call."""
     port = ottla.free_port()
-    settings = {"group.initial.rebalance.delay.ms": 0}
+    login = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
+    settings = {
+        "group.initial.rebalance.delay.ms": 0,
+        "listeners": f"PLAINTEXT://127.0.0.1:{port},SASL://{sasl_server()}",
+        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT",
+        "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512",
+        "listener.name.sasl.scram-sha-256.sasl.jaas.config": login,
+        "listener.name.sasl.scram-sha-512.sasl.jaas.config": login,
+    }
     if ottla.REFERENCE:
-        login = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
-        settings |= {
-            "listeners": f"PLAINTEXT://127.0.0.1:{port},SASL://{sasl_server()}",
-            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,SASL:SASL_PLAINTEXT",
-            "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512",
-            "listener.name.sasl.scram-sha-256.sasl.jaas.config": login,
-            "listener.name.sasl.scram-sha-512.sasl.jaas.config": login,
-            "offsets.topic.num.partitions": 2,
-        }
+        settings["offsets.topic.num.partitions"] = 2
     started = ottla.new_broker(overrides=settings, port=port).start()
     atexit.register(started.__exit__, None, None, None)
     return started

@@ -24,7 +24,7 @@ def settled(text, *words):
 
 def needs_kafka():
     if not REFERENCE:
-        raise cases.Skip("Ottla has no SCRAM, group or client metrics configuration")
+        raise cases.Skip("Ottla has no group or client metrics configuration")
 
 
 def test_topics():
@@ -96,9 +96,6 @@ def test_usage_errors():
 def test_what_the_broker_lacks():
     if REFERENCE:
         raise cases.Skip("Kafka lacks nothing")
-    configs("--describe", "--entity-type", "users", code=1, err="does not support")
-    scram = ("--add-config", "SCRAM-SHA-512=[password=p]")
-    configs("--alter", "--user", "u", *scram, code=1, err="does not support")
     configs("--describe", "--entity-type", "client-metrics")
 
 
@@ -132,7 +129,6 @@ def test_quotas():
 
 
 def test_scram():
-    needs_kafka()
     user = ("--user", "scram-TWIN")
     configs("--alter", *user, "--add-config", "SCRAM-SHA-256=[iterations=8192,password=a,b=c]")
     configs("--alter", *user, "--add-config", "SCRAM-SHA-512=[password=other]")

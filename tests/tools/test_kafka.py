@@ -15,7 +15,7 @@ def against_kafka(script):
 
 
 def test_admin_tools():
-    for script in ("topics", "configs", "groups", "records", "cluster"):
+    for script in ("topics", "configs", "groups", "records", "cluster", "security"):
         against_kafka(script)
 
 

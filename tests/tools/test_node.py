@@ -62,7 +62,7 @@ def test_storage():
     os.mkdir(data)
     assert "is not formatted" in same("kafka-storage", "info", *config, code=1).out
     words = ("kafka-storage", "format", "-t", cluster_id, *config, "--standalone")
-    fails("Nothing was formatted", *words, "--add-scram", "SCRAM-SHA-256=[name=a,password=b]")
+    fails("Nothing was formatted", *words, "--add-scram", "SCRAM-SHA-256=[name=a]")
     fails("only one of", *words, "--no-initial-controllers")
     assert os.listdir(data) == []
     assert succeeds(*words).startswith(f"Formatting metadata directory {data} with ")

@@ -215,8 +215,9 @@ static const char *add_resources(const struct command *command, int8_t pattern,
                                  struct bindings *acls)
 {
     const char *error = NULL;
-    for (int8_t type = TOPIC; type < RESOURCE_END; type++) {
-        struct binding acl = {type, "kafka-cluster", pattern, NULL, NULL, BINDING_ANY, BINDING_ANY};
+    for (int type = TOPIC; type < RESOURCE_END; type++) {
+        struct binding acl = {(int8_t)type, "kafka-cluster", pattern,    NULL,
+                              NULL,         BINDING_ANY,     BINDING_ANY};
         struct strings names = {0};
         if (type != CLUSTER) {
             names = options_values(command->options, resources[type].option);
