@@ -204,7 +204,7 @@ def security_requests():
         ("DeleteAcls", CLUSTER_DENIED, {"filters": [others]}),
         ("DescribeClientQuotas", CLUSTER_DENIED, {}),
         ("AlterClientQuotas", CLUSTER_DENIED, {"entries": [quota]}),
-        ("DescribeUserScramCredentials", CLUSTER_DENIED, {"users": None}),
+        ("DescribeUserScramCredentials", CLUSTER_DENIED, {"users": [{"name": "other"}]}),
         ("AlterUserScramCredentials", CLUSTER_DENIED, {"upsertions": [scram]}),
         ("CreateDelegationToken", TOKEN_DENIED, {**owner, "maxLifetimeMs": -1}, 3),
         ("RenewDelegationToken", TOKEN_NOT_FOUND, {"hmac": b"h" * 64}),

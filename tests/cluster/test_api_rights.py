@@ -157,8 +157,8 @@ def decisions_in(name, response):
     """The denials, the authorized operations, and which resources a listing shows."""
     denials = values_of(response, lambda field: field.endswith("rrorCode"))
     found = [sorted(error for error in denials if error in (29, 30, 31, 53, 65))]
-    if name == "AlterPartitionReassignments":  # Kafka repeats the top-level error in partitions
-        found = [set(found[0])]
+    if name in ("AlterPartitionReassignments", "DescribeUserScramCredentials"):
+        found = [set(found[0])]  # Kafka repeats the top-level error in each element
     if name in ("Metadata", "DescribeTopicPartitions"):
         fixed = [one for one in response["topics"] if one["name"] in ("a", "b")]
         found.append(sorted((one["name"], one.get("topicAuthorizedOperations")) for one in fixed))
@@ -186,7 +186,10 @@ def decisions_of(broker, users, apis):
             with users.connect(broker, "alice") as client:
                 for index, (name, version, _, fields) in enumerate(calls(world, apis)):
                     if version in (apis[name][0], apis[name][-1], 3, 10):
-                        response = client.call(name, version, **fields)
+                        try:
+                            response = client.call(name, version, **fields)
+                        except LOST as error:
+                            raise AssertionError((broker.kind, granted, name, version)) from error
                         found[number, index, name, version] = decisions_in(name, response)
     return apis, found
 
