@@ -108,7 +108,7 @@ def work_and_restarts(cluster, replicas):
 def told(broker, what, times=1):
     """Whether its log says so, in so many lives."""
     with open(broker.log_path) as log:
-        return sum(what in life for life in log.read().split(" starts\n")) >= times
+        return sum(what in life for life in log.read().split("Starting Ottla")) >= times
 
 
 def run(cluster, case, alone=None):
