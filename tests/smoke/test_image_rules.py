@@ -317,6 +317,20 @@ def test_topics_exist_when_the_broker_is_announced():
             assert "cleanup.policy=compact,delete" in described and "ERROR" not in broker.text()
 
 
+def test_the_health_check_and_the_topics_outlast_a_restart_within_the_process():
+    """The only voter restarts when a second broker joins."""
+    port = free_port()
+    voters = f"1@127.0.0.1:{port}"
+    second = {"node.id": 2, "process.roles": "broker", "controller.quorum.voters": voters}
+    with Root() as root, Served(
+            root, MORE_LISTENERS=f",CONTROLLER://127.0.0.1:{port}", KAFKA_NODE_ID="1",
+            KAFKA_CONTROLLER_QUORUM_VOTERS=voters, KAFKA_CREATE_TOPICS="a:1:1") as first:
+        with Broker(second):
+            wait_for("the restart", lambda: first.text().count("Kafka Server started") == 2)
+            assert root.run("container-health")[0] == 0
+            assert topics_of(first) == {"a": 1}
+
+
 def test_a_dynamic_quorum_of_one_is_formatted():
     port = free_port()
     with Root() as root, Served(

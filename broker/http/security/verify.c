@@ -107,9 +107,13 @@ void http_credentials_verify(const struct sasl_listener *sasl,
     if (credentials->user == NULL && http_takes_bearer(sasl)) {
         try_token(sasl, credentials->secret, login);
     }
+    struct security_failure reasons = {0};
     for (int i = 0; i < PASSWORD_MECHANISMS && credentials->user != NULL && !login->is_valid; i++) {
         if (sasl->servers[password_mechanisms[i]] != NULL) {
             try_password(sasl, password_mechanisms[i], credentials, login);
+            security_fail(&reasons, "%s%s%s: %s", reasons.text, reasons.text[0] != '\0' ? "; " : "",
+                          sasl_mechanism_name(password_mechanisms[i]), login->failure.text);
+            login->failure = reasons;
         }
     }
 }
