@@ -41,7 +41,7 @@ ALLOWED = {
 }
 
 # LeakSanitizer stops the threads from a helper process. Not in a build without it.
-FOR_LEAK_SANITIZER = "clone prctl ptrace wait4"
+FOR_LEAK_SANITIZER = "clone getdents prctl ptrace wait4"
 
 CLONE_THREAD = 0x10000
 INT = 0xFFFFFFFF
