@@ -65,7 +65,8 @@ def test_every_admin_change_has_a_line():
 
     assert [one["name"] for one in of("CreateTopics")] == ["a-0-new", "b-0-new"]
     assert [one["name"] for one in of("DeleteTopics")] == ["a-0", "b-0"]  # they were named by id
-    assert of("CreateAcls") == [acls.acl("other", acls.ALL, acls.CLUSTER)]
+    created = acls.acl("other", "All", "Cluster", pattern="Literal", permission="Allow")
+    assert of("CreateAcls") == [created]
     assert of("AlterConfigs")[0]["configs"] == [{"name": "retention.ms", "value": "999999"}]
     (credential,) = of("AlterUserScramCredentials")
     assert credential == {"name": "other", "mechanism": 1, "iterations": 4096}

@@ -76,7 +76,9 @@ def as_set(acls):
 
 
 def wait_acls(broker, acls):
+    """A deletion of nothing returns when all shards of the broker have the controller's state."""
     with Client(broker.port) as client:
+        client.call("DeleteAcls", 3, filters=[acl_filter(hostFilter="none")])
         wait_for("the ACLs", lambda: described(client) == as_set(acls))
 
 

@@ -176,6 +176,33 @@ static bool is_secret(struct walked at, const struct message_field *field)
     return name == NULL || !view_is(*name, ROOT_LOGGER);
 }
 
+/* The name for a number of an ACL or an ACL filter; null for any other field or number. */
+static const char *acl_term(struct walked at, const struct message_field *field)
+{
+    static const char *const patterns[ACL_PATTERN_END] = {
+        [ACL_MATCH] = "Match", [ACL_LITERAL] = "Literal", [ACL_PREFIXED] = "Prefixed"};
+    static const char *const permissions[ACL_PERMISSION_END] = {
+        [ACL_DENY] = "Deny", [ACL_ALLOW] = "Allow"};
+    if (field->kind != FIELD_INT8 || walk_find(at, "permissionType", FIELD_INT8) == NULL) {
+        return NULL;
+    }
+    int64_t code = integer_at(FIELD_INT8, address_of(at, field));
+    if (code <= ACL_ANY) {
+        return code == ACL_ANY ? "Any" : NULL;
+    }
+    if (strcmp(field->name, "operation") == 0) {
+        return code < ACL_OPERATION_END ? acl_operation_name((enum acl_operation)code) : NULL;
+    }
+    if (strcmp(field->name, "permissionType") == 0) {
+        return code < ACL_PERMISSION_END ? permissions[code] : NULL;
+    }
+    if (strstr(field->name, "resourceType") != NULL) {
+        return code < ACL_RESOURCE_END ? acl_resource_name((enum acl_resource)code) : NULL;
+    }
+    assert(strstr(field->name, "atternType") != NULL);
+    return code < ACL_PATTERN_END ? patterns[code] : NULL;
+}
+
 static bool is_printed(const struct message_field *field)
 {
     return field->kind != FIELD_BYTES && field->kind != FIELD_RECORDS &&
@@ -208,6 +235,8 @@ void walk_print(struct walked at, bool with_arrays, struct buffer *json)
         print_key(json, field->name);
         if (is_array) {
             print_array(at, field, json);
+        } else if (acl_term(at, field) != NULL) {
+            audit_quote(json, view_text(acl_term(at, field)));
         } else if (is_secret(at, field)) {
             append(json, "\"[hidden]\"");
         } else {
