@@ -147,11 +147,12 @@ static struct refusal alter(const struct command *command, const struct ENTRY *e
         }
     }
     if ((count > QUOTA_MAX_VALUES && count > *values) ||
-        command->records->count > QUOTA_MAX_CHANGES) {
+        command->records->count > QUOTA_MAX_CHANGES ||
+        command->records->bytes.length > QUOTA_MAX_RECORD_BYTES) {
         record_list_cut(command->records, first_record);
         return (struct refusal){KAFKA_POLICY_VIOLATION,
-                                VIEW_LITERAL("A request may change 10000 quota values, and a "
-                                             "cluster may have 100000.")};
+                                VIEW_LITERAL("A request may change 10000 quota values or 1 MiB, "
+                                             "and a cluster may have 100000 values.")};
     }
     *values = count;
     return refusal;

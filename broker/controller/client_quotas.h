@@ -7,8 +7,9 @@
 
 enum {
     QUOTA_MAX_NAME_BYTES = 1024,
-    QUOTA_MAX_CHANGES = 10000, /* in one request, as in Kafka */
-    QUOTA_MAX_VALUES = 100000, /* in the cluster */
+    QUOTA_MAX_CHANGES = 10000,            /* in one request, as in Kafka */
+    QUOTA_MAX_RECORD_BYTES = 1024 * 1024, /* of one request: applying them holds up shard 0 */
+    QUOTA_MAX_VALUES = 100000,            /* in the cluster */
 };
 
 /* An entry is applied whole or not at all. An entity that is named twice gets one error. */

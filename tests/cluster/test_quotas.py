@@ -157,14 +157,15 @@ def test_an_invalid_entry_changes_nothing_and_does_not_fail_the_others():
             assert describe(client, ("user", ANY, None), (other, ANY, None)) == INVALID_REQUEST
 
 
-def test_the_largest_request_is_replicated():
-    entries = [entry({"user": f"{i:01024}", "client-id": "c" * 1024}, producer_byte_rate=1,
-                     consumer_byte_rate=1, request_percentage=1, controller_mutation_rate=1)
-               for i in range(2501)]  # fmt: skip
-    with Cluster(3) as cluster:
-        with cluster.connect(cluster.metadata_leader() % 3 + 1) as client:
-            assert alter(client, *entries) == [0] * 2500 + [POLICY_VIOLATION]
-            assert len(describe(client, ("user", EXACT, f"{2499:01024}"))) == 4
+def test_a_request_is_bounded_in_changes_and_in_bytes():
+    keys = ("producer_byte_rate", "consumer_byte_rate", "request_percentage")
+    values = dict.fromkeys((*keys, "controller_mutation_rate"), 1)
+    with Broker() as broker, connect(broker) as client:
+        many = [entry({"user": f"u{i}"}, **values) for i in range(2501)]
+        assert alter(client, *many) == [0] * 2500 + [POLICY_VIOLATION]
+        errors = alter(client, *(entry({"user": f"{i:01024}"}, **values) for i in range(300)))
+        assert errors == sorted(errors) and 200 < errors.index(POLICY_VIOLATION) < 256
+        assert len(describe(client)) == 4 * (2500 + errors.count(0))
 
 
 def test_a_producer_is_answered_at_once_and_then_muted():
