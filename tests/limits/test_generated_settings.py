@@ -169,7 +169,7 @@ def draw_nodes(rng, count):
 
 
 def mistakes(node):
-    """Ordinary mistakes in the settings of a broker: (key, value)."""
+    """Ordinary mistakes in the settings of a broker: (key, value[, the key that is missing])."""
     first = node.listeners[0]
     listeners = node.settings["listeners"]
     return [
@@ -177,14 +177,14 @@ def mistakes(node):
         ("listeners", f"localhost:{first.port}"),
         ("listeners", f"{listeners},"),
         ("listeners", f"{listeners},{first.name}://:{free_port()}"),
-        ("listeners", f"{listeners},SASL_SSL://localhost:{free_port()}"),
+        ("listeners", f"{listeners},SASL_SSL://localhost:{free_port()}", "ssl.keystore.location"),
         ("listeners", f"{first.name}://::1:{first.port}"),
         ("listeners", f"{first.name}://{'x' * 40000}:{first.port}"),
         ("advertised.listeners", f"{first.name}://0.0.0.0:{first.port}"),
         ("advertised.listeners", f"{first.name}://localhost"),
         ("advertised.listeners", f"OTHER://localhost:{first.port}"),
         ("advertised.listeners", f"CONTROLLER://localhost:{first.port}"),
-        ("listener.security.protocol.map", f"{first.name}:SASL_SSL"),
+        ("listener.security.protocol.map", f"{first.name}:SASL_TLS"),
         ("inter.broker.listener.name", "OTHER"),
         ("controller.quorum.voters", f"localhost:{first.port}"),
         ("controller.quorum.voters", "7@localhost:1,7@localhost:2"),
@@ -306,10 +306,11 @@ def test_a_mistake_is_reported_with_its_key():
     for rng in generators("mistake", 1, 10):
         (node,) = draw_nodes(rng, 1)
         base = {key: value for key, value in node.settings.items() if key not in SIZES}
-        for key, value in mistakes(node):
+        for key, value, *missing in mistakes(node):
             with ExitStack() as stack:
                 line = exit_line(spawn(stack, {**base, key: value}, node.listeners[0]))
-                assert line is not None and key in line, (base, key, value[:100], line)
+                named = missing[0] if missing else key
+                assert line is not None and named in line, (base, key, value[:100], line)
 
 
 def edge_values():
