@@ -1,4 +1,4 @@
-/* What all SASL mechanisms have in common. A mechanism knows neither sockets nor Kafka's framing:
+/* The interface of all SASL mechanisms. A mechanism knows neither sockets nor Kafka's framing:
  * an exchange turns the other side's message into its own next one. */
 #ifndef OTTLA_SECURITY_SASL_H
 #define OTTLA_SECURITY_SASL_H
@@ -64,7 +64,7 @@ struct sasl_setting {
 
 struct jaas_entry;
 
-/* What a provider is opened with. It is valid only during that call. */
+/* The input for opening a provider. It is valid only during that call. */
 struct sasl_settings {
     /* Looks up one of Kafka's sasl.* or ssl.* keys. */
     struct sasl_setting (*find)(const struct sasl_settings *settings, const char *key);

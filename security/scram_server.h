@@ -6,7 +6,7 @@
 #include "base/arena.h"
 #include "security/sasl.h"
 
-/* What the server knows of a name. Its views are in the arena of the lookup. */
+/* The server's data for a name. Its views are in the arena of the lookup. */
 struct scram_secret {
     bool is_known;
     /* A user's credential. For an unknown user, that of some other user if there is one: the

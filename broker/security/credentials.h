@@ -26,7 +26,7 @@ void credentials_free(struct credentials *credentials);
 /* For scram_server_open. */
 struct scram_directory *credentials_directory(struct credentials *credentials);
 
-/* Takes the tables of the metadata log that are in force from now on. */
+/* Takes the latest tables of the metadata log. */
 void credentials_update(struct credentials *credentials, const struct security_image *image);
 
 /* A reference to the ACLs of those tables, for a thread that is no shard. */

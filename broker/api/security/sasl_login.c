@@ -1,5 +1,5 @@
 /* SaslHandshake and SaslAuthenticate. Both hold back the requests behind them, so a login has one
- * step under way at most. A failed login is answered after a fixed delay, and never says why. */
+ * step in flight at most. A failed login is answered after a fixed delay, and never says why. */
 #include "broker/api/security/sasl_login.h"
 
 #include <assert.h>

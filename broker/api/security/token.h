@@ -1,4 +1,4 @@
-/* What the APIs of delegation tokens (KIP-48, KIP-373) share. A token's record names principals as
+/* Shared by the APIs of delegation tokens (KIP-48, KIP-373). A token's record names principals as
  * "User:NAME". Its secret is not stored: each node derives it from delegation.token.secret.key. */
 #ifndef OTTLA_BROKER_API_SECURITY_TOKEN_H
 #define OTTLA_BROKER_API_SECURITY_TOKEN_H
