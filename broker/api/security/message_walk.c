@@ -27,7 +27,7 @@ bool walk_has(struct walked at, const struct message_field *field)
 
 static const void *address_of(struct walked at, const struct message_field *field)
 {
-    assert(field->offset < at.type->size_bytes);
+    assert(at.data != NULL && field->offset < at.type->size_bytes);
     return (const char *)at.data + field->offset;
 }
 
