@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "broker/net/transport.h"
+#include "broker/security/audit.h"
 #include "broker/security/node_security.h"
 #include "security/tls_stream.h"
 
@@ -29,6 +30,8 @@ void login_by_certificate(struct connection *connection)
     } else if (principal_rules_apply(listener->security->principal_rules, text_of(&subject),
                                      &name)) {
         connection_authenticated(connection, text_of(&name));
+        audit_login(&(struct audit_login){listener->name, connection->address, "SSL",
+                                          text_of(&name), NULL});
         log_event(LOG_EVENT_LOGIN, "security", "The client at %s is User:%s on listener %.*s.",
                   connection->address, connection->principal, VIEW_PRINT(listener->name));
     } else {
@@ -36,6 +39,8 @@ void login_by_certificate(struct connection *connection)
         (void)snprintf(reason, sizeof reason,
                        "no rule of ssl.principal.mapping.rules applies to %.*s",
                        VIEW_PRINT(text_of(&subject)));
+        audit_login(&(struct audit_login){listener->name, connection->address, "SSL",
+                                          text_of(&subject), reason});
         connection_close(connection, reason);
     }
     buffer_free(&name);

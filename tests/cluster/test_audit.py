@@ -6,7 +6,7 @@ import os
 import random
 import sys
 import tempfile
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -14,9 +14,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import acls
 import cases
 import metrics
+import sasl
 from acls import AUTHORIZER, TOPIC_DENIED, audit_lines
 from api_requests import calls, make_world, served
-from client import NONE, Client, wait_for
+from certificates import Authority
+from client import LOST, NONE, Client, wait_for
 from ottla import Broker, free_port
 
 NO_RIGHTS = {**AUTHORIZER, "super.users": ""}
@@ -78,6 +80,35 @@ def hostile_names():
     pieces += [text.encode() for text in ("\u2028", "\u2029", "\u0085", "\u00e9", "\U0001f600")]
     names = [b"".join(random.choices(pieces, k=random.randint(1, 12))) for _ in range(200)]
     return [*names, b"\x01" * 2000]
+
+
+def test_logins_by_password_and_by_certificate_have_a_line():
+    with audit_file() as path:
+        ca, port = Authority(str(path.parent)), free_port()
+        settings = {
+            "ottla.audit.log": path,
+            "ssl.keystore.location": ca.issue("broker").pem,
+            "ssl.truststore.location": ca.certificate,
+            "ssl.client.auth": "required",
+            "ssl.principal.mapping.rules": "RULE:^CN=(carol)$/$1/",
+        }
+        broker = sasl.sasl_broker(settings)
+        broker.overrides["listeners"] += f",SSL://127.0.0.1:{port}"
+        with broker:
+            for password in ("alice-secret", "wrong"):
+                sasl.login_error(broker.sasl_port, "alice", password)
+            for name in ("carol", "dave"):
+                context = ca.client_context(ca.issue(name))
+                with Client(port) as client, suppress(*LOST):
+                    client.socket = context.wrap_socket(client.socket, server_hostname="localhost")
+                    client.call("ApiVersions", 0)
+            broker.stop()
+        assert [(line["event"], line["mechanism"], line["user"]) for line in all_lines(path)] == [
+            ("login", "PLAIN", "alice"),
+            ("login_failed", "PLAIN", "alice"),
+            ("login", "SSL", "carol"),
+            ("login_failed", "SSL", "CN=dave"),
+        ]
 
 
 def test_text_from_clients_stays_text():

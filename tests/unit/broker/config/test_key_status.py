@@ -42,7 +42,15 @@ def read_keys(root, rows):
     read |= set(re.findall(r"\bCONFIG_\w+", resolver))
     fields = dict(re.findall(r"TARGET\((TOPIC_CONFIG_\w+), (\w+)\)", resolver)) | OTHER_FIELDS
     read |= {key for key, field in fields.items() if re.search(rf"(->|\.){field}\b", users)}
+    # The SASL mechanisms and the quotas look their keys up by name.
+    by_name = "\n".join(
+        re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
+        for folder in ("security", "broker/quota")
+        for path in (root / folder).rglob("*.c")
+    )
     for row in rows:
+        if row["name"].startswith("sasl.") or row["scope"].startswith("quota-"):
+            read |= {enum_name(row)} if re.search(rf'"{row["name"]}"[,)]', by_name) else set()
         if row["scope"] == "topic" and enum_name(row) in read:
             names = re.split(r"[,*]", row["broker_synonyms"])
             read |= {enum_name({"scope": "broker", "name": name}) for name in names}
