@@ -46,12 +46,12 @@ static void describe_user(
     struct describe_user_scram_credentials_response_describe_user_scram_credentials_result *result)
 {
     result->credential_infos = request_take(request, 2, sizeof *result->credential_infos);
-    for (int8_t mechanism = SASL_SCRAM_SHA_256; mechanism <= SASL_SCRAM_SHA_512; mechanism++) {
+    for (int mechanism = SASL_SCRAM_SHA_256; mechanism <= SASL_SCRAM_SHA_512; mechanism++) {
         const struct user_scram_credential_record key = {.name = result->user,
-                                                         .mechanism = mechanism};
+                                                         .mechanism = (int8_t)mechanism};
         const struct user_scram_credential_record *found = record_table_find(table, &key);
         if (found != NULL) {
-            result->credential_infos[result->credential_infos_count].mechanism = mechanism;
+            result->credential_infos[result->credential_infos_count].mechanism = key.mechanism;
             result->credential_infos[result->credential_infos_count++].iterations =
                 found->iterations;
         }

@@ -107,7 +107,7 @@ static void list_tokens(struct request *request,
 {
     const struct describe_delegation_token_request *message = request->message;
     const struct record_table *tokens = request->home->replicas->cluster->security.tokens;
-    struct view owners[OWNERS_MOST];
+    struct view owners[OWNERS_MOST] = {{0}};
     struct view requester = token_requester(request);
     int64_t now_ms = clock_wall_ms();
     assert(message->owners_count <= OWNERS_MOST);
