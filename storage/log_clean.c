@@ -14,6 +14,7 @@
 #include "storage/compaction/cleaner_state.h"
 #include "storage/log_content.h"
 #include "storage/log_dir.h"
+#include "storage/placement/log_places.h"
 
 /* Segments ---------------------------------------------------------------------------------- */
 
@@ -123,6 +124,7 @@ static bool can_drop_first(struct partition_log *log)
 {
     struct log_content *content = log->content;
     if (content->segment_count < 2 || !content->segments[0]->finished
+        || log_places_hold(content->places, content->segments[0]->base_offset)
         || (content->cleaner != NULL && content->cleaner->cleaning != NULL)) {
         return false;
     }
@@ -209,11 +211,13 @@ static bool is_surplus(const struct partition_log *log, const struct log_segment
 }
 
 /* The number of oldest segments that breach retention.ms or retention.bytes. The active segment
- * counts too, unless it is empty. */
+ * counts too, unless it is empty or must not roll. */
 static size_t count_deletable(const struct partition_log *log, int64_t now_ms)
 {
     const struct log_content *content = log->content;
-    size_t candidates = content->segment_count - (log_active(content)->size_bytes == 0 ? 1 : 0);
+    bool keeps_active =
+        log_active(content)->size_bytes == 0 || log_places_are_planned(content->places);
+    size_t candidates = content->segment_count - (keeps_active ? 1 : 0);
     uint64_t size = content->size_bytes;
     size_t gone = 0;
     while (gone < candidates

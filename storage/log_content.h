@@ -98,6 +98,7 @@ struct log_content {
     int64_t roll_snapshot_offset; /* -1: none waits */
     int64_t snapshots[LOG_SNAPSHOTS_KEPT]; /* offsets of those on the disk, newest first; -1 none */
     struct cleaner_state *cleaner; /* null until the log is cleaned */
+    struct log_places *places; /* null until a batch is placed */
     struct list pins;          /* struct log_pin */
     struct log_cursor cursors[LOG_CURSORS];
     unsigned next_cursor;
@@ -195,6 +196,10 @@ void log_segment_index_batch(struct log_segment *segment, int64_t interval_bytes
 void log_note_producer(struct partition_log *log, struct log_segment *segment,
     const struct batch_header *header, struct view batch);
 
+/* Whether a batch at this position of the active segment would need a new segment. */
+bool log_must_roll(const struct partition_log *log, uint64_t position,
+    const struct batch_header *header, int64_t now_ms);
+
 /* Ends the active segment and starts an empty one at `base_offset`. */
 struct log_segment *log_roll(struct partition_log *log, int64_t base_offset, int64_t now_ms);
 
@@ -217,6 +222,12 @@ MUST_USE enum status log_segment_locate(struct partition_log *log, struct log_se
 
 /* Gives what waits to the writer, unless a job is in flight. */
 void log_write_submit(struct partition_log *log);
+
+/* Submits the next job if one is due, or has it wait its time. */
+void log_write_more(struct partition_log *log);
+
+/* Whether the log is likely to be read soon. */
+bool log_has_readers(const struct partition_log *log);
 
 /* The log is waiting to be written. */
 void log_mark_dirty(struct partition_log *log, int64_t now_ms);

@@ -118,14 +118,10 @@ static size_t next_piece(uint64_t position, size_t left, bool *direct)
     return into > 0 && FILE_ALIGNMENT - into < left ? FILE_ALIGNMENT - into : left;
 }
 
-enum status log_direct_write(const char *path, struct file *file, uint64_t position,
+enum status log_direct_write_to(struct file *direct_file, struct file *file, uint64_t position,
     const struct iovec *parts, int part_count, uint8_t *pages)
 {
-    struct file *direct_file;
-    enum status status = file_open(path, FILE_WRITE | FILE_DIRECT, &direct_file);
-    if (status != STATUS_OK) {
-        return file_write(file, position, parts, part_count);
-    }
+    enum status status = STATUS_OK;
     bool takes_sectors = file_direct_unit(direct_file) <= SECTOR_BYTES;
     struct parts left = parts_of(parts, part_count);
     while (status == STATUS_OK && left.left > 0) {
@@ -136,6 +132,18 @@ enum status log_direct_write(const char *path, struct file *file, uint64_t posit
         status = file_write(direct ? direct_file : file, position, piece.parts, piece.part_count);
         position += length;
     }
+    return status;
+}
+
+enum status log_direct_write(const char *path, struct file *file, uint64_t position,
+    const struct iovec *parts, int part_count, uint8_t *pages)
+{
+    struct file *direct_file;
+    enum status status = file_open(path, FILE_WRITE | FILE_DIRECT, &direct_file);
+    if (status != STATUS_OK) {
+        return file_write(file, position, parts, part_count);
+    }
+    status = log_direct_write_to(direct_file, file, position, parts, part_count, pages);
     file_unref(direct_file);
     return status;
 }

@@ -20,4 +20,8 @@ enum { LOG_DIRECT_BYTES = 1024 * 1024 };
 MUST_USE enum status log_direct_write(const char *path, struct file *file, uint64_t position,
     const struct iovec *parts, int part_count, uint8_t *pages);
 
+/* The same with the file already open for direct writes. */
+MUST_USE enum status log_direct_write_to(struct file *direct_file, struct file *file,
+    uint64_t position, const struct iovec *parts, int part_count, uint8_t *pages);
+
 #endif

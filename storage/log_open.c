@@ -645,7 +645,7 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     struct listing *listing)
 {
     struct log_recover recover = {.log = log, .recovery_point = given->next_offset,
-        .expected = -1};
+        .expected = -1, .given = given};
     if (listing->segments.count == 0) {
         settle_empty(&recover, given);
         if (log->content != NULL) {

@@ -7,12 +7,16 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "storage/log_direct.h"
 
 struct log_read_pool {
     pthread_mutex_t lock;
     pthread_cond_t wake;
     struct list queue;
+    const char *name;
     size_t thread_count;
+    size_t job_count; /* queued or running */
+    bool has_warned;
     bool is_stopping;
     void (*finish)(struct log_job *job, enum status status);
     pthread_t threads[LOG_READ_POOL_THREADS];
@@ -21,7 +25,8 @@ struct log_read_pool {
 static void *reader_main(void *context)
 {
     struct log_read_pool *pool = context;
-    pthread_setname_np(pthread_self(), "log-reader");
+    uint8_t *pages = NULL;
+    pthread_setname_np(pthread_self(), pool->name);
     pthread_mutex_lock(&pool->lock);
     while (!pool->is_stopping) {
         struct list_link *link = list_pop_front(&pool->queue);
@@ -31,14 +36,23 @@ static void *reader_main(void *context)
         }
         pthread_mutex_unlock(&pool->lock);
         struct log_job *job = container_of(link, struct log_job, link);
+        if (job->wants_pages && pages == NULL) {
+            pages = aligned_alloc(FILE_ALIGNMENT, LOG_DIRECT_BYTES);
+            assert(pages != NULL);
+        }
+        job->pages = pages;
         pool->finish(job, job->run(job));
         pthread_mutex_lock(&pool->lock);
+        assert(pool->job_count > 0);
+        pool->job_count--;
     }
     pthread_mutex_unlock(&pool->lock);
+    free(pages);
     return NULL;
 }
 
-struct log_read_pool *log_read_pool_new(void (*finish)(struct log_job *job, enum status status))
+struct log_read_pool *log_read_pool_new(const char *name,
+                                        void (*finish)(struct log_job *job, enum status status))
 {
     assert(finish != NULL);
     struct log_read_pool *pool = memory_new_zero(1, sizeof *pool);
@@ -46,14 +60,20 @@ struct log_read_pool *log_read_pool_new(void (*finish)(struct log_job *job, enum
     pthread_cond_init(&pool->wake, NULL);
     list_init(&pool->queue);
     pool->finish = finish;
-    while (pool->thread_count < LOG_READ_POOL_THREADS &&
-           pthread_create(&pool->threads[pool->thread_count], NULL, reader_main, pool) == 0) {
-        pool->thread_count++;
-    }
-    if (pool->thread_count == 0) {
-        log_warn("log", "Cannot start a reader thread; disk reads will block the event loops.");
-    }
+    pool->name = name;
     return pool;
+}
+
+static void add_thread(struct log_read_pool *pool)
+{
+    assert(pool->thread_count < LOG_READ_POOL_THREADS);
+    if (pthread_create(&pool->threads[pool->thread_count], NULL, reader_main, pool) == 0) {
+        pool->thread_count++;
+    } else if (pool->thread_count == 0 && !pool->has_warned) {
+        pool->has_warned = true;
+        log_warn("log", "Cannot start a %s thread; its work will hold up other threads.",
+                 pool->name);
+    }
 }
 
 bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job)
@@ -61,8 +81,13 @@ bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job)
     assert(job->run != NULL && !list_contains(&job->link));
     pthread_mutex_lock(&pool->lock);
     assert(!pool->is_stopping || pool->thread_count == 0);
+    if (!pool->is_stopping && pool->job_count >= pool->thread_count &&
+        pool->thread_count < LOG_READ_POOL_THREADS) {
+        add_thread(pool);
+    }
     bool is_accepted = pool->thread_count > 0;
     if (is_accepted) {
+        pool->job_count++;
         list_push_back(&pool->queue, &job->link);
         pthread_cond_signal(&pool->wake);
     }

@@ -1,5 +1,5 @@
-/* The reader threads of a data directory: run jobs that wait for disk reads, so that these delay
- * neither an event loop nor the log writer. */
+/* Threads of a data directory for jobs that wait for the disk in no order, so that these delay
+ * neither an event loop nor the log writer: one pool reads, and another writes placed batches. */
 #ifndef OTTLA_STORAGE_LOG_READ_POOL_H
 #define OTTLA_STORAGE_LOG_READ_POOL_H
 
@@ -11,8 +11,10 @@ struct log_read_pool;
 
 enum { LOG_READ_POOL_THREADS = 8 };
 
-/* Starts the threads. `finish` gets each job after it has run, on the reader thread. */
-struct log_read_pool *log_read_pool_new(void (*finish)(struct log_job *job, enum status status));
+/* Threads of that name start when jobs need them. `finish` gets each job after it has run, on its
+ * thread. */
+struct log_read_pool *log_read_pool_new(const char *name,
+                                        void (*finish)(struct log_job *job, enum status status));
 
 /* Queues a job. False if the pool has stopped or has no thread. From any thread. */
 bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job);

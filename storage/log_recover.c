@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "storage/log_aborted.h"
+#include "storage/placement/log_places.h"
 
 enum { INDEX_BYTES_MAX = 256 * 1024 * 1024, SEARCH_WINDOW_BYTES = 1024 * 1024 };
 
@@ -299,6 +300,11 @@ static void note_damage(struct log_recover *recover, const struct log_segment *s
 static enum status cut_tail(struct log_recover *recover, struct log_segment *segment,
     uint64_t position)
 {
+    const struct log_recovery *given = recover->given;
+    if (segment->base_offset == given->placed_segment && position < given->placed_bytes) {
+        log_places_of(recover->log)->has_kept_tail = true; /* until log_place_restored */
+        return STATUS_OK;
+    }
     log_warn("log", "Truncated a torn write in the log of %s-%d: %020" PRId64 ".log from "
              "%" PRIu64 " to %" PRIu64 " bytes. The log end offset is %" PRId64 ". This is normal "
              "after a crash.", recover->log->identity.topic, (int)recover->log->identity.partition,

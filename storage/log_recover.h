@@ -26,6 +26,7 @@ struct log_recover {
     int64_t producers_from; /* batches from here on count for the producer state */
     int64_t expected;       /* next offset, by what was read so far */
     bool expected_is_exact; /* false: a batch may start above it */
+    const struct log_recovery *given;
 };
 
 enum log_recover_case {

@@ -3,6 +3,7 @@
 #ifndef OTTLA_STORAGE_LOG_TAIL_H
 #define OTTLA_STORAGE_LOG_TAIL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -14,6 +15,7 @@ struct tail_batch {
     int64_t last_offset;
     int64_t segment;        /* base offset of its segment */
     uint64_t position;      /* in the segment's file */
+    bool is_placed;         /* only its header is left to be written */
 };
 
 struct log_tail {

@@ -19,6 +19,7 @@
 #include "base/planted.h"
 #include "storage/log_content.h"
 #include "storage/log_direct.h"
+#include "storage/placement/log_places.h"
 
 enum { TRIM_AT_ONCE = 64, JOB_BATCHES_MAX = 4096, JOB_BYTES_MAX = 8 * 1024 * 1024,
     UNREAD_PATIENCE = 16, GATHERED_PART = 4 };
@@ -44,6 +45,9 @@ struct log_write {
     uint64_t bytes;
     struct iovec *parts;
     int part_count;
+    uint32_t *skips;           /* for each part, the placed bytes after it; null: there are none */
+    bool trims;                /* first removes what follows both `position` and `placed_end` */
+    uint64_t placed_end;
     struct block **blocks;     /* references, one for each batch */
     size_t batch_count;
     int64_t end_offset;        /* batches below are written when this is done */
@@ -129,6 +133,10 @@ static enum status write_buffer(struct file *file, uint64_t position, const stru
 static enum status write_batches(struct log_write *write)
 {
     char path[FILE_PATH_MAX];
+    if (write->skips != NULL) {
+        return place_file_write_around(write->log_file, write->position, write->parts,
+            write->skips, write->part_count);
+    }
     if (!write->direct) {
         return file_write(write->log_file, write->position, write->parts, write->part_count);
     }
@@ -161,7 +169,9 @@ static enum status write_aborted(struct log_write *write)
 
 static enum status write_files(struct log_write *write)
 {
-    enum status status = write_batches(write);
+    uint64_t kept = write->position > write->placed_end ? write->position : write->placed_end;
+    enum status status = write->trims ? place_file_trim(write->log_file, kept) : STATUS_OK;
+    status = status == STATUS_OK ? write_batches(write) : status;
     if (status == STATUS_OK) {
         status = write_buffer(write->offsets_file, write->offsets_position, &write->offsets);
     }
@@ -280,6 +290,7 @@ static void free_write(struct log_write *write)
     buffer_free(&write->snapshot);
     free(write->blocks);
     free(write->parts);
+    free(write->skips);
     free(write->directory);
     free(write->data_path);
     free(write);
@@ -387,6 +398,9 @@ static void note_written(struct partition_log *log, struct log_write *write)
     struct log_segment *segment = find_segment(content, write->base_offset);
     assert(segment != NULL);
     note_segment_written(log, segment, write);
+    if (write->trims) {
+        log_places_trimmed(content->places, write->finishes ? 0 : write->placed_end);
+    }
     content->directory_made = true;
     content->gaps_noted = content->gaps_noted || write->note_gaps;
     content->metadata_durable = content->metadata_durable || write->sync;
@@ -409,10 +423,7 @@ static void note_written(struct partition_log *log, struct log_write *write)
 /* How many times more of a log without readers is gathered for one write, and for one sync. */
 static size_t patience(const struct partition_log *log)
 {
-    const struct log_content *content = log->content;
-    bool was_read = content->last_read_ms >= 0
-        && log->shard->now_ms - content->last_read_ms < log->shard->settings.read_lately_ms;
-    return log->unread && !was_read ? UNREAD_PATIENCE : 1;
+    return log_has_readers(log) ? 1 : UNREAD_PATIENCE;
 }
 
 static bool is_enough(const struct partition_log *log)
@@ -436,11 +447,11 @@ static bool wants_job(const struct log_content *content)
     bool flush = last != NULL
         && container_of(last, struct log_waiter, link)->target_offset > content->synced_offset;
     return flush || unfinished || content->sync_wanted
+        || (content->places != NULL && content->places->untrimmed >= 0)
         || (active != NULL && !active->on_disk && !has_unwritten(content));
 }
 
-/* What comes after a job: the next one at once, or when it is due. */
-static void write_more(struct partition_log *log)
+void log_write_more(struct partition_log *log)
 {
     struct log_content *content = log->content;
     if (wants_job(content) || is_enough(log)) {
@@ -469,7 +480,7 @@ static void write_done(struct log_job *job, enum status status)
     free_write(write);
     if (status == STATUS_OK) {
         log_drop_below_start(log, log->shard->now_ms);
-        write_more(log);
+        log_write_more(log);
     }
     log_end_waiters(log, status);
 }
@@ -511,22 +522,31 @@ static bool collect_batches(struct log_content *content, const struct log_segmen
     size_t count = 0;
     size_t bytes = 0;
     size_t at = tail->written;
+    int64_t placing_from = log_places_writing_from(content->places);
+    bool has_places = false;
     while (at + count < tail->count && count < JOB_BATCHES_MAX && bytes < JOB_BYTES_MAX
-        && log_tail_at(tail, at + count)->segment == segment->base_offset) {
+        && log_tail_at(tail, at + count)->segment == segment->base_offset
+        && log_tail_at(tail, at + count)->base_offset < placing_from) {
+        has_places = has_places || log_tail_at(tail, at + count)->is_placed;
         bytes += log_tail_at(tail, at + count)->slice.length;
         count++;
     }
     write->parts = memory_new(count * sizeof *write->parts);
     write->blocks = memory_new(count * sizeof(struct block *));
+    write->skips = has_places ? memory_new_zero(count, sizeof *write->skips) : NULL;
     for (size_t i = 0; i < count; i++) {
         struct tail_batch *batch = log_tail_at(tail, at + i);
         struct iovec *last = write->part_count == 0 ? NULL : &write->parts[write->part_count - 1];
         write->blocks[i] = block_ref(batch->slice.block);
+        size_t length = batch->is_placed ? BATCH_HEADER_BYTES : batch->slice.length;
         if (last != NULL && (uint8_t *)last->iov_base + last->iov_len == batch->slice.data) {
-            last->iov_len += batch->slice.length;
+            last->iov_len += length;
         } else {
-            write->parts[write->part_count++] = (struct iovec){
-                (void *)(uintptr_t)batch->slice.data, batch->slice.length};
+            write->parts[write->part_count++] =
+                (struct iovec){(void *)(uintptr_t)batch->slice.data, length};
+        }
+        if (batch->is_placed) {
+            write->skips[write->part_count - 1] = (uint32_t)(batch->slice.length - length);
         }
         write->end_offset = batch->last_offset + 1;
     }
@@ -640,7 +660,7 @@ void log_write_submit(struct partition_log *log)
     if (list_contains(&content->dirty)) {
         list_remove(&content->dirty);
     }
-    if (content->flying != NULL || content->segment_count == 0) {
+    if (content->flying != NULL || content->segment_count == 0 || log_places_delay_writes(log)) {
         return; /* the job in flight is followed by the next */
     }
     if (log->status != STATUS_OK) {
@@ -666,6 +686,8 @@ void log_write_submit(struct partition_log *log)
         log_epochs_save(&content->epochs, &write->epochs);
         content->epochs_changed = false;
     }
+    write->trims = content->places != NULL && content->places->untrimmed == write->base_offset;
+    write->placed_end = log_places_end(content->places, write->base_offset);
     add_snapshot(log, write);
     add_aborted(segment, write);
     content->dirty_since_ms = log->shard->now_ms;

@@ -31,6 +31,7 @@ struct log_writer {
     uint8_t *pages; /* null until a job asks; the writer thread's */
     int turns; /* of delayed jobs: one for each other job that ran; the writer thread's */
     struct log_read_pool *readers; /* null when not threaded */
+    struct log_read_pool *placers; /* likewise */
     struct pending_deletions *deletions;
     atomic_int cleanings;        /* see log_writer_claim_cleaning */
     atomic_size_t open_files;    /* see log_writer_count_file */
@@ -272,7 +273,8 @@ struct log_writer *log_writer_new(const struct log_writer_settings *settings)
     assert(writer->settings.group_min > 0 && writer->settings.group_min <= GROUP_LOOK);
     writer->deletions = pending_deletions_new();
     if (settings->threaded) {
-        writer->readers = log_read_pool_new(hand_back);
+        writer->readers = log_read_pool_new("log-reader", hand_back);
+        writer->placers = log_read_pool_new("log-placer", hand_back);
         error = pthread_create(&writer->thread, NULL, writer_main, writer);
         assert(error == 0);
     }
@@ -284,6 +286,7 @@ void log_writer_stop(struct log_writer *writer)
     atomic_store(&writer->stop_deadline_ms, clock_monotonic_ms() + STOP_TIMEOUT_MS);
     if (writer->readers != NULL) {
         log_read_pool_stop(writer->readers);
+        log_read_pool_stop(writer->placers);
     }
     pthread_mutex_lock(&writer->lock);
     writer->stopping = true;
@@ -310,6 +313,7 @@ void log_writer_free(struct log_writer *writer)
     pthread_mutex_destroy(&writer->lock);
     if (writer->readers != NULL) {
         log_read_pool_free(writer->readers);
+        log_read_pool_free(writer->placers);
     }
     pending_deletions_free(writer->deletions);
     free(writer->pages);
@@ -349,17 +353,31 @@ void log_writer_submit(struct log_writer *writer, struct log_shard *shard, struc
     }
 }
 
-void log_writer_submit_read(struct log_writer *writer, struct log_shard *shard, struct log_job *job)
+/* False if the pool does not take it. */
+static bool submit_to_pool(struct log_read_pool *pool, struct log_shard *shard, struct log_job *job)
 {
     assert(job->sync == NULL && !job->fatal && job->not_before_ms == 0);
+    job->shard = shard;
+    bool is_taken = pool != NULL && log_read_pool_submit(pool, job);
+    shard->job_count += is_taken ? 1 : 0;
+    return is_taken;
+}
+
+void log_writer_submit_read(struct log_writer *writer, struct log_shard *shard, struct log_job *job)
+{
     if (writer->readers == NULL) {
         log_writer_submit(writer, shard, job);
-        return;
-    }
-    job->shard = shard;
-    shard->job_count++;
-    if (!log_read_pool_submit(writer->readers, job)) {
+    } else if (!submit_to_pool(writer->readers, shard, job)) {
+        shard->job_count++;
         hand_back(job, STATUS_CLOSED);
+    }
+}
+
+void log_writer_submit_placed(struct log_writer *writer, struct log_shard *shard,
+    struct log_job *job)
+{
+    if (!submit_to_pool(writer->placers, shard, job)) {
+        log_writer_submit(writer, shard, job);
     }
 }
 
@@ -441,6 +459,7 @@ struct log_shard *log_shard_new(struct log_writer *writer,
     int error = pthread_mutex_init(&shard->lock, NULL);
     assert(error == 0);
     list_init(&shard->finished);
+    list_init(&shard->placed);
     list_init(&shard->open_handles);
     list_init(&shard->dirty);
     list_init(&shard->gathering);

@@ -46,6 +46,8 @@ struct log_job {
     void (*done)(struct log_job *job, enum status status);
     bool fatal;      /* a failure of run takes the writer offline */
     bool is_replayable; /* the journal has its data, so a slow stop may skip it */
+    bool wants_pages; /* of log_writer_submit_placed */
+    uint8_t *pages;   /* then during run: as log_writer_pages; null on the writer's thread */
     bool even_offline; /* run also when the writer is offline (probing, cleaning up) */
     int64_t not_before_ms; /* waits in the writer until then; 0 means now (delayed deletion) */
 };
@@ -77,6 +79,12 @@ void log_writer_submit(struct log_writer *writer, struct log_shard *shard, struc
 /* Adds a job that only reads. It runs on a reader thread, in no order with other jobs; with
  * threaded = false, as any other job. From the thread of `shard`. */
 void log_writer_submit_read(struct log_writer *writer, struct log_shard *shard,
+    struct log_job *job);
+
+/* Adds a job that writes placed batches. It runs in a pool of its own, so that it waits neither for
+ * other writes nor for reads; with threaded = false, as any other job. From the thread of `shard`.
+ */
+void log_writer_submit_placed(struct log_writer *writer, struct log_shard *shard,
     struct log_job *job);
 
 /* Counts a segment or index file, just opened, towards max_open_files until it is closed, which
@@ -121,6 +129,7 @@ struct log_shard_settings {
     size_t sync_after_bytes;   /* a file is synced when this much of it is not; 0 means 4 MiB */
     size_t direct_from_bytes;  /* of a log without readers, a write of this much goes past the page
                                   cache; 0 means 256 KiB */
+    size_t placed_limit_bytes; /* of batches that are placed and not released; 0: none is */
     uint32_t read_lately_ms;   /* a log that was read so lately has readers; 0 means 60000 */
     uint32_t idle_tail_ms;     /* written batches of a log that was silent so long leave memory;
                                   0 means 10000 */
@@ -155,6 +164,7 @@ struct log_shard_stats {
     size_t tail_bytes;
     size_t open_files;
     uint64_t written_bytes;
+    uint64_t placed_bytes;    /* of those, written ahead of their append */
     uint64_t writes;
     uint64_t syncs;
     uint64_t compacted_rolls; /* segments of compacted logs that were finished */

@@ -19,6 +19,7 @@
 #include "storage/compaction/cleaner_state.h"
 #include "storage/log_aborted.h"
 #include "storage/log_content.h"
+#include "storage/placement/log_places.h"
 
 enum { DEFAULT_PRODUCER_LIMIT = 100000 };
 
@@ -219,6 +220,7 @@ void log_content_free(struct partition_log *log)
         return;
     }
     log_write_orphan(log);
+    log_places_free(log);
     cleaner_state_free(log);
     log_end_waiters(log, STATUS_CLOSED);
     log->shard->tail_bytes -= content->tail.bytes;
@@ -253,6 +255,13 @@ void partition_log_configure(struct partition_log *log, const struct log_setting
 void partition_log_expect_readers(struct partition_log *log, bool expected)
 {
     log->unread = !expected;
+}
+
+bool log_has_readers(const struct partition_log *log)
+{
+    const struct log_content *content = log->content;
+    return !log->unread || (content->last_read_ms >= 0
+        && log->shard->now_ms - content->last_read_ms < log->shard->settings.read_lately_ms);
 }
 
 /* Appending --------------------------------------------------------------------------------- */
@@ -392,12 +401,12 @@ static bool has_full_index(const struct log_settings *settings, const struct log
         || (log_index_count(&segment->times) + 2) * LOG_TIME_ENTRY_BYTES > max_bytes;
 }
 
-/* Whether the batch must go into a new segment. */
-static bool must_roll(const struct partition_log *log, struct log_segment *segment,
+bool log_must_roll(const struct partition_log *log, uint64_t position,
     const struct batch_header *header, int64_t now_ms)
 {
     const struct log_settings *settings = log->settings;
-    uint64_t size = segment->size_bytes + batch_size_bytes(header);
+    struct log_segment *segment = log_active(log->content);
+    uint64_t size = position + batch_size_bytes(header);
     return size > (uint64_t)settings->segment_bytes || size > INT32_MAX
         || batch_last_offset(header) - segment->base_offset > INT32_MAX
         || has_full_index(settings, segment)
@@ -418,7 +427,7 @@ static void snapshot_for_roll(struct partition_log *log, int64_t offset)
 
 struct log_segment *log_roll(struct partition_log *log, int64_t base_offset, int64_t now_ms)
 {
-    assert(base_offset >= log->next_offset);
+    assert(base_offset >= log->next_offset && !log_places_are_planned(log->content->places));
     log_segment_end_times(log_active(log->content));
     snapshot_for_roll(log, base_offset);
     return log_content_add(log->content, base_offset, now_ms);
@@ -433,7 +442,7 @@ static struct log_segment *segment_for(struct partition_log *log,
     struct log_segment *active = log_active(content);
     if (active == NULL) {
         active = log_content_add(content, log->next_offset, now_ms);
-    } else if (active->size_bytes > 0 && must_roll(log, active, header, now_ms)) {
+    } else if (active->size_bytes > 0 && log_must_roll(log, active->size_bytes, header, now_ms)) {
         active = log_roll(log, log->next_offset, now_ms);
     }
     bool overflows = batch_last_offset(header) - active->base_offset > INT32_MAX;
@@ -475,14 +484,20 @@ enum status partition_log_append(struct partition_log *log, struct slice batch, 
     if (header.base_offset < log->next_offset) {
         return STATUS_OUT_OF_RANGE;
     }
-    struct log_segment *segment = segment_for(log, &header, now_ms);
-    struct log_content *content = log->content;
+    struct log_content *content = log_content_of(log);
+    bool is_planned = log_places_are_planned(content->places);
+    bool is_placed = false;
+    struct log_segment *segment =
+        is_planned ? log_active(content) : segment_for(log, &header, now_ms);
+    if (is_planned && !log_places_append(log, &header, segment->size_bytes, &is_placed)) {
+        return STATUS_CORRUPT;
+    }
     content->has_gaps = content->has_gaps || header.base_offset > log->next_offset;
     uint64_t position = segment->size_bytes;
     log_tail_add(&content->tail, slice_view(batch), batch.block,
         (struct tail_batch){.base_offset = header.base_offset,
             .last_offset = batch_last_offset(&header), .segment = segment->base_offset,
-            .position = position});
+            .position = position, .is_placed = is_placed});
     log->shard->tail_bytes += batch.length;
     log_note_batch(log, segment, position, &header);
     log_note_producer(log, segment, &header, slice_view(batch));

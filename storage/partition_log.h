@@ -4,7 +4,8 @@
  * Only committed batches are appended, so a log is never truncated, and its end is the high
  * watermark. A batch can be read at once, from memory; the log writer puts it into the file later,
  * gathered with others, and syncs from time to time. What a crash loses of that is in the journal
- * and is appended again: a batch below the end is skipped by the caller.
+ * and is appended again: a batch below the end is skipped by the caller. A large batch may be
+ * written ahead of its append instead; see storage/placement/log_place.h.
  *
  * A log that was never written has no directory, no descriptor and costs less than 400 bytes.
  * Descriptors are opened when needed and cached for all logs of a shard.
@@ -79,6 +80,9 @@ struct log_identity {
 struct log_recovery {
     int64_t next_offset; /* synced up to here, where a batch ends: nothing below needs a check */
     int64_t log_start;
+    /* The file of this segment keeps so many bytes, even past the log end (log_place.h). */
+    int64_t placed_segment;
+    uint64_t placed_bytes;
 };
 
 struct log_damage {

@@ -7,9 +7,10 @@
 #define OTTLA_BROKER_METADATA_FORMAT_LEVEL_H
 
 enum {
-    FORMAT_LEVEL_FIRST = 1,        /* release 0.1.0 */
-    FORMAT_LEVEL_TRANSACTIONS = 2, /* transactions and compaction */
-    FORMAT_LEVEL_SECURITY = 3,     /* ACLs, SCRAM credentials, delegation tokens and quotas */
+    FORMAT_LEVEL_FIRST = 1,          /* release 0.1.0 */
+    FORMAT_LEVEL_TRANSACTIONS = 2,   /* transactions and compaction */
+    FORMAT_LEVEL_SECURITY = 3,       /* ACLs, SCRAM credentials, delegation tokens and quotas */
+    FORMAT_LEVEL_PLACED_BATCHES = 4, /* the journal refers to large batches in partition logs */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

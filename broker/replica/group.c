@@ -33,6 +33,7 @@
 #include "broker/replica/reassignment/install.h"
 #include "broker/replica/linger.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/placement/placed_boot.h"
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"
@@ -108,6 +109,9 @@ static void apply_up_to(struct group *group, uint64_t last)
     int64_t now_ms = clock_wall_ms();
     if (group->installing) {
         return; /* goes on when its logs are up to date */
+    }
+    if (group->placing.truncations > 0 && last >= group->placing.truncated_from) {
+        last = group->placing.truncated_from - 1;
     }
     while (group->applied_index < last && group->storage == STATUS_OK) {
         struct raft_entry entry = *raft_entry_at(group->raft, group->applied_index + 1);
@@ -329,7 +333,8 @@ static struct partition *add_partition(struct group *group, int32_t number)
 }
 
 static void open_partition(struct group *group, int32_t number,
-                           const struct checkpoint *checkpoint, bool comes_again)
+                           const struct checkpoint *checkpoint, const struct journal_boot *boot,
+                           bool comes_again)
 {
     struct partition *partition = add_partition(group, number);
     struct log_damage damage;
@@ -337,7 +342,7 @@ static void open_partition(struct group *group, int32_t number,
         partition->damaged = true; /* it is looked at again (unread.h) */
         return;
     }
-    enum status status = topic_log_open(partition, checkpoint, comes_again, &damage);
+    enum status status = topic_log_open(partition, checkpoint, boot, comes_again, &damage);
     if (status == STATUS_OK && damage.file[0] == '\0') {
         partition->next_offset = partition_log_end(partition->log);
         return;
@@ -354,14 +359,14 @@ static void open_partition(struct group *group, int32_t number,
 
 /* Those that the topic gives to this group and that are not open yet: always the highest ones. */
 static void open_partitions(struct group *group, const struct checkpoint *checkpoint,
-                            bool comes_again)
+                            const struct journal_boot *boot, bool comes_again)
 {
     int32_t from = group->partition_count == 0
                        ? 0
                        : group->partitions[group->partition_count - 1]->number + 1;
     int32_t number;
     while ((number = topic_log_next_partition(group, from)) >= 0) {
-        open_partition(group, number, checkpoint, comes_again);
+        open_partition(group, number, checkpoint, boot, comes_again);
         from = number + 1;
     }
 }
@@ -396,6 +401,7 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
                       "%" PRIu64 " does not continue it (%s).", GROUP_LABEL(group),
                       raft_last_index(group->raft), status_text(status));
         }
+        status = status == STATUS_OK ? placed_boot_restore(group, boot) : status;
         if (status != STATUS_OK && group->storage == STATUS_OK) {
             group->storage = status;
             /* It must not lead: what it would append would void the entries behind the damage. */
@@ -534,6 +540,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
     list_init(&group->confirms);
     list_init(&group->writes);
     list_init(&group->installs);
+    placing_init(group);
     topic_log_adopt(group, start->topic);
     directory_add(shard->broker->directory, group->id);
     struct checkpoint checkpoint;
@@ -547,7 +554,10 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
     group_members_begin(group, start, &checkpoint);
     bool checkpoint_is_lost = start->is_discarded || group_loss_of_checkpoint(group, start, status);
     boot = checkpoint_is_lost ? NULL : boot;
-    open_partitions(group, &checkpoint, comes_again(group, &checkpoint, boot));
+    if (placed_boot_read(group, boot, checkpoint.index) != STATUS_OK) {
+        group->storage = STATUS_IO;
+    }
+    open_partitions(group, &checkpoint, boot, comes_again(group, &checkpoint, boot));
     start_raft(group, start, &checkpoint, boot, checkpoint_is_lost);
     checkpoint_free(&checkpoint);
     if (group->storage != STATUS_OK) {
@@ -574,7 +584,7 @@ void group_update_topic(struct group *group, struct topic_image *topic)
     }
     struct checkpoint none = {.group = group->id};
     int32_t before = group->partition_count;
-    open_partitions(group, &none, false);
+    open_partitions(group, &none, NULL, false);
     bool grown = group->partition_count > before;
     if (grown && group->machine != NULL && group->machine->grown != NULL) {
         group->machine->grown(group);
@@ -612,6 +622,7 @@ void group_close(struct group *group, bool deleted)
         group->machine->close(group);
     }
     group->closed = true;
+    group_journal_release(group, false);
     elections_leave(group);
     linger_leave(group);
     group->io_pending++; /* held: what ends with the logs must not free the group under our hands */

@@ -21,6 +21,7 @@
 #include "base/status.h"
 #include "broker/metadata/partition_label.h"
 #include "broker/net/shard.h"
+#include "broker/replica/placement/placing.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 #include "storage/partition_log.h"
@@ -120,6 +121,7 @@ struct group {
     enum status storage;              /* STATUS_OK, or why the group is offline */
     struct list installs;             /* of replicas, asked for by this leader (install.h) */
     struct list writes;               /* under way to the journal, of a group with peers */
+    struct placing placing;
     unsigned io_pending;              /* journal and writer operations under way */
     struct list_link unread;          /* in the shard's groups that are to be opened again */
     struct journal_boot *boot;        /* of one that takes no part */

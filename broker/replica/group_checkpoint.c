@@ -40,6 +40,7 @@ static void run_ended(struct checkpoint_run *run)
     if (run->status == STATUS_OK && !group->closed && replicas->journal != NULL) {
         journal_mark(replicas->journal, group->id, run->checkpoint.index);
         group->marked_index = run->checkpoint.index;
+        placing_release(group, run->checkpoint.index);
         group_loss_checkpointed(group);
     } else if (run->status != STATUS_OK &&
                (run->status != STATUS_CLOSED || replicas->journal != NULL)) {

@@ -16,7 +16,7 @@
 
 struct group_write {
     struct journal_op op;
-    struct list_link link;   /* in the shard's writes of this turn */
+    struct list_link link;   /* in the group's held writes, then the shard's of this turn */
     struct list_link under_way; /* in the group's, oldest first; groups with peers only */
     uint64_t begun_ms;
     struct mail mail;
@@ -25,6 +25,7 @@ struct group_write {
     void (*done)(void *context, enum status status); /* may be null */
     void *context;
     struct raft_event after; /* fed to Raft when it is durable; kind 0: nothing */
+    struct slice *references; /* for each record, of its placed batch; null: none is placed */
     struct journal_record records[];
 };
 
@@ -98,16 +99,88 @@ void group_journal_submit(struct shard_task *task)
     }
 }
 
-static void submit(struct group_write *write)
+static void enqueue(struct group_write *write)
 {
     struct replicas *replicas = write->group->shard->replicas;
+    assert(write->references == NULL);
     write->op.done = journal_done;
-    if (group_is_replicated(write->group)) {
-        write->begun_ms = clock_monotonic_ms();
-        list_push_back(&write->group->writes, &write->under_way);
-    }
     list_push_back(&replicas->writes, &write->link);
     shard_defer(write->group->shard, &replicas->submit);
+}
+
+/* A reference reaches the journal after its batch is durable, and a group's records keep their
+ * order. */
+static void submit(struct group_write *write)
+{
+    struct group *group = write->group;
+    if (group_is_replicated(group)) {
+        write->begun_ms = clock_monotonic_ms();
+        list_push_back(&group->writes, &write->under_way);
+    }
+    if (write->references != NULL || !list_is_empty(&group->placing.held)) {
+        list_push_back(&group->placing.held, &write->link);
+    } else {
+        enqueue(write);
+    }
+}
+
+static bool waits_for_places(const struct group_write *write)
+{
+    for (size_t i = 0; write->references != NULL && i < write->op.record_count; i++) {
+        if (write->references[i].block != NULL &&
+            placing_is_writing(write->group, slice_view(write->references[i]),
+                               write->records[i].index)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void take_references(struct group_write *write, bool are_used)
+{
+    for (size_t i = 0; write->references != NULL && i < write->op.record_count; i++) {
+        struct slice unused = write->references[i];
+        if (unused.block != NULL && are_used) {
+            unused = write->records[i].payload;
+            write->records[i].payload = write->references[i];
+            write->records[i].tag = PLACED_TAG;
+        }
+        block_unref(unused.block);
+    }
+    free(write->references);
+    write->references = NULL;
+}
+
+void group_journal_release(struct group *group, bool trusts_places)
+{
+    struct list_link *link;
+    while ((link = list_first(&group->placing.held)) != NULL) {
+        struct group_write *write = container_of(link, struct group_write, link);
+        if (trusts_places && waits_for_places(write)) {
+            return;
+        }
+        list_remove(link);
+        take_references(write, trusts_places);
+        enqueue(write);
+    }
+}
+
+static void place_large_batches(struct group_write *write)
+{
+    struct group *group = write->group;
+    for (size_t i = 0; i < write->op.record_count; i++) {
+        if (write->records[i].payload.length < group->shard->replicas->placed_from_bytes) {
+            continue;
+        }
+        struct slice reference =
+            placing_begin(group, raft_entry_at(group->raft, write->records[i].index));
+        if (reference.block != NULL && write->references == NULL) {
+            write->references = memory_new_zero(write->op.record_count, sizeof reference);
+        }
+        if (reference.block != NULL) {
+            write->references[i] = reference;
+        }
+    }
 }
 
 uint64_t group_journal_oldest_ms(const struct group *group)
@@ -142,6 +215,7 @@ void group_journal_append(struct group *group, uint64_t first, uint64_t last, ui
     assert(first <= last);
     struct group_write *write = write_new(group, last - first + 1);
     fill(write, JOURNAL_ENTRY, first, last);
+    place_large_batches(write);
     write->after.kind = RAFT_EVENT_PERSISTED;
     write->after.persisted.term = term;
     write->after.persisted.index = last;
@@ -151,9 +225,12 @@ void group_journal_append(struct group *group, uint64_t first, uint64_t last, ui
 static void copied(void *context, enum status status)
 {
     struct group *group = context;
-    (void)status; /* a failure has taken the group offline */
     assert(group->copying);
     group->copying = false;
+    if (status == STATUS_OK && !group->closed) { /* a failure has taken the group offline */
+        placing_drop(group, 0);
+        placing_release(group, UINT64_MAX); /* a recovered log is ahead of the applied index */
+    }
 }
 
 void group_journal_copy(struct group *group)
@@ -230,11 +307,28 @@ void group_journal_save(struct group *group, uint64_t term, int32_t voted_for)
     submit(write);
 }
 
+static void places_truncated(void *context, enum status status)
+{
+    struct group *group = context;
+    assert(group->placing.truncations > 0);
+    if (status == STATUS_OK && --group->placing.truncations == 0 && !group->closed) {
+        placing_drop(group, group->placing.truncated_from);
+        group_resume(group);
+    }
+}
+
 void group_journal_truncate(struct group *group, uint64_t index)
 {
     struct group_write *write = write_new(group, 1);
     write->records[0] =
         (struct journal_record){.kind = JOURNAL_TRUNCATE, .group = group->id, .index = index};
+    if (placing_exists(group, index)) {
+        struct placing *placing = &group->placing;
+        bool is_lowest = placing->truncations++ == 0 || index < placing->truncated_from;
+        placing->truncated_from = is_lowest ? index : placing->truncated_from;
+        write->done = places_truncated;
+        write->context = group;
+    }
     submit(write);
 }
 
@@ -248,5 +342,5 @@ void group_journal_forget(struct group *carrier, const uint64_t *ids, size_t cou
     for (size_t i = 0; i < count; i++) {
         write->records[i] = (struct journal_record){.kind = JOURNAL_FORGET, .group = ids[i]};
     }
-    submit(write);
+    enqueue(write); /* not held: one of those groups may come back and write */
 }

@@ -53,4 +53,8 @@ void group_io_done(struct group *group);
 /* Applies what was committed while applying was paused. */
 void group_resume(struct group *group);
 
+/* Submits the held writes whose placed batches are durable (placement/placing.h). Without
+ * `trusts_places` it submits all of them, with their whole batches. */
+void group_journal_release(struct group *group, bool trusts_places);
+
 #endif

@@ -91,6 +91,14 @@ size_t replicas_max_open_files(const struct broker *broker)
     return open_files(broker) + (are_few ? (size_t)allowed / 8 : MAX_UNCACHED_FILES);
 }
 
+/* Placing a batch takes a sync, which flush.policy=interval is there to avoid. */
+static size_t placed_from_bytes(const struct config *config)
+{
+    int32_t bytes = config_int(config, CONFIG_OTTLA_JOURNAL_BYPASS_BYTES);
+    bool is_durable = view_is(config_text(config, CONFIG_FLUSH_POLICY), "durable");
+    return bytes > 0 && is_durable ? (size_t)bytes + GROUP_PAYLOAD_PREFIX : SIZE_MAX;
+}
+
 void replicas_open(struct replicas *replicas, struct shard *shard,
                    const struct replicas_parts *parts)
 {
@@ -123,10 +131,13 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
     struct log_shard_settings settings = {
         .tail_budget_bytes = parts->tail_bytes + 1, /* 0 would select the default */
         .open_file_limit = open_files(shard->broker) / (size_t)shard->broker->shard_count + 1,
+        .placed_limit_bytes = (size_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES) / 2 /
+                              (size_t)shard->broker->shard_count,
         .wake = wake_for_jobs,
         .context = shard,
     };
     replicas->logs = log_shard_new(parts->writer, &settings);
+    replicas->placed_from_bytes = placed_from_bytes(config);
     replicas->listener->open(shard);
     replicas->next_retention_ms =
         clock_monotonic_ms() + (uint64_t)config_long(config, CONFIG_LOG_INITIAL_TASK_DELAY_MS);

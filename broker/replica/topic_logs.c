@@ -8,6 +8,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/replica/placement/placed_boot.h"
 #include "broker/replica/replicas.h"
 #include "protocol/records.h"
 #include "storage/log_dir.h"
@@ -151,7 +152,8 @@ struct log_identity topic_log_identity(const struct partition *partition)
 }
 
 enum status topic_log_open(struct partition *partition, const struct checkpoint *checkpoint,
-                           bool comes_again, struct log_damage *damage)
+                           const struct journal_boot *boot, bool comes_again,
+                           struct log_damage *damage)
 {
     struct group *group = partition->group;
     struct log_identity identity = topic_log_identity(partition);
@@ -165,6 +167,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         .next_offset = known == NULL ? unlisted : known->next_offset,
         .log_start = known == NULL ? unlisted : known->log_start,
     };
+    placed_boot_keep(boot, partition->number, &recovery);
     *damage = (struct log_damage){.file = ""};
     struct log_shard *logs = group->shard->replicas->logs;
     enum status status = partition_log_open(logs, &identity, &group->log_settings, &recovery,

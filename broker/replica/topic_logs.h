@@ -29,7 +29,8 @@ struct log_identity topic_log_identity(const struct partition *partition);
  * checkpoint, what a damaged place in the log hides is to be had from the journal or from others,
  * so that it may be given up. */
 MUST_USE enum status topic_log_open(struct partition *partition,
-                                    const struct checkpoint *checkpoint, bool comes_again,
+                                    const struct checkpoint *checkpoint,
+                                    const struct journal_boot *boot, bool comes_again,
                                     struct log_damage *damage);
 
 /* What a checkpoint says of the group's partitions: a new array (the caller's), and how many are in

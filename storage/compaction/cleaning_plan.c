@@ -9,6 +9,7 @@
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_content.h"
+#include "storage/placement/log_place.h"
 
 enum { CHECKPOINT_MAX_BYTES = 64 * 1024 };
 
@@ -159,7 +160,7 @@ struct cleaning_plan log_cleaner_plan(struct partition_log *log, int64_t now_ms)
     struct log_content *content = log->content;
     const struct cleaner_state *state = state_of(log);
     if (content == NULL || content->segment_count == 0 || !log->settings->compact ||
-        log->status != STATUS_OK || state->cleaning != NULL ||
+        log->status != STATUS_OK || state->cleaning != NULL || log_place_exists(log, 0) ||
         (state->failure != STATUS_OK && clock_monotonic_ms() < state->retry_ms)) {
         return plan;
     }

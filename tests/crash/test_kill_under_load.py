@@ -21,7 +21,8 @@ BROKER = {"num.partitions": 1, "group.initial.rebalance.delay.ms": 0,
           "offsets.topic.num.partitions": 4}
 # Everything that happens from time to time happens all the time.
 HURRIED = {**BROKER, "checkpoint.interval.ms": 1000, "journal.size.bytes": 33554432,
-           "journal.file.bytes": 1048576, "log.segment.bytes": 1048576}
+           "journal.file.bytes": 1048576, "log.segment.bytes": 1048576,
+           "ottla.journal.bypass.bytes": 8192}
 
 
 def cycle(broker, load, moments, number):

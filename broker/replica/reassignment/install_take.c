@@ -431,6 +431,11 @@ void install_take(struct group *group, struct install_order *order)
 {
     int16_t error = objection(group, order);
     assert(!group->closed && order->done != NULL);
+    if (error == KAFKA_NONE && placing_exists(group, 0)) {
+        /* The copy would overwrite or remove batches that the journal refers to. */
+        group_make_room(group);
+        error = KAFKA_OPERATION_NOT_ATTEMPTED;
+    }
     if (error != KAFKA_NONE) {
         order->done(order, error);
         return;

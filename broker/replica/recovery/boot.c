@@ -127,6 +127,7 @@ void boot_release(struct journal_boot *part)
         block_unref(part->records[i].payload.block);
     }
     free(part->records);
+    buffer_free(&part->places);
     part->records = NULL;
     part->count = 0;
     part->capacity = 0;

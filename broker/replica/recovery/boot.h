@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <uthash.h>
 
+#include "base/buffer.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 #include "storage/journal/journal.h"
@@ -27,6 +28,16 @@ enum boot_loss {
     BOOT_LOST = 1,              /* no leader was confirmed since */
     BOOT_TOLD = 2,              /* the vote's term is that leader's or a later one; its index is
                                  * where that leader's log ended */
+};
+
+/* A batch that the journal has only a reference to (placement/placed_boot.h). */
+struct boot_place {
+    uint64_t index;
+    int32_t partition;
+    int64_t segment;
+    uint64_t position;
+    size_t length;
+    const uint8_t *payload;     /* of its record, once the batch is read; null: it is lost */
 };
 
 /* One group's records. */
@@ -46,6 +57,7 @@ struct journal_boot {
     struct journal_record *records; /* entries and truncations above the mark, in order */
     size_t count;
     size_t capacity;
+    struct buffer places;       /* struct boot_place */
 };
 
 /* All groups. */

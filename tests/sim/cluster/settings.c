@@ -17,7 +17,7 @@
 
 #define CLUSTER_ID "c2ltdWxhdGVkQ2x1c3Rlcg"
 
-enum { LINE = 200, OWN = 11, ADMITTED_MOST = 2000 };
+enum { LINE = 200, OWN = 12, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
     "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=2",
@@ -107,6 +107,9 @@ void settings_make(struct sim_node *node)
     /* A few commits, and the log of consumer offsets is cut. */
     snprintf(own[10], LINE, "offsets.topic.segment.bytes=%d",
              world.seed % 3 == 0 ? 104857600 : 1500);
+    /* Most runs place some of their batches, so that both ways mix in a log. */
+    static const int placed_from[] = {0, 25, 80, 105, 130};
+    snprintf(own[11], LINE, "ottla.journal.bypass.bytes=%d", placed_from[world.seed % 5]);
     for (int i = 0; i < FIXED; i++) {
         overrides[i] = fixed[i];
     }

@@ -70,6 +70,8 @@ START_TEST(an_entry_that_is_dropped_within_the_turn_is_written_whole)
     list_init(&bench->shard.after);
     list_init(&bench->replicas.writes);
     list_init(&bench->group.writes);
+    list_init(&bench->group.placing.held);
+    bench->replicas.placed_from_bytes = SIZE_MAX;
     bench->replicas.submit.run = group_journal_submit;
     bench->replicas.journal = (struct journal *)(void *)&journal;
 

@@ -1,0 +1,24 @@
+/* The placed batches that the journal refers to when a partition group is opened. */
+#ifndef OTTLA_BROKER_REPLICA_PLACEMENT_PLACED_BOOT_H
+#define OTTLA_BROKER_REPLICA_PLACEMENT_PLACED_BOOT_H
+
+#include "storage/partition_log.h"
+
+struct group;
+struct journal_boot;
+
+/* Before the logs are opened: replaces the references above the checkpoint by their batches. A
+ * reference whose bytes are wrong stays. STATUS_IO if a file cannot be read now. `boot` may be
+ * null. */
+MUST_USE enum status placed_boot_read(struct group *group, struct journal_boot *boot,
+                                      uint64_t checkpoint_index);
+
+/* Tells the recovery of a partition's log which bytes past its end must stay. */
+void placed_boot_keep(const struct journal_boot *boot, int32_t partition,
+                      struct log_recovery *recovery);
+
+/* After Raft's log is restored: gives the logs their places back. STATUS_CORRUPT, logged, if one
+ * of its entries has lost its batch. */
+MUST_USE enum status placed_boot_restore(struct group *group, const struct journal_boot *boot);
+
+#endif
