@@ -22,10 +22,10 @@ ALLOWED = {
     "memory": "brk madvise membarrier mincore mlock mmap mprotect mremap munlock munmap",
     "descriptors": """close close_range dup dup2 dup3 eventfd2 fcntl flock lseek pipe pipe2 pread64
         preadv preadv2 pwrite64 pwritev pwritev2 read readv sendfile write writev""",
-    "files": """access faccessat faccessat2 fadvise64 fallocate fchmod fdatasync fstat fstatfs fsync
-        ftruncate getcwd getdents64 lstat mkdir mkdirat newfstatat open openat openat2 readlink
-        readlinkat rename renameat renameat2 rmdir stat statfs statx sync_file_range syncfs umask
-        unlink unlinkat""",
+    "files": """access creat faccessat faccessat2 fadvise64 fallocate fchmod fdatasync fstat fstatfs
+        fsync ftruncate getcwd getdents64 lstat mkdir mkdirat newfstatat open openat openat2
+        readlink readlinkat rename renameat renameat2 rmdir stat statfs statx sync_file_range syncfs
+        umask unlink unlinkat""",
     "event loops": """epoll_create1 epoll_ctl epoll_pwait epoll_pwait2 epoll_wait poll ppoll
         pselect6 select timerfd_create timerfd_settime""",
     "sockets": """accept accept4 bind connect getpeername getsockname getsockopt listen recvfrom
