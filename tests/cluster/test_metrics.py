@@ -15,6 +15,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import toolchains
 import yaml
+from acls import AUTHORIZER
 from client import Client, batch, wait_for
 from cluster import Cluster
 from metrics import Scrape, get, listener, promtool
@@ -35,7 +36,8 @@ def commit(client, group, offsets):
 
 
 def used_broker_scrape():
-    with Broker({**SMALL, **listener()}) as broker, Client(broker.port) as client:
+    settings = {**SMALL, **listener(), **AUTHORIZER, "super.users": "User:ANONYMOUS"}
+    with Broker(settings) as broker, Client(broker.port) as client:
         client.create_topic("t", 2)
         client.produce("t", 0, batch([b"x"]))
         client.fetch("t", 0, 0)
