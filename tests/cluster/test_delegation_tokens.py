@@ -100,6 +100,14 @@ def test_tokens_need_a_secret_a_login_and_valid_principals():
         assert visible(alice) == {}
 
 
+def test_every_version_creates_and_describes():
+    with sasl_broker(SECRET) as broker, session(broker.sasl_port, "alice") as alice:
+        for version in (1, 2, 3):
+            token = alice.call("CreateDelegationToken", version, renewers=[], maxLifetimeMs=-1)
+            shown = alice.call("DescribeDelegationToken", version, owners=None)["tokens"]
+            assert len(shown) == version and token["hmac"] in [one["hmac"] for one in shown]
+
+
 def test_a_token_has_the_rights_of_its_owner_and_is_hidden_from_others():
     settings = {
         **SECRET,

@@ -87,8 +87,10 @@ static void describe(struct request *request, const struct delegation_token_reco
     assert(token->renewers_count >= 0);
     out->principal_type = TOKEN_PRINCIPAL_TYPE;
     out->principal_name = token_principal_name(token->owner);
-    out->token_requester_principal_type = TOKEN_PRINCIPAL_TYPE;
-    out->token_requester_principal_name = token_principal_name(token->requester);
+    bool has_requester = request->api_version >= TOKEN_REQUESTER_VERSION;
+    out->token_requester_principal_type = has_requester ? TOKEN_PRINCIPAL_TYPE : VIEW_EMPTY;
+    out->token_requester_principal_name =
+        has_requester ? token_principal_name(token->requester) : VIEW_EMPTY;
     out->issue_timestamp = token->issue_timestamp;
     out->expiry_timestamp = token->expiration_timestamp;
     out->max_timestamp = token->max_timestamp;

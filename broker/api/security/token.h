@@ -8,6 +8,8 @@
 
 #define TOKEN_PRINCIPAL_TYPE VIEW_LITERAL("User")
 
+enum { TOKEN_REQUESTER_VERSION = 3 }; /* the first whose responses name the requester */
+
 /* Whether the client of a connection has proven who it is, and not by a token. */
 bool token_requests_are_allowed(const struct request *request);
 

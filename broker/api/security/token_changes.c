@@ -60,8 +60,9 @@ static void name_principals(const struct request *request,
     struct view user = request_principal(request)->user;
     response->principal_type = has_type ? message->owner_principal_type : TOKEN_PRINCIPAL_TYPE;
     response->principal_name = is_for_other ? message->owner_principal_name : user;
-    response->token_requester_principal_type = TOKEN_PRINCIPAL_TYPE;
-    response->token_requester_principal_name = user;
+    bool has_requester = request->api_version >= TOKEN_REQUESTER_VERSION;
+    response->token_requester_principal_type = has_requester ? TOKEN_PRINCIPAL_TYPE : VIEW_EMPTY;
+    response->token_requester_principal_name = has_requester ? user : VIEW_EMPTY;
 }
 
 static void fail_creation(void *made, int16_t error)
