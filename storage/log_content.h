@@ -24,6 +24,7 @@ struct log_segment {
     uint64_t size_bytes;       /* with what is not in the file yet */
     uint64_t written_bytes;    /* in the file */
     uint64_t synced_bytes;     /* on the disk */
+    uint64_t placed_unsynced;  /* past synced_bytes, but durable since they were placed */
     struct log_handle log;
     struct log_index offsets;
     struct log_index times;

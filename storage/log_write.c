@@ -341,6 +341,7 @@ static void note_segment_written(struct partition_log *log, struct log_segment *
     segment->written_bytes = write->position + write->bytes;
     assert(segment->written_bytes <= segment->size_bytes);
     segment->synced_bytes = write->sync ? segment->written_bytes : segment->synced_bytes;
+    segment->placed_unsynced = write->sync ? 0 : segment->placed_unsynced;
     segment->finished = write->finishes;
     log->shard->stats.compacted_rolls += write->finishes && log->settings->compact ? 1 : 0;
     log_index_landed(&segment->offsets);
@@ -515,7 +516,7 @@ static struct log_segment *segment_to_write(struct log_content *content, bool *i
 }
 
 /* Takes the batches of the segment that are not written; whether these were all of them. */
-static bool collect_batches(struct log_content *content, const struct log_segment *segment,
+static bool collect_batches(struct log_content *content, struct log_segment *segment,
     struct log_write *write)
 {
     const struct log_tail *tail = &content->tail;
@@ -547,6 +548,7 @@ static bool collect_batches(struct log_content *content, const struct log_segmen
         }
         if (batch->is_placed) {
             write->skips[write->part_count - 1] = (uint32_t)(batch->slice.length - length);
+            segment->placed_unsynced += batch->slice.length - length;
         }
         write->end_offset = batch->last_offset + 1;
     }
@@ -624,7 +626,8 @@ static bool needs_sync(const struct partition_log *log, const struct log_segment
     bool late = content->unsynced_since_ms >= 0 && log->settings->flush_ms != INT64_MAX
         && log->shard->now_ms - content->unsynced_since_ms >= log->settings->flush_ms;
     return !list_is_empty(&content->waiters) || write->finishes || late || content->sync_wanted
-        || end - segment->synced_bytes >= log->shard->settings.sync_after_bytes * patience(log)
+        || end - segment->synced_bytes - segment->placed_unsynced
+            >= log->shard->settings.sync_after_bytes * patience(log)
         || content->records_unsynced >= log->settings->flush_messages;
 }
 

@@ -142,6 +142,7 @@ bool log_place_write(struct partition_log *log, const struct log_place_request *
     assert(request->location.segment == log_active(log->content)->base_offset);
     if (partition_log_status(log) != STATUS_OK || log->settings->compact ||
         shard->placed_bytes + request->batch.length > shard->settings.placed_limit_bytes ||
+        shard->unwritten_bytes > shard->settings.tail_budget_bytes / 2 ||
         log_must_roll(log, request->location.position, &header, shard->now_ms) ||
         log_writer_is_short_of_files(shard->writer) || !has_durable_segment(log) ||
         log_places_of(log)->untrimmed >= 0) {
