@@ -164,7 +164,6 @@ struct log_shard_stats {
     size_t tail_bytes;
     size_t open_files;
     uint64_t written_bytes;
-    uint64_t placed_bytes;    /* of those, written ahead of their append */
     uint64_t writes;
     uint64_t syncs;
     uint64_t compacted_rolls; /* segments of compacted logs that were finished */

@@ -137,7 +137,6 @@ void place_job_submit(struct place_job *job)
         job->places[job->count].batch = place->batch;
         job->places[job->count++].position = place->location.position;
         block_ref(place->batch.block);
-        shard->stats.placed_bytes += place->length;
     }
     assert(job->count > 0);
     job->job = (struct log_job){.run = run, .done = done, .wants_pages = job->direct != NULL};
