@@ -16,6 +16,7 @@
 #include "security/oauth/server.h"
 #include "security/plain.h"
 #include "security/scram.h"
+#include "security/setting.h"
 
 #define HANDLER_KEY "sasl.server.callback.handler.class"
 
@@ -104,14 +105,14 @@ struct sasl_listener *sasl_listener_open(const struct config *config, struct vie
     struct arena arena;
     bool is_open;
     arena_init(&arena, SIZE_MAX / 2);
-    scram_take_field(&rest, &item);
+    setting_take_item(&rest, ',', &item);
     do {
         struct listener_settings own;
         enum sasl_mechanism mechanism;
         is_open = parse_mechanism(enabled.name, item, &mechanism, failure) &&
                   listener_settings_init(&own, config, name, mechanism, &arena, failure) &&
                   enable(listener, &own, credentials, failure);
-    } while (is_open && scram_take_field(&rest, &item));
+    } while (is_open && setting_take_item(&rest, ',', &item));
     arena_free(&arena);
     if (is_open) {
         return listener;
