@@ -11,7 +11,7 @@
 #include "security/scram.h"
 
 enum { NAME, PASSWORD, SALTED_PASSWORD, SALT, ITERATIONS, OPTION_COUNT };
-enum { NAME_MAX_BYTES = 512, TEXT_MAX_BYTES = 64 * 1024 };
+enum { TEXT_MAX_BYTES = 64 * 1024 };
 
 /* Takes the text before the separator, and the separator. Without one it takes all, and is false.
  */
@@ -67,8 +67,8 @@ static bool fill_record(const struct view values[OPTION_COUNT], struct arena *ar
     struct view salted;
     assert(scram_is_mechanism(record->mechanism));
     record->name = values[NAME];
-    if (record->name.length == 0 || record->name.length > NAME_MAX_BYTES) {
-        return security_fail(failure, "it needs a name of 1 to %d bytes", NAME_MAX_BYTES);
+    if (record->name.length == 0 || record->name.length > SCRAM_NAME_MAX_BYTES) {
+        return security_fail(failure, "it needs a name of 1 to %d bytes", SCRAM_NAME_MAX_BYTES);
     }
     if ((values[ITERATIONS].data != NULL &&
          !config_number_parse(values[ITERATIONS], &iterations)) ||

@@ -12,7 +12,7 @@
 #include "security/openssl.h"
 #include "security/scram.h"
 
-enum { NAME_MAX_BYTES = 512, CREDENTIALS_MOST = 100000, CHANGES_MOST = 10000 };
+enum { CREDENTIALS_MOST = 100000, CHANGES_MOST = 10000 };
 
 /* A user that a request names. */
 struct change {
@@ -137,7 +137,7 @@ upsert(struct request *request,
                                                              ? "Too few iterations"
                                                              : "Too many iterations");
     }
-    if (wanted->name.length > NAME_MAX_BYTES || wanted->salt.length == 0 ||
+    if (wanted->name.length > SCRAM_NAME_MAX_BYTES || wanted->salt.length == 0 ||
         wanted->salt.length > SCRAM_SALT_MAX_BYTES) {
         return refusal_of(KAFKA_UNACCEPTABLE_CREDENTIAL,
                           "A user name has at most 512 bytes, and a salt 1 to 1024.");
