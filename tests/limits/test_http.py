@@ -99,6 +99,7 @@ def test_readiness_follows_the_quorum():
         assert Scrape(cluster[1]).values("ottla_ready") == [0]
         cluster.start(2)
         wait_status(cluster[1], "/health/ready", 200, "ready")
+        cluster.wait_brokers(2)  # broker 2 answers before it has registered
         cluster.create_on("t", [1, 2])
         cluster.give_lead("t", 0, 1)
         cluster.kill(2)
