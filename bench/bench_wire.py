@@ -10,7 +10,7 @@ import struct
 import time
 
 PRODUCE, LIST_OFFSETS, METADATA, CREATE_TOPICS, DELETE_TOPICS = 0, 2, 3, 19, 20
-LATEST = -1
+LATEST, EARLIEST = -1, -2
 
 
 class WireError(Exception):
@@ -110,9 +110,10 @@ class Wire:
             if error != 0:
                 raise WireError("delete %s: error %d" % (name, error))
 
-    def end_offsets(self, topics):
-        """{topic: partition count} -> list of (error, end offset) over all partitions."""
-        ask = [string(name) + array([struct.pack(">iq", p, LATEST) for p in range(count)])
+    def end_offsets(self, topics, end=LATEST):
+        """{topic: partition count} -> list of (error, end offset) over all partitions. With
+        EARLIEST, the log start offsets."""
+        ask = [string(name) + array([struct.pack(">iq", p, end) for p in range(count)])
                for name, count in topics.items()]
         answer = self.call(LIST_OFFSETS, 1, struct.pack(">i", -1) + array(ask))
 

@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from cluster import Cluster
 from faulty import Triggered
 from ottla import BrokerError, free_port
+from setting import install_kafka
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
@@ -66,22 +67,6 @@ class FaultyKafkaNode(Triggered, KafkaNode):
     def __init__(self, *arguments):
         super().__init__(*arguments)
         self.preload(self.home + ".fault", os.path.join(self.home, "data"))
-
-
-def install_kafka():
-    """Kafka's jars, once for all runs; the directory that has them."""
-    cache = os.environ.get("KAFKA_PEER_DIR", os.path.expanduser("~/.cache/kafka-peer"))
-    subprocess.run([os.path.join(HERE, "setup-kafka.sh"), "install"], check=True,
-                   env=dict(os.environ, KAFKA_PEER_DIR=cache), stdout=subprocess.DEVNULL)
-    return cache
-
-
-def kafka_jars():
-    """The class path of Kafka's own clients."""
-    cache = install_kafka()
-    libraries = [entry for entry in os.listdir(cache) if entry.startswith("lib-")]
-    assert len(libraries) == 1, libraries
-    return os.path.join(cache, libraries[0], "*")
 
 
 class KafkaCluster(Cluster):

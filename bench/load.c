@@ -1,7 +1,10 @@
 /* The load of bench/compare: one librdkafka client that produces, consumes, or sends at a fixed
  * rate, the same for whichever broker it is pointed at.
  *
- *   load produce|consume|latency BROKER TOPIC [KEY=VALUE..]
+ *   load produce|consume|latency|sustain BROKER TOPIC [KEY=VALUE..]
+ *
+ * `sustain` sends at a fixed rate to all partitions while a consumer reads them, and prints a line
+ * of JSON for each window of `window_s` seconds.
  *
  * With LOAD_TLS_CA in the environment it uses TLS, and trusts the certificates of that file.
  *
@@ -17,6 +20,7 @@
 #include <inttypes.h>
 #include <librdkafka/rdkafka.h>
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +28,8 @@
 #include <time.h>
 
 enum { POOL_BYTES = 8 << 20, READ_BATCH = 1000, STALL_MS = 60000, SETTLE_MS = 1000 };
+/* A histogram up to 10 s: sorting a window's latencies would stall the sender. */
+enum { BUCKET_NS = 100000, BUCKETS = 100000 };
 
 struct options {
     int64_t records;        /* to send, or to read in each pass */
@@ -36,6 +42,7 @@ struct options {
     int64_t passes;         /* how often `consume` reads everything, each with a new client */
     int64_t rate;           /* records a second of `latency` */
     int64_t read;           /* `latency`: 1 also reads the records back, for end to end times */
+    int64_t window_s;       /* `sustain`: the time between two lines of output */
 };
 
 struct run {
@@ -45,6 +52,10 @@ struct run {
     int64_t delivered;
     uint64_t *due_ns;       /* `latency`: when each record was to be sent */
     double *acked_ms, *read_ms;
+    uint64_t start_ns;      /* `sustain`: when the first record was due */
+    uint32_t *histogram;    /* `sustain`: the acknowledgement latencies of the current window */
+    int64_t window_count;
+    _Atomic int64_t consumed;
     volatile int finished;
     pthread_barrier_t reading;
 };
@@ -76,7 +87,7 @@ static void parse_options(struct options *o, char **words)
         {"records", &o->records}, {"size", &o->size_bytes}, {"batch", &o->batch_bytes},
         {"batch_records", &o->batch_records}, {"linger_ms", &o->linger_ms},
         {"in_flight", &o->in_flight}, {"partitions", &o->partitions}, {"passes", &o->passes},
-        {"rate", &o->rate}, {"read", &o->read},
+        {"rate", &o->rate}, {"read", &o->read}, {"window_s", &o->window_s},
     };
     for (; *words != NULL; words++) {
         const char *equals = strchr(*words, '=');
@@ -124,6 +135,11 @@ static void set_number(rd_kafka_conf_t *conf, const char *key, int64_t value)
     set(conf, key, text);
 }
 
+static uint64_t sustained_due_ns(const struct run *run, int64_t i)
+{
+    return run->start_ns + (uint64_t) ((double) i * 1e9 / (double) run->options.rate);
+}
+
 static void on_delivery(rd_kafka_t *client, const rd_kafka_message_t *message, void *opaque)
 {
     struct run *run = opaque;
@@ -133,6 +149,12 @@ static void on_delivery(rd_kafka_t *client, const rd_kafka_message_t *message, v
     if (run->acked_ms != NULL) {
         size_t i = (size_t) message->_private;
         run->acked_ms[i] = (double) (now_ns() - run->due_ns[i]) / 1e6;
+    }
+    if (run->histogram != NULL) {
+        uint64_t due_ns = sustained_due_ns(run, (int64_t) (uintptr_t) message->_private);
+        uint64_t bucket = (now_ns() - due_ns) / BUCKET_NS;
+        run->histogram[bucket < BUCKETS ? bucket : BUCKETS - 1]++;
+        run->window_count++;
     }
     run->delivered++;
 }
@@ -248,8 +270,8 @@ static void consume_pass(struct run *run)
     for (int32_t p = 0; p < run->options.partitions; p++)
         if (rd_kafka_consume_start_queue(topic, p, RD_KAFKA_OFFSET_BEGINNING, queue) != 0)
             die("consume", rd_kafka_err2str(rd_kafka_last_error()));
-    for (int64_t got = 0; got < run->options.records;)
-        got += read_some(queue, messages);
+    for (run->consumed = 0; run->consumed < run->options.records;)
+        run->consumed += read_some(queue, messages);
     for (int32_t p = 0; p < run->options.partitions; p++)
         rd_kafka_consume_stop(topic, p);
     rd_kafka_queue_destroy(queue);
@@ -362,13 +384,73 @@ static void latency(struct run *run)
     rd_kafka_destroy(client);
 }
 
+static void *consume_all(void *run)
+{
+    consume_pass(run);
+    return NULL;
+}
+
+static double window_quantile_ms(const struct run *run, int64_t percent)
+{
+    int64_t bucket = 0, seen = 0;
+    while (seen <= run->window_count * percent / 100)
+        seen += run->histogram[bucket++];
+    return (double) bucket * BUCKET_NS / 1e6;
+}
+
+/* Prints the current window and starts the next one. */
+static void print_window(struct run *run, uint64_t length_ns)
+{
+    if (run->window_count == 0)
+        die("sustain", "no acknowledgement in a whole window");
+    printf("{\"ack_p50_ms\": %.1f, \"ack_p99_ms\": %.1f, \"records_per_s\": %.1f, "
+        "\"consumer_lag\": %" PRId64 "}\n",
+        window_quantile_ms(run, 50), window_quantile_ms(run, 99),
+        (double) run->window_count * 1e9 / (double) length_ns, run->delivered - run->consumed);
+    fflush(stdout);
+    memset(run->histogram, 0, BUCKETS * sizeof *run->histogram);
+    run->window_count = 0;
+}
+
+static void sustain(struct run *run)
+{
+    const struct options *o = &run->options;
+    pthread_t reader;
+    if (o->rate < 1 || o->window_s < 1)
+        die("sustain", "rate and window_s must be positive");
+    run->histogram = calloc(BUCKETS, sizeof *run->histogram);
+    assert(run->histogram != NULL);
+    rd_kafka_t *client = new_client(run, RD_KAFKA_PRODUCER);
+    rd_kafka_topic_t *topic = open_topic(client, run);
+    pthread_create(&reader, NULL, consume_all, run);
+    uint64_t window_ns = (uint64_t) o->window_s * 1000000000u;
+    uint64_t began_ns = run->start_ns = now_ns(), windows = 1;
+    for (int64_t i = 0; i < o->records;) {
+        uint64_t at_ns = now_ns();
+        bool is_last = (int64_t) windows * o->window_s * o->rate >= o->records;
+        if (!is_last && at_ns >= run->start_ns + windows * window_ns) {
+            print_window(run, at_ns - began_ns);
+            began_ns = at_ns;
+            windows++;
+        }
+        for (; i < o->records && sustained_due_ns(run, i) <= at_ns; i++)
+            send_record(run, client, topic, i);
+        rd_kafka_poll(client, 1);
+    }
+    wait_delivered(run, client);
+    print_window(run, now_ns() - began_ns);
+    pthread_join(reader, NULL);
+    rd_kafka_topic_destroy(topic);
+    rd_kafka_destroy(client);
+}
+
 int main(int argc, char **argv)
 {
     struct run run = {.options = {.records = 100000, .size_bytes = 1000, .batch_bytes = 262144,
         .batch_records = 10000, .linger_ms = 5, .in_flight = 5, .partitions = 1, .passes = 1,
-        .rate = 1000}};
+        .rate = 1000, .window_s = 10}};
     if (argc < 4)
-        die("usage", "load produce|consume|latency BROKER TOPIC [KEY=VALUE..]");
+        die("usage", "load produce|consume|latency|sustain BROKER TOPIC [KEY=VALUE..]");
     run.broker = argv[2];
     run.topic_name = argv[3];
     parse_options(&run.options, argv + 4);
@@ -379,6 +461,8 @@ int main(int argc, char **argv)
         consume(&run);
     else if (strcmp(argv[1], "latency") == 0)
         latency(&run);
+    else if (strcmp(argv[1], "sustain") == 0)
+        sustain(&run);
     else
         die("unknown command", argv[1]);
     return 0;

@@ -4,7 +4,8 @@
  *   null_server PORT
  *
  * Happy path: one thread, epoll; for each whole frame of Produce version 9 with one topic and one
- * partition (as sync_load sends) it answers offset 0, without looking at the records.
+ * partition (as sync_load sends) it answers offset 0, without looking at the records. The responses
+ * to all frames of one read leave in one send.
  *
  * Failure modes: a connection that sends anything else, or a frame of more than 128 kB, is closed.
  * It ends when it is killed. */
@@ -20,7 +21,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { FRAME_MAX = 128 << 10, EVENTS = 256, NAME_MAX_BYTES = 120 };
+enum { FRAME_MIN = 64, FRAME_MAX = 128 << 10, EVENTS = 256, NAME_MAX_BYTES = 120 };
 
 struct connection {
     int fd;
@@ -71,20 +72,25 @@ static size_t build_answer(const uint8_t *frame, uint8_t *out)
 
 static int answer_frames(struct connection *c)
 {
-    uint8_t out[NAME_MAX_BYTES + 128];
-    while (c->got_bytes >= 4) {
-        size_t frame_bytes = 4 + (size_t) read_u32(c->frame);
-        if (frame_bytes > FRAME_MAX || frame_bytes < 64)
+    static uint8_t out[FRAME_MAX / FRAME_MIN * (NAME_MAX_BYTES + 128)];
+    size_t used = 0, out_bytes = 0;
+    while (c->got_bytes - used >= 4) {
+        size_t frame_bytes = 4 + (size_t) read_u32(c->frame + used);
+        if (frame_bytes > FRAME_MAX || frame_bytes < FRAME_MIN)
             return 0;
-        if (c->got_bytes < frame_bytes)
-            return 1;
-        size_t length = build_answer(c->frame, out);
-        if (length == 0 || send(c->fd, out, length, MSG_NOSIGNAL) != (ssize_t) length)
+        if (c->got_bytes - used < frame_bytes)
+            break;
+        size_t length = build_answer(c->frame + used, out + out_bytes);
+        if (length == 0)
             return 0;
-        c->got_bytes -= frame_bytes;
-        memmove(c->frame, c->frame + frame_bytes, c->got_bytes);
+        out_bytes += length;
+        used += frame_bytes;
     }
-    return 1;
+    if (used == 0)
+        return 1;
+    c->got_bytes -= used;
+    memmove(c->frame, c->frame + used, c->got_bytes);
+    return send(c->fd, out, out_bytes, MSG_NOSIGNAL) == (ssize_t) out_bytes;
 }
 
 static void readable(struct connection *c)

@@ -3,20 +3,28 @@
 A figure of a noisy machine means nothing alone. Each pair is one run of either broker, one right
 after the other; the ratio Ottla / Kafka is taken inside the pair, and median, smallest and largest
 ratio over the pairs are what is reported.
+
+Other references, such as the null server or the disk, are paired with Ottla in the same way. Their
+rows have the metric METRIC_vs_REFERENCE, and the reference's figure in the column `kafka`.
 """
 import csv
 import datetime
+import math
 import os
 import platform
 import statistics
 import subprocess
+import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 HISTORY = os.path.join(HERE, "history.csv")
+SERIES = "retention.csv"   # the time series of bench/retention, next to the history
 COLUMNS = ["date", "commit", "machine", "settings", "scenario", "metric", "pairs", "ottla", "kafka",
            "ratio_median", "ratio_min", "ratio_max"]
 
-# What Ottla sets out to reach: (scenario, metric) -> ("ratio" or "value", at most).
+# What Ottla sets out to reach: (scenario, metric) -> ("ratio" or "value", bound). The bound is a
+# maximum, unless AT_LEAST follows it.
+AT_LEAST = "at least"
 TARGETS = {
     ("start", "first_metadata_ms"): ("value", 30),
     ("start", "idle_memory_mb"): ("value", 12),
@@ -40,7 +48,30 @@ TARGETS = {
     ("cluster-cpu-16k", "rf3_to_rf1"): ("value", 2.5),
     ("cluster-slow-follower", "slow_to_healthy_p99"): ("value", 1.2),
     ("cluster-slow-metadata", "slow_to_healthy_p99"): ("value", 1.2),
+    ("big-12", "disk_bytes_per_byte"): ("value", 1.15),
+    ("big-12", "produce_records_per_s"): ("ratio", 1.0, AT_LEAST),
+    ("big-12", "produce_mb_per_s_vs_disk"): ("ratio", 0.9, AT_LEAST),
+    ("big-12", "produce_cpu_s_per_gb"): ("ratio", 0.4),
+    ("big-12", "consume_cpu_s_per_gb"): ("ratio", 0.5),
+    ("16k-12", "produce_records_per_s"): ("ratio", 1.0, AT_LEAST),
+    ("16k-12", "produce_cpu_s_per_gb"): ("ratio", 0.4),
+    ("keyed-200", "produce_records_per_s"): ("ratio", 1.0, AT_LEAST),
+    ("keyed-200", "produce_cpu_s_per_gb"): ("ratio", 0.4),
+    ("joyqueue", "records_per_s"): ("ratio", 3.0, AT_LEAST),
+    ("joyqueue", "cpu_s_per_million_vs_null"): ("ratio", 1.5),
+    ("joyqueue-5", "records_per_s"): ("ratio", 5.0, AT_LEAST),
+    ("lz4-100", "records_per_cpu_s"): ("ratio", 3.0, AT_LEAST),
+    ("cluster-cpu-big", "rf3_records_per_s"): ("ratio", 1.0, AT_LEAST),
+    ("cluster-cpu-big", "rf3_cpu_s_per_gb"): ("ratio", 0.4),
+    ("readers-10", "consume_cpu_s_per_gb"): ("ratio", 0.5),
+    ("cold-reader", "ack_p99_ms_vs_alone"): ("ratio", 1.5),
+    ("cold-reader", "end_to_end_p99_ms_vs_alone"): ("ratio", 1.5),
+    ("shards-gzip", "produce_records_per_s_vs_1_shard"): ("ratio", 1.0, AT_LEAST),
+    ("shards-lz4", "produce_records_per_s_vs_1_shard"): ("ratio", 1.0, AT_LEAST),
+    ("shards-small", "produce_records_per_s_vs_1_shard"): ("ratio", 1.0, AT_LEAST),
 }
+# Two targets of which one is enough: the rate of Kafka, or that of the disk where it is lower.
+EITHER = {("big-12", "produce_records_per_s"), ("big-12", "produce_mb_per_s_vs_disk")}
 
 
 def git(*words):
@@ -50,7 +81,8 @@ def git(*words):
 
 def commit():
     """The commit measured; a plus sign where the tree had changes outside the history file."""
-    dirty = git("status", "--porcelain", "--untracked-files=no", ":/", ":!" + HISTORY)
+    dirty = git("status", "--porcelain", "--untracked-files=no", ":/", ":!" + HISTORY,
+                ":!" + os.path.join(HERE, SERIES))
     return git("rev-parse", "--short=10", "HEAD") + ("+" if dirty else "")
 
 
@@ -67,17 +99,27 @@ class Pairs:
         self.scenario, self.runs = scenario, {"ottla": [], "kafka": []}
 
     def add(self, broker, figures):
-        self.runs[broker].append(figures)
+        self.runs.setdefault(broker, []).append(figures)
 
-    def rows(self):
-        """One dict per metric, for every pair that both brokers finished."""
+    def rows(self, alone=False):
+        """One dict per metric and reference, for every pair that both sides finished. With
+        `alone`, Kafka did not run and its figures are NaN."""
+        references = {name: runs for name, runs in self.runs.items() if name != "ottla"}
+        if alone:
+            references["kafka"] = [dict.fromkeys(run, math.nan) for run in self.runs["ottla"]]
+        return [row for name, runs in references.items()
+                for row in self.rows_against(runs, "" if name == "kafka" else "_vs_" + name)]
+
+    def rows_against(self, reference, suffix):
         rows = []
-        both = list(zip(self.runs["ottla"], self.runs["kafka"]))
+        both = list(zip(self.runs["ottla"], reference))
         for metric in both[0][0] if both else ():
             values = [(o[metric], k[metric]) for o, k in both if metric in k]
+            if not values:
+                continue
             ratios = [o / k for o, k in values if k] or [float("nan")]
             rows.append({
-                "scenario": self.scenario, "metric": metric, "pairs": len(values),
+                "scenario": self.scenario, "metric": metric + suffix, "pairs": len(values),
                 "ottla": statistics.median(o for o, _ in values),
                 "kafka": statistics.median(k for _, k in values),
                 "ottla_min": min(o for o, _ in values), "ottla_max": max(o for o, _ in values),
@@ -90,32 +132,67 @@ def figure(value):
     return "%.4g" % value if abs(value) < 1e5 else "%.0f" % value
 
 
-def verdict(row):
-    """'reached', 'missed' or '' where no target is set."""
-    kind, limit = TARGETS.get((row["scenario"], row["metric"]), (None, None))
-    if kind is None:
-        return ""
+def print_run(scenario, name, figures):
+    """The progress line of one run."""
+    print("# %s %s %s" % (scenario, name, " ".join("%s=%.4g" % item for item in figures.items())),
+          file=sys.stderr, flush=True)
+
+
+def key_of(row):
+    return row["scenario"], row["metric"]
+
+
+def reached(row):
+    """Whether the row meets its target; None without a target or a figure."""
+    if key_of(row) not in TARGETS:
+        return None
+    kind, limit, *at_least = TARGETS[key_of(row)]
     value = row["ratio_median"] if kind == "ratio" else row["ottla"]
+    if math.isnan(value):
+        return None
+    return value >= limit if at_least else value <= limit
+
+
+def outcome(row, rows):
+    """'reached', 'missed', 'waived' if another of `rows` meets the alternative target, or ''."""
+    if reached(row) is None:
+        return ""
+    if reached(row):
+        return "reached"
+    waived = key_of(row) in EITHER and any(key_of(r) in EITHER and reached(r) for r in rows)
+    return "waived" if waived else "missed"
+
+
+def verdict(row, rows=()):
+    """The outcome with its target, or '' where no target is set."""
+    if reached(row) is None:
+        return ""
+    kind, limit, *at_least = TARGETS[key_of(row)]
     spread = "" if kind == "ratio" else "; ottla %s..%s" % (
         figure(row["ottla_min"]), figure(row["ottla_max"]))
-    return "%s (target %s%g%s)" % ("reached" if value <= limit else "missed",
-                                   "x" if kind == "ratio" else "", limit, spread)
+    return "%s (target %s %s%g%s)" % (outcome(row, rows), ">=" if at_least else "<=",
+                                      "x" if kind == "ratio" else "", limit, spread)
 
 
 def print_rows(rows):
-    form = "%-22s %-28s %10s %10s   %7s [%s..%s] %s"
+    form = "%-22s %-36s %10s %10s   %7s [%s..%s] %s"
     print(form % ("scenario", "metric", "ottla", "kafka", "ratio", "min", "max", ""))
     for row in rows:
         print(form % (row["scenario"], row["metric"], figure(row["ottla"]), figure(row["kafka"]),
                       figure(row["ratio_median"]), figure(row["ratio_min"]),
-                      figure(row["ratio_max"]), verdict(row)))
+                      figure(row["ratio_max"]), verdict(row, rows)))
 
 
-def append_history(rows, options, path=HISTORY):
+def history_path(options):
+    return getattr(options, "history", None) or HISTORY
+
+
+def append_history(rows, options):
     """Adds rows to the history, with Ottla's further settings; a new file gets its heading."""
     stamp = {"date": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
              "commit": options.commit or commit(), "machine": machine(),
              "settings": " ".join(options.override)}
+    path = history_path(options)
     new = not os.path.exists(path)
     with open(path, "a", newline="") as f:
         writer = csv.DictWriter(f, COLUMNS, lineterminator="\n", extrasaction="ignore")

@@ -45,8 +45,29 @@ def parser(description, scenarios):
     p.add_argument("--dir", default="/var/tmp", help="where the data goes (a real disk)")
     p.add_argument("--commit", help="the commit the program was built from (default: the tree's)")
     p.add_argument("--no-history", action="store_true", help="do not add to history.csv")
+    p.add_argument("--history", metavar="FILE", help="use this file instead of history.csv")
     p.add_argument("--keep", action="store_true", help="keep the data and the brokers' logs")
     return p
+
+
+def kafka_cache():
+    return os.environ.get("KAFKA_PEER_DIR", os.path.expanduser("~/.cache/kafka-peer"))
+
+
+def install_kafka():
+    """Kafka's jars, once for all runs; the directory that has them."""
+    cache = kafka_cache()
+    subprocess.run([os.path.join(HERE, "setup-kafka.sh"), "install"], check=True,
+                   env=dict(os.environ, KAFKA_PEER_DIR=cache), stdout=subprocess.DEVNULL)
+    return cache
+
+
+def kafka_jars():
+    """The class path of Kafka's own clients."""
+    cache = install_kafka()
+    libraries = [entry for entry in os.listdir(cache) if entry.startswith("lib-")]
+    assert len(libraries) == 1, libraries
+    return os.path.join(cache, libraries[0], "*")
 
 
 def measured(broker, action):
@@ -90,15 +111,15 @@ class Setting:
 
     def binary(self):
         """A copy of the program: a build meanwhile must not change what is measured."""
-        return shutil.copy(self.options.ottla, os.path.join(self.home, "ottla-measured"))
+        path = os.path.join(self.home, "ottla-measured")
+        return path if os.path.exists(path) else shutil.copy(self.options.ottla, path)
 
-    def ottla(self):
-        return self.own(Ottla(os.path.join(self.home, "ottla"), self.binary(),
-                              self.options.override))
+    def ottla(self, directory="ottla", overrides=()):
+        return self.own(Ottla(os.path.join(self.home, directory), self.binary(),
+                              [*overrides, *self.options.override]))
 
     def kafka(self):
-        cache = os.environ.get("KAFKA_PEER_DIR", os.path.expanduser("~/.cache/kafka-peer"))
-        return self.own(Kafka(os.path.join(self.home, "kafka"), cache))
+        return self.own(Kafka(os.path.join(self.home, "kafka"), kafka_cache()))
 
     def own(self, broker):
         self.brokers.append(broker)
@@ -132,11 +153,12 @@ class Setting:
             raise RuntimeError("%s: %s" % (broker.name, done.stderr.strip()))
         return json.loads(done.stdout)
 
-    def sync_load(self, broker, topic, connections, partitions, size, warm_s, counted_s):
+    def sync_load(self, broker, topic, connections, partitions, size, warm_s, counted_s,
+                  in_flight=1):
         """Runs sync_load.c; what it saw, with the broker's CPU time between its two marks, and how
         much of the machine's time its host kept: the tail of short waits is mostly that."""
         command = [self.program("sync_load"), str(broker.port), topic] + [str(n) for n in (
-            connections, partitions, size, warm_s, counted_s)]
+            connections, partitions, size, warm_s, counted_s, in_flight)]
         with running(command, stdout=subprocess.PIPE, text=True) as load:
             marks = {}
             for line in load.stdout:

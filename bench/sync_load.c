@@ -3,10 +3,16 @@
  * are, so that the broker, not this program, sets the pace (the null server shows its ceiling).
  *
  *   sync_load PORT TOPIC CONNECTIONS PARTITIONS VALUE_BYTES WARM_SECONDS SECONDS
+ *             [IN_FLIGHT [BATCH_FILE]]
+ *
+ * IN_FLIGHT (default 1) is the number of requests in flight on each connection; the responses of
+ * one read are replaced in one send. BATCH_FILE holds record batches of equal record count, which
+ * replace the single record: each connection repeats one of them.
  *
  * Happy path: connection c writes to partition c modulo PARTITIONS; when an answer has come, the
  * next request leaves at once. After the warm-up it counts for SECONDS and prints one line of JSON:
- * records, seconds, own CPU seconds, quantiles of the time from send to answer in milliseconds.
+ * records, seconds, own CPU seconds, quantiles of the time from send to answer in milliseconds,
+ * and the bytes of the batches: `bytes` in the counted time, `all_bytes` sent since the start.
  * The lines "begin" and "end" come before it, at both ends of the counted time, so that whoever
  * started it can read the broker's CPU time there.
  *
@@ -29,6 +35,7 @@
 enum {
     PRODUCE_VERSION = 9,    /* the first flexible one; later ones differ little */
     ANSWER_MAX = 512,
+    IN_FLIGHT_MAX = 16,
     EVENTS = 256,
     STALL_MS = 10000,
     BATCH_HEADER_BYTES = 61,
@@ -42,19 +49,21 @@ struct bytes {
 
 struct connection {
     int fd;
-    uint8_t *frame;
-    size_t frame_bytes;
-    uint64_t sent_ns;
-    uint8_t answer[ANSWER_MAX];
+    uint8_t *frame;         /* one copy for each request in flight */
+    size_t frame_bytes, batch_bytes;
+    uint64_t sent, answered;
+    uint64_t sent_ns[IN_FLIGHT_MAX]; /* a ring, indexed by the two counters */
     size_t got_bytes;
+    uint8_t answer[ANSWER_MAX * IN_FLIGHT_MAX];
 };
 
 struct generator {
     struct connection *connections;
     int count, epoll;
+    size_t in_flight;
     size_t error_position;  /* where an answer's partition error code lies */
     uint64_t histogram[BUCKETS];
-    uint64_t records;
+    uint64_t requests, batch_records, bytes, all_bytes;
     int counting;
 };
 
@@ -149,13 +158,33 @@ static void build_batch(struct bytes *batch, size_t value_bytes)
     assert(batch->length > BATCH_HEADER_BYTES);
 }
 
+static size_t read_u32(const uint8_t *p)
+{
+    return (size_t) p[0] << 24 | (size_t) p[1] << 16 | (size_t) p[2] << 8 | p[3];
+}
+
+/* Reads the next batch of the file, and starts again at its end. */
+static void read_batch(struct bytes *batch, FILE *file)
+{
+    enum { PREFIX_BYTES = 12, FRAME_RESERVE = 256 }; /* base offset and length; request header */
+    if (fread(batch->data, PREFIX_BYTES, 1, file) != 1) {
+        rewind(file);
+        if (fread(batch->data, PREFIX_BYTES, 1, file) != 1)
+            die("batch file", "empty");
+    }
+    batch->length = PREFIX_BYTES + read_u32(batch->data + 8);
+    if (batch->length < BATCH_HEADER_BYTES || batch->length > sizeof batch->data - FRAME_RESERVE
+        || fread(batch->data + PREFIX_BYTES, batch->length - PREFIX_BYTES, 1, file) != 1)
+        die("batch file", "a batch is truncated or too large");
+}
+
 static void build_frame(struct connection *c, const char *topic, int partition,
-    const struct bytes *batch)
+    const struct bytes *batch, size_t copies)
 {
     struct bytes body = {.length = 0}, frame = {.length = 0};
     put_int(&body, 0, 2);           /* Produce */
     put_int(&body, PRODUCE_VERSION, 2);
-    put_int(&body, 0, 4);           /* correlation id: one in flight needs no other */
+    put_int(&body, 0, 4);           /* correlation id: responses arrive in order */
     put_int(&body, 5, 2);
     put_raw(&body, "bench", 5);
     put_int(&body, 0, 1);           /* header tags */
@@ -172,10 +201,12 @@ static void build_frame(struct connection *c, const char *topic, int partition,
     put_int(&body, 0, 3);           /* the tags of partition, topic and request */
     put_int(&frame, (int64_t) body.length, 4);
     put_raw(&frame, body.data, body.length);
-    c->frame = malloc(frame.length);
+    c->frame = malloc(frame.length * copies);
     assert(c->frame != NULL);
-    memcpy(c->frame, frame.data, frame.length);
+    for (size_t i = 0; i < copies; i++)
+        memcpy(c->frame + i * frame.length, frame.data, frame.length);
     c->frame_bytes = frame.length;
+    c->batch_bytes = batch->length;
 }
 
 static void open_connection(struct generator *g, struct connection *c, int port)
@@ -192,13 +223,15 @@ static void open_connection(struct generator *g, struct connection *c, int port)
         die("epoll", strerror(errno));
 }
 
-/* One frame is far smaller than a socket's buffer, and none is sent before the last was answered:
- * so a send never blocks and is never short. */
-static void send_next(struct connection *c)
+/* Refills the connection's requests in flight. The socket is blocking, so a send is never short. */
+static void send_next(struct generator *g, struct connection *c, uint64_t at_ns)
 {
-    c->got_bytes = 0;
-    c->sent_ns = now_ns();
-    if (send(c->fd, c->frame, c->frame_bytes, MSG_NOSIGNAL) != (ssize_t) c->frame_bytes)
+    size_t count = g->in_flight - (size_t) (c->sent - c->answered);
+    size_t length = count * c->frame_bytes;
+    for (size_t i = 0; i < count; i++)
+        c->sent_ns[c->sent++ % IN_FLIGHT_MAX] = at_ns;
+    g->all_bytes += count * c->batch_bytes;
+    if (count > 0 && send(c->fd, c->frame, length, MSG_NOSIGNAL) != (ssize_t) length)
         die("send", strerror(errno));
 }
 
@@ -215,11 +248,11 @@ static uint64_t bucket_start_ns(size_t bucket)
     return bucket < 64 ? bucket : (64u + bucket % 64) << (bucket / 64 - 1);
 }
 
-static void check_answer(const struct generator *g, const struct connection *c)
+static void check_answer(const struct generator *g, const uint8_t *answer, size_t length)
 {
-    const uint8_t *e = c->answer + g->error_position;
+    const uint8_t *e = answer + g->error_position;
     char text[16];
-    assert(c->got_bytes > g->error_position + 2);
+    assert(length > g->error_position + 2);
     if (e[0] == 0 && e[1] == 0)
         return;
     snprintf(text, sizeof text, "%d", (int) (int16_t) (e[0] << 8 | e[1]));
@@ -228,24 +261,33 @@ static void check_answer(const struct generator *g, const struct connection *c)
 
 static void readable(struct generator *g, struct connection *c)
 {
-    ssize_t got = recv(c->fd, c->answer + c->got_bytes, ANSWER_MAX - c->got_bytes, MSG_DONTWAIT);
+    ssize_t got = recv(c->fd, c->answer + c->got_bytes, sizeof c->answer - c->got_bytes,
+        MSG_DONTWAIT);
     if (got <= 0)
         die("recv", got == 0 ? "the broker closed a connection" : strerror(errno));
     c->got_bytes += (size_t) got;
-    if (c->got_bytes < 4)
-        return;
-    size_t want = 4 + ((size_t) c->answer[0] << 24 | (size_t) c->answer[1] << 16
-        | (size_t) c->answer[2] << 8 | c->answer[3]);
-    if (want > ANSWER_MAX)
-        die("answer", "too long");
-    if (c->got_bytes < want)
-        return;
-    check_answer(g, c);
-    if (g->counting) {
-        g->histogram[bucket_of(now_ns() - c->sent_ns)]++;
-        g->records++;
+    uint64_t at_ns = now_ns();
+    size_t used = 0;
+    while (c->got_bytes - used >= 4) {
+        size_t want = 4 + read_u32(c->answer + used);
+        if (want > ANSWER_MAX)
+            die("answer", "too long");
+        if (c->got_bytes - used < want)
+            break;
+        if (c->answered == c->sent)
+            die("response", "no request is in flight");
+        check_answer(g, c->answer + used, want);
+        uint64_t sent_ns = c->sent_ns[c->answered++ % IN_FLIGHT_MAX];
+        if (g->counting) {
+            g->histogram[bucket_of(at_ns - sent_ns)]++;
+            g->requests++;
+            g->bytes += c->batch_bytes;
+        }
+        used += want;
     }
-    send_next(c);
+    c->got_bytes -= used;
+    memmove(c->answer, c->answer + used, c->got_bytes);
+    send_next(g, c, at_ns);
 }
 
 static void run_for(struct generator *g, double seconds)
@@ -263,7 +305,7 @@ static void run_for(struct generator *g, double seconds)
 
 static double quantile_ms(const struct generator *g, double q)
 {
-    uint64_t seen = 0, want = (uint64_t) ((double) g->records * q);
+    uint64_t seen = 0, want = (uint64_t) ((double) g->requests * q);
     for (size_t i = 0; i < BUCKETS; i++) {
         seen += g->histogram[i];
         if (seen > want)
@@ -290,7 +332,7 @@ static void mark(const char *word)
 static void measure(struct generator *g, double warm_seconds, double seconds)
 {
     for (int i = 0; i < g->count; i++)
-        send_next(&g->connections[i]);
+        send_next(g, &g->connections[i], now_ns());
     run_for(g, warm_seconds);
     mark("begin");
     double cpu_before = own_cpu_seconds();
@@ -300,22 +342,28 @@ static void measure(struct generator *g, double warm_seconds, double seconds)
     double took = (double) (now_ns() - began_ns) / 1e9;
     mark("end");
     printf("{\"records\": %" PRIu64 ", \"seconds\": %.6f, \"client_cpu_s\": %.3f, "
-        "\"p50_ms\": %.4f, \"p99_ms\": %.4f, \"p99.9_ms\": %.4f}\n", g->records, took,
-        own_cpu_seconds() - cpu_before, quantile_ms(g, 0.5), quantile_ms(g, 0.99),
-        quantile_ms(g, 0.999));
+        "\"bytes\": %" PRIu64 ", \"all_bytes\": %" PRIu64 ", "
+        "\"p50_ms\": %.4f, \"p99_ms\": %.4f, \"p99.9_ms\": %.4f}\n",
+        g->requests * g->batch_records, took, own_cpu_seconds() - cpu_before, g->bytes,
+        g->all_bytes, quantile_ms(g, 0.5), quantile_ms(g, 0.99), quantile_ms(g, 0.999));
 }
 
 int main(int argc, char **argv)
 {
     static struct generator g;
     static struct bytes batch;
-    if (argc != 8)
-        die("usage", "PORT TOPIC CONNECTIONS PARTITIONS VALUE_BYTES WARM_SECONDS SECONDS");
+    if (argc < 8 || argc > 10)
+        die("usage", "PORT TOPIC CONNECTIONS PARTITIONS VALUE_BYTES WARM_SECONDS SECONDS "
+            "[IN_FLIGHT [BATCH_FILE]]");
+    g.in_flight = argc > 8 ? (size_t) atoi(argv[8]) : 1;
+    FILE *batches = argc > 9 ? fopen(argv[9], "rb") : NULL;
+    if (argc > 9 && batches == NULL)
+        die(argv[9], strerror(errno));
     const char *topic = argv[2];
     int port = atoi(argv[1]), partitions = atoi(argv[4]);
     g.count = atoi(argv[3]);
     if (g.count < 1 || partitions < 1 || atoi(argv[5]) < 1 || atoi(argv[5]) > 60000
-        || strlen(topic) > 100)
+        || strlen(topic) > 100 || g.in_flight < 1 || g.in_flight > IN_FLIGHT_MAX)
         die("usage", "a number out of range");
     g.epoll = epoll_create1(EPOLL_CLOEXEC);
     g.connections = calloc((size_t) g.count, sizeof *g.connections);
@@ -323,9 +371,12 @@ int main(int argc, char **argv)
     g.error_position = 4 + 4 + 1 + 1 + 1 + strlen(topic) + 1 + 4;
     build_batch(&batch, (size_t) atoi(argv[5]));
     for (int i = 0; i < g.count; i++) {
-        build_frame(&g.connections[i], topic, i % partitions, &batch);
+        if (batches != NULL)
+            read_batch(&batch, batches);
+        build_frame(&g.connections[i], topic, i % partitions, &batch, g.in_flight);
         open_connection(&g, &g.connections[i], port);
     }
+    g.batch_records = read_u32(batch.data + BATCH_HEADER_BYTES - 4);
     measure(&g, atof(argv[6]), atof(argv[7]));
     return 0;
 }

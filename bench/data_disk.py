@@ -1,0 +1,73 @@
+"""The disk of the data directory: its synced write rate and its I/O counters.
+
+The counters are the block device's, so they include file system metadata and the I/O of other
+processes. A file system without a block device of its own has none; metrics that need them are NaN.
+"""
+
+import math
+import mmap
+import os
+import subprocess
+import time
+
+SECTOR_BYTES = 512
+READ_SECTORS, WRITTEN_SECTORS = 2, 6  # fields of the device's stat file
+PROBE_WRITE_BYTES, PROBE_S = 16 << 20, 1.0
+QUIET_S, QUIET_BYTES, SETTLE_LIMIT_S = 0.3, 1 << 20, 10.0
+
+
+class DataDisk:
+    def __init__(self, directory: str) -> None:
+        self.directory = directory
+        device = os.stat(directory).st_dev
+        self.stat_path = f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat"
+
+    def counter(self, field: int) -> float:
+        try:
+            with open(self.stat_path) as file:
+                return int(file.read().split()[field]) * SECTOR_BYTES
+        except FileNotFoundError:
+            return math.nan
+
+    def read_bytes(self) -> float:
+        return self.counter(READ_SECTORS)
+
+    def written_bytes(self) -> float:
+        return self.counter(WRITTEN_SECTORS)
+
+    def sync(self) -> None:
+        """Writes back the file system's dirty pages, so that they do not disturb the next run."""
+        subprocess.run(["sync", "--file-system", self.directory], check=True)
+
+    def settle(self) -> float:
+        """Syncs until the brokers' deferred writes have ended; returns written_bytes()."""
+        deadline = time.monotonic() + SETTLE_LIMIT_S
+        self.sync()
+        while True:
+            before = self.written_bytes()
+            time.sleep(QUIET_S)
+            self.sync()
+            after = self.written_bytes()
+            if not after - before > QUIET_BYTES or time.monotonic() > deadline:
+                return after
+
+    def amplification(self, written_before: float, produced_bytes: float) -> dict[str, float]:
+        """The metric of bytes written for each byte produced, deferred writes included."""
+        return {"disk_bytes_per_byte": (self.settle() - written_before) / produced_bytes}
+
+    def synced_mb_per_s(self) -> float:
+        """The rate of large sequential writes to a new file, with O_DIRECT and O_DSYNC."""
+        path = os.path.join(self.directory, "disk-probe")
+        self.sync()
+        with mmap.mmap(-1, PROBE_WRITE_BYTES) as block:  # page-aligned, as O_DIRECT requires
+            block.write(os.urandom(PROBE_WRITE_BYTES))
+            fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_DIRECT | os.O_DSYNC)
+            try:
+                written, began = 0, time.monotonic()
+                while (seconds := time.monotonic() - began) < PROBE_S:
+                    written += os.write(fd, block)
+            finally:
+                os.close(fd)
+                os.unlink(path)
+        self.sync()
+        return written / seconds / 1e6
