@@ -68,7 +68,6 @@ OWN = [
     Headline(COLD, "cold-reader", "ack_p99_ms_vs_alone", "acknowledgement p99, ms"),
     Headline(COLD, "cold-reader", "end_to_end_p99_ms_vs_alone", "end-to-end p99, ms"),
     Headline("2 shards; 1 shard: gzip batches", "shards-gzip", SHARDS, RATE, DISK),
-    Headline("2 shards; 1 shard: LZ4 batches", "shards-lz4", SHARDS, RATE, DISK),
     Headline("2 shards; 1 shard: 5 in flight", "shards-small", SHARDS, RATE, DISK),
 ]
 RETENTION = [

@@ -49,7 +49,7 @@ def add_legend(figure: Figure, axes: Any) -> None:
 
 
 def draw_ratios(history: History, headlines: list[Headline], title: str) -> Figure | None:
-    """One line for each headline: Ottla and its limits, as multiples of Kafka's figure."""
+    """One line for each headline: Ottla and its nearest limit, as multiples of Kafka's figure."""
     measured = history.measured(headlines)
     if not measured:
         return None
@@ -68,7 +68,8 @@ def draw_ratios(history: History, headlines: list[Headline], title: str) -> Figu
             color=BLUE, fontsize=8,
         )
         drawn += [low, high]
-        for name, limit in history.limits(headline, row):
+        if limits := history.limits(headline, row):
+            name, limit = max(limits, key=lambda one: float(one[1]["ratio_median"]))
             drawn.append(median / limit["ratio_median"])
             axes.plot(drawn[-1], y, MARKERS[name], color=GREY, mfc="none", label="limit: " + name)
     axes.set_xscale("log")
