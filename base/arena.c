@@ -95,7 +95,7 @@ void arena_free(struct arena *arena)
 {
     while (arena->chunks != NULL) {
         struct arena_chunk *next = arena->chunks->next;
-        free(arena->chunks);
+        memory_free(arena->chunks);
         arena->chunks = next;
     }
     arena->used_bytes = 0;

@@ -25,10 +25,12 @@ struct block *block_new(size_t capacity)
 /* Ends the page before the bytes. */
 struct paged_head {
     struct block_region *region; /* null: the memory is its own */
+    void *allocation;            /* of that memory */
     struct block block;
 };
 
-_Static_assert(sizeof(struct paged_head) == sizeof(void *) + sizeof(struct block), "no padding");
+_Static_assert(sizeof(struct paged_head) == 2 * sizeof(void *) + sizeof(struct block),
+               "no padding");
 
 size_t block_pages_bytes(size_t capacity)
 {
@@ -51,22 +53,26 @@ struct block *block_on_pages(uint8_t *memory, size_t capacity, struct block_regi
 
 struct block *block_new_pages(size_t capacity)
 {
-    uint8_t *memory = aligned_alloc(BLOCK_PAGE, block_pages_bytes(capacity));
-    assert(memory != NULL);
-    return block_on_pages(memory, capacity, NULL);
+    /* Of the page before the bytes, only the head is allocated. */
+    uint8_t *allocation = memory_new(block_pages_bytes(capacity) + sizeof(struct paged_head));
+    uintptr_t bytes = (uintptr_t)allocation + sizeof(struct paged_head);
+    uint8_t *memory = (uint8_t *)(bytes + -bytes % BLOCK_PAGE - BLOCK_PAGE);
+    struct block *block = block_on_pages(memory, capacity, NULL);
+    container_of(block, struct paged_head, block)->allocation = allocation;
+    return block;
 }
 
 static void free_block(struct block *block)
 {
     if (!block->has_pages) {
-        free(block);
+        memory_free(block);
         return;
     }
     struct paged_head *head = container_of(block, struct paged_head, block);
     if (head->region != NULL) {
         block_region_unref(head->region);
     } else {
-        free((uint8_t *)block + sizeof *block - BLOCK_PAGE);
+        memory_free(head->allocation);
     }
 }
 

@@ -59,6 +59,6 @@ struct view buffer_view(const struct buffer *buffer)
 
 void buffer_free(struct buffer *buffer)
 {
-    free(buffer->data);
+    memory_free(buffer->data);
     *buffer = (struct buffer){0};
 }

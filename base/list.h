@@ -84,4 +84,17 @@ static inline struct list_link *list_next(const struct list *list, const struct 
     return link->next == &list->head ? NULL : link->next;
 }
 
+/* Moves all links of `other` to the end of the list, in constant time. */
+static inline void list_append_all(struct list *list, struct list *other)
+{
+    if (list_is_empty(other)) {
+        return;
+    }
+    other->head.next->previous = list->head.previous;
+    list->head.previous->next = other->head.next;
+    other->head.previous->next = &list->head;
+    list->head.previous = other->head.previous;
+    list_init(other);
+}
+
 #endif

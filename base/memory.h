@@ -4,6 +4,7 @@
 #define OTTLA_BASE_MEMORY_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 /* Uninitialised bytes, to be released with free(). `size` may be 0. Aborts when there are none. */
 void *memory_new(size_t size) __attribute__((malloc, returns_nonnull));
@@ -17,5 +18,12 @@ void *memory_resize(void *old, size_t count, size_t size) __attribute__((returns
 
 /* A copy of a C string, to be released with free(). */
 char *memory_copy_text(const char *text) __attribute__((malloc, returns_nonnull));
+
+/* Like free(), but keeps the memory for reuse if the thread has a cache (base/memory_cache.h). For
+ * what each request allocates. */
+void memory_free(void *memory);
+
+/* How often these functions have called the C library's allocator, on any thread. */
+uint64_t memory_allocations(void);
 
 #endif

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/openat2.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -371,6 +372,29 @@ enum status file_sync(struct file *file)
         return failure("sync", file->path);
     }
     return STATUS_OK;
+}
+
+enum status file_write_back(struct file *file, uint64_t position, size_t length, bool waits)
+{
+    assert(length > 0 && position <= INT64_MAX - length);
+    unsigned flags = SYNC_FILE_RANGE_WRITE | (waits ? SYNC_FILE_RANGE_WAIT_AFTER : 0);
+    if (sync_file_range(file->descriptor, (off_t)position, (off_t)length, flags) == 0) {
+        return STATUS_OK;
+    }
+    /* Sandboxes may lack or deny the call; the next sync then does all the work. */
+    bool is_unsupported = errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP;
+    return is_unsupported ? STATUS_OK : failure("write back", file->path);
+}
+
+/* Only the sole opener gets a write lease. Breaking it would raise SIGIO, which ends a process;
+ * SIGURG is ignored. */
+bool file_is_orphan(struct file *file)
+{
+    struct stat info;
+    return fstat(file->descriptor, &info) == 0 && info.st_nlink == 0
+        && fcntl(file->descriptor, F_SETSIG, SIGURG) == 0
+        && fcntl(file->descriptor, F_SETLEASE, F_WRLCK) == 0
+        && fcntl(file->descriptor, F_SETLEASE, F_UNLCK) == 0;
 }
 
 enum status file_size(struct file *file, uint64_t *size_bytes)

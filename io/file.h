@@ -90,6 +90,15 @@ MUST_USE enum status file_write(struct file *file, uint64_t position, const stru
 /* Returns when everything written so far, and the length, is on the disk (fdatasync). */
 MUST_USE enum status file_sync(struct file *file);
 
+/* Starts the writeback of a range, and if `waits` returns when the device has it. This makes
+ * nothing durable. An error must be treated like a failed sync: file_sync does not repeat it. */
+MUST_USE enum status file_write_back(struct file *file, uint64_t position, size_t length,
+    bool waits);
+
+/* Whether the file has no name left and no other handle, in any process. False if that cannot be
+ * found out. */
+bool file_is_orphan(struct file *file);
+
 /* The current length. */
 MUST_USE enum status file_size(struct file *file, uint64_t *size_bytes);
 

@@ -28,7 +28,7 @@ static void resize(struct raft_window *window, uint32_t capacity)
     for (uint32_t i = 0; i < window->count; i++) {
         slots[i] = *slot_at(window, i);
     }
-    free(window->slots);
+    memory_free(window->slots);
     window->slots = slots;
     window->capacity = capacity;
     window->head = 0;

@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "io/random.h"
 #include "storage/compaction/cleaner_state.h"
+#include "storage/flush/paced_removal.h"
 #include "storage/log_content.h"
 #include "storage/log_dir.h"
 #include "storage/placement/log_places.h"
@@ -67,7 +68,8 @@ static enum status run_remove(struct log_job *job)
         char deleted[FILE_PATH_MAX];
         log_file_path(removal->directory, removal->base_offset, removed_kinds[i], path);
         deleted_path(path, deleted);
-        enum status status = file_remove(deleted);
+        enum status status =
+            paced_removal_remove(log_writer_pacer(removal->writer), removal->directory, deleted);
         result = status == STATUS_OK || status == STATUS_NOT_FOUND ? result : status;
     }
     return result;
@@ -457,7 +459,8 @@ static enum status run_renames(struct log_job *job)
 
 static enum status run_remove_doomed(struct log_job *job)
 {
-    return file_remove_tree(container_of(job, struct log_deletion, job)->doomed);
+    struct log_deletion *deletion = container_of(job, struct log_deletion, job);
+    return paced_removal_remove_log(log_writer_pacer(deletion->writer), deletion->doomed);
 }
 
 static void free_deletion(struct log_job *job, enum status status)

@@ -150,7 +150,7 @@ void log_read_release(struct log_read *read)
         file_unref(read->parts[i].file);
     }
     if (read->parts != read->few) {
-        free(read->parts);
+        memory_free(read->parts);
     }
     start_result(read);
 }

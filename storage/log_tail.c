@@ -17,7 +17,7 @@ void log_tail_free(struct log_tail *tail)
         log_tail_drop(tail);
     }
     block_unref(tail->chunk);
-    free(tail->ring);
+    memory_free(tail->ring);
     *tail = (struct log_tail){0};
 }
 
@@ -34,7 +34,7 @@ static void grow(struct log_tail *tail)
     for (size_t i = 0; i < tail->count; i++) {
         ring[i] = *log_tail_at(tail, i);
     }
-    free(tail->ring);
+    memory_free(tail->ring);
     tail->ring = ring;
     tail->capacity = capacity;
     tail->first = 0;
@@ -101,7 +101,7 @@ size_t log_tail_drop(struct log_tail *tail)
     tail->bytes -= length;
     if (tail->count == 0) {
         block_unref(tail->chunk);
-        free(tail->ring);
+        memory_free(tail->ring);
         *tail = (struct log_tail){0};
     }
     return length;

@@ -17,6 +17,7 @@
 #include "storage/log_read_pool.h"
 #include "storage/log_shard.h"
 #include "storage/pending_deletions.h"
+#include "storage/flush/write_pacer.h"
 
 struct log_writer {
     pthread_mutex_t lock;
@@ -245,6 +246,7 @@ static void *writer_main(void *context)
 {
     struct log_writer *writer = context;
     bool go_on = true;
+    pthread_setname_np(pthread_self(), "log-writer");
     file_on_no_descriptors(wait_for_descriptor, writer);
     while (go_on) {
         if (!log_writer_run_once(writer, clock_wall_ms())) {
@@ -409,6 +411,11 @@ void log_writer_release_cleaning(struct log_writer *writer)
     (void)before;
 }
 
+struct write_pacer *log_writer_pacer(const struct log_writer *writer)
+{
+    return writer->settings.pacer;
+}
+
 struct pending_deletions *log_writer_deletions(struct log_writer *writer)
 {
     return writer->deletions;
@@ -521,6 +528,9 @@ void log_shard_tick(struct log_shard *shard, int64_t now_ms)
         close_oldest(shard);
     }
     shard->now_ms = now_ms;
+    if (shard->unwritten_bytes > shard->settings.tail_budget_bytes) {
+        write_pacer_hurry(shard->writer->settings.pacer);
+    }
     partition_log_write_due(shard);
     partition_log_trim(shard);
     cleaner_state_resume(shard);

@@ -28,6 +28,7 @@ struct file;
 struct log_writer;
 struct log_shard;
 struct pending_deletions;
+struct write_pacer;
 
 /* Something slow to do. Memory is the submitter's, untouched from submit to done. */
 struct log_job {
@@ -57,6 +58,7 @@ struct log_writer_settings {
     int group_min; /* so many waiting jobs that sync share one sync; 0 means 8 */
     int group_max; /* at most so many; 0 means 256 */
     size_t max_open_files; /* see log_writer_is_short_of_files; 0 means no limit */
+    struct write_pacer *pacer; /* not owned; may be null */
     /* Called once, on the writer thread, when a fatal job failed. May be null. */
     void (*failed)(void *context, enum status status);
     void *context;
@@ -102,6 +104,9 @@ bool log_writer_claim_cleaning(struct log_writer *writer, int max);
 
 /* Returns the slot. */
 void log_writer_release_cleaning(struct log_writer *writer);
+
+/* The pacer of the settings, for everything that appends to segments in the background. */
+struct write_pacer *log_writer_pacer(const struct log_writer *writer);
 
 /* The deleted topics whose directories this writer has yet to rename; owned by the writer. */
 struct pending_deletions *log_writer_deletions(struct log_writer *writer);

@@ -126,7 +126,7 @@ static void remove_producer(struct producer_state *state, struct producer *produ
     state->proposed_count -= producer->proposed_count;
     list_remove(&producer->by_use);
     HASH_DEL(state->by_id, producer);
-    free(producer->proposed);
+    memory_free(producer->proposed);
     free(producer);
 }
 
@@ -340,7 +340,7 @@ static void drop_proposed_until(struct producer_state *state, struct producer *p
             producer->proposed_count * sizeof *producer->proposed);
     }
     if (producer->proposed_count == 0) {
-        free(producer->proposed);
+        memory_free(producer->proposed);
         producer->proposed = NULL;
         producer->proposed_capacity = 0;
     }

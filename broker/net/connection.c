@@ -333,7 +333,8 @@ static void write_out(struct connection *connection)
         transport_cork(connection->transport, true);
     }
     while (evbuffer_get_length(connection->out) > 0) {
-        int sent = transport_write(connection->transport, connection->out);
+        int sent = transport_write(connection->transport, connection->out,
+                                   !list_is_empty(&connection->ranges));
         if (sent > 0) {
             connection->sent_bytes += (uint64_t)sent;
             continue;

@@ -30,14 +30,14 @@ static void range_over(struct evbuffer_file_segment const *segment, int flags, v
     (void)flags;
     list_remove(&range->link);
     file_unref(range->file);
-    free(range);
+    memory_free(range);
 }
 
 static void free_copy(const void *data, size_t length, void *copy)
 {
     (void)data;
     (void)length;
-    free(copy);
+    memory_free(copy);
 }
 
 static void add_copy(struct file_range_error *range, struct file *file, size_t length,
@@ -51,7 +51,7 @@ static void add_copy(struct file_range_error *range, struct file *file, size_t l
         evbuffer_add_reference(connection->out, copy, length, free_copy, copy);
         return;
     }
-    free(copy);
+    memory_free(copy);
     connection->has_unreadable = true;
     range->position += status == STATUS_OK ? got : 0;
     range->error = status == STATUS_OK ? 0 : EIO;

@@ -9,6 +9,7 @@
 
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 struct shard;
 
@@ -20,7 +21,20 @@ struct mail {
 
 struct mailbox {
     _Atomic(struct mail *) newest;
+    _Atomic uint64_t pushes; /* a batch counts once */
 };
+
+/* Messages that one thread collects for one mailbox. Zeroed, it is empty. */
+struct mail_batch {
+    struct mail *newest;
+    struct mail *oldest;
+};
+
+/* Appends the message to the batch. */
+void mail_batch_add(struct mail_batch *batch, struct mail *mail);
+
+/* Like mailbox_push for all messages of a batch at once. The batch is empty afterwards. */
+bool mailbox_push_batch(struct mailbox *box, struct mail_batch *batch);
 
 /* Adds the mail; true when the box was empty, so that the owner has to be woken. */
 bool mailbox_push(struct mailbox *box, struct mail *mail);

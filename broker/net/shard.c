@@ -8,6 +8,37 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/memory_cache.h"
+
+/* The messages that the calling thread holds back, by the number of their shard. */
+static _Thread_local struct {
+    bool is_open;
+    struct broker *broker;
+    int count;
+    uint8_t numbers[SHARDS_MAX]; /* of the batches that are not empty */
+    struct mail_batch batches[SHARDS_MAX];
+} outbox;
+
+_Static_assert(SHARDS_MAX <= UINT8_MAX + 1, "a shard's number fits a byte");
+
+static void wake(struct shard *shard)
+{
+    if (atomic_exchange(&shard->asleep, false)) {
+        uint64_t one = 1;
+        ssize_t written = write(shard->wake_fd, &one, sizeof one);
+        assert(written == (ssize_t)sizeof one);
+    }
+}
+
+static void flush_outbox(void)
+{
+    for (int i = 0; i < outbox.count; i++) {
+        struct shard *shard = &outbox.broker->shards[outbox.numbers[i]];
+        mailbox_push_batch(&shard->mailbox, &outbox.batches[shard->number]);
+        wake(shard);
+    }
+    outbox.count = 0;
+}
 
 static void run_deferred(struct shard *shard)
 {
@@ -40,6 +71,7 @@ static bool run_mail(struct shard *shard)
     while (mail != NULL) {
         struct mail *next = mail->next;
         shard->work++;
+        shard->counters.messages++;
         mail->run(shard, mail);
         mail = next;
     }
@@ -117,18 +149,25 @@ static void wait_for_events(struct shard *shard)
 static void *shard_main(void *argument)
 {
     struct shard *shard = argument;
+    memory_cache_start();
+    shard_batch_begin();
     while (!shard->stopping) {
         wait_for_events(shard);
         run_mail(shard);
+        flush_outbox();
         run_deferred(shard);
+        flush_outbox();
         if (shard->slow_ticks && shard->work != shard->work_at_tick) {
             arm_tick(shard, false);
         }
         if (!list_is_empty(&shard->background)) {
             run_background(shard);
             run_deferred(shard);
+            flush_outbox();
         }
     }
+    shard_batch_end();
+    memory_cache_stop();
     return NULL;
 }
 
@@ -148,12 +187,36 @@ enum status shard_start(struct shard *shard)
 
 void shard_post(struct shard *shard, struct mail *mail)
 {
+    flush_outbox();
     mailbox_push(&shard->mailbox, mail);
-    if (atomic_exchange(&shard->asleep, false)) {
-        uint64_t one = 1;
-        ssize_t written = write(shard->wake_fd, &one, sizeof one);
-        assert(written == (ssize_t)sizeof one);
+    wake(shard);
+}
+
+void shard_post_batched(struct shard *shard, struct mail *mail)
+{
+    if (!outbox.is_open) {
+        shard_post(shard, mail);
+        return;
     }
+    assert(outbox.count == 0 || outbox.broker == shard->broker);
+    outbox.broker = shard->broker;
+    if (outbox.batches[shard->number].newest == NULL) {
+        outbox.numbers[outbox.count++] = (uint8_t)shard->number;
+    }
+    mail_batch_add(&outbox.batches[shard->number], mail);
+}
+
+void shard_batch_begin(void)
+{
+    assert(!outbox.is_open);
+    outbox.is_open = true;
+}
+
+void shard_batch_end(void)
+{
+    assert(outbox.is_open);
+    flush_outbox();
+    outbox.is_open = false;
 }
 
 void shard_defer(struct shard *shard, struct shard_task *task)

@@ -85,6 +85,17 @@ MUST_USE enum status shard_start(struct shard *shard);
 /* Hands mail to the shard, from any thread; the shard owns it from now on. */
 void shard_post(struct shard *shard, struct mail *mail);
 
+/* Like shard_post, for a message that each request causes. A shard holds such messages until the
+ * end of its turn, and then wakes each receiver once. They keep their order for each receiver, and
+ * no later shard_post of the thread overtakes them. */
+void shard_post_batched(struct shard *shard, struct mail *mail);
+
+/* For other threads than shards: holds what shard_post_batched gets until shard_batch_end. */
+void shard_batch_begin(void);
+
+/* Delivers the held messages. */
+void shard_batch_end(void);
+
 /* Runs the task at the end of this turn of the loop. Only from the shard's own thread. */
 void shard_defer(struct shard *shard, struct shard_task *task);
 

@@ -14,6 +14,7 @@ enum { COUNTED_API_KEYS = 128 }; /* Kafka's API keys are below this, and the pee
 /* Plain counters: a scrape copies them on the shard. */
 struct shard_counters {
     struct histogram requests[COUNTED_API_KEYS]; /* from the complete frame to the response */
+    uint64_t messages;                           /* taken from the mailbox */
     uint64_t elections_won;                      /* by partition groups */
     uint64_t isr_shrinks;                        /* in partitions */
     uint64_t isr_expands;

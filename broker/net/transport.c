@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <event2/event_struct.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -281,8 +282,12 @@ static ssize_t read_secured(struct transport *transport, const struct iovec *par
 
 ssize_t transport_read(struct transport *transport, const struct iovec *parts, int count)
 {
-    return transport->secured != NULL ? read_secured(transport, parts, count)
-                                      : readv(transport->fd, parts, count);
+    if (transport->secured != NULL) {
+        return read_secured(transport, parts, count);
+    }
+    /* recv, like send below, bypasses the file layer that readv goes through. */
+    return count == 1 ? recv(transport->fd, parts->iov_base, parts->iov_len, 0)
+                      : readv(transport->fd, parts, count);
 }
 
 enum transport_input transport_peek(const struct transport *transport)
@@ -318,10 +323,18 @@ static int write_secured(struct tls_stream *stream, struct evbuffer *out)
     return (int)sent;
 }
 
-int transport_write(struct transport *transport, struct evbuffer *out)
+int transport_write(struct transport *transport, struct evbuffer *out, bool has_file_ranges)
 {
     if (transport->secured != NULL) {
         return write_secured(transport->secured->stream, out);
+    }
+    size_t length = evbuffer_get_length(out);
+    if (!has_file_ranges && length <= INT_MAX && evbuffer_get_contiguous_space(out) == length) {
+        ssize_t sent = send(transport->fd, evbuffer_pullup(out, -1), length, MSG_NOSIGNAL);
+        if (sent > 0) {
+            evbuffer_drain(out, (size_t)sent);
+        }
+        return (int)sent;
     }
     /* libevent reports a sendfile that would block as 0, with errno as the kernel set it. */
     errno = 0;

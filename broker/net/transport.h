@@ -82,7 +82,7 @@ enum transport_input transport_peek(const struct transport *transport);
 /* Writes and drains the front of `out`, file ranges (never with TLS) with sendfile. Returns the
  * number of bytes. If that is not positive, errno says why: EAGAIN for a full buffer, 0 for a file
  * that is short. */
-int transport_write(struct transport *transport, struct evbuffer *out);
+int transport_write(struct transport *transport, struct evbuffer *out, bool has_file_ranges);
 
 /* Ends the outgoing direction after the bytes written so far. */
 void transport_end_writing(struct transport *transport);

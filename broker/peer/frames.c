@@ -201,7 +201,7 @@ void raft_outbox_write(struct raft_outbox *outbox, int32_t correlation_id, struc
     assert(total <= INT32_MAX);
     store_be32(frame->data, (uint32_t)total);
     write_pieces(outbox, frame, &output, out);
-    free(output.gaps);
+    memory_free(output.gaps);
     empty_outbox(outbox);
 }
 
@@ -210,10 +210,10 @@ void raft_outbox_free(struct raft_outbox *outbox)
     for (size_t i = 0; i < outbox->entry_count; i++) {
         block_unref(outbox->payloads[i].block);
     }
-    free(outbox->messages);
-    free(outbox->entries);
-    free(outbox->payloads);
-    free(outbox->places);
+    memory_free(outbox->messages);
+    memory_free(outbox->entries);
+    memory_free(outbox->payloads);
+    memory_free(outbox->places);
     buffer_free(&outbox->frame);
     *outbox = (struct raft_outbox){0};
 }

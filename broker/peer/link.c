@@ -132,7 +132,7 @@ static void write_out(struct peer_link *link)
         return;
     }
     while (evbuffer_get_length(link->out) > 0) {
-        int sent = transport_write(link->transport, link->out);
+        int sent = transport_write(link->transport, link->out, false);
         if (sent <= 0 && (errno == EAGAIN || errno == EINTR)) {
             transport_await_writable(link->transport);
             return;

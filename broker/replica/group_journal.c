@@ -47,7 +47,7 @@ static void write_free(struct group_write *write)
             block_unref(write->records[i].payload.block);
         }
     }
-    free(write);
+    memory_free(write);
 }
 
 static void write_ended(struct shard *shard, struct mail *mail)
@@ -77,7 +77,7 @@ static void journal_done(struct journal_op *op, enum status status)
     struct group_write *write = container_of(op, struct group_write, op);
     write->status = status;
     write->mail.run = write_ended;
-    shard_post(write->group->shard, &write->mail);
+    shard_post_batched(write->group->shard, &write->mail);
 }
 
 /* At the end of the turn: all that the turn's requests want written leaves together, so that it
@@ -86,16 +86,21 @@ void group_journal_submit(struct shard_task *task)
 {
     struct replicas *replicas = container_of(task, struct replicas, submit);
     struct list_link *link;
+    struct list ops;
+    list_init(&ops);
     while ((link = list_pop_front(&replicas->writes)) != NULL) {
         struct group_write *write = container_of(link, struct group_write, link);
         if (planted(PLANT_ACK_BEFORE_SYNC) && write->after.kind != 0 && !write->group->closed) {
             group_step(write->group, &write->after);
         }
         if (replicas->journal != NULL) {
-            journal_submit(replicas->journal, &write->op);
+            list_push_back(&ops, &write->op.link);
         } else {
             journal_done(&write->op, STATUS_CLOSED); /* the process ends */
         }
+    }
+    if (!list_is_empty(&ops)) {
+        journal_submit_all(replicas->journal, &ops);
     }
 }
 

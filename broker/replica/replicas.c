@@ -38,7 +38,7 @@ struct drain_mail {
 
 static void drain_jobs(struct shard *shard, struct mail *mail)
 {
-    free(container_of(mail, struct drain_mail, mail));
+    memory_free(container_of(mail, struct drain_mail, mail));
     log_shard_drain(shard->replicas->logs);
     admission_wake(shard->replicas);
 }

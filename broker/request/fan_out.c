@@ -114,7 +114,7 @@ void fan_out_go(struct fan_out *fan)
         fan->legs_away++;
         if (i != home) {
             leg->mail.run = leg_arrived;
-            shard_post(&shards[i], &leg->mail);
+            shard_post_batched(&shards[i], &leg->mail);
         }
     }
     if (fan->legs[home].first != NULL) {
@@ -137,7 +137,7 @@ void part_done(struct shard *shard, struct part *part)
         leg_home(shard, &leg->mail);
     } else {
         leg->mail.run = leg_home;
-        shard_post(request->home, &leg->mail);
+        shard_post_batched(request->home, &leg->mail);
     }
 }
 

@@ -197,7 +197,7 @@ void request_encode(struct request *request, const void *response)
     struct message_output output = {.buffer = answer};
     struct response_header header = {.correlation_id = request->correlation_id};
     answer->length = 0;
-    free(request->gaps);
+    memory_free(request->gaps);
     buffer_append_be32(answer, 0);
     bool is_written = append_message(request, &response_header_type,
                                      api_response_header_version(request->api, version), &header,
@@ -295,14 +295,14 @@ void request_send(struct request *request, struct shard *to,
 {
     assert(to != NULL && run != NULL);
     request->mail.run = run;
-    shard_post(to, &request->mail);
+    shard_post_batched(to, &request->mail);
 }
 
 static void free_bytes(const void *data, size_t length, void *argument)
 {
     (void)data;
     (void)length;
-    free(argument);
+    memory_free(argument);
 }
 
 /* evbuffer_add sizes a new chain by the one before it, and a file range counts there with its
@@ -356,9 +356,9 @@ void request_free(struct request *request)
     if (request->release != NULL) {
         request->release(request);
     }
-    free(request->gaps);
+    memory_free(request->gaps);
     buffer_free(&request->answer);
     arena_free(&request->arena);
     block_unref(request->frame);
-    free(request);
+    memory_free(request);
 }

@@ -16,6 +16,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/memory_cache.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
 #include "broker/request/parking.h"
@@ -280,6 +281,8 @@ static void read_limits(struct broker *broker)
     struct memory_budget *memory = &server_of(broker)->memory;
     *memory = memory_budget_divide(
         config, broker->threaded ? machine_memory_limit_bytes() : UINT64_MAX, broker->shard_count);
+    memory_cache_set_limit((size_t)memory->reuse_bytes);
+    server_of(broker)->trimmers[0].ages_depot = true;
     uint64_t admitted = (uint64_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES) / ADMITTED_PART;
     broker->admission->usual_bytes =
         admitted < memory->uncommitted_bytes ? admitted : memory->uncommitted_bytes;
@@ -351,8 +354,11 @@ struct journal_settings broker_journal_settings(const struct config *config, con
 
 static enum status open_journal(struct broker *broker)
 {
-    const struct journal_settings settings = broker_journal_settings(
+    struct journal_settings settings = broker_journal_settings(
         broker->config, log_dir_journal_path(broker->log_dir), broker->threaded);
+    settings.pacer = &server_of(broker)->pacer;
+    settings.pacer->step_bytes =
+        (size_t)config_int(broker->config, CONFIG_OTTLA_BACKGROUND_WRITE_BYTES);
     if (settings.flush != JOURNAL_FLUSH_DURABLE) {
         log_warn("storage", "flush.policy=%s: records are acknowledged before they are synced to "
                  "disk, so a power loss may lose them.",
@@ -407,6 +413,7 @@ static void open_replicas(struct broker *broker)
     struct log_writer_settings settings = storage_watch_writer(broker);
     settings.threaded = broker->threaded;
     struct server *server = server_of(broker);
+    settings.pacer = &server->pacer;
     server->writer = log_writer_new(&settings);
     const struct replicas_parts parts = {
         .writer = server->writer,

@@ -31,6 +31,7 @@
 #include "storage/journal/journal.h"
 #include "storage/log_dir.h"
 #include "storage/log_writer.h"
+#include "storage/flush/write_pacer.h"
 
 /* Both are called again if the broker restarts itself. */
 struct ready_listener {
@@ -62,6 +63,7 @@ struct server {
     int acceptor_count;
     bool accepting;
     struct log_writer *writer;
+    struct write_pacer pacer;
     struct memory_budget memory;
     struct memory_trimmer trimmers[SHARDS_MAX]; /* each belongs to its shard */
     _Atomic uint64_t stop_deadline_ms;          /* monotonic */

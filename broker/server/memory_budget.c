@@ -7,6 +7,7 @@
 #include <malloc.h>
 
 #include "base/log.h"
+#include "base/memory_cache.h"
 
 #define MIB ((uint64_t)1024 * 1024)
 #define BUDGET_MIN_BYTES (32 * MIB)
@@ -20,6 +21,8 @@ enum {
     TAIL_PART = 6, /* a quarter, with the room for unwritten batches */
     RAFT_LOG_PART = 8,
     UNCOMMITTED_PART = 16,
+    REUSE_PART = 32,
+    AGE_SECONDS = 10,
     FIRST_TRIM_SECONDS = 2,
     LAST_TRIM_SECONDS = 12, /* idle tails are dropped after 10 s */
 };
@@ -92,6 +95,7 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
                                                   "ottla.fetch.tail.bytes", total / TAIL_PART),
         .raft_log_bytes = total / RAFT_LOG_PART,
         .uncommitted_bytes = total / UNCOMMITTED_PART,
+        .reuse_bytes = total / REUSE_PART,
     };
 }
 
@@ -112,6 +116,13 @@ void memory_trimmer_tick(struct memory_trimmer *trimmer, uint64_t received_bytes
     }
     if (trimmer->quiet_seconds == FIRST_TRIM_SECONDS ||
         trimmer->quiet_seconds == LAST_TRIM_SECONDS) {
+        memory_cache_flush();
+        memory_cache_trim(true);
         malloc_trim(0);
+    } else if (++trimmer->seconds % AGE_SECONDS == 0) {
+        memory_cache_flush();
+        if (trimmer->ages_depot) {
+            memory_cache_trim(false);
+        }
     }
 }

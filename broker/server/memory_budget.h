@@ -17,6 +17,7 @@ struct memory_budget {
     uint64_t tail_bytes;        /* writers are held back at 1.5 times this */
     uint64_t raft_log_bytes;    /* applied entries that are kept for followers */
     uint64_t uncommitted_bytes; /* twice this may be proposed and not committed */
+    uint64_t reuse_bytes;       /* freed memory that the shards keep together */
 };
 
 /* Divides the configured budget, or derives one from `limit_bytes`, the memory that the process may
@@ -30,6 +31,8 @@ struct memory_trimmer {
     uint64_t seen_bytes;    /* received, at the last look */
     uint64_t trimmed_bytes; /* received, at the last trim of a quiet period */
     unsigned quiet_seconds;
+    unsigned seconds;
+    bool ages_depot; /* one shard frees what none of them has reused */
 };
 
 /* Trims the heap soon after heavy traffic has ended, and again when the idle log tails have been

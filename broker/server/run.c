@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/log.h"
+#include "base/memory.h"
 #include "broker/config/key_status.h"
 #include "broker/http/server.h"
 #include "broker/server/broker.h"
@@ -105,11 +106,17 @@ static int run_once(const struct config *config, const struct ready_listener *li
     return code;
 }
 
+static void *resize_for_libevent(void *old, size_t size)
+{
+    return memory_resize(old, size, 1);
+}
+
 int broker_run(const struct config *config, const struct ready_listener *listener)
 {
     sigset_t signals;
     assert(config != NULL);
     event_set_log_callback(log_libevent);
+    event_set_mem_functions(memory_new, resize_for_libevent, memory_free);
     log_info("server", "Starting Ottla " OTTLA_VERSION ".");
     if (config_check_rejected(config) != STATUS_OK) {
         return 1;

@@ -117,6 +117,8 @@ struct journal_handler storage_watch_handler(struct broker *broker)
         .damage = damaged,
         .pressure = journal_pressed,
         .failed = tell_all,
+        .begin_completions = shard_batch_begin,
+        .end_completions = shard_batch_end,
     };
 }
 

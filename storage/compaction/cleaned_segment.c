@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "storage/flush/paced_removal.h"
+
 /* Syncing along the way keeps the last sync, and the journal's writes behind it, short. */
 enum { SYNC_AFTER_BYTES = 16 * 1024 * 1024 };
 enum { RESERVED_BYTES = 16 * 1024 * 1024, OFFSET_DIGITS = 20 };
@@ -64,10 +66,14 @@ void cleaned_segment_note(struct cleaned_segment *cleaned, const struct batch_he
     assert(segment->size_bytes == segment->written_bytes + cleaned->batches.length);
 }
 
-static enum status append(struct file *file, uint64_t *size_bytes, struct buffer *bytes)
+static enum status append(const struct cleaned_segment *cleaned, int kind, uint64_t *size_bytes,
+                          struct buffer *bytes)
 {
     struct iovec part = {bytes->data, bytes->length};
-    enum status status = bytes->length == 0 ? STATUS_OK : file_write(file, *size_bytes, &part, 1);
+    enum status status =
+        bytes->length == 0
+            ? STATUS_OK
+            : write_pacer_write(cleaned->pacer, cleaned->files[kind], *size_bytes, &part, 1);
     *size_bytes += bytes->length;
     bytes->length = 0;
     return status;
@@ -91,10 +97,12 @@ enum status cleaned_segment_write(struct cleaned_segment *cleaned)
     struct log_segment *segment = cleaned->segment;
     struct file *log = cleaned->files[LOG_FILE_LOG];
     enum status status = check_space(cleaned);
-    status = status == STATUS_OK ? append(log, &segment->written_bytes, &cleaned->batches) : status;
+    if (status == STATUS_OK) {
+        status = append(cleaned, LOG_FILE_LOG, &segment->written_bytes, &cleaned->batches);
+    }
     for (int kind = LOG_FILE_INDEX; kind < LOG_SEGMENT_FILES && status == STATUS_OK; kind++) {
         struct log_index *index = log_segment_index(segment, (enum log_file_kind)kind);
-        status = append(cleaned->files[kind], &index->written_bytes, &index->pending);
+        status = append(cleaned, kind, &index->written_bytes, &index->pending);
         buffer_free(&index->pending);
     }
     if (status == STATUS_OK && segment->written_bytes - segment->synced_bytes >= SYNC_AFTER_BYTES) {
@@ -153,6 +161,7 @@ struct swap {
     int64_t base_offset; /* -1: none is committed */
     int64_t end_offset;
     enum status status;
+    struct write_pacer *pacer;
 };
 
 static enum status unless_missing(enum status status)
@@ -169,7 +178,7 @@ static bool remove_replaced(void *context, const char *name, bool is_directory)
         if (log_file_offset(name, log_file_suffix((enum log_file_kind)kind), &offset) &&
             offset > swap->base_offset && offset < swap->end_offset) {
             log_file_path(swap->directory, offset, (enum log_file_kind)kind, path);
-            swap->status = unless_missing(file_remove(path));
+            swap->status = unless_missing(paced_removal_remove(swap->pacer, swap->directory, path));
         }
     }
     return swap->status == STATUS_OK;
@@ -204,8 +213,11 @@ static enum status complete(struct swap *swap)
     status = status == STATUS_OK ? file_sync_directory(swap->directory) : status;
     committed_path(swap->directory, swap->base_offset, swap->end_offset, from);
     log_file_path(swap->directory, swap->base_offset, LOG_FILE_LOG, to);
+    struct file *replaced = paced_removal_hold(swap->pacer, to);
     status = status == STATUS_OK ? file_rename(from, to) : status;
-    return status == STATUS_OK ? file_sync_directory(swap->directory) : status;
+    status = status == STATUS_OK ? file_sync_directory(swap->directory) : status;
+    paced_removal_release(status == STATUS_OK ? swap->pacer : NULL, replaced);
+    return status;
 }
 
 enum status cleaned_segment_swap(struct cleaned_segment *cleaned)
@@ -225,7 +237,8 @@ enum status cleaned_segment_swap(struct cleaned_segment *cleaned)
     status = status == STATUS_OK ? file_rename(from, to) : status;
     status = status == STATUS_OK ? file_sync_directory(cleaned->directory) : status;
     cleaned->has_files = status != STATUS_OK;
-    struct swap swap = {cleaned->directory, cleaned->base_offset, cleaned->end_offset, STATUS_OK};
+    struct swap swap = {cleaned->directory, cleaned->base_offset, cleaned->end_offset, STATUS_OK,
+                        cleaned->pacer};
     return status == STATUS_OK ? complete(&swap) : status;
 }
 
@@ -257,7 +270,7 @@ static bool remove_uncommitted(void *context, const char *name, bool is_director
 
 enum status cleaned_segment_recover(const char *directory)
 {
-    struct swap swap = {directory, -1, -1, STATUS_OK};
+    struct swap swap = {directory, -1, -1, STATUS_OK, NULL};
     enum status status = file_list(directory, find_committed, &swap);
     if (status == STATUS_OK && swap.base_offset >= 0) {
         status = file_sync_directory(directory); /* a killed process may not have got that far */

@@ -22,7 +22,8 @@
 /* Set the first three fields and zero the rest. */
 struct cleaned_segment {
     const char *directory;
-    uint64_t id; /* makes the temporary names unique */
+    uint64_t id;               /* makes the temporary names unique */
+    struct write_pacer *pacer; /* may be null */
     int64_t index_interval_bytes;
     int64_t base_offset;
     int64_t end_offset;          /* the base offset of the first segment that it does not replace */

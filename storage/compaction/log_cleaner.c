@@ -356,6 +356,7 @@ void log_cleaner_start(struct partition_log *log, const struct cleaning_plan *pl
     cleaning->context = context;
     state->cleaning = cleaning;
     prepare_rewrite(cleaning, plan);
+    cleaning->rewrite.output.pacer = log_writer_pacer(log->shard->writer);
     log_cleaner_save_allowed(log);
     partition_log_flush(log, flushed, cleaning);
 }

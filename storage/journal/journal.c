@@ -25,11 +25,8 @@ enum { DEFAULT_FLUSH_INTERVAL_MS = 1000, DEFAULT_SEAL_AFTER_MS = 100, STALL_LOOK
 /* Moves what was submitted to the writer's own list. */
 static void take_pending(struct journal *journal)
 {
-    struct list_link *link;
     pthread_mutex_lock(&journal->lock);
-    while ((link = list_pop_front(&journal->pending)) != NULL) {
-        list_push_back(&journal->taken, link);
-    }
+    list_append_all(&journal->taken, &journal->pending);
     journal->nudged = false;
     pthread_mutex_unlock(&journal->lock);
 }
@@ -145,6 +142,7 @@ static void *writer_main(void *context)
 {
     struct journal *journal = context;
     bool go_on = true;
+    pthread_setname_np(pthread_self(), "journal");
     while (go_on) {
         if (!turn(journal, clock_monotonic_ms())) {
             go_on = wait_for_work(journal);
@@ -277,7 +275,7 @@ void journal_abandon(struct journal *journal)
     free_journal(journal);
 }
 
-void journal_submit(struct journal *journal, struct journal_op *op)
+static void hold_payloads(const struct journal_op *op)
 {
     assert(op->done != NULL && op->record_count > 0);
     for (size_t i = 0; i < op->record_count; i++) {
@@ -286,11 +284,26 @@ void journal_submit(struct journal *journal, struct journal_op *op)
             block_ref(op->records[i].payload.block);
         }
     }
+}
+
+void journal_submit_all(struct journal *journal, struct list *ops)
+{
+    for (struct list_link *link = list_first(ops); link != NULL; link = list_next(ops, link)) {
+        hold_payloads(container_of(link, struct journal_op, link));
+    }
     pthread_mutex_lock(&journal->lock);
     assert(!journal->stopping);
-    list_push_back(&journal->pending, &op->link);
+    list_append_all(&journal->pending, ops);
     pthread_mutex_unlock(&journal->lock);
     pthread_cond_signal(&journal->wake); /* after that, or the writer wakes to wait for the lock */
+}
+
+void journal_submit(struct journal *journal, struct journal_op *op)
+{
+    struct list ops;
+    list_init(&ops);
+    list_push_back(&ops, &op->link);
+    journal_submit_all(journal, &ops);
 }
 
 static void nudge(struct journal *journal)

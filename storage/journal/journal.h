@@ -29,6 +29,7 @@
 #include "base/status.h"
 
 struct journal;
+struct write_pacer;
 
 enum journal_kind {
     JOURNAL_ENTRY = 1,    /* a Raft entry: entry_kind, term, index, tag, payload */
@@ -102,6 +103,7 @@ struct journal_settings {
                                   vouches for the last one; 0 means 100 */
     bool threaded;             /* false: no thread is started, the owner calls journal_run_once
                                   (simulation); everything else is the same */
+    struct write_pacer *pacer; /* learns of writes and of a filling ring; not owned; may be null */
 };
 
 /* What the journal tells its owner. `replay` and `damage` run inside journal_open on the calling
@@ -120,6 +122,9 @@ struct journal_handler {
     void (*pressure)(void *context, const uint64_t *groups, size_t count, bool stalled);
     /* A write, sync or growth failed for good. Called once. */
     void (*failed)(void *context, enum status status);
+    /* Called before and after the `done` callbacks of one write. Both may be null. */
+    void (*begin_completions)(void);
+    void (*end_completions)(void);
 };
 
 struct journal_stats {
@@ -154,6 +159,10 @@ void journal_abandon(struct journal *journal);
 /* Adds an operation (records but marks). From any thread; never blocks on the disk. The
  * order of submits is the order in the journal. */
 void journal_submit(struct journal *journal, struct journal_op *op);
+
+/* Like journal_submit for each operation of the list, which is empty afterwards. It takes the lock
+ * and wakes the writer once. */
+void journal_submit_all(struct journal *journal, struct list *ops);
 
 /* The owner's groups have begun and answer calls for checkpoints. From now on one file of the ring
  * is kept free for the next start, which has to write before it can checkpoint. From any thread. */

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "io/clock.h"
 #include "storage/journal/journal_flush.h"
+#include "storage/flush/write_pacer.h"
 
 /* Notes and packs a record that the journal itself writes. */
 static void pack_own(struct journal *journal, const struct journal_record *record)
@@ -145,6 +146,15 @@ static void count_frame(struct journal *journal, size_t padded, uint64_t took_ns
     pthread_mutex_unlock(&journal->lock);
 }
 
+static void update_pacer(const struct journal *journal)
+{
+    const struct journal_ring *ring = &journal->ring;
+    write_pacer_note_journal(journal->settings.pacer);
+    if ((ring->generation - ring->oldest) * ring->file_bytes * 2 >= ring->limit_bytes) {
+        write_pacer_hurry(journal->settings.pacer); /* only checkpoints free the ring */
+    }
+}
+
 /* What a written frame means. */
 static void frame_written(struct journal *journal)
 {
@@ -184,10 +194,19 @@ enum status journal_write_frame(struct journal *journal, size_t limit_bytes, boo
     }
     count_frame(journal, padded, clock_monotonic_ns() - started);
     frame_written(journal);
+    if (with_operations) {
+        update_pacer(journal);
+    }
     if (journal->sync_due_ms <= journal->now_ms) {
         status = journal_sync(journal); /* a failure completes the operations with its status */
     }
+    if (journal->handler.begin_completions != NULL) {
+        journal->handler.begin_completions();
+    }
     end_list(&journal->packed, STATUS_OK);
+    if (journal->handler.end_completions != NULL) {
+        journal->handler.end_completions();
+    }
     return status;
 }
 

@@ -11,7 +11,8 @@
  * "HOLD read" and "HOLD rename": blocking reads of .log files, or renames of deleted partitions, do
  * not return before the trigger changes; the file TRIGGER.held shows that one waits. "EMFILE open":
  * opening fails, with a third word as above. "SECTORS told" and "SECTORS untold": direct I/O needs
- * 16 KiB alignment, and statx does or does not report that.
+ * 16 KiB alignment, and statx does or does not report that. "EIO writeback": only sync_file_range
+ * fails, with a third word as above.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -26,7 +27,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum what { WRITES, SYNCS, READS, SENDS };
+enum what { WRITES, SYNCS, READS, SENDS, WRITEBACKS };
 enum { LARGE_SECTOR = 16384 };
 
 struct trigger {
@@ -55,6 +56,9 @@ static int is_meant(const struct trigger *trigger, enum what what)
         || strcmp(trigger->name, "SECTORS") == 0) {
         return 0;
     }
+    if (strcmp(trigger->only, "writeback") == 0) {
+        return what == WRITEBACKS;
+    }
     int reads = strcmp(trigger->only, "read") == 0;
     int sends = strcmp(trigger->only, "send") == 0;
     switch (what) {
@@ -65,6 +69,7 @@ static int is_meant(const struct trigger *trigger, enum what what)
     case WRITES:
         return !reads && !sends && strcmp(trigger->only, "sync") != 0;
     case SYNCS:
+    case WRITEBACKS:
         return !reads && !sends;
     }
     return 0;
@@ -149,6 +154,8 @@ SHIM(ssize_t, sendfile, SENDS, (int to, int fd, off_t *at, size_t count), (to, f
 SHIM(ssize_t, sendfile64, SENDS, (int to, int fd, off64_t *at, size_t count), (to, fd, at, count))
 SHIM(int, fsync, SYNCS, (int fd), (fd))
 SHIM(int, fdatasync, SYNCS, (int fd), (fd))
+SHIM(int, sync_file_range, WRITEBACKS, (int fd, off64_t at, off64_t length, unsigned flags),
+     (fd, at, length, flags))
 SHIM(int, ftruncate64, WRITES, (int fd, off64_t size), (fd, size))
 SHIM(int, fallocate64, WRITES, (int fd, int mode, off64_t at, off64_t length),
      (fd, mode, at, length))

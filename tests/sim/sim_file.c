@@ -256,6 +256,20 @@ enum status file_sync(struct file *file)
     return STATUS_OK;
 }
 
+/* A power failure may keep any unsynced data anyway. */
+enum status file_write_back(struct file *file, uint64_t position, size_t length, bool waits)
+{
+    (void)waits;
+    assert(length > 0 && position + length <= file->inode->seen.size);
+    return is_dead(file) ? STATUS_IO : STATUS_OK;
+}
+
+bool file_is_orphan(struct file *file)
+{
+    (void)file;
+    return false; /* unknown */
+}
+
 enum status file_size(struct file *file, uint64_t *size_bytes)
 {
     *size_bytes = file->inode->seen.size;

@@ -36,9 +36,12 @@ BANNED_CALLS = {
 # Where the thing itself is made; and the log, which stands below io.
 BANNED_CALL_EXCEPTIONS = {("base/memory.c", name) for name in ("malloc", "calloc", "realloc",
                                                                "strdup")}
+BANNED_CALL_EXCEPTIONS |= {("base/memory_cache.c", "calloc"), ("base/memory_cache.c", "realloc")}
 BANNED_CALL_EXCEPTIONS |= {("base/log.c", "gettimeofday"), ("base/log.c", "time")}
 # Process-wide on purpose: the log level is looked at from everywhere before anything is formatted.
 MUTABLE_STATICS = {"base/log.c"}
+# So is the heap, with its counter and its depot of freed memory.
+MUTABLE_STATICS |= {"base/memory.c", "base/memory_cache.c"}
 # So is a loaded library: these are set once, under pthread_once.
 MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/oauth/endpoint.c"}
 HALF_DONE = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK")) + r")\b")

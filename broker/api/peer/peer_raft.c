@@ -42,7 +42,7 @@ static void arrived(struct shard *shard, struct mail *mail)
         block_unref(leg->items[i].own);
     }
     block_unref(leg->frame);
-    free(leg);
+    memory_free(leg);
 }
 
 static unsigned shard_of(const struct broker *broker, const struct peer_raft_request_message *wire)
@@ -116,7 +116,7 @@ void peer_raft_handle(struct request *request)
     request_finish_silently(request, home, false); /* the request is gone now */
     for (int i = 0; i < broker->shard_count; i++) {
         if (legs[i] != NULL && &broker->shards[i] != home) {
-            shard_post(&broker->shards[i], &legs[i]->mail);
+            shard_post_batched(&broker->shards[i], &legs[i]->mail);
         }
     }
     if (legs[home->number] != NULL) {

@@ -305,7 +305,7 @@ static void partition_moved(struct watch *watch)
     }
     if (!atomic_exchange(&leg->posted, true)) {
         leg->mail.run = woken;
-        shard_post(home, &leg->mail);
+        shard_post_batched(home, &leg->mail);
     }
 }
 

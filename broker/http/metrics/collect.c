@@ -273,6 +273,7 @@ static bool shard_slice(struct shard_job *job)
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
     sample->cpu_ns = (uint64_t)cpu.tv_sec * 1000000000 + (uint64_t)cpu.tv_nsec;
     sample->counters = job->shard->counters;
+    sample->message_batches = atomic_load(&job->shard->mailbox.pushes);
     sample->connections = atomic_load(&job->shard->connections->count);
     sample->raft_log_bytes = job->shard->replicas->window_bytes;
     sample->cleaner = cleaner_read_stats(job->shard->replicas);

@@ -126,6 +126,22 @@ static void render_cpu(struct exposition *out, const struct snapshot *snapshot,
                  busy < 1 ? 1 - busy : 0, help);
 }
 
+static void render_handoffs(struct exposition *out, const struct snapshot *snapshot)
+{
+    uint64_t messages = 0;
+    uint64_t batches = 0;
+    for (int i = 0; i < snapshot->shard_count; i++) {
+        messages += snapshot->shards[i].counters.messages;
+        batches += snapshot->shards[i].message_batches;
+    }
+    metric_counter(out, "ottla_shard_messages_total", (double)messages,
+                   "Messages that the shards got from other threads.");
+    metric_counter(out, "ottla_shard_message_batches_total", (double)batches,
+                   "The batches in which those messages came.");
+    metric_counter(out, "ottla_memory_allocations_total", (double)memory_allocations(),
+                   "Allocations that no freed memory was kept for.");
+}
+
 void render_load(struct exposition *out, const struct snapshot *snapshot, struct recent_load *load)
 {
     struct load_sample *now = memory_new_zero(1, sizeof *now);
@@ -142,5 +158,6 @@ void render_load(struct exposition *out, const struct snapshot *snapshot, struct
     }
     render_requests(out, now, &load->older);
     render_cpu(out, snapshot, now, &load->older);
+    render_handoffs(out, snapshot);
     free(now);
 }

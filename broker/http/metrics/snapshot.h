@@ -96,6 +96,7 @@ struct shard_sample {
     struct consumer_sample *consumers;
     int64_t omitted_consumers;
     struct shard_counters counters;
+    uint64_t message_batches;
     uint64_t cpu_ns;
     uint64_t connections;
     uint64_t raft_log_bytes;

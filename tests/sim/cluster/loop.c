@@ -42,6 +42,19 @@ void shard_post(struct shard *shard, struct mail *mail)
     node_wake(loop_of(shard)->node, 0);
 }
 
+void shard_post_batched(struct shard *shard, struct mail *mail)
+{
+    shard_post(shard, mail); /* no other shard runs before this turn ends */
+}
+
+void shard_batch_begin(void)
+{
+}
+
+void shard_batch_end(void)
+{
+}
+
 void shard_defer(struct shard *shard, struct shard_task *task)
 {
     if (!list_contains(&task->link)) {

@@ -208,8 +208,9 @@ enum transport_input transport_peek(const struct transport *transport)
     return transport->wire != NULL ? TRANSPORT_NO_INPUT : TRANSPORT_ENDED;
 }
 
-int transport_write(struct transport *transport, struct evbuffer *out)
+int transport_write(struct transport *transport, struct evbuffer *out, bool has_file_ranges)
 {
+    (void)has_file_ranges;
     if (transport->wire == NULL) {
         errno = EPIPE;
         return -1;

@@ -19,3 +19,11 @@ test('log_direct', executable('test_log_direct', 'test_log_direct.c', '../../sim
   '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
   dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write']),
   suite: ['unit', 'storage'], protocol: 'tap')
+test('write_pacer', executable('test_write_pacer', 'test_write_pacer.c', '../../sim/sim_disk.c',
+  '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
+  dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write_back']),
+  suite: ['unit', 'storage'], protocol: 'tap')
+test('paced_removal', executable('test_paced_removal', 'test_paced_removal.c',
+  link_with: storage_support, dependencies: [storage_dep, io_dep, check],
+  link_args: ['-Wl,--wrap=file_truncate,--wrap=file_sync_directory']),
+  suite: ['unit', 'storage'], protocol: 'tap', timeout: 120)

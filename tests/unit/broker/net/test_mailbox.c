@@ -37,6 +37,26 @@ START_TEST(first_push_of_an_empty_box_wakes)
 }
 END_TEST
 
+START_TEST(a_batch_keeps_its_order_and_counts_once)
+{
+    struct mailbox box = {0};
+    struct mail_batch batch = {0};
+    struct mail mails[4] = {{.run = ignore}, {.run = ignore}, {.run = ignore}, {.run = ignore}};
+    mail_batch_add(&batch, &mails[1]);
+    mail_batch_add(&batch, &mails[2]);
+    mailbox_push(&box, &mails[0]);
+    ck_assert(!mailbox_push_batch(&box, &batch));
+    mail_batch_add(&batch, &mails[3]);
+    mailbox_push_batch(&box, &batch);
+    struct mail *mail = mailbox_drain(&box);
+    for (int i = 0; i < 4; i++, mail = mail->next) {
+        ck_assert_ptr_eq(mail, &mails[i]);
+    }
+    ck_assert_ptr_null(mail);
+    ck_assert_uint_eq(box.pushes, 3);
+}
+END_TEST
+
 struct writer {
     struct mailbox *box;
     struct letter *letters;
@@ -82,6 +102,7 @@ int main(void)
     TCase *tests = tcase_create("mailbox");
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, first_push_of_an_empty_box_wakes);
+    tcase_add_test(tests, a_batch_keeps_its_order_and_counts_once);
     tcase_add_test(tests, order_of_each_writer_is_kept);
     suite_add_tcase(suite, tests);
     return run_suite(suite);

@@ -1,0 +1,219 @@
+/* The file operations of a log write, on the log writer's thread. */
+#include "storage/flush/log_write_job.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/planted.h"
+#include "storage/log_direct.h"
+#include "storage/placement/log_places.h"
+#include "storage/flush/write_pacer.h"
+
+/* Whether small files are synced one by one; else the sync behind the job does it, or nothing. */
+static bool sync_each(const struct log_write *write)
+{
+    return write->sync && !write->job.grouped;
+}
+
+static enum status make_directory(struct log_write *write)
+{
+    char path[FILE_PATH_MAX];
+    char id[UUID_TEXT_LENGTH + 1];
+    char text[96];
+    enum status status = file_make_directory(write->directory);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    assert(strlen(write->directory) + 32 < sizeof path);
+    uuid_text(write->topic_id, id);
+    int length = snprintf(path, sizeof path, "%s/partition.metadata", write->directory);
+    assert(length > 0 && (size_t)length < sizeof path);
+    snprintf(text, sizeof text, "version: 0\ntopic_id: %s", id);
+    return file_replace(path, view_text(text), sync_each(write));
+}
+
+enum status log_note_gaps(const char *directory)
+{
+    char path[FILE_PATH_MAX];
+    struct file *file;
+    int length = snprintf(path, sizeof path, "%s/%s", directory, LOG_GAPS_NAME);
+    assert(length > 0 && (size_t)length < sizeof path);
+    enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
+    if (status == STATUS_OK) {
+        file_unref(file);
+    }
+    return status;
+}
+
+static enum status open_missing(struct log_write *write)
+{
+    struct file **files[] = {&write->log_file, &write->offsets_file, &write->times_file};
+    enum log_file_kind kinds[] = {LOG_FILE_LOG, LOG_FILE_INDEX, LOG_FILE_TIME_INDEX};
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        char path[FILE_PATH_MAX];
+        if (*files[i] != NULL) {
+            continue;
+        }
+        log_file_path(write->directory, write->base_offset, kinds[i], path);
+        enum status status = file_open(path, FILE_WRITE | FILE_CREATE, files[i]);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        log_writer_count_file(write->job.shard->writer, *files[i]);
+    }
+    return STATUS_OK;
+}
+
+static enum status write_buffer(struct file *file, uint64_t position, const struct buffer *bytes)
+{
+    if (bytes->length == 0) {
+        return STATUS_OK;
+    }
+    struct iovec part = {bytes->data, bytes->length};
+    return file_write(file, position, &part, 1);
+}
+
+static enum status write_batches(struct log_write *write)
+{
+    char path[FILE_PATH_MAX];
+    if (write->skips != NULL) {
+        return place_file_write_around(write->log_file, write->position, write->parts, write->skips,
+                                       write->part_count);
+    }
+    if (!write->direct) {
+        return write_pacer_write(log_writer_pacer(write->job.shard->writer), write->log_file,
+                                 write->position, write->parts, write->part_count);
+    }
+    log_file_path(write->directory, write->base_offset, LOG_FILE_LOG, path);
+    return log_direct_write(path, write->log_file, write->position, write->parts, write->part_count,
+                            log_writer_pages(write->job.shard->writer));
+}
+
+/* Aborts are rare, so the file is opened for each job that needs it. */
+static enum status write_aborted(struct log_write *write)
+{
+    char path[FILE_PATH_MAX];
+    struct file *file;
+    if (write->aborted.length == 0 && !write->sync_aborted) {
+        return STATUS_OK;
+    }
+    log_file_path(write->directory, write->base_offset, LOG_FILE_TXN_INDEX, path);
+    enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    status = write_buffer(file, write->aborted_position, &write->aborted);
+    if (status == STATUS_OK && write->sync_aborted) {
+        status = file_sync(file);
+    }
+    file_unref(file);
+    return status == STATUS_OK && write->sync_aborted ? file_sync_directory(write->directory)
+                                                      : status;
+}
+
+static enum status write_files(struct log_write *write)
+{
+    uint64_t kept = write->position > write->placed_end ? write->position : write->placed_end;
+    enum status status = write->trims ? place_file_trim(write->log_file, kept) : STATUS_OK;
+    status = status == STATUS_OK ? write_batches(write) : status;
+    if (status == STATUS_OK) {
+        status = write_buffer(write->offsets_file, write->offsets_position, &write->offsets);
+    }
+    if (status == STATUS_OK) {
+        status = write_buffer(write->times_file, write->times_position, &write->times);
+    }
+    return status == STATUS_OK ? write_aborted(write) : status;
+}
+
+static enum status write_small_files(struct log_write *write)
+{
+    char path[FILE_PATH_MAX];
+    enum status status = STATUS_OK;
+    if (write->epochs.length > 0) {
+        int length = snprintf(path, sizeof path, "%s/leader-epoch-checkpoint", write->directory);
+        assert(length > 0 && (size_t)length < sizeof path);
+        status = file_replace(path, buffer_view(&write->epochs), sync_each(write));
+    }
+    if (status == STATUS_OK && write->snapshot.length > 0) {
+        log_file_path(write->directory, write->snapshot_offset, LOG_FILE_SNAPSHOT, path);
+        status = file_replace(path, buffer_view(&write->snapshot), sync_each(write));
+    }
+    if (status == STATUS_OK && write->old_snapshot >= 0) {
+        log_file_path(write->directory, write->old_snapshot, LOG_FILE_SNAPSHOT, path);
+        status = file_remove(path);
+        status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    }
+    return status;
+}
+
+static enum status sync_files(struct log_write *write)
+{
+    struct file *files[] = {write->log_file, write->offsets_file, write->times_file};
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        enum status status = planted(PLANT_LOG_SYNC_SKIPPED) ? STATUS_OK : file_sync(files[i]);
+        if (status != STATUS_OK) {
+            return status;
+        }
+    }
+    enum status status = STATUS_OK;
+    if (write->sync_names) {
+        status = file_sync_directory(write->directory);
+    }
+    if (status == STATUS_OK && write->sync_names) {
+        status = file_sync_directory(write->data_path);
+    }
+    return status;
+}
+
+/* Finished jobs pile up while their shard is busy, as in recovery, so they take their files to the
+ * shard's cache only while descriptors are plentiful. */
+static void close_files_if_short(struct log_write *write)
+{
+    struct file **files[] = {&write->log_file, &write->offsets_file, &write->times_file};
+    if (!log_writer_is_short_of_files(write->job.shard->writer)) {
+        return;
+    }
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        file_unref(*files[i]);
+        *files[i] = NULL;
+    }
+}
+
+enum status log_write_job_sync(struct log_job *job)
+{
+    struct log_write *write = container_of(job, struct log_write, job);
+    assert(!job->grouped && write->log_file != NULL);
+    enum status status = sync_files(write);
+    close_files_if_short(write);
+    return status;
+}
+
+enum status log_write_job_run(struct log_job *job)
+{
+    struct log_write *write = container_of(job, struct log_write, job);
+    enum status status = STATUS_OK;
+    if (atomic_load(&write->is_cancelled)) {
+        job->sync = NULL;
+        return STATUS_OK;
+    }
+    if (write->make_directory) {
+        status = make_directory(write);
+    }
+    if (status == STATUS_OK && write->note_gaps) {
+        status = log_note_gaps(write->directory);
+    }
+    if (status == STATUS_OK) {
+        status = open_missing(write);
+    }
+    if (status == STATUS_OK) {
+        status = write_files(write);
+    }
+    if (status == STATUS_OK) {
+        status = write_small_files(write);
+    }
+    if (!sync_each(write)) {
+        close_files_if_short(write);
+    }
+    return status;
+}

@@ -1,0 +1,55 @@
+/* One write of a partition log: log_write.c makes it, and log_write_job.c runs it. */
+#ifndef OTTLA_STORAGE_FLUSH_LOG_WRITE_JOB_H
+#define OTTLA_STORAGE_FLUSH_LOG_WRITE_JOB_H
+
+#include <stdatomic.h>
+
+#include "storage/log_content.h"
+
+struct log_write {
+    struct log_job job;
+    struct partition_log *log; /* null: it was closed meanwhile; the shard's side only */
+    atomic_bool is_cancelled;  /* the partition is being deleted */
+    char *directory;
+    char *data_path;
+    struct uuid topic_id;
+    int64_t base_offset;
+    bool make_directory; /* and write partition.metadata */
+    bool sync;
+    bool sync_names;
+    bool direct;           /* past the page cache */
+    bool finishes;         /* the segment takes no more */
+    bool note_gaps;        /* make LOG_GAPS_NAME */
+    struct file *log_file; /* null: to be opened; results stay here */
+    struct file *offsets_file;
+    struct file *times_file;
+    uint64_t position;
+    uint64_t bytes;
+    struct iovec *parts;
+    int part_count;
+    uint32_t *skips; /* for each part, the placed bytes after it; null: there are none */
+    bool trims;      /* first removes what follows both `position` and `placed_end` */
+    uint64_t placed_end;
+    struct block **blocks; /* references, one for each batch */
+    size_t batch_count;
+    int64_t end_offset; /* batches below are written when this is done */
+    uint64_t offsets_position;
+    uint64_t times_position;
+    struct buffer offsets;
+    struct buffer times;
+    uint64_t aborted_position;
+    struct buffer aborted;
+    bool sync_aborted;    /* the aborted-transaction index, before the snapshot is written */
+    struct buffer epochs; /* empty: nothing to replace */
+    struct buffer snapshot;
+    int64_t snapshot_offset;
+    int64_t old_snapshot; /* to be removed; -1 for none */
+};
+
+/* The job's `run`: writes the files. */
+MUST_USE enum status log_write_job_run(struct log_job *job);
+
+/* The job's `sync`. */
+MUST_USE enum status log_write_job_sync(struct log_job *job);
+
+#endif

@@ -1,0 +1,67 @@
+/* Small writes to many logs add up to one step, so that they do not wait one by one. The wait is
+ * for the last range only: a device serves requests roughly in order. */
+#include "storage/flush/write_pacer.h"
+
+#include <assert.h>
+
+#include "io/clock.h"
+#include "io/file.h"
+
+void write_pacer_note_journal(struct write_pacer *pacer)
+{
+    if (pacer != NULL) {
+        atomic_store_explicit(&pacer->journal_until_ms,
+                              clock_monotonic_ms() + WRITE_PACER_JOURNAL_MS, memory_order_relaxed);
+    }
+}
+
+void write_pacer_hurry(struct write_pacer *pacer)
+{
+    if (pacer != NULL) {
+        atomic_store(&pacer->hurry_until_ms, clock_monotonic_ms() + WRITE_PACER_HURRY_MS);
+    }
+}
+
+bool write_pacer_is_pacing(struct write_pacer *pacer)
+{
+    if (pacer == NULL || pacer->step_bytes == 0) {
+        return false;
+    }
+    uint64_t now_ms = clock_monotonic_ms();
+    return now_ms < atomic_load(&pacer->journal_until_ms) &&
+           now_ms >= atomic_load(&pacer->hurry_until_ms);
+}
+
+static enum status write_back(struct write_pacer *pacer, struct file *file, uint64_t from,
+                              uint64_t to)
+{
+    size_t step = pacer->step_bytes + (-pacer->step_bytes % WRITE_PACER_UNIT_BYTES);
+    enum status status = STATUS_OK;
+    assert(from <= to && step >= WRITE_PACER_UNIT_BYTES);
+    while (from < to && status == STATUS_OK && write_pacer_is_pacing(pacer)) {
+        size_t length = to - from < step ? (size_t)(to - from) : step;
+        bool waits = atomic_fetch_add(&pacer->started_bytes, length) + length >= step;
+        if (waits) {
+            atomic_store(&pacer->started_bytes, 0);
+        }
+        status = file_write_back(file, from, length, waits);
+        from += length;
+    }
+    return status;
+}
+
+enum status write_pacer_write(struct write_pacer *pacer, struct file *file, uint64_t position,
+                              const struct iovec *parts, int part_count)
+{
+    assert(part_count >= 0);
+    enum status status = file_write(file, position, parts, part_count);
+    if (status != STATUS_OK || !write_pacer_is_pacing(pacer)) {
+        return status;
+    }
+    uint64_t end = position;
+    for (int i = 0; i < part_count; i++) {
+        end += parts[i].iov_len;
+    }
+    return write_back(pacer, file, position - position % WRITE_PACER_UNIT_BYTES,
+                      end - end % WRITE_PACER_UNIT_BYTES);
+}

@@ -1,0 +1,51 @@
+/* Makes background writes yield to the journal: log flushes, compaction and catch-up.
+ *
+ * A sync of many megabytes fills the device's queue, and each journal write waits behind all of
+ * it. While the journal is in use, background writers therefore start the writeback of their data
+ * themselves, and wait for the device after each step. The later sync has little left to do.
+ * Durability still rests on that sync alone. All functions may be called from any thread.
+ */
+#ifndef OTTLA_STORAGE_FLUSH_WRITE_PACER_H
+#define OTTLA_STORAGE_FLUSH_WRITE_PACER_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/uio.h>
+
+#include "base/status.h"
+
+struct file;
+
+/* Start it zeroed, with a step. */
+struct write_pacer {
+    size_t step_bytes; /* 0: nothing is paced */
+    _Atomic uint64_t journal_until_ms;
+    _Atomic uint64_t hurry_until_ms;
+    atomic_size_t started_bytes; /* since the last wait */
+};
+
+enum {
+    WRITE_PACER_UNIT_BYTES = 64 * 1024, /* a log's last, incomplete unit is left to its sync */
+    WRITE_PACER_JOURNAL_MS = 1000,
+    WRITE_PACER_HURRY_MS = 200,
+};
+
+/* The journal has written records: pace for WRITE_PACER_JOURNAL_MS. A null pacer is allowed. */
+void write_pacer_note_journal(struct write_pacer *pacer);
+
+/* Producers will soon have to wait for background writes: do not pace for WRITE_PACER_HURRY_MS. A
+ * null pacer is allowed. */
+void write_pacer_hurry(struct write_pacer *pacer);
+
+/* Whether background work should yield now. False for a null pacer. */
+bool write_pacer_is_pacing(struct write_pacer *pacer);
+
+/* Appends like file_write. An error of the writeback is returned as a failed write, because the
+ * kernel does not report it to the next sync again. A null pacer does not pace. */
+MUST_USE enum status write_pacer_write(struct write_pacer *pacer, struct file *file,
+                                       uint64_t position, const struct iovec *parts,
+                                       int part_count);
+
+#endif
