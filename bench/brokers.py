@@ -187,8 +187,9 @@ class Ottla(Broker):
         env = {k: v for k, v in os.environ.items() if not k.startswith(("KAFKA_", "OTTLA_"))}
         with open(self.log, "ab") as log, whole():
             began = time.monotonic()
+            # Like Kafka, in its own session: the scheduler may share the cores by session.
             self.process = subprocess.Popen(command, env=env, stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log)
+                                            stdout=log, stderr=log, start_new_session=True)
             self.pid = self.process.pid
         self.wait_answer()
         return time.monotonic() - began

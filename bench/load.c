@@ -49,7 +49,7 @@ struct run {
     struct options options;
     const char *broker, *topic_name;
     char *pool;             /* random bytes; values are cut from it, so they do not compress */
-    int64_t delivered;
+    _Atomic int64_t delivered; /* a flush and the polling thread both count */
     uint64_t *due_ns;       /* `latency`: when each record was to be sent */
     double *acked_ms, *read_ms;
     uint64_t start_ns;      /* `sustain`: when the first record was due */
