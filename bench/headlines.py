@@ -64,11 +64,16 @@ OTHERS = [
 # Ottla against itself.
 COLD = "beside a cold reader; alone"
 SHARDS = "produce_records_per_s_vs_1_shard"
+PACED = "ack_p99_ms_vs_unpaced"
 OWN = [
     Headline(COLD, "cold-reader", "ack_p99_ms_vs_alone", "acknowledgement p99, ms"),
     Headline(COLD, "cold-reader", "end_to_end_p99_ms_vs_alone", "end-to-end p99, ms"),
     Headline("2 shards; 1 shard: gzip batches", "shards-gzip", SHARDS, RATE, DISK),
     Headline("2 shards; 1 shard: 5 in flight", "shards-small", SHARDS, RATE, DISK),
+    Headline("paced; unpaced: log flushes", "background-flush", PACED, "acknowledgement p99, ms"),
+    Headline(
+        "paced; unpaced: compaction", "background-compaction", PACED, "acknowledgement p99, ms"
+    ),
 ]
 RETENTION = [
     Headline("retention", "retention", metric, unit)
