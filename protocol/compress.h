@@ -51,6 +51,7 @@ struct decompressor {
     size_t block_limit_bytes;     /* snappy cannot stream inside a block: the max size of one */
     bool is_complete;             /* the input may end here */
     bool is_framed;               /* snappy: the input has snappy-java's framing */
+    bool is_lz4_context_clean;    /* its last read completed a frame */
     struct buffer block;          /* snappy: the current block */
     size_t block_read_bytes;
     void *contexts[COMPRESSION_COUNT];

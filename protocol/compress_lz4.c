@@ -81,8 +81,11 @@ static enum status read_start(struct decompressor *stream)
     if (stream->is_strict && !is_java_frame(stream->input)) {
         return STATUS_INVALID;
     }
-    /* A new context each time: in liblz4 1.9 a reset keeps the content size of an abandoned frame,
-     * which would fail the next one. */
+    if (stream->is_lz4_context_clean) {
+        return STATUS_OK;
+    }
+    /* A new context: in liblz4 1.9 a reset keeps the content size of an abandoned frame, which
+     * would fail the next one. */
     LZ4F_freeDecompressionContext(context);
     LZ4F_errorCode_t code = LZ4F_createDecompressionContext(&context, LZ4F_VERSION);
     assert(!LZ4F_isError(code) && context != NULL);
@@ -106,6 +109,7 @@ static enum status read_some(struct decompressor *stream, uint8_t *output, size_
     }
     size_t wanted = LZ4F_decompress(stream->contexts[COMPRESSION_LZ4], output, &written,
         stream->input.data, &taken, NULL);
+    stream->is_lz4_context_clean = wanted == 0;
     if (LZ4F_isError(wanted)) {
         return STATUS_INVALID;
     }

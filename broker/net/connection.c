@@ -205,10 +205,10 @@ static unsigned count_of(struct shard *shard)
 
 void connection_works_for(struct connection *connection, struct shard *shard)
 {
-    if (shard == connection->shard || shard != connection->works_for ||
-        connection->request_count > 1) {
+    if (shard == connection->shard || shard != connection->works_for) {
         connection->works_for = shard;
         connection->worked_for = 0;
+        connection->moves_to = connection->peer != NULL ? connection->moves_to : NULL;
         return;
     }
     connection->worked_for++;
@@ -355,6 +355,11 @@ static void write_out(struct connection *connection)
     }
     if (connection->closing_when_idle && end_with_answer(connection)) {
         return;
+    }
+    /* Many connections may have chosen the same shard while their requests were in flight. */
+    if (connection->moves_to != NULL && connection->peer == NULL &&
+        count_of(connection->moves_to) > count_of(connection->shard) * 9 / 8) {
+        connection->moves_to = NULL;
     }
     /* With a flush to come something was answered in this turn: that flush moves it. */
     if (connection->moves_to != NULL && !connection->closing_when_idle && is_between(connection) &&

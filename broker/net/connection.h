@@ -166,10 +166,9 @@ void connection_authenticated(struct connection *connection, struct view princip
 void connection_becomes_peer(struct connection *connection, struct liveness_node *node,
                              struct shard *home);
 
-/* A request of a client is for this shard alone. When many in a row were for another one, and each
- * came when the one before was answered, the connection goes over to it, unless more connections
- * are there than here: a client that waits for each answer then saves two ways between threads, one
- * that waits for records four. Its fetch session goes with it. */
+/* Notes that a client's request is for this shard alone. After many in a row for another shard,
+ * the connection migrates there with its fetch session as soon as it has no request in flight,
+ * unless that shard has more connections. Its requests then stay on one thread. */
 void connection_works_for(struct connection *connection, struct shard *shard);
 
 /* Called when a request at any place of the queue has its answer: writes what is due in order; to

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Small requests allocate nothing in steady state, and cross threads in batches."""
 
+import functools
 import os
 import struct
 import sys
@@ -21,10 +22,10 @@ PRODUCE = 0
 SETTINGS = {"ottla.shards": 2, "ottla.fetch.tail.bytes": 1 << 20}
 
 
-def produce(client, rounds):
+def produce(client, rounds, partitions=range(PARTITIONS)):
     """Each round sends PIPELINED requests in one write. Returns the number of requests."""
     data = batch([b"x" * 300])
-    bodies = [produce_body("t", i % PARTITIONS, data) for i in range(PIPELINED)]
+    bodies = [produce_body("t", partitions[i % len(partitions)], data) for i in range(PIPELINED)]
     for _ in range(rounds):
         frames = [client.next_header(PRODUCE, 3, False) + body for body in bodies]
         client.socket.sendall(b"".join(struct.pack(">i", len(frame)) + frame for frame in frames))
@@ -93,6 +94,15 @@ def test_requests_cross_threads_in_batches():
         # Each request returns from the journal, and half of them visit the other shard.
         assert messages >= 2, messages
         assert batches < 0.4, batches
+
+
+def test_a_pipelining_connection_migrates_to_its_partition():
+    with Broker(overrides=SETTINGS | listener()) as broker, Client(broker.port) as client:
+        client.create_topic("t", 2)
+        for partition in (0, 1):  # one of them is on the other shard
+            load = functools.partial(produce, client, 20, [partition])
+            (messages,) = growth([broker], load, "ottla_shard_messages_total")
+            assert messages < 1.5, f"{messages} messages per request; the journal sends one"
 
 
 if __name__ == "__main__":
