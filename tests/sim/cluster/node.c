@@ -99,21 +99,24 @@ bool node_place_is_off(int place)
     return node != NULL && node->is_off;
 }
 
-void __real_journal_submit(struct journal *journal, struct journal_op *op);
-void __wrap_journal_submit(struct journal *journal, struct journal_op *op);
+void __real_journal_submit_all(struct journal *journal, struct list *ops);
+void __wrap_journal_submit_all(struct journal *journal, struct list *ops);
 void __real_log_writer_submit(struct log_writer *writer, struct log_shard *shard,
                               struct log_job *job);
 void __wrap_log_writer_submit(struct log_writer *writer, struct log_shard *shard,
                               struct log_job *job);
 
 /* The linker puts these in front of the storage's own: so the node knows that there is work. */
-void __wrap_journal_submit(struct journal *journal, struct journal_op *op)
+void __wrap_journal_submit_all(struct journal *journal, struct list *ops)
 {
     current->journal_has_work = true;
-    check_blocks_submitted(op);
-    check_strays_submitted(op);
-    check_losses_submitted(op);
-    __real_journal_submit(journal, op);
+    for (struct list_link *link = list_first(ops); link != NULL; link = list_next(ops, link)) {
+        struct journal_op *op = container_of(link, struct journal_op, link);
+        check_blocks_submitted(op);
+        check_strays_submitted(op);
+        check_losses_submitted(op);
+    }
+    __real_journal_submit_all(journal, ops);
 }
 
 void __wrap_log_writer_submit(struct log_writer *writer, struct log_shard *shard,

@@ -8,7 +8,7 @@ endforeach
 wrapped = {
   'replica/test_in_sync': ['clock_monotonic_ms'],
   'replica/test_confirm': ['group_step'],
-  'replica/test_group_journal': ['group_step', 'journal_submit'],
+  'replica/test_group_journal': ['group_step', 'journal_submit_all'],
   'replica/recovery/test_unread': ['group_close'],
 }
 foreach path : [

@@ -14,13 +14,13 @@ static struct {
     int persisted;           /* steps that told Raft so */
 } seen;
 
-void __wrap_journal_submit(struct journal *journal, struct journal_op *op);
+void __wrap_journal_submit_all(struct journal *journal, struct list *ops);
 enum raft_result __wrap_group_step(struct group *group, const struct raft_event *event);
 
-void __wrap_journal_submit(struct journal *journal, struct journal_op *op)
+void __wrap_journal_submit_all(struct journal *journal, struct list *ops)
 {
     (void)journal;
-    seen.op = op;
+    seen.op = container_of(list_pop_front(ops), struct journal_op, link);
 }
 
 enum raft_result __wrap_group_step(struct group *group, const struct raft_event *event)
