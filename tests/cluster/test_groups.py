@@ -17,7 +17,7 @@ from client import (NONE, NOT_LEADER, PRODUCE, batch, produce_body, read_batches
 from cluster import Cluster  # noqa: E402
 from faulty import Faulty  # noqa: E402
 
-TIMED_OUT, NOT_ENOUGH_REPLICAS = 7, 19
+TIMED_OUT, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND = 7, 19, 20
 SMALL = {"ottla.shards": 2, "journal.size.bytes": 67108864, "group.initial.rebalance.delay.ms": 0}
 
 
@@ -260,7 +260,8 @@ def test_too_few_in_sync_is_said_at_once():
             cluster.kill(node)
         error, seconds = produce_once(cluster, leader, -1, 10000)
         # It may have noticed already that no majority is there, and leads no more.
-        assert error in (NOT_ENOUGH_REPLICAS, NOT_LEADER), error
+        # If it notices only after the append, Kafka's error for that applies.
+        assert error in (NOT_ENOUGH_REPLICAS, NOT_LEADER, NOT_ENOUGH_REPLICAS_AFTER_APPEND), error
         assert seconds < 3, "answered after %.1f s" % seconds
         cluster.start(others(cluster, leader)[0])
         cluster.produce("t", 0, batch([b"two are enough"]))
