@@ -18,7 +18,8 @@
 
 enum {
     FRAME_PART = 4,
-    TAIL_PART = 6, /* a quarter, with the room for unwritten batches */
+    DEFAULT_FRAME_PART = 8, /* leaves room for the frames of other nodes */
+    TAIL_PART = 6,          /* a quarter, with the room for unwritten batches */
     RAFT_LOG_PART = 8,
     UNCOMMITTED_PART = 16,
     REUSE_PART = 32,
@@ -86,10 +87,12 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
     assert(shard_count > 0 && limit_bytes > 0);
     uint64_t total = total_bytes(config, limit_bytes, shard_count);
     bool has_no_tails = config_long(config, CONFIG_OTTLA_FETCH_TAIL_BYTES) == 0;
+    bool has_frame_key = explicit_bytes(config, CONFIG_QUEUED_MAX_REQUEST_BYTES) > 0;
+    uint64_t frame_part = has_frame_key ? FRAME_PART : DEFAULT_FRAME_PART;
     return (struct memory_budget){
         .total_bytes = total,
         .frame_bytes = within_share(config, CONFIG_QUEUED_MAX_REQUEST_BYTES,
-                                    "queued.max.request.bytes", total / FRAME_PART),
+                                    "queued.max.request.bytes", total / frame_part),
         .tail_bytes = has_no_tails ? 0
                                    : within_share(config, CONFIG_OTTLA_FETCH_TAIL_BYTES,
                                                   "ottla.fetch.tail.bytes", total / TAIL_PART),

@@ -1,7 +1,8 @@
 /* The broker's memory budget (ottla.memory.bytes) and its division.
  *
- * Request frames, log tails and in-memory Raft logs get a quarter each. The last quarter is for the
- * journal's buffers, responses, metadata and the allocator's overhead.
+ * Log tails and in-memory Raft logs get a quarter each, and request frames an eighth, or up to a
+ * quarter by their key. The rest is for frames of other nodes, the journal's buffers, responses,
+ * metadata and the allocator's overhead.
  */
 #ifndef OTTLA_BROKER_SERVER_MEMORY_BUDGET_H
 #define OTTLA_BROKER_SERVER_MEMORY_BUDGET_H

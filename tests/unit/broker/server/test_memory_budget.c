@@ -38,6 +38,7 @@ START_TEST(settings_hold_as_far_as_the_limit_allows)
     ck_assert_uint_eq(divide(16384 * MIB, 2, frames).frame_bytes, 1024 * MIB);
     ck_assert_uint_eq(divide(1024 * MIB, 2, frames).frame_bytes, 128 * MIB);
     ck_assert_uint_eq(divide(1024 * MIB, 2, "queued.max.request.bytes=1048576").frame_bytes, MIB);
+    ck_assert_uint_eq(divide(1024 * MIB, 2, NULL).frame_bytes, 64 * MIB);
     ck_assert_uint_eq(divide(16384 * MIB, 2, "ottla.fetch.tail.bytes=1073741824").tail_bytes,
                       1024 * MIB);
     ck_assert_uint_eq(divide(1024 * MIB, 2, "ottla.fetch.tail.bytes=0").tail_bytes, 0);
