@@ -20,7 +20,7 @@ void *memory_resize(void *old, size_t count, size_t size) __attribute__((returns
 char *memory_copy_text(const char *text) __attribute__((malloc, returns_nonnull));
 
 /* Like free(), but keeps the memory for reuse if the thread has a cache (base/memory_cache.h). For
- * what each request allocates. */
+ * per-request allocations. */
 void memory_free(void *memory);
 
 /* How often these functions have called the C library's allocator, on any thread. */

@@ -22,7 +22,7 @@ SERIES = "retention.csv"   # the time series of bench/retention, next to the his
 COLUMNS = ["date", "commit", "machine", "settings", "scenario", "metric", "pairs", "ottla", "kafka",
            "ratio_median", "ratio_min", "ratio_max"]
 
-# What Ottla sets out to reach: (scenario, metric) -> ("ratio" or "value", bound). The bound is a
+# The performance targets: (scenario, metric) -> ("ratio" or "value", bound). The bound is a
 # maximum, unless AT_LEAST follows it.
 AT_LEAST = "at least"
 TARGETS = {

@@ -2,7 +2,7 @@
  *
  * A file system frees, and may discard, all blocks of a file at its last close. For a segment that
  * holds up the journal for tens of milliseconds. A file is shrunk only once its removal is durable,
- * and only if it has no other name and nobody else has it open. Every pacer here may be null.
+ * and only if it has no other name and no other open descriptor. Every pacer here may be null.
  */
 #ifndef OTTLA_STORAGE_FLUSH_PACED_REMOVAL_H
 #define OTTLA_STORAGE_FLUSH_PACED_REMOVAL_H

@@ -1,4 +1,4 @@
-/* A removed file is shrunk in steps, unless somebody else could notice; on a real disk. */
+/* A removed file is shrunk in steps, unless it has another name or reader; on a real disk. */
 #include "storage/flush/paced_removal.h"
 
 #include <stdio.h>
