@@ -215,6 +215,16 @@ def test_acls_survive_restarts_and_snapshots():
             acls.wait_acls(cluster[node], rules[1:])
 
 
+def audit_lines_of_alice(broker, event, count):
+    """The audit log has a thread of its own, so a line may appear after the response."""
+
+    def lines():
+        return [one for one in acls.audit_lines(broker.log_path, event) if one["user"] == "alice"]
+
+    wait_for(f"{count} audit lines", lambda: len(lines()) >= count)
+    return lines()
+
+
 def check_forwarding(cluster, users, node):
     with cluster.connect(node) as admin, users.connect(cluster[node], "alice") as alice:
         acls.grant(admin, acl("alice", acls.CREATE, TOPIC, "a", PREFIXED, host="127.0.0.1"))
@@ -222,18 +232,14 @@ def check_forwarding(cluster, users, node):
         assert created == {"a1": NONE, "b1": TOPIC_DENIED}
         assert alice.delete_topics(["a1"]) == {"a1": TOPIC_DENIED}
         assert list(admin.metadata()) == ["a1"]
-    (change,) = [
-        line
-        for line in acls.audit_lines(cluster[node].log_path, "change")
-        if line["user"] == "alice"
-    ]
+    (change,) = audit_lines_of_alice(cluster[node], "change", 1)
     assert (change["api"], change["request"]["name"]) == ("CreateTopics", "a1")
 
 
 def test_a_forwarded_request_keeps_its_principal():
     with three_nodes(voters=1) as (cluster, users):
         check_forwarding(cluster, users, 2)
-        denials = acls.audit_lines(cluster[1].log_path, "denied")
+        denials = audit_lines_of_alice(cluster[1], "denied", 2)
         assert [(one["user"], one["resource"]) for one in denials] == [
             ("alice", "b1"),
             ("alice", "a1"),
