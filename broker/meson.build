@@ -1,6 +1,7 @@
 # The pure layers are libraries of their own, in the order in which they use each other.
 foreach part : ['config', 'metadata', 'security', 'authorizer', 'quota', 'controller',
-    'coordinator/common', 'coordinator/group', 'coordinator/transaction']
+    'coordinator/common', 'coordinator/group', 'coordinator/transaction', 'coordinator/share',
+    'api/groups', 'api/share']
   subdir(part)
 endforeach
 
@@ -14,6 +15,8 @@ seccomp_program = custom_target('seccomp_program', output: 'seccomp_program.c',
 broker_lib = static_library('broker',
   version_header,
   seccomp_program,
+  group_api_sources,
+  share_sources,
   'api/access.c',
   'api/admin/alter_configs.c',
   'api/admin/alter_replica_log_dirs.c',
@@ -35,16 +38,13 @@ broker_lib = static_library('broker',
   'api/cluster/metadata.c',
   'api/cluster/raft_voters.c',
   'api/cluster/unregister_broker.c',
+  'api/cluster/unregister_controller.c',
   'api/cluster/update_features.c',
   'api/cluster/update_raft_voter.c',
   'api/connection_handler.c',
   'api/controller_request.c',
   'api/dispatch.c',
   'api/forward.c',
-  'api/groups/find_coordinator.c',
-  'api/groups/group_call.c',
-  'api/groups/group_calls.c',
-  'api/groups/offset_fetch_forward.c',
   'api/leader_wait.c',
   'api/login.c',
   'api/node_endpoint.c',
@@ -222,7 +222,7 @@ broker_lib = static_library('broker',
   'server/wiring.c',
   include_directories: root,
   dependencies: [authorizer_dep, config_dep, controller_dep, coordinator_dep, storage_dep, raft_dep, protocol_dep,
-    transaction_dep, node_security_dep, pcre2, io_dep, base_dep, libevent, libevent_extra, libevent_pthreads, threads])
+    transaction_dep, share_deps, node_security_dep, pcre2, io_dep, base_dep, libevent, libevent_extra, libevent_pthreads, threads])
 broker_dep = declare_dependency(link_with: broker_lib, include_directories: root,
   dependencies: [authorizer_dep, config_dep, controller_dep, coordinator_dep, storage_dep, raft_dep, protocol_dep,
-    transaction_dep, node_security_dep, pcre2, io_dep, base_dep, libevent, threads])
+    transaction_dep, share_deps, node_security_dep, pcre2, io_dep, base_dep, libevent, threads])

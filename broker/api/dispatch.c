@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "broker/api/forward.h"
+#include "broker/api/groups/handlers.h"
 #include "broker/api/handlers.h"
 #include "broker/api/peer/peer_access.h"
 #include "broker/api/security/change_audit.h"
@@ -126,15 +127,31 @@ static const struct service services[] = {
      describe_transactions_handle},
     {API_LIST_TRANSACTIONS, ON_BROKER, EACH(DESCRIBE, TRANSACTIONAL_ID), list_transactions_handle},
     {API_ALLOCATE_PRODUCER_IDS, INSIDE, CLUSTER(CLUSTER_ACTION), allocate_producer_ids_handle},
+    {API_CONSUMER_GROUP_HEARTBEAT, ON_BROKER, NAMED(READ, GROUP), consumer_group_heartbeat_handle},
+    {API_CONSUMER_GROUP_DESCRIBE, ON_BROKER, EACH(DESCRIBE, GROUP), consumer_group_describe_handle},
     {API_LIST_CONFIG_RESOURCES, ON_BROKER, CLUSTER(DESCRIBE_CONFIGS), list_config_resources_handle},
     {API_DESCRIBE_TOPIC_PARTITIONS, ON_BROKER, EACH(DESCRIBE, TOPIC),
      describe_topic_partitions_handle},
+    {API_SHARE_GROUP_HEARTBEAT, ON_BROKER, NAMED(READ, GROUP), share_group_heartbeat_handle},
+    {API_SHARE_GROUP_DESCRIBE, ON_BROKER, EACH(DESCRIBE, GROUP), share_group_describe_handle},
     {API_ADD_RAFT_VOTER, ON_BOTH | INSIDE, CLUSTER(ALTER), add_raft_voter_handle,
      add_raft_voter_refuse, .changes = true},
     {API_REMOVE_RAFT_VOTER, ON_BOTH | INSIDE, CLUSTER(ALTER), remove_raft_voter_handle,
      remove_raft_voter_refuse, .changes = true},
     {API_UPDATE_RAFT_VOTER, ON_CONTROLLER | INSIDE, CLUSTER(CLUSTER_ACTION),
      update_raft_voter_handle, .changes = true, .is_routine = true},
+    {API_STREAMS_GROUP_HEARTBEAT, ON_BROKER, NAMED(READ, GROUP), streams_group_heartbeat_handle},
+    {API_STREAMS_GROUP_DESCRIBE, ON_BROKER, EACH(DESCRIBE, GROUP), streams_group_describe_handle},
+    {API_DESCRIBE_SHARE_GROUP_OFFSETS, ON_BROKER, EACH(DESCRIBE, GROUP),
+     describe_share_group_offsets_handle},
+    {API_ALTER_SHARE_GROUP_OFFSETS, ON_BROKER, NAMED(READ, GROUP), alter_share_group_offsets_handle,
+     .changes = true},
+    {API_DELETE_SHARE_GROUP_OFFSETS, ON_BROKER, NAMED(DELETE, GROUP),
+     delete_share_group_offsets_handle, .changes = true},
+    {API_STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, ON_BROKER, NAMED(READ, GROUP),
+     streams_group_topology_description_update_handle},
+    {API_UNREGISTER_CONTROLLER, ON_BOTH, CLUSTER(ALTER), unregister_controller_handle,
+     .changes = true},
     {API_PEER_HELLO, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_hello_handle, .deny = peer_hello_deny},
     {API_PEER_RAFT, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_raft_handle},
     {API_PEER_LEADERS, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_leaders_handle},

@@ -23,6 +23,7 @@
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/records/producer_ids.h"
 #include "broker/api/records/validation.h"
+#include "broker/api/share/share_shard.h"
 #include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/cordon.h"
@@ -75,6 +76,7 @@ static void begin_stop(struct shard *shard)
     }
     connections_close_all(shard);
     validator_cancel_all(shard);
+    share_shard_stop(shard);
     controller_calls_end(shard);
     if (shard->replicas != NULL) {
         replicas_checkpoint_all(shard->replicas);
@@ -401,6 +403,7 @@ static enum status open_shards(struct broker *broker)
         producer_ids_init(shard->producer_ids);
         controller_calls_open(shard);
         validator_open(shard);
+        share_shard_open(shard);
         shard->sessions = memory_new_zero(1, sizeof *shard->sessions);
         fetch_sessions_init(shard->sessions,
                             session_slots / (unsigned)broker->shard_count + 1);
@@ -547,6 +550,7 @@ static void close_shards(struct broker *broker)
         if (broker->shards[i].controller_calls != NULL) {
             connections_close_all(&broker->shards[i]); /* requests that wait let go */
             validator_cancel_all(&broker->shards[i]);
+            share_shard_stop(&broker->shards[i]);
             controller_calls_end(&broker->shards[i]);
         }
     }
@@ -571,6 +575,7 @@ static void close_shards(struct broker *broker)
         acl_cache_free(shard->acl_cache);
         controller_calls_close(shard);
         validator_close(shard);
+        share_shard_close(shard);
         producer_ids_free(shard->producer_ids);
         shard_close(shard);
         free(shard->replicas);

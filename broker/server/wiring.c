@@ -4,6 +4,7 @@
 
 #include "broker/api/connection_handler.h"
 #include "broker/api/dispatch.h"
+#include "broker/api/share/share_shard.h"
 #include "broker/api/transactions/host.h"
 #include "broker/coordinator/offsets_group.h"
 #include "broker/metadata/topic_image.h"
@@ -47,13 +48,20 @@ static void prepare_group(struct shard *shard, struct group_start *start)
             coordinators_prepare(shard, start, coordinator_types[i]);
         }
     }
+    share_shard_prepare(shard, start);
+}
+
+static void topic_deleted(struct shard *shard, const struct topic_image *topic)
+{
+    coordinators_topic_deleted(shard, topic);
+    share_shard_topic_deleted(shard, topic);
 }
 
 const struct replicas_listener server_replicas_listener = {
     .open = coordinators_open,
     .close = coordinators_close,
     .prepare = prepare_group,
-    .topic_deleted = coordinators_topic_deleted,
+    .topic_deleted = topic_deleted,
     .groups_started = metadata_log_groups_started,
 };
 

@@ -22,6 +22,7 @@ LAYERS = (
     "broker/coordinator/common/",
     "broker/coordinator/group/",
     "broker/coordinator/transaction/",
+    "broker/coordinator/share/",
     "broker/node.h",
     "broker/net/",
     "broker/peer/",

@@ -1,6 +1,6 @@
 # The folders mirror broker/; one executable for each source file under test.
 foreach part : ['config', 'controller', 'metadata', 'coordinator/group',
-    'coordinator/transaction']
+    'coordinator/transaction', 'coordinator/share']
   subdir(part)
 endforeach
 

@@ -1,0 +1,2 @@
+share_sources = files('share_shard.c')
+share_deps = []

@@ -1,0 +1,1 @@
+# The share coordinator and the share partition: pure state machines.

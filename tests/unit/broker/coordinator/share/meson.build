@@ -1,0 +1,1 @@
+# Unit tests and the simulator of the share state machines.
