@@ -40,8 +40,17 @@ static struct view setting(const struct describer *from, struct view broker, enu
     return from->sources->find_setting(from->sources->context, broker, key);
 }
 
+static struct view group_value(const struct describer *from, enum config_key key)
+{
+    return from->sources->find_group_value(from->sources->context, from->resource->resource_name,
+                                           key);
+}
+
 static bool is_set(const struct describer *from, enum config_key key)
 {
+    if (config_keys[key].scope == CONFIG_SCOPE_GROUP) {
+        return group_value(from, key).data != NULL;
+    }
     return setting(from, from->resource->resource_name, key).data != NULL ||
            setting(from, VIEW_EMPTY, key).data != NULL;
 }
@@ -204,6 +213,10 @@ static enum status fill_other_row(const struct describer *from, enum config_key 
     if (status == STATUS_OK && source == CONFIG_SOURCE_TOPIC) {
         add_synonym(row, info, row->value, source);
     }
+    if (info->scope == CONFIG_SCOPE_GROUP && is_set(from, key)) {
+        row->value = group_value(from, key);
+        add_synonym(row, info, row->value, CONFIG_SOURCE_GROUP);
+    }
     if (info->synonym_count > 0) {
         add_chain(from, from->node_id, (struct chain){info->synonyms, info->synonym_count}, row);
     } else if (info->scope == CONFIG_SCOPE_GROUP && info->default_text != NULL) {
@@ -219,7 +232,7 @@ static enum status fill_row(const struct describer *from, enum config_key key, s
         return STATUS_LIMIT;
     }
     enum status status = STATUS_OK;
-    if (config_keys[key].internal) {
+    if (config_keys[key].internal && config_keys[key].scope != CONFIG_SCOPE_GROUP) {
         status = fill_setting_row(from, key, row);
     } else if (config_keys[key].scope == CONFIG_SCOPE_BROKER) {
         status = fill_broker_row(from, key, row);
@@ -333,7 +346,10 @@ static enum status describe_one(struct describer *from, struct RESULT *result)
     case CONFIG_RESOURCE_BROKER_LOGGER:
         return is_this_broker(from, result) ? describe_logger(from, result) : STATUS_OK;
     case CONFIG_RESOURCE_GROUP:
-        return fill_rows(from, GROUP_CONFIG_FIRST, GROUP_CONFIG_COUNT, result);
+        return from->resource->resource_name.length == 0
+                   ? refuse(result, KAFKA_INVALID_REQUEST,
+                            VIEW_LITERAL("Group name must not be empty"))
+                   : fill_rows(from, GROUP_CONFIG_FIRST, GROUP_CONFIG_COUNT, result);
     case CONFIG_RESOURCE_CLIENT_METRICS:
         return fill_rows(from, CLIENT_METRICS_CONFIG_FIRST, CLIENT_METRICS_CONFIG_COUNT, result);
     default:

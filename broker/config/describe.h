@@ -29,6 +29,8 @@ struct describe_sources {
     /* What was set while the brokers run for the one whose id is that text (empty: for all); null
      * when nothing was. */
     struct view (*find_setting)(void *context, struct view broker, enum config_key key);
+    /* The group's own value; null when it has none. */
+    struct view (*find_group_value)(void *context, struct view group, enum config_key key);
     void *context;
 };
 

@@ -208,8 +208,8 @@ Ottla takes Kafka's keys and values. Without any setting it runs as a single nod
 `checkpoint.interval.ms`, `flush.policy` and `cluster.id`.
 
 Key lists: [broker](#supported-broker-keys), [topic](#supported-topic-keys),
-[rejected](#rejected-broker-keys), [ignored](#ignored-broker-keys). This page is generated from
-`broker/config/keys.tsv` by `broker/config/generate_keys.py`.
+[group](#supported-group-keys), [rejected](#rejected-broker-keys), [ignored](#ignored-broker-keys). This page
+is generated from `broker/config/keys.tsv` by `broker/config/generate_keys.py`.
 
 ## Sources
 
@@ -258,7 +258,7 @@ ignored or unknown.
 | status | when it is set |
 |---|---|
 | supported | It has the effect described below. |
-| ignored | It is validated and shown by DescribeConfigs, but has no effect. One log line lists the ignored keys that are set: at startup, and when they are set dynamically or for a topic. |
+| ignored | It is validated and shown by DescribeConfigs, but has no effect. One log line lists the ignored keys that are set: at startup, and when they are set dynamically or for a topic or group. |
 | rejected | It asks for protection or a feature that this version lacks. A broker key stops the start unless its value is empty or the default, also in the form `listener.name.NAME.key`. Setting a rejected key through the admin API fails, except `remote.storage.enable=false`. |
 
 Names that are not on this page are listed in the log as unknown. The `sasl.*` keys are
@@ -269,7 +269,25 @@ ignored because they apply only to SASL listeners, and such a listener stops the
 Keys with the update mode `cluster-wide` can be changed while brokers run, for one broker or for
 all, and so can `cordoned.log.dirs` for one broker. Topic keys take effect at once. All other keys
 are read at startup. `max.connections` and `max.connections.per.ip` cannot be set below 10
-dynamically, because a tool needs some connections to undo that."""
+dynamically, because a tool needs some connections to undo that.
+
+## Group configs
+
+A consumer, share or streams group can have values of its own, which may be set before it exists and
+stay when it is deleted:
+
+```
+kafka-configs --bootstrap-server localhost:9092 --alter --group workers \\
+    --add-config share.auto.offset.reset=earliest
+```
+
+| rule | when it is violated |
+|---|---|
+| A value lies within the active controller's `group.TYPE.min.*` and `group.TYPE.max.*` keys, and a session timeout exceeds the heartbeat interval. | INVALID_CONFIG. A broker with narrower bounds clamps the value to them. |
+| The broker's defaults obey the same rules, and its assignors are built in. | Kafka does not start. Ottla logs a warning, uses the numbers as given and skips the assignor. |
+| The group id and each value have at most 1,024 bytes. | INVALID_REQUEST, INVALID_CONFIG |
+| A cluster has at most 100,000 values, and one request changes at most 1 MiB. | POLICY_VIOLATION |
+| The cluster format level is at least 5. | UNSUPPORTED_VERSION |"""
 
 
 def main():

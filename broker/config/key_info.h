@@ -26,7 +26,8 @@ enum config_source {
     CONFIG_SOURCE_DYNAMIC_BROKER = 2,
     CONFIG_SOURCE_DYNAMIC_DEFAULT = 3,
     CONFIG_SOURCE_STATIC_BROKER = 4,
-    CONFIG_SOURCE_DEFAULT = 5
+    CONFIG_SOURCE_DEFAULT = 5,
+    CONFIG_SOURCE_GROUP = 8
 };
 
 /* What kind of resource carries the key. */

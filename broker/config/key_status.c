@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "broker/config/environment.h"
+#include "broker/config/group_keys.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/value.h"
 
@@ -142,6 +143,7 @@ void config_log_notes(const struct config *config)
     }
     key_list_log(&ignored);
     key_list_log(&unknown);
+    group_keys_warn(config);
 }
 
 static bool is_supported_with(enum config_key key, const char *prefix)

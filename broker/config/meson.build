@@ -8,7 +8,7 @@ config_keys_c = custom_target('config_keys_c', output: 'keys.c',
   input: config_keys_tsv, depend_files: generate_keys,
   command: [python, generate_keys, 'source', '@INPUT@', '@OUTPUT@'])
 config_lib = static_library('config', config_keys_h, config_keys_c,
-  'address_limit.c', 'config.c', 'cordon.c', 'describe.c', 'endpoint.c',
+  'address_limit.c', 'config.c', 'cordon.c', 'describe.c', 'duration.c', 'endpoint.c', 'group_keys.c',
   'environment.c', 'key_status.c', 'listener_keys.c', 'listeners.c', 'providers.c',
   'settings.c', 'topic_config.c', 'topic_name.c', 'value.c',
   c_args: cc.get_supported_arguments('-Wno-string-conversion'), # clang, on assert(!"text")

@@ -9,6 +9,7 @@
 #include "broker/config/address_limit.h"
 #include "broker/config/describe.h"
 #include "broker/config/value.h"
+#include "broker/controller/group_change.h"
 
 #define INCREMENTAL incremental_alter_configs_request_alter_configs_resource
 #define INCREMENTAL_CONFIG incremental_alter_configs_request_alterable_config
@@ -136,6 +137,11 @@ static enum status alter_one(struct alterer *alterer, size_t at)
         return broker_change(&alterer->command, resource->resource_name, wishes,
                              resource->configs_count, alterer->replaces, validate_only,
                              &alterer->refusals[at]);
+    }
+    if (resource->resource_type == CONFIG_RESOURCE_GROUP) {
+        return group_change(&alterer->command, resource->resource_name, wishes,
+                            resource->configs_count, alterer->replaces, validate_only,
+                            &alterer->refusals[at]);
     }
     if (resource->resource_type == CONFIG_RESOURCE_BROKER_LOGGER) {
         alterer->refusals[at] = (struct refusal){

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "broker/config/describe.h"
+#include "broker/config/group_keys.h"
 #include "broker/config/settings.h"
 #include "broker/config/value.h"
 
@@ -128,6 +129,11 @@ static enum status take_wish(const struct command *command, struct view broker,
         why = arena_format(arena, "%s must be at least %lld while the broker runs: fewer "
                            "connections may not suffice to set it back", config_keys[key].name,
                            (long long)setting_least(key));
+        status = STATUS_INVALID;
+    }
+    if (status == STATUS_OK && text.data != NULL &&
+        !group_key_is_within(controller_config(command->controller), key, value.number, arena,
+                             &why)) {
         status = STATUS_INVALID;
     }
     if (status == STATUS_OK && value.text.length > TOPIC_VALUE_LONGEST) {

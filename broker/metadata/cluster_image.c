@@ -29,6 +29,7 @@ void cluster_image_unref(struct cluster_image *image)
     assert(before > 0);
     if (before == 1) {
         security_image_free(&image->security);
+        record_table_unref(image->group_configs);
         arena_free(&image->arena);
         free(image);
     }
@@ -201,6 +202,7 @@ struct cluster_image *cluster_image_new(const struct image *metadata,
         set_settings(image, metadata, brokers);
         copy_voters(image, metadata);
         image->security = security_image_share(image_security(metadata));
+        image->group_configs = record_table_ref(image_group_configs(metadata));
     }
     return image;
 }

@@ -65,6 +65,7 @@ struct cluster_image {
     size_t max_batch_bytes;      /* the lowest CLUSTER_BATCH_FEATURE of the registered brokers */
     int16_t format_level;        /* of the cluster (format_level.h) */
     struct security_image security;
+    struct record_table *group_configs; /* read through group_config.h */
 };
 
 /* A new picture with one reference: the brokers that the metadata has registered (null: none), and

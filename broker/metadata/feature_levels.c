@@ -1,5 +1,6 @@
 /* The features: whether the voters change (KIP-853), the metadata version of the Kafka whose
- * requests are served, the cluster format level, and the transaction protocol (KIP-890). */
+ * requests are served, the cluster format level, the transaction protocol (KIP-890), and the
+ * protocols of consumer, share and streams groups. */
 #include "broker/metadata/feature_levels.h"
 
 #include <assert.h>
@@ -10,32 +11,43 @@
     "It rises by itself when every node has been upgraded, and cannot be lowered."
 
 enum { METADATA_VERSION = 33 /* of FEATURES_RELEASE */, KRAFT_VERSION = 1 };
-enum { TRANSACTION_VERSION = 2 };
+enum { TRANSACTION_VERSION = 2, GROUP_VERSION = 1, STREAMS_VERSION = 1 };
+enum { SHARE_VERSION = 2 }; /* with dead-letter topics */
+
+/* A feature that is off until the cluster format level reaches `needed`. */
+static struct feature from_level(const char *name, int16_t version, int16_t format_level,
+                                 int16_t needed)
+{
+    return (struct feature){.name = view_text(name),
+                            .highest = version,
+                            .level = format_level >= needed ? version : 0,
+                            .source = FOLLOWS_FORMAT_LEVEL};
+}
 
 void features_list(bool changes_voters, int16_t format_level,
                    struct feature features[FEATURE_COUNT])
 {
     assert(format_level >= FORMAT_LEVEL_FIRST && format_level <= FORMAT_LEVEL_LATEST);
-    features[0] = (struct feature){
+    features[0] = from_level("group.version", GROUP_VERSION, format_level, FORMAT_LEVEL_QUEUES);
+    features[1] = (struct feature){
         .name = VIEW_LITERAL("kraft.version"),
         .highest = KRAFT_VERSION,
         .level = changes_voters ? KRAFT_VERSION : 0,
         .source = "It follows from the configuration (controller.quorum.voters)."};
-    features[1] = (struct feature){.name = VIEW_LITERAL("metadata.version"),
+    features[2] = (struct feature){.name = VIEW_LITERAL("metadata.version"),
                                    .lowest = METADATA_VERSION,
                                    .highest = METADATA_VERSION,
                                    .level = METADATA_VERSION,
                                    .source = "It follows from the release."};
-    features[2] = (struct feature){.name = VIEW_LITERAL("ottla.format.level"),
+    features[3] = (struct feature){.name = VIEW_LITERAL("ottla.format.level"),
                                    .lowest = FORMAT_LEVEL_FIRST,
                                    .highest = FORMAT_LEVEL_LATEST,
                                    .level = format_level,
                                    .source = FOLLOWS_FORMAT_LEVEL};
-    features[3] = (struct feature){
-        .name = VIEW_LITERAL("transaction.version"),
-        .highest = TRANSACTION_VERSION,
-        .level = format_level >= FORMAT_LEVEL_TRANSACTIONS ? TRANSACTION_VERSION : 0,
-        .source = FOLLOWS_FORMAT_LEVEL};
+    features[4] = from_level("share.version", SHARE_VERSION, format_level, FORMAT_LEVEL_QUEUES);
+    features[5] = from_level("streams.version", STREAMS_VERSION, format_level, FORMAT_LEVEL_QUEUES);
+    features[6] = from_level("transaction.version", TRANSACTION_VERSION, format_level,
+                             FORMAT_LEVEL_TRANSACTIONS);
 }
 
 const struct feature *features_find(const struct feature features[FEATURE_COUNT],

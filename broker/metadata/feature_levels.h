@@ -9,7 +9,7 @@
 
 #include "base/view.h"
 
-enum { FEATURE_COUNT = 4 };
+enum { FEATURE_COUNT = 7 };
 
 /* The release of Kafka whose levels these are. */
 #define FEATURES_RELEASE "4.4-IV2"

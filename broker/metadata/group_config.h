@@ -5,12 +5,12 @@
 
 #include "broker/metadata/cluster_image.h"
 
-/* The value of a GROUP_CONFIG_ key, or of a broker key with its cluster-wide dynamic value. It lives
- * as long as the image and the configuration; the null view is a null value. */
+/* The value of a GROUP_CONFIG_ key, or of a broker key with its cluster-wide dynamic value. It
+ * lives as long as the image and the configuration; the null view is a null value. */
 struct view group_config_text(const struct cluster_image *cluster, const struct config *config,
                               struct view group, enum config_key key);
 
-/* The same for keys of these types. A number is within the broker's min and max for the key. */
+/* The same for keys of these types. A group's own number is clamped to the broker's min and max. */
 int64_t group_config_number(const struct cluster_image *cluster, const struct config *config,
                             struct view group, enum config_key key);
 bool group_config_bool(const struct cluster_image *cluster, const struct config *config,

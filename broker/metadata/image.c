@@ -54,6 +54,7 @@ void image_free(struct image *image)
     }
     free(image->voters);
     free_configs(image);
+    record_table_unref(image->group_configs);
     security_image_free(&image->security);
     free((void *)(uintptr_t)image->cluster_id.data);
     settings_share_unref(image->defaults);
@@ -238,6 +239,11 @@ int64_t image_next_producer_id(const struct image *image)
 const struct security_image *image_security(const struct image *image)
 {
     return &image->security;
+}
+
+struct record_table *image_group_configs(const struct image *image)
+{
+    return image->group_configs;
 }
 
 int16_t image_format_level(const struct image *image)

@@ -96,7 +96,7 @@ int image_broker_count(const struct image *image);
 /* The one with this id; null: it is not registered. */
 const struct register_broker_record *image_find_broker(const struct image *image, int32_t id);
 
-/* A configuration of something other than a topic; the null view when it is not set. */
+/* A configuration of something other than a topic or group; the null view when it is not set. */
 struct view image_config(const struct image *image, int8_t resource_type, struct view resource,
                          struct view name);
 
@@ -130,6 +130,9 @@ int64_t image_next_producer_id(const struct image *image);
 
 /* The ACLs, credentials, tokens and quotas; valid until the next image_apply. */
 const struct security_image *image_security(const struct image *image);
+
+/* The configs of groups (group_config_table.h); valid until the next image_apply. */
+struct record_table *image_group_configs(const struct image *image);
 
 /* The cluster format level (format_level.h). */
 int16_t image_format_level(const struct image *image);

@@ -14,13 +14,14 @@
 #include "base/planted.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
+#include "broker/metadata/group_config_table.h"
 #include "broker/metadata/replica_list.h"
 #include "messages/ottla_records.h"
 #include "protocol/codec.h"
 
 enum { SCRATCH_BYTES = 64 << 20, LARGEST_RECORD_STRUCT = 512, CONFIG_RESOURCE_TOPIC_TYPE = 2 };
 
-enum { CONFIG_RESOURCE_BROKER_TYPE = 4 };
+enum { CONFIG_RESOURCE_BROKER_TYPE = 4, CONFIG_RESOURCE_GROUP_TYPE = 32 };
 
 static enum status apply_topic(struct image *image, const void *message,
                                struct image_changes *changes)
@@ -175,12 +176,29 @@ static void remove_config(struct image *image, struct image_config_entry *entry)
     *entry = image->configs[--image->config_count];
 }
 
+static enum status apply_group_config(struct image *image, const struct config_record *record,
+                                      struct image_changes *changes)
+{
+    enum config_key key = CONFIG_KEY_COUNT;
+    if (!image->is_trial && record->value.data != NULL &&
+        config_key_find(CONFIG_SCOPE_GROUP, record->name, &key) &&
+        config_keys[key].status == CONFIG_STATUS_IGNORED) {
+        log_info("config", "Ignored key of group %.*s, which has no effect: %s",
+                 VIEW_PRINT(record->resource_name), config_keys[key].name);
+    }
+    changes->brokers_changed = true;
+    return group_config_table_apply(&image->group_configs, record);
+}
+
 static enum status apply_config(struct image *image, const void *message,
                                 struct image_changes *changes)
 {
     const struct config_record *record = message;
     if (record->resource_type == CONFIG_RESOURCE_TOPIC_TYPE) {
         return apply_topic_config(image, record, changes);
+    }
+    if (record->resource_type == CONFIG_RESOURCE_GROUP_TYPE) {
+        return apply_group_config(image, record, changes);
     }
     struct image_config_entry *entry = find_config(image, record);
     if (entry != NULL) {

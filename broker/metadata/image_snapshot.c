@@ -123,6 +123,7 @@ void image_snapshot(const struct image *image, struct record_list *records)
     }
     add_nodes(image, records);
     add_other_configs(image, records);
+    record_table_snapshot(image->group_configs, records);
     security_image_snapshot(&image->security, records);
     uint32_t cursor = 0;
     const struct topic_image *topic;

@@ -55,6 +55,7 @@ struct image {
     int voter_count;
     struct image_config_entry *configs;
     size_t config_count;
+    struct record_table *group_configs; /* group_config_table.h */
     struct security_image security;
     struct view cluster_id; /* owned */
     uint64_t next_group_id;

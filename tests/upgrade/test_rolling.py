@@ -63,7 +63,14 @@ def check_features_off(cluster, upgraded):
     for node in upgraded:
         features = finalized(cluster, node)[0]
         assert features["ottla.format.level"] == stored_level(cluster[node]) == 1, (node, features)
-        assert "transaction.version" not in features, (node, features)
+        assert not {"transaction.version", "group.version", "share.version",
+                    "streams.version"} & set(features), (node, features)
+        with cluster.connect(node) as client:
+            altered = client.call("IncrementalAlterConfigs", 1, resources=[{
+                "resourceType": 32, "resourceName": "g", "configs": [
+                    {"name": "share.auto.offset.reset", "value": "earliest"}]}])
+        # INVALID_REQUEST from an old active controller, UNSUPPORTED_VERSION from a new one.
+        assert altered["responses"][0]["errorCode"] in (42, 35), altered
         with cluster.connect(node) as client:
             found = client.call("FindCoordinator", 1, key="early", keyType=1)
         assert found["errorCode"] != NONE, found
@@ -76,6 +83,7 @@ def check_features_on(cluster):
              lambda: all(level_of(cluster, node) == FORMAT_LEVEL for node in cluster))
     assert all(stored_level(cluster[node]) == FORMAT_LEVEL for node in cluster)
     assert all(finalized(cluster, node)[0]["transaction.version"] == 2 for node in cluster)
+    assert all(finalized(cluster, node)[0]["share.version"] == 2 for node in cluster)
     kcat(cluster.bootstrap, "-P", "-t", COMPACTED, "-K:", "-m", "30",
          "-X", "transactional.id=late", lines=["other:committed"])
     wait_for("the transaction and the compaction",

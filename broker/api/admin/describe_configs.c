@@ -8,6 +8,7 @@
 #include "broker/request/authorize.h"
 #include "broker/config/describe.h"
 #include "broker/metadata/cluster_image.h"
+#include "broker/metadata/group_config_table.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
 
@@ -29,6 +30,12 @@ static struct view find_setting(void *context, struct view broker, enum config_k
 {
     const struct replicas *replicas = context;
     return cluster_image_setting(replicas->cluster, broker, key);
+}
+
+static struct view find_group_value(void *context, struct view group, enum config_key key)
+{
+    const struct replicas *replicas = context;
+    return group_config_table_find(replicas->cluster->group_configs, group, key);
 }
 
 /* Type and name as one key. */
@@ -91,6 +98,7 @@ void describe_configs_handle(struct request *request)
     struct describe_configs_response response = describe_configs_response_default;
     struct describe_sources sources = {.find_topic = find_topic,
                                        .find_setting = find_setting,
+                                       .find_group_value = find_group_value,
                                        .context = request->home->replicas};
     assert(request->message != NULL);
     enum status status = describe_configs(request->home->broker->config, &sources, request->message,

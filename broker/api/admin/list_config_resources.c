@@ -1,12 +1,14 @@
 /* ListConfigResources (KIP-1142; version 0 is ListClientMetricsResources of KIP-714): the names of
- * what has a configuration. Topics and brokers all have one. Groups and subscriptions to clients'
- * metrics are listed when they have one of their own, which none can have here. */
+ * what has a configuration. Topics and brokers all have one. A group is listed when it has a value
+ * of its own. There are no client metrics subscriptions. */
 #include <assert.h>
 
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
 #include "broker/request/request.h"
 #include "broker/config/describe.h"
+#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/group_config_table.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
 #include "messages/errors.h"
@@ -51,6 +53,15 @@ static void add_brokers(struct lister *lister, enum config_resource type)
     }
 }
 
+static void add_groups(struct lister *lister)
+{
+    const struct record_table *configs = lister->request->home->replicas->cluster->group_configs;
+    struct view group = VIEW_NULL;
+    for (size_t cursor = 0; group_config_table_next(configs, &cursor, &group);) {
+        add(lister, arena_copy(&lister->request->arena, group), CONFIG_RESOURCE_GROUP);
+    }
+}
+
 /* False when there are no resources of that type. */
 static bool add_type(struct lister *lister, int8_t type)
 {
@@ -62,8 +73,11 @@ static bool add_type(struct lister *lister, int8_t type)
     case CONFIG_RESOURCE_BROKER_LOGGER:
         add_brokers(lister, (enum config_resource)type);
         return true;
+    case CONFIG_RESOURCE_GROUP:
+        add_groups(lister);
+        return true;
     default:
-        return type == CONFIG_RESOURCE_CLIENT_METRICS || type == CONFIG_RESOURCE_GROUP;
+        return type == CONFIG_RESOURCE_CLIENT_METRICS;
     }
 }
 
@@ -73,7 +87,8 @@ static void make_room(struct lister *lister)
     struct request *request = lister->request;
     int32_t brokers;
     (void)node_endpoint_all(request, false, &brokers);
-    lister->capacity = 2 * (size_t)brokers;
+    lister->capacity = 2 * (size_t)brokers +
+                       record_table_count(request->home->replicas->cluster->group_configs);
     replicas_each_topic(request->home->replicas, count_topic, lister);
     lister->response.config_resources = request_take(
         request, lister->capacity + 1, sizeof *lister->response.config_resources);

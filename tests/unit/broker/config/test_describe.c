@@ -71,9 +71,17 @@ static struct view find_setting(void *context, struct view broker, enum config_k
     return is_either && value != NULL ? view_text(value) : VIEW_NULL;
 }
 
+static struct view find_group_value(void *context, struct view group, enum config_key key)
+{
+    (void)context;
+    (void)group;
+    (void)key;
+    return VIEW_NULL;
+}
+
 static struct RESULT *describe(enum config_resource type, const char *name)
 {
-    struct describe_sources sources = {find_topic, find_setting, &override_count};
+    struct describe_sources sources = {find_topic, find_setting, find_group_value, &override_count};
     resource.resource_type = (int8_t)type;
     resource.resource_name = view_text(name);
     ck_assert_int_eq(describe_configs(config, &sources, &request, &arena, &response), STATUS_OK);
