@@ -10,6 +10,7 @@
 #include "broker/api/peer/peer_access.h"
 #include "broker/api/security/change_audit.h"
 #include "broker/api/security/sasl_login.h"
+#include "broker/api/share/handlers.h"
 #include "broker/config/listeners.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
@@ -140,6 +141,16 @@ static const struct service services[] = {
      remove_raft_voter_refuse, .changes = true},
     {API_UPDATE_RAFT_VOTER, ON_CONTROLLER | INSIDE, CLUSTER(CLUSTER_ACTION),
      update_raft_voter_handle, .changes = true, .is_routine = true},
+    {API_INITIALIZE_SHARE_GROUP_STATE, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION),
+     share_state_handle, .changes = true, .is_routine = true, .deny = share_state_deny},
+    {API_READ_SHARE_GROUP_STATE, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION),
+     share_state_handle, .changes = true, .is_routine = true, .deny = share_state_deny},
+    {API_WRITE_SHARE_GROUP_STATE, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION),
+     share_state_handle, .changes = true, .is_routine = true, .deny = share_state_deny},
+    {API_DELETE_SHARE_GROUP_STATE, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION),
+     share_state_handle, .changes = true, .is_routine = true, .deny = share_state_deny},
+    {API_READ_SHARE_GROUP_STATE_SUMMARY, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION),
+     share_state_handle, .deny = share_state_deny},
     {API_STREAMS_GROUP_HEARTBEAT, ON_BROKER, NAMED(READ, GROUP), streams_group_heartbeat_handle},
     {API_STREAMS_GROUP_DESCRIBE, ON_BROKER, EACH(DESCRIBE, GROUP), streams_group_describe_handle},
     {API_DESCRIBE_SHARE_GROUP_OFFSETS, ON_BROKER, EACH(DESCRIBE, GROUP),
@@ -160,7 +171,7 @@ static const struct service services[] = {
     {API_PEER_INSTALL, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_install_handle},
     {API_PEER_READ, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_read_handle},
     {API_PEER_CLEAN, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_clean_handle},
-    {API_PEER_FORWARD, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_forward_handle},
+    {API_PEER_FORWARD, ON_BOTH, CLUSTER(CLUSTER_ACTION), share_peer_forward_handle},
     {API_PEER_AUTO_CREATE, INSIDE, CLUSTER(CLUSTER_ACTION), peer_auto_create_handle},
     {API_PEER_MOVED, INSIDE, CLUSTER(CLUSTER_ACTION), peer_moved_handle},
     {API_PEER_TRANSFER, ON_BOTH | INSIDE, CLUSTER(CLUSTER_ACTION), peer_transfer_handle},

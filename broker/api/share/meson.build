@@ -1,2 +1,3 @@
-share_sources = files('share_shard.c')
-share_deps = []
+share_sources = files('share_shard.c', 'state_call.c', 'state_host.c', 'state_messages.c',
+  'state_requests.c')
+share_deps = [share_dep]

@@ -1,29 +1,54 @@
 /* The life cycle of a shard's share state. */
 #include "broker/api/share/share_shard.h"
 
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "broker/api/share/shard_state.h"
+#include "broker/api/share/state_host.h"
+#include "broker/metadata/format_level.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/replica/replicas.h"
+
 void share_shard_open(struct shard *shard)
 {
-    (void)shard;
+    shard->share = memory_new_zero(1, sizeof *shard->share);
+    list_init(&shard->share->retries);
 }
 
 void share_shard_stop(struct shard *shard)
 {
-    (void)shard;
+    if (shard->share != NULL) {
+        shard->share->is_stopped = true;
+        share_state_calls_stop(shard);
+    }
 }
 
 void share_shard_close(struct shard *shard)
 {
-    (void)shard;
+    free(shard->share);
+    shard->share = NULL;
 }
 
 void share_shard_prepare(struct shard *shard, struct group_start *start)
 {
-    (void)shard;
-    (void)start;
+    if (view_is(start->topic->name, share_coordinator_type.topic)) {
+        coordinators_prepare(shard, start, &share_coordinator_type);
+    }
 }
 
 void share_shard_topic_deleted(struct shard *shard, const struct topic_image *topic)
 {
     (void)shard;
     (void)topic;
+}
+
+bool share_groups_are_enabled(const struct shard *shard)
+{
+    return shard->replicas->cluster->format_level >= FORMAT_LEVEL_QUEUES;
+}
+
+struct share_stats share_stats_of(const struct shard *shard)
+{
+    return shard->share->stats;
 }

@@ -15,7 +15,7 @@ struct shard;
 struct share_state_call {
     enum api_key api;
     const void *request; /* the API's request struct in its latest version; lives until `done` */
-    struct arena *arena; /* for the call's own state and the response; lives until `done` */
+    struct arena *arena; /* for the call's state and the response: unlimited, lives until `done` */
     uint64_t timeout_ms;
     /* Runs once, on the shard, never inside share_state_call. `response` is the API's response
      * struct, in the arena, with the request's topics and partitions in their order. A partition

@@ -42,8 +42,7 @@ END_TEST
 
 START_TEST(what_is_not_served_is_not_found)
 {
-    ck_assert_ptr_null(service_find(API_SHARE_FETCH));
-    ck_assert_ptr_null(service_find(API_CONSUMER_GROUP_HEARTBEAT));
+    ck_assert_ptr_null(service_find(API_VOTE));
     ck_assert_ptr_null(service_find(-1));
     ck_assert_ptr_null(service_find(INT16_MAX));
 }

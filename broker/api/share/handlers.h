@@ -1,0 +1,20 @@
+/* The handlers of the share APIs that partition leaders and share coordinators serve. */
+#ifndef OTTLA_BROKER_API_SHARE_HANDLERS_H
+#define OTTLA_BROKER_API_SHARE_HANDLERS_H
+
+#include <stdint.h>
+
+struct request;
+
+/* InitializeShareGroupState, ReadShareGroupState, WriteShareGroupState, DeleteShareGroupState and
+ * ReadShareGroupStateSummary. */
+void share_state_handle(struct request *request);
+
+/* Responds to one of those with the error in every partition. */
+void share_state_deny(struct request *request, int16_t error);
+
+/* PeerForward: runs a forwarded request of those APIs on this node, whichever node is the active
+ * controller, and passes all others to peer_forward_handle. */
+void share_peer_forward_handle(struct request *request);
+
+#endif

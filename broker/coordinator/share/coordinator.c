@@ -1,0 +1,362 @@
+/* The share coordinator's table of states, its operations, and the order of its responses. */
+#include "broker/coordinator/share/coordinator.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <uthash.h>
+
+#include "base/memory.h"
+#include "broker/coordinator/common/texts.h"
+#include "protocol/records.h"
+
+struct entry {
+    UT_hash_handle hh;
+    struct view key; /* of its records; owned */
+    struct uuid topic_id;
+    int32_t partition;
+    struct share_snapshot_value value;
+    bool is_deleted; /* until its tombstone is appended */
+    struct list_link dirty;
+};
+
+struct share_coordinator {
+    struct share_host host;
+    struct entry *entries;
+    struct list dirty;     /* entries with a change that is not appended */
+    struct list unflushed; /* operations that wait for the next flush */
+    struct list waiting;   /* operations that wait for a commit, in order */
+    uint64_t appended_id;
+    uint64_t committed_id;
+    struct buffer scratch;
+};
+
+struct share_coordinator *share_coordinator_new(const struct share_host *host)
+{
+    struct share_coordinator *coordinator = memory_new_zero(1, sizeof *coordinator);
+    coordinator->host = *host;
+    list_init(&coordinator->dirty);
+    list_init(&coordinator->unflushed);
+    list_init(&coordinator->waiting);
+    return coordinator;
+}
+
+static struct entry *find(const struct share_coordinator *coordinator, struct view key)
+{
+    struct entry *entry;
+    HASH_FIND(hh, coordinator->entries, key.data, key.length, entry);
+    return entry;
+}
+
+static struct entry *add(struct share_coordinator *coordinator, struct view key,
+                         struct uuid topic_id, int32_t partition)
+{
+    struct entry *entry = memory_new_zero(1, sizeof *entry);
+    entry->key = coordinator_text_copy(key);
+    entry->topic_id = topic_id;
+    entry->partition = partition;
+    entry->value.snapshot_epoch = -1;
+    HASH_ADD_KEYPTR(hh, coordinator->entries, entry->key.data, entry->key.length, entry);
+    return entry;
+}
+
+static void drop(struct share_coordinator *coordinator, struct entry *entry)
+{
+    assert(coordinator->entries != NULL);
+    HASH_DEL(coordinator->entries, entry);
+    coordinator_text_free(&entry->key);
+    memory_free(entry->value.state_batches);
+    free(entry);
+}
+
+void share_coordinator_free(struct share_coordinator *coordinator)
+{
+    struct list_link *link;
+    list_append_all(&coordinator->waiting, &coordinator->unflushed);
+    while ((link = list_pop_front(&coordinator->waiting)) != NULL) {
+        struct share_operation *operation = container_of(link, struct share_operation, link);
+        operation->error = KAFKA_NOT_COORDINATOR;
+        coordinator->host.respond(coordinator->host.owner, operation);
+    }
+    struct entry *entry;
+    struct entry *next;
+    HASH_ITER(hh, coordinator->entries, entry, next) {
+        drop(coordinator, entry);
+    }
+    buffer_free(&coordinator->scratch);
+    free(coordinator);
+}
+
+void share_coordinator_replay(struct share_coordinator *coordinator, struct view key,
+                              struct view value)
+{
+    struct share_snapshot_key fields;
+    struct share_snapshot_value state;
+    if (!share_key_read(key, &fields)) {
+        return;
+    }
+    struct entry *entry = find(coordinator, key);
+    if (value.data == NULL && entry != NULL) {
+        drop(coordinator, entry);
+    } else if (value.data != NULL && share_value_read(value, &state)) {
+        entry = entry != NULL ? entry : add(coordinator, key, fields.topic_id, fields.partition);
+        memory_free(entry->value.state_batches);
+        entry->value = state;
+    }
+}
+
+static void mark_dirty(struct share_coordinator *coordinator, struct entry *entry)
+{
+    if (!list_contains(&entry->dirty)) {
+        list_push_back(&coordinator->dirty, &entry->dirty);
+    }
+}
+
+static void stamp(struct share_coordinator *coordinator, struct entry *entry, int64_t now_ms)
+{
+    int32_t epoch = entry->value.snapshot_epoch;
+    entry->value.snapshot_epoch = epoch < INT32_MAX ? epoch + 1 : 0;
+    entry->value.create_timestamp = now_ms;
+    entry->value.write_timestamp = now_ms;
+    mark_dirty(coordinator, entry);
+}
+
+static void fail(struct share_operation *operation, enum kafka_error error, const char *message)
+{
+    operation->error = (int16_t)error;
+    operation->message = view_text(message);
+}
+
+/* The checks have Kafka's order. `entry` is null if there is no state. */
+static void check(const struct share_coordinator *coordinator, const struct entry *entry,
+                  struct share_operation *operation)
+{
+    bool writes = operation->api == API_WRITE_SHARE_GROUP_STATE;
+    bool is_from_leader = writes || operation->api == API_READ_SHARE_GROUP_STATE;
+    bool has_epoch = writes || operation->api == API_INITIALIZE_SHARE_GROUP_STATE;
+    const struct share_snapshot_value *value = entry != NULL ? &entry->value : NULL;
+    if (operation->partition < 0) {
+        fail(operation, KAFKA_INVALID_REQUEST, "The partition is negative.");
+    } else if (is_from_leader && operation->leader_epoch < 0) {
+        fail(operation, KAFKA_INVALID_REQUEST, "The leader epoch is negative.");
+    } else if (has_epoch && operation->state_epoch < 0) {
+        fail(operation, KAFKA_INVALID_REQUEST, "The state epoch is negative.");
+    } else if (is_from_leader && value == NULL) {
+        fail(operation, KAFKA_INVALID_REQUEST, "The share partition is not initialized.");
+    } else if (is_from_leader && operation->leader_epoch < value->leader_epoch) {
+        fail(operation, KAFKA_FENCED_LEADER_EPOCH, "A newer leader has read the state.");
+    } else if ((has_epoch && value != NULL && operation->state_epoch < value->state_epoch) ||
+               (writes && operation->is_strict &&
+                (operation->state_epoch != value->state_epoch ||
+                 operation->leader_epoch != value->leader_epoch))) {
+        fail(operation, KAFKA_FENCED_STATE_EPOCH, "The state was initialized again.");
+    } else if (!coordinator->host.has_partition(coordinator->host.owner, operation->topic_id,
+                                                operation->partition)) {
+        fail(operation, KAFKA_UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist.");
+    }
+}
+
+static void initialize(struct entry *entry, const struct share_operation *operation)
+{
+    struct share_snapshot_value *value = &entry->value;
+    entry->is_deleted = false;
+    value->state_epoch = operation->state_epoch;
+    value->leader_epoch = 0;
+    value->start_offset = operation->start_offset;
+    value->delivery_complete_count = operation->start_offset == -1 ? -1 : 0;
+    value->state_batches_count = 0;
+}
+
+static void write_state(struct share_snapshot_value *value, struct share_operation *operation)
+{
+    int64_t start = operation->start_offset > value->start_offset ? operation->start_offset
+                                                                  : value->start_offset;
+    if (operation->batch_count > SHARE_STATE_MAX_BATCHES ||
+        !share_batches_are_valid(operation->batches, operation->batch_count) ||
+        !share_batches_merge(value, start, operation->batches, operation->batch_count)) {
+        fail(operation, KAFKA_INVALID_REQUEST, "The state batches are invalid or too many.");
+        return;
+    }
+    if (start > value->start_offset ||
+        (start == operation->start_offset &&
+         operation->delivery_complete_count > value->delivery_complete_count)) {
+        value->delivery_complete_count = operation->delivery_complete_count;
+    }
+    value->start_offset = start;
+}
+
+static void read_state(const struct entry *entry, struct share_operation *operation)
+{
+    static const struct share_snapshot_value none = {.start_offset = -1,
+                                                     .delivery_complete_count = -1};
+    const struct share_snapshot_value *value = entry != NULL ? &entry->value : &none;
+    operation->state_epoch = value->state_epoch;
+    operation->leader_epoch = value->leader_epoch;
+    operation->start_offset = value->start_offset;
+    operation->delivery_complete_count = value->delivery_complete_count;
+    operation->batch_count = 0;
+    if (operation->api == API_READ_SHARE_GROUP_STATE && value->state_batches_count > 0) {
+        size_t count = (size_t)value->state_batches_count;
+        operation->batches = arena_take(operation->arena, count, sizeof *operation->batches);
+        assert(operation->batches != NULL);
+        memcpy(operation->batches, value->state_batches, count * sizeof *operation->batches);
+        operation->batch_count = value->state_batches_count;
+    }
+}
+
+static void run(struct share_coordinator *coordinator, struct share_operation *operation,
+                int64_t now_ms)
+{
+    coordinator->scratch.length = 0;
+    share_key_write(&coordinator->scratch, operation->group, operation->topic_id,
+                    operation->partition);
+    struct view key = buffer_view(&coordinator->scratch);
+    struct entry *known = find(coordinator, key);
+    struct entry *entry = known != NULL && !known->is_deleted ? known : NULL;
+    check(coordinator, entry, operation);
+    if (operation->error != KAFKA_NONE) {
+        return;
+    }
+    if (operation->api == API_INITIALIZE_SHARE_GROUP_STATE) {
+        entry = known != NULL ? known
+                              : add(coordinator, key, operation->topic_id, operation->partition);
+        initialize(entry, operation);
+        stamp(coordinator, entry, now_ms);
+    } else if (operation->api == API_READ_SHARE_GROUP_STATE_SUMMARY) {
+        read_state(entry, operation);
+    } else if (entry == NULL) {
+        assert(operation->api == API_DELETE_SHARE_GROUP_STATE);
+    } else if (operation->api == API_DELETE_SHARE_GROUP_STATE) {
+        entry->is_deleted = true;
+        mark_dirty(coordinator, entry);
+    } else if (operation->api == API_WRITE_SHARE_GROUP_STATE) {
+        write_state(&entry->value, operation);
+        if (operation->error == KAFKA_NONE) {
+            stamp(coordinator, entry, now_ms);
+        }
+    } else {
+        if (operation->leader_epoch > entry->value.leader_epoch) {
+            entry->value.leader_epoch = operation->leader_epoch;
+            stamp(coordinator, entry, now_ms);
+        }
+        read_state(entry, operation);
+    }
+}
+
+void share_coordinator_request(struct share_coordinator *coordinator,
+                               struct share_operation *operation, int64_t now_ms)
+{
+    assert(operation->error == KAFKA_NONE && operation->group.data != NULL);
+    run(coordinator, operation, now_ms);
+    operation->batch_id = coordinator->appended_id;
+    if (!list_is_empty(&coordinator->dirty)) {
+        list_push_back(&coordinator->unflushed, &operation->link);
+    } else if (coordinator->committed_id < coordinator->appended_id) {
+        list_push_back(&coordinator->waiting, &operation->link);
+    } else {
+        coordinator->host.respond(coordinator->host.owner, operation);
+    }
+}
+
+/* Appends one batch with as many dirty entries as fit, and at least one. */
+static void append_batch(struct share_coordinator *coordinator)
+{
+    size_t limit = coordinator->host.max_batch_bytes(coordinator->host.owner);
+    size_t size = BATCH_HEADER_BYTES;
+    struct buffer *bytes = &coordinator->scratch;
+    struct buffer list = {0};
+    struct list_link *link;
+    bytes->length = 0;
+    while ((link = list_first(&coordinator->dirty)) != NULL) {
+        struct entry *entry = container_of(link, struct entry, dirty);
+        size_t before = bytes->length;
+        buffer_append(bytes, entry->key.data, entry->key.length);
+        if (!entry->is_deleted) {
+            share_value_write(bytes, &entry->value);
+        }
+        size += bytes->length - before + COORDINATOR_RECORD_OVERHEAD_BYTES;
+        if (size > limit && list.length > 0) {
+            break;
+        }
+        const struct coordinator_record lengths = {.key.length = entry->key.length,
+                                                   .value.length =
+                                                       bytes->length - before - entry->key.length};
+        buffer_append(&list, &lengths, sizeof lengths);
+        list_remove(link);
+        if (entry->is_deleted) {
+            drop(coordinator, entry);
+        }
+    }
+    struct coordinator_record *records = (void *)list.data;
+    size_t count = list.length / sizeof *records;
+    const uint8_t *at = bytes->data;
+    for (size_t i = 0; i < count; i++) {
+        records[i].key.data = at;
+        at += records[i].key.length;
+        records[i].value.data = records[i].value.length > 0 ? at : NULL;
+        at += records[i].value.length;
+    }
+    const struct coordinator_batch batch = {.id = ++coordinator->appended_id,
+                                            .records = records,
+                                            .count = count,
+                                            .producer_id = -1,
+                                            .producer_epoch = -1};
+    coordinator->host.append(coordinator->host.owner, &batch);
+    buffer_free(&list);
+}
+
+void share_coordinator_flush(struct share_coordinator *coordinator)
+{
+    enum { KEPT_SCRATCH_BYTES = 16 * 1024 };
+    while (!list_is_empty(&coordinator->dirty)) {
+        append_batch(coordinator);
+    }
+    struct list_link *link;
+    while ((link = list_pop_front(&coordinator->unflushed)) != NULL) {
+        container_of(link, struct share_operation, link)->batch_id = coordinator->appended_id;
+        list_push_back(&coordinator->waiting, link);
+    }
+    if (coordinator->scratch.capacity > KEPT_SCRATCH_BYTES) {
+        buffer_free(&coordinator->scratch);
+    }
+}
+
+void share_coordinator_committed(struct share_coordinator *coordinator, uint64_t batch_id)
+{
+    assert(batch_id > coordinator->committed_id && batch_id <= coordinator->appended_id);
+    coordinator->committed_id = batch_id;
+    struct list_link *link;
+    while ((link = list_first(&coordinator->waiting)) != NULL) {
+        struct share_operation *operation = container_of(link, struct share_operation, link);
+        if (operation->batch_id > batch_id) {
+            break;
+        }
+        list_remove(link);
+        coordinator->host.respond(coordinator->host.owner, operation);
+    }
+}
+
+static bool is_orphan(const struct share_coordinator *coordinator, const struct entry *entry)
+{
+    return !coordinator->host.has_partition(coordinator->host.owner, entry->topic_id,
+                                            entry->partition);
+}
+
+bool share_coordinator_has_orphans(const struct share_coordinator *coordinator)
+{
+    const struct entry *entry = coordinator->entries;
+    while (entry != NULL && !is_orphan(coordinator, entry)) {
+        entry = entry->hh.next;
+    }
+    return entry != NULL;
+}
+
+void share_coordinator_delete_topic(struct share_coordinator *coordinator, const struct uuid *id)
+{
+    for (struct entry *entry = coordinator->entries; entry != NULL; entry = entry->hh.next) {
+        if (id != NULL ? uuid_equal(*id, entry->topic_id) : is_orphan(coordinator, entry)) {
+            entry->is_deleted = true;
+            mark_dirty(coordinator, entry);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+/* The share coordinator of one partition of __share_group_state: a pure state machine that stores
+ * the durable state of share partitions (KIP-932).
+ *
+ * A request changes the state at once, and gets its response when everything that it saw is
+ * committed. Each change is a whole ShareSnapshot record, so compaction bounds the log. */
+#ifndef OTTLA_BROKER_COORDINATOR_SHARE_COORDINATOR_H
+#define OTTLA_BROKER_COORDINATOR_SHARE_COORDINATOR_H
+
+#include "base/list.h"
+#include "broker/coordinator/common/exchange.h"
+#include "broker/coordinator/share/state.h"
+#include "messages/api_keys.h"
+#include "messages/errors.h"
+
+struct share_coordinator;
+
+/* One partition of a request of the APIs 83 to 87. The result replaces the request's values. */
+struct share_operation {
+    enum api_key api;
+    struct view group;
+    struct uuid topic_id;
+    int32_t partition;
+    int32_t state_epoch;
+    int32_t leader_epoch;
+    int64_t start_offset;
+    int32_t delivery_complete_count;
+    struct SHARE_STATE_BATCH *batches;
+    int32_t batch_count;
+    /* A write needs exactly the stored epochs. That also fences a leader that read the state before
+     * it was deleted and initialized again with the same state epoch. */
+    bool is_strict;
+    struct arena *arena; /* for the batches of a result */
+
+    int16_t error;
+    struct view message;
+
+    /* Private to the coordinator. */
+    struct list_link link;
+    uint64_t batch_id; /* whose commit it waits for */
+};
+
+/* The services of the host. */
+struct share_host {
+    void *owner;
+    /* The host reports the commit later, or destroys the machine. */
+    void (*append)(void *owner, const struct coordinator_batch *batch);
+    size_t (*max_batch_bytes)(void *owner);
+    void (*respond)(void *owner, struct share_operation *operation);
+    bool (*has_partition)(void *owner, struct uuid topic_id, int32_t partition);
+};
+
+/* A coordinator without any state. */
+struct share_coordinator *share_coordinator_new(const struct share_host *host);
+
+/* Responds to the open operations with NOT_COORDINATOR. */
+void share_coordinator_free(struct share_coordinator *coordinator);
+
+/* A record of the log, before the first request. Unreadable records are skipped. */
+void share_coordinator_replay(struct share_coordinator *coordinator, struct view key,
+                              struct view value);
+
+/* Responds once, now or later. The operation lives until then. */
+void share_coordinator_request(struct share_coordinator *coordinator,
+                               struct share_operation *operation, int64_t now_ms);
+
+/* Appends the changes since the last flush. */
+void share_coordinator_flush(struct share_coordinator *coordinator);
+
+/* A batch and all before it are committed. */
+void share_coordinator_committed(struct share_coordinator *coordinator, uint64_t batch_id);
+
+/* Whether it holds state for a partition that the host does not know. */
+bool share_coordinator_has_orphans(const struct share_coordinator *coordinator);
+
+/* Deletes the state of a topic; with a null id, that of all partitions unknown to the host. */
+void share_coordinator_delete_topic(struct share_coordinator *coordinator, const struct uuid *id);
+
+#endif
