@@ -75,6 +75,7 @@ void topic_index_add(struct topic_index *index, struct topic_image *topic)
     }
     place(index, topic_image_ref(topic));
     index->count++;
+    index->changes++;
     assert(index->count < index->capacity);
 }
 
@@ -102,6 +103,7 @@ static void close_hole(struct topic_index *index, uint32_t hole)
 void topic_index_remove(struct topic_index *index, struct topic_image *topic)
 {
     assert(index->count > 0);
+    index->changes++;
     uint32_t mask = index->capacity - 1;
     uint32_t at = hash_topic(index, topic) & mask;
     while (index->table[at] != topic) {

@@ -22,6 +22,7 @@ struct topic_index {
     uint32_t capacity;          /* a power of two, or 0 */
     uint32_t count;
     enum topic_index_key key;
+    uint64_t changes;           /* counts additions and removals */
 };
 
 /* Starts an empty index; nothing is allocated until the first topic. */

@@ -6,7 +6,7 @@
 #include "broker/api/dispatch.h"
 #include "broker/api/share/share_shard.h"
 #include "broker/api/transactions/host.h"
-#include "broker/coordinator/offsets_group.h"
+#include "broker/api/groups/offsets_group.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/replica/replicas.h"

@@ -13,7 +13,7 @@
 #include "broker/request/authorize.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/coordinator/offsets_group.h"
+#include "broker/api/groups/offsets_group.h"
 #include "messages/errors.h"
 #include "messages/find_coordinator.h"
 

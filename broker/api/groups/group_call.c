@@ -11,7 +11,7 @@
 #include "broker/api/transactions/verification.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/coordinator/offsets_group.h"
+#include "broker/api/groups/offsets_group.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/partition.h"

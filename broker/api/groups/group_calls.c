@@ -11,7 +11,7 @@
 #include "broker/request/name_set.h"
 #include "broker/api/groups/offset_fetch_forward.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/coordinator/offsets_group.h"
+#include "broker/api/groups/offsets_group.h"
 #include "broker/replica/replicas.h"
 #include "messages/delete_groups.h"
 #include "messages/describe_groups.h"

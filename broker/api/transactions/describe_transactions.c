@@ -4,7 +4,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/transactions/calls.h"
-#include "broker/api/transactions/id_pattern.h"
+#include "broker/coordinator/common/pattern.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/request/authorize.h"
 #include "broker/request/name_set.h"

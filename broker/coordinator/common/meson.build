@@ -1,5 +1,5 @@
 # The parts that the pure coordinator state machines share.
-coordinator_common_lib = static_library('coordinator_common', 'texts.c', 'timers.c',
-  include_directories: root, dependencies: [base_dep])
+coordinator_common_lib = static_library('coordinator_common', 'pattern.c', 'texts.c', 'timers.c',
+  include_directories: root, dependencies: [base_dep, pcre2])
 coordinator_common_dep = declare_dependency(link_with: coordinator_common_lib,
   include_directories: root, dependencies: [base_dep])

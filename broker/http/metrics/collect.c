@@ -9,7 +9,7 @@
 #include "broker/api/transactions/host.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/group/offset_store.h"
-#include "broker/coordinator/offsets_group.h"
+#include "broker/api/groups/offsets_group.h"
 #include "broker/http/metrics/exposition.h"
 #include "broker/http/metrics/snapshot.h"
 #include "broker/net/connection.h"

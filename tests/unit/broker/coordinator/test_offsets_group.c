@@ -1,5 +1,5 @@
 /* A group id belongs to the partition that every Kafka broker computes: Java's String.hashCode. */
-#include "broker/coordinator/offsets_group.h"
+#include "broker/api/groups/offsets_group.h"
 
 #include "tests/unit/runner.h"
 

@@ -1,5 +1,5 @@
 /* Each match may take steps in proportion to the id's length, so a listing takes linear time. */
-#include "broker/api/transactions/id_pattern.h"
+#include "broker/coordinator/common/pattern.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -24,12 +24,15 @@ static bool starts_with(struct view text, size_t at, const char *prefix)
            memcmp(text.data + at, prefix, strlen(prefix)) == 0;
 }
 
-/* Lookaround and PCRE2's verbs. */
+/* Lookaround, atomic groups, possessive quantifiers and PCRE2's verbs. */
 static bool has_foreign_syntax(struct view expression)
 {
-    static const char *const foreign[] = {"(?=", "(?!", "(?<=", "(?<!", "(*"};
+    static const char *const foreign[] = {"(?=", "(?!", "(?<=", "(?<!", "(?>",
+                                          "(*",  "++",  "*+",   "?+"};
+    bool is_in_class = false;
     for (size_t at = 0; at < expression.length; at += expression.data[at] == '\\' ? 2 : 1) {
-        for (size_t i = 0; i < sizeof foreign / sizeof *foreign; i++) {
+        is_in_class = expression.data[at] == '[' || (is_in_class && expression.data[at] != ']');
+        for (size_t i = 0; i < sizeof foreign / sizeof *foreign && !is_in_class; i++) {
             if (starts_with(expression, at, foreign[i])) {
                 return true;
             }

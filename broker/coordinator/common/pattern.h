@@ -1,7 +1,7 @@
-/* The transactional id pattern of ListTransactions. Kafka uses RE2; here PCRE2 matches, without the
+/* A pattern for transactional ids or topic names. Kafka uses RE2; here PCRE2 matches, without the
  * constructs that RE2 lacks and within a budget of steps. */
-#ifndef OTTLA_BROKER_API_TRANSACTIONS_ID_PATTERN_H
-#define OTTLA_BROKER_API_TRANSACTIONS_ID_PATTERN_H
+#ifndef OTTLA_BROKER_COORDINATOR_COMMON_PATTERN_H
+#define OTTLA_BROKER_COORDINATOR_COMMON_PATTERN_H
 
 #include <stdbool.h>
 
@@ -10,7 +10,7 @@
 
 struct id_pattern;
 
-enum { ID_PATTERN_LONGEST = 1024 };
+enum { ID_PATTERN_LONGEST = 16384 };
 
 /* Null if the expression is invalid or too long. */
 struct id_pattern *id_pattern_new(struct view expression);

@@ -1,7 +1,7 @@
 /* The group coordinator (broker/coordinator/group/) as the runtime hosts it on each partition of
  * __consumer_offsets. */
-#ifndef OTTLA_BROKER_COORDINATOR_OFFSETS_GROUP_H
-#define OTTLA_BROKER_COORDINATOR_OFFSETS_GROUP_H
+#ifndef OTTLA_BROKER_API_GROUPS_OFFSETS_GROUP_H
+#define OTTLA_BROKER_API_GROUPS_OFFSETS_GROUP_H
 
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 /* Adapts the group coordinator's functions to the runtime's, and gives it topics and settings. */
-#include "broker/coordinator/offsets_group.h"
+#include "broker/api/groups/offsets_group.h"
 
 #include <assert.h>
 
