@@ -7,6 +7,7 @@
 #include "broker/api/login.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/security/sasl_login.h"
+#include "broker/api/share/session.h"
 #include "broker/peer/liveness.h"
 #include "broker/request/request.h"
 #include "broker/request/request_order.h"
@@ -29,6 +30,7 @@ static void closed(struct connection *connection)
         liveness_left(connection->shard->broker, connection->peer);
     }
     requests_forget(connection);
+    share_sessions_connection_closed(connection);
     requests_cancel(connection);
     sasl_login_close(connection);
 }

@@ -124,7 +124,7 @@ void quota_span_charge(const struct quota_span *span)
 size_t request_quota_fetch_limit(const struct request *request, size_t max_bytes)
 {
     const struct quota_account *account = &request->quota->accounts[QUOTA_FETCH];
-    assert(request->api_key == API_FETCH);
+    assert(request->api_key == API_FETCH || request->api_key == API_SHARE_FETCH);
     if (account->rate == 0) {
         return max_bytes;
     }
@@ -137,6 +137,12 @@ bool request_quota_admits_fetch(struct request *request, size_t bytes)
 {
     assert(request->api_key == API_FETCH);
     return charge_client(request, QUOTA_FETCH, (double)bytes, QUOTA_STRICT);
+}
+
+void request_quota_charge_share_fetch(struct request *request, size_t bytes)
+{
+    assert(request->api_key == API_SHARE_FETCH);
+    charge_client(request, QUOTA_FETCH, (double)bytes, QUOTA_PERMISSIVE);
 }
 
 void request_quota_charge_partitions(struct request *request, int32_t partitions)

@@ -57,6 +57,10 @@ size_t request_quota_fetch_limit(const struct request *request, size_t max_bytes
 /* Charges the bytes of a Fetch response. False: it must be sent empty. Needs request->quota. */
 bool request_quota_admits_fetch(struct request *request, size_t bytes);
 
+/* Charges the bytes of a ShareFetch response, which keeps its records because they are acquired.
+ * Needs request->quota. */
+void request_quota_charge_share_fetch(struct request *request, size_t bytes);
+
 /* Charges automatically created partitions on this broker. Needs request->quota. */
 void request_quota_charge_partitions(struct request *request, int32_t partitions);
 

@@ -6,6 +6,12 @@
 
 struct request;
 
+/* ShareFetch. */
+void share_fetch_handle(struct request *request);
+
+/* ShareAcknowledge. */
+void share_acknowledge_handle(struct request *request);
+
 /* InitializeShareGroupState, ReadShareGroupState, WriteShareGroupState, DeleteShareGroupState and
  * ReadShareGroupStateSummary. */
 void share_state_handle(struct request *request);

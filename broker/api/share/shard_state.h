@@ -5,15 +5,23 @@
 #include <stdbool.h>
 
 #include "base/list.h"
-#include "broker/api/share/share_stats.h"
+#include "broker/coordinator/share/partition.h"
 
 struct shard;
 
 struct share_shard {
-    struct list retries; /* state calls that wait for their next attempt */
-    struct share_stats stats;
+    struct list retries;             /* state calls that wait for their next attempt */
+    struct share_leader *leaders;    /* uthash (leader.h) */
+    struct buffer key;               /* for a lookup among them */
+    struct share_sessions *sessions; /* the broker's, on shard 0 only (session.h) */
+    struct share_counters counters;
+    uint64_t dead_lettered;
+    uint64_t next_warning_ms; /* monotonic: limits the log lines about dead letters */
     bool is_stopped;
 };
+
+/* The share sessions of the shard's broker. */
+struct share_sessions *share_sessions_of(const struct shard *shard);
 
 /* Whether every node of the cluster supports share groups. */
 bool share_groups_are_enabled(const struct shard *shard);

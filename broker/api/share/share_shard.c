@@ -4,7 +4,10 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/api/share/leader.h"
+#include "broker/api/share/session.h"
 #include "broker/api/share/shard_state.h"
+#include "broker/api/share/share_stats.h"
 #include "broker/api/share/state_host.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
@@ -14,18 +17,30 @@ void share_shard_open(struct shard *shard)
 {
     shard->share = memory_new_zero(1, sizeof *shard->share);
     list_init(&shard->share->retries);
+    if (shard->number == 0) {
+        shard->share->sessions = share_sessions_new();
+    }
 }
 
 void share_shard_stop(struct shard *shard)
 {
     if (shard->share != NULL) {
         shard->share->is_stopped = true;
+        share_leaders_close(shard);
         share_state_calls_stop(shard);
     }
 }
 
 void share_shard_close(struct shard *shard)
 {
+    if (shard->share == NULL) {
+        return;
+    }
+    assert(shard->share->leaders == NULL && list_is_empty(&shard->share->retries));
+    if (shard->share->sessions != NULL) {
+        share_sessions_free(shard->share->sessions);
+    }
+    buffer_free(&shard->share->key);
     free(shard->share);
     shard->share = NULL;
 }
@@ -37,6 +52,7 @@ void share_shard_prepare(struct shard *shard, struct group_start *start)
     }
 }
 
+/* A share partition watches its partition, and so learns of the deletion itself. */
 void share_shard_topic_deleted(struct shard *shard, const struct topic_image *topic)
 {
     (void)shard;
@@ -50,5 +66,19 @@ bool share_groups_are_enabled(const struct shard *shard)
 
 struct share_stats share_stats_of(const struct shard *shard)
 {
-    return shard->share->stats;
+    const struct share_shard *share = shard->share;
+    return (struct share_stats){
+        .acquired = share->counters.acquired,
+        .accepted = share->counters.accepted,
+        .released = share->counters.released,
+        .rejected = share->counters.rejected,
+        .lock_timeouts = share->counters.lock_timeouts,
+        .dead_lettered = share->dead_lettered,
+        .sessions = share->sessions != NULL ? share_sessions_count(share->sessions) : 0,
+        .in_flight = share->counters.locked};
+}
+
+struct share_sessions *share_sessions_of(const struct shard *shard)
+{
+    return shard->broker->shards[0].share->sessions;
 }

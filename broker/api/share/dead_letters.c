@@ -1,0 +1,465 @@
+/* One attempt: checks the dead-letter topic, creates it if that is allowed, builds a batch, and
+ * produces it. The headers and their texts are those of Kafka 4.4. */
+#include "broker/api/share/dead_letters.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/api/share/leader.h"
+#include "broker/api/share/shard_state.h"
+#include "broker/metadata/group_config.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/quorum/controller_call.h"
+#include "broker/replica/recovery/unread.h"
+#include "broker/replica/replicas.h"
+#include "broker/request/node_call.h"
+#include "io/clock.h"
+#include "messages/create_topics.h"
+#include "messages/produce.h"
+#include "protocol/records.h"
+
+enum { PRODUCE_VERSION = 9, CREATE_TOPICS_VERSION = 7, TIMEOUT_MS = 30000 };
+enum { RETRY_MS = 250, WARNING_INTERVAL_MS = 60000 };
+enum { BATCH_MAX_BYTES = 1024 * 1024, UNPACKED_MAX_BYTES = 128 * 1024 * 1024 };
+enum { HEADER_COUNT = 6, RECORD_OVERHEAD_BYTES = 32, HEADER_OVERHEAD_BYTES = 6 };
+
+struct range {
+    int64_t first;
+    int64_t last;
+};
+
+struct dead_letters {
+    struct share_leader *leader; /* null: cancelled while a call is in flight */
+    struct buffer ranges;        /* struct range: the offsets of the batch */
+    bool is_calling;
+    struct node_call produce;
+    struct controller_call create;
+    struct buffer create_body;
+    struct log_prefetch prefetch;
+    struct shard_timer retry;
+};
+
+static void job_free(struct dead_letters *job)
+{
+    assert(!job->is_calling);
+    shard_timer_stop(&job->retry);
+    log_prefetch_cancel(&job->prefetch);
+    buffer_free(&job->ranges);
+    buffer_free(&job->create_body);
+    free(job);
+}
+
+static void finish(struct dead_letters *job)
+{
+    if (job->leader != NULL) {
+        job->leader->dead_letters = NULL;
+        share_leader_changed(job->leader);
+    }
+    job_free(job);
+}
+
+static struct view text_of(const struct share_leader *leader, enum config_key key)
+{
+    const struct shard *shard = leader->shard;
+    return group_config_text(shard->replicas->cluster, shard->broker->config, leader->group, key);
+}
+
+static struct view topic_name(const struct share_leader *leader)
+{
+    return text_of(leader, GROUP_CONFIG_ERRORS_DEADLETTERQUEUE_TOPIC_NAME);
+}
+
+static void warn(struct share_leader *leader, const char *problem, const char *effect)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t *next_ms = &leader->shard->share->next_warning_ms;
+    if (now_ms >= leader->dead_letter_warning_ms && now_ms >= *next_ms) {
+        leader->dead_letter_warning_ms = now_ms + WARNING_INTERVAL_MS;
+        *next_ms = now_ms + RETRY_MS;
+        log_warn("share", "Cannot write a dead letter of share group %.*s to topic %.*s: %s. %s.",
+                 VIEW_PRINT(leader->group), VIEW_PRINT(topic_name(leader)), problem, effect);
+    }
+}
+
+static void retry_due(struct shard_timer *timer)
+{
+    finish(container_of(timer, struct dead_letters, retry));
+}
+
+static void fail(struct dead_letters *job, const char *problem)
+{
+    warn(job->leader, problem, "Its records stay in flight, and the write is retried");
+    job->retry.run = retry_due;
+    shard_timer_set(job->leader->shard, &job->retry, RETRY_MS);
+}
+
+/* ---- The topic ------------------------------------------------------------------------------ */
+
+static void created(struct controller_call *call, int16_t error, struct view body)
+{
+    struct dead_letters *job = container_of(call, struct dead_letters, create);
+    struct create_topics_response response;
+    struct arena arena;
+    job->is_calling = false;
+    if (job->leader == NULL ||
+        replicas_topic(job->leader->shard->replicas, topic_name(job->leader)) != NULL) {
+        finish(job);
+        return;
+    }
+    arena_init(&arena, BATCH_MAX_BYTES);
+    if (error == KAFKA_NONE &&
+        message_decode(&create_topics_response_type, CREATE_TOPICS_VERSION, &body, &arena,
+                       &response) == STATUS_OK &&
+        response.topics_count == 1) {
+        error = response.topics[0].error_code;
+    }
+    arena_free(&arena);
+    fail(job, kafka_error_name(error != KAFKA_NONE ? error : KAFKA_UNKNOWN_TOPIC_OR_PARTITION));
+}
+
+static void create_topic(struct dead_letters *job)
+{
+    struct create_topics_request_creatable_topic_config configs[] = {
+        {VIEW_LITERAL("errors.deadletterqueue.group.enable"), VIEW_LITERAL("true")},
+        {VIEW_LITERAL("message.timestamp.type"), VIEW_LITERAL("CreateTime")}};
+    struct create_topics_request_creatable_topic topic = {.name = topic_name(job->leader),
+                                                          .num_partitions = -1,
+                                                          .replication_factor = -1,
+                                                          .configs = configs,
+                                                          .configs_count =
+                                                              sizeof configs / sizeof *configs};
+    const struct create_topics_request message = {
+        .topics = &topic, .topics_count = 1, .timeout_ms = TIMEOUT_MS};
+    job->is_calling = true;
+    job->create = (struct controller_call){.api_key = API_CREATE_TOPICS,
+                                           .api_version = CREATE_TOPICS_VERSION,
+                                           .repeatable = true,
+                                           .done = created};
+    controller_call_message(job->leader->shard, &job->create, &create_topics_request_type, &message,
+                            &job->create_body);
+}
+
+static bool starts_with(struct view text, struct view prefix)
+{
+    return prefix.length == 0 ||
+           (text.length >= prefix.length && memcmp(text.data, prefix.data, prefix.length) == 0);
+}
+
+/* Why the topic, which is null if it does not exist, cannot be used or created; null if it can. */
+static const char *problem_of(const struct share_leader *leader, const struct topic_image *topic)
+{
+    struct view name = topic_name(leader);
+    if (starts_with(name, VIEW_LITERAL("__")) ||
+        !starts_with(name, text_of(leader, CONFIG_ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX))) {
+        return "its name does not start with errors.deadletterqueue.topic.name.prefix";
+    }
+    if (topic == NULL) {
+        struct view creates =
+            text_of(leader, CONFIG_ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE);
+        return view_is(creates, "true") ? NULL : "it does not exist";
+    }
+    const struct topic_override *enabled = topic_override_find(
+        topic->overrides, topic->override_count, TOPIC_CONFIG_ERRORS_DEADLETTERQUEUE_GROUP_ENABLE);
+    if (enabled == NULL || !view_is(enabled->value, "true")) {
+        return "it lacks errors.deadletterqueue.group.enable=true";
+    }
+    return topic->partition_count > 0 ? NULL : "it has no partitions yet";
+}
+
+/* ---- The original records ------------------------------------------------------------------- */
+
+/* Reads records in ascending order from a copy of some batches of the log. */
+struct originals {
+    struct buffer bytes;
+    struct buffer unpacked;
+    struct view left;
+    int64_t below; /* the copy has all records from the first dead letter up to here */
+    struct record_iterator iterator;
+    int64_t batch_last; /* of the iterator's batch */
+    struct record record;
+};
+
+static void range_loaded(struct log_prefetch *prefetch);
+
+static enum status copy_read(struct originals *originals, const struct log_read *read)
+{
+    for (size_t i = 0; i < read->part_count; i++) {
+        const struct log_part *part = &read->parts[i];
+        uint8_t *bytes = buffer_extend(&originals->bytes, part->length_bytes);
+        size_t got = part->length_bytes;
+        enum status status = STATUS_OK;
+        if (part->slice.block != NULL) {
+            memcpy(bytes, part->slice.data, got);
+        } else {
+            status = file_read(part->file, part->position, bytes, part->length_bytes, &got);
+        }
+        if (status != STATUS_OK || got != part->length_bytes) {
+            return status != STATUS_OK ? status : STATUS_CORRUPT;
+        }
+    }
+    originals->left = buffer_view(&originals->bytes);
+    struct view rest = originals->left;
+    struct view batch;
+    struct batch_header header;
+    while (batch_next(&rest, &batch, &header) == STATUS_OK) {
+        originals->below = batch_last_offset(&header) + 1;
+    }
+    return rest.length == 0 ? STATUS_OK : STATUS_CORRUPT;
+}
+
+/* STATUS_BUSY: the read has missed the page cache. */
+static enum status read_originals(struct dead_letters *job, struct originals *originals,
+                                  struct partition_log *log, int64_t from)
+{
+    if (from < partition_log_start(log) || from >= partition_log_end(log)) {
+        originals->below = from < partition_log_start(log) ? partition_log_start(log) : INT64_MAX;
+        return STATUS_OK;
+    }
+    struct log_read read;
+    log_prefetch_begin(&job->prefetch, job->leader->shard->replicas->logs, range_loaded);
+    enum status status = partition_log_read(log, from, BATCH_MAX_BYTES, true, &read);
+    bool has_missed = log_prefetch_submit(&job->prefetch);
+    if (status == STATUS_OK) {
+        status = has_missed ? STATUS_OK : copy_read(originals, &read);
+        log_read_release(&read);
+    }
+    if (has_missed) {
+        return STATUS_BUSY;
+    }
+    return status == STATUS_OK || status == STATUS_CORRUPT ? status : STATUS_IO;
+}
+
+/* Null if the log no longer has the record, or its batch cannot be unpacked. */
+static const struct record *find_original(struct originals *originals, int64_t offset)
+{
+    while (originals->batch_last < offset) {
+        struct view batch;
+        struct view records;
+        struct batch_header header;
+        if (batch_next(&originals->left, &batch, &header) != STATUS_OK) {
+            return NULL;
+        }
+        originals->batch_last = batch_last_offset(&header);
+        originals->iterator = (struct record_iterator){0};
+        if (originals->batch_last >= offset &&
+            batch_unpack(batch, &header, UNPACKED_MAX_BYTES, &originals->unpacked, &records) ==
+                STATUS_OK) {
+            originals->iterator = record_iterator_start(&header, records);
+        }
+    }
+    while (originals->record.offset < offset) {
+        struct record next;
+        if (record_next(&originals->iterator, &next) != STATUS_OK) {
+            return NULL;
+        }
+        originals->record = next;
+    }
+    return originals->record.offset == offset ? &originals->record : NULL;
+}
+
+/* ---- The batch ------------------------------------------------------------------------------ */
+
+struct letter_batch {
+    struct batch_builder builder;
+    struct view source; /* the topic of the share partition */
+    size_t max_bytes;   /* of the dead-letter topic */
+    bool needs_keys;    /* it is compacted */
+    const char *problem;
+};
+
+/* False if the letter does not fit, or has a problem. */
+static bool add_letter(struct letter_batch *batch, struct share_leader *leader,
+                       const struct share_run *run, int64_t offset, const struct record *original)
+{
+    enum { NUMBER_BYTES = 24 };
+    char numbers[3][NUMBER_BYTES];
+    snprintf(numbers[0], NUMBER_BYTES, "%d", leader->partition);
+    snprintf(numbers[1], NUMBER_BYTES, "%" PRId64, offset);
+    snprintf(numbers[2], NUMBER_BYTES, "%d", run->deliveries);
+    const struct record_header headers[HEADER_COUNT] = {
+        {VIEW_LITERAL("__dlq.errors.topic"), batch->source},
+        {VIEW_LITERAL("__dlq.errors.partition"), view_text(numbers[0])},
+        {VIEW_LITERAL("__dlq.errors.offset"), view_text(numbers[1])},
+        {VIEW_LITERAL("__dlq.errors.group"), leader->group},
+        {VIEW_LITERAL("__dlq.errors.delivery.count"), view_text(numbers[2])},
+        {VIEW_LITERAL("__dlq.errors.message"),
+         view_text(run->is_rejected ? "Offset rejected by client."
+                                    : "Offset delivery count exceeded the threshold.")}};
+    struct view key = original != NULL ? original->key : VIEW_NULL;
+    struct view value = original != NULL ? original->value : VIEW_NULL;
+    size_t used = batch->builder.records.length;
+    size_t bytes = BATCH_HEADER_BYTES + used + RECORD_OVERHEAD_BYTES;
+    for (size_t i = 0; i < HEADER_COUNT; i++) {
+        bytes += headers[i].key.length + headers[i].value.length + HEADER_OVERHEAD_BYTES;
+    }
+    bool fits = bytes + key.length + value.length <= batch->max_bytes;
+    if (used > 0 && (!fits || used >= BATCH_MAX_BYTES)) {
+        return false;
+    }
+    if (!fits) {
+        key = VIEW_NULL;
+        value = VIEW_NULL;
+    }
+    if (bytes > batch->max_bytes || (batch->needs_keys && key.data == NULL)) {
+        batch->problem = bytes > batch->max_bytes ? "its max.message.bytes is too low"
+                                                  : "it is compacted, and the letter has no key";
+        return false;
+    }
+    if (!fits) {
+        warn(leader, "the record exceeds max.message.bytes", "The letter has only its headers");
+    }
+    batch_builder_add(&batch->builder, clock_wall_ms(), key, value, headers, HEADER_COUNT);
+    return true;
+}
+
+static void add_letters(struct dead_letters *job, struct letter_batch *batch,
+                        struct originals *originals)
+{
+    const struct share_partition *machine = &job->leader->machine;
+    const struct share_run *run = share_partition_dead_letters(machine, 0);
+    for (; run != NULL; run = share_partition_dead_letters(machine, run->last + 1)) {
+        struct range range = {run->first, run->first - 1};
+        while (range.last < run->last && range.last + 1 < originals->below &&
+               add_letter(batch, job->leader, run, range.last + 1,
+                          find_original(originals, range.last + 1))) {
+            range.last++;
+        }
+        if (range.last >= range.first) {
+            buffer_append(&job->ranges, &range, sizeof range);
+        }
+        if (range.last < run->last) {
+            return;
+        }
+    }
+}
+
+static void produced(struct node_call *call, const void *message)
+{
+    struct dead_letters *job = container_of(call, struct dead_letters, produce);
+    const struct produce_response *response = message;
+    int16_t error = KAFKA_NETWORK_EXCEPTION;
+    job->is_calling = false;
+    if (response != NULL && response->responses_count == 1 &&
+        response->responses[0].partition_responses_count == 1) {
+        error = response->responses[0].partition_responses[0].error_code;
+    }
+    if (job->leader != NULL && error != KAFKA_NONE) {
+        fail(job, kafka_error_name(error));
+        return;
+    }
+    const struct range *ranges = (void *)job->ranges.data;
+    for (size_t i = 0; job->leader != NULL && i < job->ranges.length / sizeof *ranges; i++) {
+        share_partition_archive(&job->leader->machine, ranges[i].first, ranges[i].last);
+        job->leader->shard->share->dead_lettered +=
+            (uint64_t)(ranges[i].last - ranges[i].first + 1);
+    }
+    finish(job);
+}
+
+static void produce(struct dead_letters *job, const struct topic_image *topic, struct view batch)
+{
+    struct shard *shard = job->leader->shard;
+    struct produce_request_partition_produce_data partition = {
+        .index = job->leader->partition % topic->partition_count, .records.bytes = batch};
+    struct produce_request_topic_produce_data data = {
+        .name = topic->name, .partition_data = &partition, .partition_data_count = 1};
+    const struct produce_request message = {
+        .acks = -1, .timeout_ms = TIMEOUT_MS, .topic_data = &data, .topic_data_count = 1};
+    job->is_calling = true;
+    job->produce = (struct node_call){.node = node_call_leader(shard, topic, partition.index),
+                                      .api_key = API_PRODUCE,
+                                      .api_version = PRODUCE_VERSION,
+                                      .timeout_ms = TIMEOUT_MS,
+                                      .done = produced};
+    node_call(shard, &job->produce, &message);
+}
+
+static void write_batch(struct dead_letters *job, struct partition *partition,
+                        const struct topic_image *topic, int64_t from)
+{
+    const struct topic_settings *settings = topic_image_settings(topic);
+    struct originals originals = {.below = INT64_MAX, .batch_last = -1, .record.offset = -1};
+    enum status status = STATUS_OK;
+    if (view_is(text_of(job->leader, GROUP_CONFIG_ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE),
+                "true")) {
+        status = read_originals(job, &originals, partition->log, from);
+    }
+    if (status == STATUS_OK) {
+        struct letter_batch batch = {.source = partition->group->topic->name,
+                                     .max_bytes = (size_t)settings->max_message_bytes,
+                                     .needs_keys = settings->compacts};
+        batch_builder_start(&batch.builder);
+        add_letters(job, &batch, &originals);
+        if (job->ranges.length > 0) {
+            struct buffer bytes = {0};
+            batch_builder_finish(&batch.builder, 0, &bytes);
+            produce(job, topic, buffer_view(&bytes));
+            buffer_free(&bytes);
+        } else {
+            fail(job, batch.problem != NULL ? batch.problem : "the original cannot be read");
+        }
+    } else if (status != STATUS_BUSY) {
+        fail(job, "the original cannot be read");
+        unread_tell(job->leader->shard, partition->group->id, status);
+    }
+    buffer_free(&originals.bytes);
+    buffer_free(&originals.unpacked);
+}
+
+static void attempt(struct dead_letters *job)
+{
+    struct share_leader *leader = job->leader;
+    struct partition *partition = share_leader_partition(leader);
+    const struct share_run *run = share_partition_dead_letters(&leader->machine, 0);
+    if (partition == NULL || run == NULL) {
+        finish(job);
+        return;
+    }
+    if (topic_name(leader).length == 0) { /* the group no longer wants dead letters */
+        share_partition_archive(&leader->machine, 0, INT64_MAX);
+        finish(job);
+        return;
+    }
+    const struct topic_image *topic = replicas_topic(leader->shard->replicas, topic_name(leader));
+    const char *problem = problem_of(leader, topic);
+    if (problem != NULL) {
+        fail(job, problem);
+    } else if (topic == NULL) {
+        create_topic(job);
+    } else {
+        write_batch(job, partition, topic, run->first);
+    }
+}
+
+static void range_loaded(struct log_prefetch *prefetch)
+{
+    attempt(container_of(prefetch, struct dead_letters, prefetch));
+}
+
+void dead_letters_write(struct share_leader *leader)
+{
+    assert(leader->state == SHARE_LEADER_ACTIVE && leader->dead_letters == NULL);
+    if (share_partition_dead_letters(&leader->machine, 0) != NULL) {
+        struct dead_letters *job = memory_new_zero(1, sizeof *job);
+        job->leader = leader;
+        leader->dead_letters = job;
+        attempt(job);
+    }
+}
+
+void dead_letters_cancel(struct share_leader *leader)
+{
+    struct dead_letters *job = leader->dead_letters;
+    leader->dead_letters = NULL;
+    if (job != NULL) {
+        job->leader = NULL;
+        if (!job->is_calling) {
+            job_free(job);
+        }
+    }
+}

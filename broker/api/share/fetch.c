@@ -1,0 +1,350 @@
+/* The rounds of a ShareFetch or ShareAcknowledge over the shards of its partitions.
+ *
+ * A probe round applies the acknowledgements, waits until they are durable, and estimates the bytes
+ * that can be acquired. Acquire rounds then visit one shard at a time, because they share the
+ * request's limits. If they find nothing, a watch round leaves a waiter at each share partition. A
+ * change or the deadline starts the next probe round, which also removes the waiters. */
+#include <assert.h>
+
+#include "broker/api/share/fetch_state.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/replica/replicas.h"
+#include "io/clock.h"
+
+static void probe_round(struct share_fetch *fetch);
+static void probe_part(struct shard *shard, struct part *base);
+
+struct share_leader *share_part_leader(struct shard *shard, struct share_part *part, bool create,
+                                       struct partition **partition, int16_t *error)
+{
+    struct part lookup = part->part;
+    *partition = part_partition(shard, &lookup);
+    *error = *partition != NULL ? partition_error(*partition) : lookup.error;
+    if (*error != KAFKA_NONE) {
+        return NULL;
+    }
+    struct share_leader *leader = share_leader_find(shard, part->fetch->group, *partition, create);
+    if (leader == NULL && create) {
+        *error = KAFKA_NOT_LEADER_OR_FOLLOWER;
+    }
+    return leader;
+}
+
+static bool wants_records(const struct share_part *part)
+{
+    return part->is_fetched && part->part.error == KAFKA_NONE;
+}
+
+/* ---- The probe round, on the partition's shard ---------------------------------------------- */
+
+/* A write that the coordinator accepts also proves that no newer leader has served the group. */
+static void acknowledged(struct share_waiter *waiter, int16_t error)
+{
+    struct share_part *part = container_of(waiter, struct share_part, waiter);
+    part->acknowledge_error = error;
+    part->is_confirmed = error == KAFKA_NONE && part->has_written;
+    probe_part(part_shard(&part->part), &part->part);
+}
+
+/* Returns whether the part waits for the write. */
+static bool acknowledge(struct shard *shard, struct share_part *part)
+{
+    struct partition *partition;
+    int16_t *error = &part->acknowledge_error;
+    struct share_leader *leader = share_part_leader(shard, part, false, &partition, error);
+    part->is_acknowledged = true;
+    if (*error != KAFKA_NONE) {
+        return false;
+    }
+    if (leader == NULL || leader->state != SHARE_LEADER_ACTIVE) {
+        *error = leader == NULL ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION : KAFKA_INVALID_RECORD_STATE;
+        return false;
+    }
+    uint64_t version = leader->machine.version;
+    *error = (int16_t)share_partition_acknowledge(
+        &leader->machine, part->fetch->session->holder, part->acknowledgements,
+        part->acknowledgement_count, (int64_t)clock_monotonic_ms(), &part->acknowledge_message);
+    if (*error != KAFKA_NONE) {
+        return false;
+    }
+    share_leader_changed(leader);
+    part->has_written = leader->machine.version != version;
+    part->waiter.wake = acknowledged;
+    return share_leader_await_durable(leader, &part->waiter);
+}
+
+static void state_checked(struct share_waiter *waiter, int16_t error)
+{
+    struct share_part *part = container_of(waiter, struct share_part, waiter);
+    part->wait_error = error;
+    probe_part(part_shard(&part->part), &part->part);
+}
+
+static uint64_t available_bytes(const struct share_part *part, struct share_leader *leader,
+                                struct partition *partition)
+{
+    int64_t below;
+    int64_t first = share_leader_next(leader, partition, 1, &below);
+    if (first < 0 || part->fetch->min_bytes <= 1) {
+        return first >= 0;
+    }
+    uint64_t bytes = partition_log_bytes_from(partition->log, first);
+    return bytes > 0 ? bytes : 1;
+}
+
+/* Returns whether the part waits for the share partition's state. */
+static bool estimate(struct shard *shard, struct share_part *part)
+{
+    struct partition *partition;
+    struct share_leader *leader =
+        share_part_leader(shard, part, true, &partition, &part->part.error);
+    if (leader == NULL) {
+        return false;
+    }
+    bool is_current = share_leader_is_current(leader, part->key.is_new);
+    part->key.is_new = false;
+    part->seen_end = share_leader_end(leader, partition);
+    if (is_current) {
+        part->available_bytes = available_bytes(part, leader, partition);
+        return false;
+    }
+    part->waiter.wake = state_checked;
+    return share_leader_await_current(leader, &part->waiter);
+}
+
+static void probe_part(struct shard *shard, struct part *base)
+{
+    struct share_part *part = container_of(base, struct share_part, part);
+    if (list_contains(&part->waiter.link)) {
+        list_remove(&part->waiter.link);
+    }
+    part->available_bytes = 0;
+    if (part->acknowledgement_count > 0 && !part->is_acknowledged && acknowledge(shard, part)) {
+        return;
+    }
+    if (part->wait_error != KAFKA_NONE) {
+        base->error = part->wait_error;
+    }
+    if (!wants_records(part) || !estimate(shard, part)) {
+        part_done(shard, base);
+    }
+}
+
+/* ---- The watch round ------------------------------------------------------------------------ */
+
+/* The next round starts from a timer, so a request that only skips records yields to the loop. */
+static void wake(struct share_fetch *fetch)
+{
+    fetch->is_woken = true;
+    if (fetch->is_waiting && !fetch->wake.set) {
+        shard_timer_set(fetch->request->home, &fetch->wake, 0);
+    }
+}
+
+static void wake_due(struct shard_timer *timer)
+{
+    probe_round(container_of(timer, struct share_fetch, wake));
+}
+
+/* This message is never in flight when the response is given, because the probe round that removes
+ * the waiters returns behind it. */
+static void signalled(struct shard *shard, struct mail *mail)
+{
+    struct share_signal *signal = container_of(mail, struct share_signal, mail);
+    assert(shard == signal->fetch->request->home);
+    (void)shard;
+    atomic_store(&signal->is_posted, false);
+    wake(signal->fetch);
+}
+
+/* On the partition's shard. */
+static void changed(struct share_waiter *waiter, int16_t error)
+{
+    struct share_part *part = container_of(waiter, struct share_part, waiter);
+    struct share_fetch *fetch = part->fetch;
+    struct shard *home = fetch->request->home;
+    struct share_signal *signal = &fetch->signals[part->shard->number];
+    part->wait_error = error;
+    if (part->shard == home) {
+        wake(fetch);
+    } else if (!atomic_exchange(&signal->is_posted, true)) {
+        signal->mail.run = signalled;
+        signal->fetch = fetch;
+        shard_post_batched(home, &signal->mail);
+    }
+}
+
+static void watch_part(struct shard *shard, struct part *base)
+{
+    struct share_part *part = container_of(base, struct share_part, part);
+    struct partition *partition;
+    int16_t error;
+    struct share_leader *leader = share_part_leader(shard, part, false, &partition, &error);
+    int64_t below;
+    part->waiter.wake = changed;
+    part->is_confirmed = false;
+    bool is_ready = leader != NULL && share_leader_is_current(leader, false) &&
+                    share_leader_next(leader, partition, 1, &below) >= 0;
+    /* Records that the last probe has counted were too few for min_bytes. */
+    if (leader == NULL || (is_ready && (part->available_bytes == 0 ||
+                                        share_leader_end(leader, partition) != part->seen_end))) {
+        changed(&part->waiter, KAFKA_NONE);
+    } else {
+        share_leader_watch(leader, &part->waiter);
+    }
+    part_done(shard, base);
+}
+
+/* ---- On the request's shard ----------------------------------------------------------------- */
+
+static void add_part(struct share_fetch *fetch, struct share_part *part)
+{
+    fan_out_add(fetch->fan, &part->part, part->topic, part->key.partition);
+}
+
+static void watch_done(struct request *request)
+{
+    struct share_fetch *fetch = request->state;
+    assert(!fetch->is_waiting);
+    fetch->is_waiting = true;
+    if (fetch->is_timed_out) {
+        probe_round(fetch);
+    } else if (fetch->is_woken) {
+        wake(fetch);
+    }
+}
+
+/* Also when the client is gone. */
+static void stop_waiting(struct request *request)
+{
+    struct share_fetch *fetch = request->state;
+    fetch->is_timed_out = true;
+    if (fetch->is_waiting) {
+        probe_round(fetch);
+    }
+}
+
+static void deadline_due(struct shard_timer *timer)
+{
+    stop_waiting(container_of(timer, struct share_fetch, deadline)->request);
+}
+
+static bool is_abandoned(const struct share_fetch *fetch)
+{
+    return fetch->request->connection->closed ||
+           atomic_load(&fetch->session->state) != SHARE_SESSION_OPEN;
+}
+
+/* A partition with another error does not end the wait, or its client would fetch in a loop. */
+static bool may_wait(const struct share_fetch *fetch)
+{
+    bool has_partition = false;
+    for (size_t i = 0; i < fetch->part_count; i++) {
+        if (fetch->parts[i].part.error == KAFKA_NOT_LEADER_OR_FOLLOWER) {
+            return false;
+        }
+        has_partition |= wants_records(&fetch->parts[i]);
+    }
+    return has_partition && fetch->max_wait_ms > 0 && !fetch->is_timed_out && !is_abandoned(fetch);
+}
+
+static void wait_or_respond(struct share_fetch *fetch)
+{
+    struct shard *home = fetch->request->home;
+    if (fetch->record_count > 0 || !may_wait(fetch)) {
+        shard_timer_stop(&fetch->deadline);
+        fetch->request->cancel = NULL;
+        /* The end of the session may have overtaken this request's acquisitions. */
+        if (atomic_load(&fetch->session->state) == SHARE_SESSION_CLOSED) {
+            share_leaders_release(home, fetch->session->holder);
+        }
+        share_fetch_respond(fetch);
+        return;
+    }
+    if (fetch->signals == NULL) {
+        fetch->signals =
+            request_take(fetch->request, (size_t)home->broker->shard_count, sizeof *fetch->signals);
+        shard_timer_set(home, &fetch->deadline, (uint64_t)fetch->max_wait_ms);
+    }
+    fetch->is_woken = false;
+    fan_out_reset(fetch->fan, watch_part, watch_done);
+    for (size_t i = 0; i < fetch->part_count; i++) {
+        if (wants_records(&fetch->parts[i])) {
+            add_part(fetch, &fetch->parts[i]);
+        }
+    }
+    fan_out_go(fetch->fan);
+}
+
+/* Visits the shard of the next partition that has records. */
+static void acquire_round(struct request *request)
+{
+    struct share_fetch *fetch = request->state;
+    const struct shard *shard = NULL;
+    bool has_room = fetch->record_count < fetch->max_records &&
+                    fetch->byte_count < fetch->max_bytes && !is_abandoned(fetch);
+    fan_out_reset(fetch->fan, share_part_acquire, acquire_round);
+    for (size_t i = 0; i < fetch->part_count && has_room; i++) {
+        struct share_part *part = &fetch->parts[(fetch->first_part + i) % fetch->part_count];
+        if (part->available_bytes > 0 && (shard == NULL || shard == part->shard)) {
+            shard = part->shard;
+            part->available_bytes = 0;
+            add_part(fetch, part);
+        }
+    }
+    if (shard != NULL) {
+        fan_out_go(fetch->fan);
+    } else {
+        wait_or_respond(fetch);
+    }
+}
+
+static void probe_done(struct request *request)
+{
+    struct share_fetch *fetch = request->state;
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < fetch->part_count; i++) {
+        bytes += fetch->parts[i].available_bytes;
+    }
+    if (bytes >= fetch->min_bytes || !may_wait(fetch)) {
+        acquire_round(request);
+    } else {
+        wait_or_respond(fetch);
+    }
+}
+
+static void probe_round(struct share_fetch *fetch)
+{
+    assert(!fetch->request->answered && fetch->record_count == 0);
+    fetch->is_waiting = false;
+    shard_timer_stop(&fetch->wake);
+    fan_out_reset(fetch->fan, probe_part, probe_done);
+    for (size_t i = 0; i < fetch->part_count; i++) {
+        if (fetch->parts[i].topic != NULL) {
+            add_part(fetch, &fetch->parts[i]);
+        }
+    }
+    fan_out_go(fetch->fan);
+}
+
+void share_fetch_run(struct share_fetch *fetch)
+{
+    struct request *request = fetch->request;
+    struct shard *only = NULL; /* the shard of all partitions, or else the request's */
+    for (size_t i = 0; i < fetch->part_count; i++) {
+        struct share_part *part = &fetch->parts[i];
+        if (part->topic != NULL) {
+            uint64_t group = topic_image_group(part->topic, part->key.partition)->id;
+            part->shard = broker_shard_of(request->home->broker, group);
+            only = only == NULL || only == part->shard ? part->shard : request->home;
+        }
+    }
+    if (only != NULL && !request->connection->closed) {
+        connection_works_for(request->connection, only);
+    }
+    request->cancel = stop_waiting;
+    fetch->deadline.run = deadline_due;
+    fetch->wake.run = wake_due;
+    fetch->fan = fan_out_begin(request, probe_part, probe_done);
+    probe_round(fetch);
+}

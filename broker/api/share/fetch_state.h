@@ -1,0 +1,95 @@
+/* A ShareFetch or ShareAcknowledge request in flight, shared by fetch_request.c (its session and
+ * partitions), fetch.c (its rounds), acquire.c (reading the log) and fetch_response.c. */
+#ifndef OTTLA_BROKER_API_SHARE_FETCH_STATE_H
+#define OTTLA_BROKER_API_SHARE_FETCH_STATE_H
+
+#include "broker/api/share/leader.h"
+#include "broker/api/share/session.h"
+#include "broker/request/fan_out.h"
+
+/* One partition. During a round only its shard touches it. */
+struct share_part {
+    struct part part; /* its error is that of the fetch */
+    struct share_fetch *fetch;
+    struct topic_image *topic; /* a reference; null if the partition cannot be served */
+    struct shard *shard;       /* of the partition, if `topic` is set */
+    struct share_session_partition key;
+
+    const struct SHARE_ACKNOWLEDGEMENT *acknowledgements;
+    int32_t acknowledgement_count;
+    int16_t acknowledge_error;
+    const char *acknowledge_message;
+    bool is_named;        /* by the request */
+    bool is_acknowledged; /* the acknowledgements have reached the share partition */
+    bool has_written;     /* and have changed its state */
+    bool is_fetched;      /* it is in the session, and the request wants records */
+    bool is_confirmed;    /* this node has just proven to be the leader */
+
+    struct share_waiter waiter;
+    int16_t wait_error;       /* with which its watch has ended */
+    uint64_t available_bytes; /* an estimate; 0: nothing can be acquired */
+    int64_t seen_end;         /* of the log, at that estimate */
+
+    struct log_prefetch prefetch;
+    struct confirm confirm;
+    struct share_acquisition acquisition;
+    struct log_read read; /* holds references while acquisition.record_count is above 0 */
+    size_t skipped_bytes; /* of `read`, before the first batch with acquired records */
+    size_t record_bytes;  /* from there to the end of the last such batch */
+};
+
+/* The message that tells the request's shard of a change on another one. */
+struct share_signal {
+    struct mail mail;
+    struct share_fetch *fetch;
+    atomic_bool is_posted;
+};
+
+struct share_fetch {
+    struct request *request;
+    struct view group;
+    struct share_session *session; /* a reference */
+    struct share_part *parts;      /* sorted by their keys */
+    size_t part_count;
+    size_t first_part; /* rotates with each fetch, so that each partition gets its turn */
+    bool has_acknowledgements;
+
+    /* The limits of a ShareFetch. */
+    int32_t max_wait_ms;
+    int32_t max_records;
+    int32_t batch_size;
+    size_t min_bytes;
+    size_t max_bytes;
+    bool is_record_limit;
+    /* Shards acquire one after the other, so these need no lock. */
+    int64_t record_count;
+    size_t byte_count;
+
+    struct fan_out *fan;
+    struct share_signal *signals; /* one for each shard */
+    struct shard_timer deadline;
+    struct shard_timer wake;
+    bool is_waiting;
+    bool is_woken;
+    bool is_timed_out;
+    struct share_part **sent; /* the parts behind the response's gaps */
+};
+
+/* Applies the acknowledgements, acquires records, and responds. */
+void share_fetch_run(struct share_fetch *fetch);
+
+/* The part's share partition, and its partition. Null if this node does not lead it, and then
+ * `error` is set, or if there is none and `create` is false. */
+struct share_leader *share_part_leader(struct shard *shard, struct share_part *part, bool create,
+                                       struct partition **partition, int16_t *error);
+
+/* Runs a part of a round: acquires records within the limits that the request has left. */
+void share_part_acquire(struct shard *shard, struct part *base);
+
+/* Drops the records that the part has acquired from the response. */
+void share_part_drop_records(struct share_part *part);
+
+/* Responds with the results of the parts. */
+void share_fetch_respond(struct share_fetch *fetch);
+
+#endif

@@ -1,0 +1,575 @@
+/* An operation splits runs at its offsets, changes them, and ends with `settle`, which joins equal
+ * neighbours, moves the start offset and recounts. */
+#include "broker/coordinator/share/partition.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+
+/* The end of the last run. Stored offsets are cut to half of it, which no log reaches. */
+#define ENDLESS (INT64_MAX / 2)
+#define MAX_OFFSET (ENDLESS / 2)
+
+/* A response has all log batches between its ranges, so it does not reach across more offsets. */
+enum { MAX_DISTANCE = 500 };
+
+static int64_t min_of(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static int64_t max_of(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static int64_t length_of(const struct share_run *run)
+{
+    return run->last - run->first + 1;
+}
+
+static bool is_complete(const struct share_run *run)
+{
+    return run->state == SHARE_ACKNOWLEDGED || run->state == SHARE_ARCHIVED;
+}
+
+/* The run that has the offset, or the first one for an offset below the start offset. */
+static size_t index_of(const struct share_partition *partition, int64_t offset)
+{
+    assert(partition->run_count > 0);
+    size_t low = 0;
+    size_t high = partition->run_count - 1;
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (partition->runs[middle].last < offset) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static void insert(struct share_partition *partition, size_t index, struct share_run run)
+{
+    assert(index <= partition->run_count && run.first <= run.last);
+    if (partition->run_count == partition->run_capacity) {
+        partition->run_capacity = partition->run_capacity * 2 + 8;
+        partition->runs = memory_resize(partition->runs, partition->run_capacity, sizeof run);
+    }
+    memmove(partition->runs + index + 1, partition->runs + index,
+            (partition->run_count++ - index) * sizeof run);
+    partition->runs[index] = run;
+}
+
+/* Makes the offsets from `first` to `last`, or to the end of the run that has `first`, a run of
+ * their own. It is valid until the next split. */
+static struct share_run *isolate(struct share_partition *partition, int64_t first, int64_t last)
+{
+    size_t index = index_of(partition, first);
+    struct share_run run = partition->runs[index];
+    assert(run.first <= first && first <= last && last < ENDLESS);
+    if (run.first < first) {
+        partition->runs[index++].last = first - 1;
+        run.first = first;
+        insert(partition, index, run);
+    }
+    if (last < run.last) {
+        partition->runs[index].last = last;
+        run.first = last + 1;
+        insert(partition, index + 1, run);
+    }
+    return &partition->runs[index];
+}
+
+static bool are_alike(const struct share_run *a, const struct share_run *b)
+{
+    return a->state == b->state && a->deliveries == b->deliveries && a->holder == b->holder &&
+           a->due_ms == b->due_ms && a->width == b->width && a->is_rejected == b->is_rejected;
+}
+
+static void recount(struct share_partition *partition)
+{
+    partition->counters->locked -= (uint64_t)partition->locked_count;
+    partition->open_count = 0;
+    partition->locked_count = 0;
+    partition->archiving_count = 0;
+    partition->complete_count = 0;
+    partition->deadline_ms = INT64_MAX;
+    for (size_t i = 0; i < partition->run_count; i++) {
+        const struct share_run *run = &partition->runs[i];
+        assert(i == 0 || run->first == run[-1].last + 1);
+        assert((run->state == SHARE_ACQUIRED) == (run->holder != 0));
+        partition->open_count += !is_complete(run) && run->deliveries > 0 ? length_of(run) : 0;
+        partition->locked_count += run->state == SHARE_ACQUIRED ? length_of(run) : 0;
+        partition->archiving_count += run->state == SHARE_ARCHIVING ? length_of(run) : 0;
+        partition->complete_count += is_complete(run) ? length_of(run) : 0;
+        if (run->due_ms != 0) {
+            partition->deadline_ms = min_of(partition->deadline_ms, run->due_ms);
+        }
+    }
+    partition->counters->locked += (uint64_t)partition->locked_count;
+}
+
+static void settle(struct share_partition *partition)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < partition->run_count; i++) {
+        const struct share_run *run = &partition->runs[i];
+        struct share_run *before = kept > 0 ? &partition->runs[kept - 1] : NULL;
+        if (before != NULL && are_alike(before, run)) {
+            before->last = run->last;
+            before->version = before->version > run->version ? before->version : run->version;
+        } else if (before != NULL || !is_complete(run)) {
+            partition->runs[kept++] = *run;
+        }
+    }
+    partition->run_count = kept;
+    assert(kept > 0 && partition->runs[kept - 1].last == ENDLESS);
+    recount(partition);
+}
+
+static void set_state(struct share_partition *partition, struct share_run *run,
+                      enum share_record_state state)
+{
+    assert(!is_complete(run) && state != SHARE_ACQUIRED && run->last < ENDLESS);
+    *run = (struct share_run){.first = run->first,
+                              .last = run->last,
+                              .version = ++partition->version,
+                              .width = state == SHARE_AVAILABLE ? run->width : 0,
+                              .deliveries = run->deliveries,
+                              .state = (int8_t)state};
+}
+
+static void give_up(struct share_partition *partition, struct share_run *run, bool is_rejected)
+{
+    bool has_dead_letters = partition->settings.has_dead_letters;
+    set_state(partition, run, has_dead_letters ? SHARE_ARCHIVING : SHARE_ARCHIVED);
+    run->is_rejected = has_dead_letters && is_rejected;
+}
+
+/* The time at which a record with so many deliveries is available again; 0: at once. */
+static int64_t backoff_end_ms(const struct share_settings *settings, int deliveries, int64_t now_ms)
+{
+    enum { MAX_DOUBLINGS = 30 };
+    if (settings->backoff_ms == 0 || deliveries == 0) {
+        return 0;
+    }
+    int64_t wait_ms = settings->backoff_ms << min_of(deliveries - 1, MAX_DOUBLINGS);
+    return now_ms + min_of(wait_ms, max_of(settings->max_backoff_ms, settings->backoff_ms));
+}
+
+static void unlock(struct share_partition *partition, struct share_run *run, int64_t due_ms)
+{
+    assert(run->state == SHARE_ACQUIRED);
+    if (run->deliveries >= partition->settings.delivery_limit) {
+        give_up(partition, run, false);
+    } else {
+        set_state(partition, run, SHARE_AVAILABLE);
+        run->due_ms = due_ms;
+    }
+}
+
+void share_partition_load(struct share_partition *partition, int64_t start_offset,
+                          const struct SHARE_STATE_BATCH *batches, int32_t count, int64_t now_ms)
+{
+    assert(partition->run_count == 0 && start_offset >= 0);
+    int64_t next = min_of(start_offset, MAX_OFFSET);
+    insert(partition, 0, (struct share_run){.first = next, .last = ENDLESS});
+    for (int32_t i = 0; i < count; i++) {
+        int64_t first = max_of(batches[i].first_offset, next);
+        int64_t last = min_of(batches[i].last_offset, MAX_OFFSET);
+        if (first > last) {
+            continue;
+        }
+        struct share_run *run = isolate(partition, first, last);
+        run->deliveries = (int16_t)min_of(batches[i].delivery_count, INT16_MAX - 1);
+        if (batches[i].delivery_state > SHARE_ACQUIRED) {
+            run->state = batches[i].delivery_state;
+            run->is_rejected = run->state == SHARE_ARCHIVING &&
+                               run->deliveries < partition->settings.delivery_limit;
+        } else if (run->deliveries > 0) {
+            run->width = (int32_t)min_of(length_of(run), INT32_MAX);
+            run->due_ms = backoff_end_ms(&partition->settings, run->deliveries, now_ms);
+        }
+        next = last + 1;
+    }
+    settle(partition);
+}
+
+void share_partition_start(struct share_partition *partition, int64_t start_offset)
+{
+    share_partition_load(partition, start_offset, NULL, 0, 0);
+    partition->version++;
+}
+
+void share_partition_free(struct share_partition *partition)
+{
+    assert(partition->counters->locked >= (uint64_t)partition->locked_count);
+    partition->counters->locked -= (uint64_t)partition->locked_count;
+    free(partition->runs);
+    *partition = (struct share_partition){.counters = partition->counters};
+}
+
+/* Complete records behind an open one take no lock, so one slow record holds back no others. Their
+ * runs are bounded instead, because the coordinator stores them. */
+static bool is_fragmented(const struct share_partition *partition)
+{
+    return partition->run_count > 2 * (size_t)partition->settings.max_locks;
+}
+
+static bool can_acquire(const struct share_run *run, int64_t room, bool is_end_closed)
+{
+    return run->state == SHARE_AVAILABLE && run->due_ms == 0 &&
+           (run->deliveries > 0 || (room > 0 && (run->last < ENDLESS || !is_end_closed)));
+}
+
+int64_t share_partition_next(const struct share_partition *partition, int32_t max_records,
+                             int64_t *below)
+{
+    assert(max_records > 0);
+    int64_t room = partition->settings.max_locks - partition->open_count;
+    int64_t wanted = max_records;
+    int64_t first = -1;
+    for (size_t i = 0; i < partition->run_count && wanted > 0; i++) {
+        const struct share_run *run = &partition->runs[i];
+        if (first >= 0 && run->first - *below > MAX_DISTANCE) {
+            break;
+        }
+        if (can_acquire(run, room, is_fragmented(partition))) {
+            int64_t count = min_of(min_of(length_of(run), wanted), run->deliveries ? wanted : room);
+            first = first >= 0 ? first : run->first;
+            *below = run->first + count;
+            wanted -= count;
+            room -= run->deliveries == 0 ? count : 0;
+        }
+    }
+    return first;
+}
+
+/* Archives the offsets in [first, last] that have this state. */
+static void archive(struct share_partition *partition, int64_t first, int64_t last,
+                    enum share_record_state state)
+{
+    int64_t offset = max_of(first, share_partition_start_offset(partition));
+    last = min_of(last, MAX_OFFSET);
+    while (offset <= last) {
+        struct share_run *run = &partition->runs[index_of(partition, offset)];
+        if (run->state == (int8_t)state) {
+            run = isolate(partition, offset, last);
+            set_state(partition, run, SHARE_ARCHIVED);
+        }
+        offset = run->last + 1;
+    }
+}
+
+void share_partition_skip(struct share_partition *partition, int64_t from, int64_t below)
+{
+    archive(partition, from, below - 1, SHARE_AVAILABLE);
+    settle(partition);
+}
+
+void share_partition_archive(struct share_partition *partition, int64_t first, int64_t last)
+{
+    archive(partition, first, last, SHARE_ARCHIVING);
+    settle(partition);
+}
+
+/* The state of one acquisition. */
+struct taking {
+    struct share_acquisition *acquisition;
+    int64_t room;  /* for first deliveries */
+    int64_t quota; /* of a throttled redelivery; -1: it is none */
+    int64_t due_ms;
+    bool is_end_closed;
+    bool is_done;
+};
+
+/* As in Kafka, records that have used half of their deliveries come in ever smaller numbers, and
+ * alone at last. So a record that crashes its consumer does not use up its neighbours' deliveries.
+ * Returns that number; -1: no limit. */
+static int64_t throttle_of(const struct share_settings *settings, const struct share_run *run)
+{
+    enum { MAX_HALVINGS = 30 };
+    int64_t threshold = max_of(2, (settings->delivery_limit + 1) / 2);
+    if (run->deliveries < threshold) {
+        return -1;
+    }
+    if (run->deliveries + 1 >= settings->delivery_limit) {
+        return 1;
+    }
+    return max_of(1, run->width >> min_of(run->deliveries - threshold + 1, MAX_HALVINGS));
+}
+
+static void add_range(struct share_acquisition *acquisition, const struct share_run *run)
+{
+    struct SHARE_ACQUIRED_RANGE *ranges = (void *)acquisition->ranges.data;
+    size_t count = acquisition->ranges.length / sizeof *ranges;
+    struct SHARE_ACQUIRED_RANGE *tail = count > 0 ? &ranges[count - 1] : NULL;
+    acquisition->record_count += length_of(run);
+    if (tail != NULL && tail->last_offset + 1 == run->first &&
+        tail->delivery_count == run->deliveries &&
+        (acquisition->is_record_limit || acquisition->batch_size <= 0 ||
+         run->first - tail->first_offset < acquisition->batch_size)) {
+        tail->last_offset = run->last;
+    } else {
+        const struct SHARE_ACQUIRED_RANGE range = {run->first, run->last, run->deliveries};
+        buffer_append(&acquisition->ranges, &range, sizeof range);
+    }
+}
+
+/* How many records of an available run may be taken. */
+static int64_t allowance(const struct share_partition *partition, struct taking *taking,
+                         const struct share_run *run)
+{
+    const struct share_acquisition *acquisition = taking->acquisition;
+    int64_t throttle = throttle_of(&partition->settings, run);
+    if (acquisition->record_count == 0) {
+        taking->quota = throttle;
+    } else if ((throttle < 0) != (taking->quota < 0) || throttle == 1) {
+        return 0;
+    }
+    int64_t extra = acquisition->is_record_limit ? 0 : SHARE_MAX_OVERSHOOT;
+    int64_t count = acquisition->max_records + extra - acquisition->record_count;
+    if (taking->quota >= 0) {
+        count = min_of(count, taking->quota - acquisition->record_count);
+    }
+    return run->deliveries == 0 ? min_of(count, taking->room + extra) : count;
+}
+
+static void take_batch(struct share_partition *partition, struct taking *taking, int64_t offset,
+                       int64_t last)
+{
+    while (offset <= last) {
+        struct share_run *run = &partition->runs[index_of(partition, offset)];
+        if (can_acquire(run, taking->room, taking->is_end_closed)) {
+            int64_t count = allowance(partition, taking, run);
+            if (count <= 0) {
+                taking->is_done = true;
+                return;
+            }
+            run = isolate(partition, offset, min_of(last, offset + count - 1));
+            taking->room -= run->deliveries == 0 ? length_of(run) : 0;
+            run->state = SHARE_ACQUIRED;
+            run->holder = taking->acquisition->holder;
+            run->due_ms = taking->due_ms;
+            run->deliveries++;
+            add_range(taking->acquisition, run);
+        }
+        offset = run->last + 1;
+    }
+    taking->is_done = taking->acquisition->record_count >= taking->acquisition->max_records;
+}
+
+void share_partition_acquire(struct share_partition *partition,
+                             struct share_acquisition *acquisition, int64_t from,
+                             const struct share_log_batch *batches, size_t count, int64_t now_ms)
+{
+    assert(acquisition->holder != 0 && acquisition->record_count == 0);
+    struct taking taking = {.acquisition = acquisition,
+                            .room = partition->settings.max_locks - partition->open_count,
+                            .quota = -1,
+                            .due_ms = now_ms + partition->settings.lock_ms,
+                            .is_end_closed = is_fragmented(partition)};
+    int64_t offset = max_of(from, share_partition_start_offset(partition));
+    for (size_t i = 0; i < count && !taking.is_done && batches[i].last <= MAX_OFFSET; i++) {
+        const struct share_log_batch *batch = &batches[i];
+        archive(partition, offset, batch->is_skipped ? batch->last : batch->first - 1,
+                SHARE_AVAILABLE);
+        if (!batch->is_skipped) {
+            take_batch(partition, &taking, max_of(offset, batch->first), batch->last);
+        }
+        offset = max_of(offset, batch->last + 1);
+    }
+    for (size_t i = 0; i < partition->run_count; i++) {
+        struct share_run *run = &partition->runs[i];
+        if (run->state == SHARE_ACQUIRED && run->width == 0) {
+            run->width = (int32_t)min_of(acquisition->record_count, INT32_MAX);
+        }
+    }
+    partition->counters->acquired += (uint64_t)acquisition->record_count;
+    settle(partition);
+}
+
+bool share_acknowledgements_are_valid(const struct SHARE_ACKNOWLEDGEMENT *batches, int32_t count,
+                                      bool has_renewals)
+{
+    for (int32_t i = 0; i < count; i++) {
+        const struct SHARE_ACKNOWLEDGEMENT *batch = &batches[i];
+        int32_t types = batch->acknowledge_types_count;
+        if (batch->first_offset < 0 || batch->first_offset > batch->last_offset ||
+            (i > 0 && batch->first_offset < batch[-1].last_offset) || types < 1 ||
+            (types > 1 && batch->last_offset - batch->first_offset != types - 1)) {
+            return false;
+        }
+        for (int32_t t = 0; t < types; t++) {
+            int8_t type = batch->acknowledge_types[t];
+            if (type < SHARE_GAP || type > (has_renewals ? SHARE_RENEW : SHARE_REJECT)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static enum kafka_error check_batch(const struct share_partition *partition, uint64_t holder,
+                                    const struct SHARE_ACKNOWLEDGEMENT *batch, const char **message)
+{
+    if (batch->last_offset < share_partition_start_offset(partition)) {
+        return KAFKA_NONE;
+    }
+    if (partition->run_count > 1 &&
+        batch->last_offset >= partition->runs[partition->run_count - 1].first) {
+        *message = "The offsets are past the acquired records.";
+        return KAFKA_INVALID_REQUEST;
+    }
+    for (size_t i = index_of(partition, batch->first_offset);
+         i < partition->run_count && partition->runs[i].first <= batch->last_offset; i++) {
+        if (partition->runs[i].holder != holder) {
+            *message = "The member does not hold the record. Its lock may have expired.";
+            return KAFKA_INVALID_RECORD_STATE;
+        }
+    }
+    if (!partition->settings.may_renew &&
+        memchr(batch->acknowledge_types, SHARE_RENEW, (size_t)batch->acknowledge_types_count)) {
+        *message = "The group has share.renew.acknowledge.enable=false.";
+        return KAFKA_INVALID_RECORD_STATE;
+    }
+    return KAFKA_NONE;
+}
+
+static void apply(struct share_partition *partition, struct share_run *run,
+                  enum share_acknowledge_type type, int64_t now_ms)
+{
+    assert(run->state == SHARE_ACQUIRED);
+    uint64_t count = (uint64_t)length_of(run);
+    switch (type) {
+    case SHARE_GAP:
+        set_state(partition, run, SHARE_ARCHIVED);
+        break;
+    case SHARE_ACCEPT:
+        partition->counters->accepted += count;
+        set_state(partition, run, SHARE_ACKNOWLEDGED);
+        break;
+    case SHARE_RELEASE:
+        partition->counters->released += count;
+        unlock(partition, run, backoff_end_ms(&partition->settings, run->deliveries, now_ms));
+        break;
+    case SHARE_REJECT:
+        partition->counters->rejected += count;
+        give_up(partition, run, true);
+        break;
+    case SHARE_RENEW:
+        run->due_ms = now_ms + partition->settings.lock_ms;
+        break;
+    }
+}
+
+static void apply_batch(struct share_partition *partition,
+                        const struct SHARE_ACKNOWLEDGEMENT *batch, int64_t now_ms)
+{
+    const int8_t *types = batch->acknowledge_types;
+    bool has_one_type = batch->acknowledge_types_count == 1;
+    int64_t offset = max_of(batch->first_offset, share_partition_start_offset(partition));
+    while (offset <= batch->last_offset) {
+        int8_t type = types[has_one_type ? 0 : offset - batch->first_offset];
+        int64_t last = has_one_type ? batch->last_offset : offset;
+        while (last < batch->last_offset && types[last + 1 - batch->first_offset] == type) {
+            last++;
+        }
+        while (offset <= last) {
+            struct share_run *run = isolate(partition, offset, last);
+            apply(partition, run, (enum share_acknowledge_type)type, now_ms);
+            offset = run->last + 1;
+        }
+    }
+}
+
+enum kafka_error share_partition_acknowledge(struct share_partition *partition, uint64_t holder,
+                                             const struct SHARE_ACKNOWLEDGEMENT *batches,
+                                             int32_t count, int64_t now_ms, const char **message)
+{
+    assert(holder != 0);
+    for (int32_t i = 0; i < count; i++) {
+        enum kafka_error error = check_batch(partition, holder, &batches[i], message);
+        if (error == KAFKA_NONE && i > 0 && batches[i].first_offset == batches[i - 1].last_offset &&
+            batches[i].first_offset >= share_partition_start_offset(partition)) {
+            *message = "The request acknowledges a record twice.";
+            error = KAFKA_INVALID_RECORD_STATE;
+        }
+        if (error != KAFKA_NONE) {
+            return error;
+        }
+    }
+    for (int32_t i = 0; i < count; i++) {
+        apply_batch(partition, &batches[i], now_ms);
+    }
+    settle(partition);
+    return KAFKA_NONE;
+}
+
+void share_partition_release(struct share_partition *partition, uint64_t holder)
+{
+    assert(holder != 0);
+    for (size_t i = 0; i < partition->run_count; i++) {
+        struct share_run *run = &partition->runs[i];
+        if (run->holder == holder) {
+            partition->counters->released += (uint64_t)length_of(run);
+            unlock(partition, run, 0);
+        }
+    }
+    settle(partition);
+}
+
+void share_partition_expire(struct share_partition *partition, int64_t now_ms)
+{
+    for (size_t i = 0; i < partition->run_count; i++) {
+        struct share_run *run = &partition->runs[i];
+        if (run->due_ms == 0 || run->due_ms > now_ms) {
+            continue;
+        }
+        run->due_ms = 0;
+        if (run->state == SHARE_ACQUIRED) {
+            partition->counters->lock_timeouts += (uint64_t)length_of(run);
+            unlock(partition, run, 0);
+        }
+    }
+    settle(partition);
+    assert(partition->deadline_ms > now_ms);
+}
+
+const struct share_run *share_partition_dead_letters(const struct share_partition *partition,
+                                                     int64_t from)
+{
+    for (size_t i = index_of(partition, from); i < partition->run_count; i++) {
+        const struct share_run *run = &partition->runs[i];
+        if (run->state == SHARE_ARCHIVING && run->version <= partition->durable_version) {
+            return run;
+        }
+    }
+    return NULL;
+}
+
+/* A run that was released and acquired again before a write is stored as released. */
+void share_partition_changes(const struct share_partition *partition, struct buffer *batches)
+{
+    for (size_t i = 0; i < partition->run_count; i++) {
+        const struct share_run *run = &partition->runs[i];
+        bool is_locked = run->state == SHARE_ACQUIRED;
+        if (run->version > partition->durable_version) {
+            assert(run->last < ENDLESS);
+            const struct SHARE_STATE_BATCH batch = {
+                run->first, run->last, (int8_t)(is_locked ? SHARE_AVAILABLE : run->state),
+                (int16_t)(run->deliveries - is_locked)};
+            buffer_append(batches, &batch, sizeof batch);
+        }
+    }
+}
+
+void share_partition_written(struct share_partition *partition, uint64_t version)
+{
+    assert(version > partition->durable_version && version <= partition->version);
+    partition->durable_version = version;
+}

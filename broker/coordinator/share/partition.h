@@ -1,0 +1,154 @@
+/* A share partition (KIP-932): the delivery state of one share group in one partition, as a pure
+ * state machine on the partition's leader.
+ *
+ * Every change takes effect at once and raises `version`, except for acquisitions, which are not
+ * stored. The host writes the changes to the share coordinator, and responds to an acknowledgement
+ * when its version is durable. If the coordinator rejects a write, the host drops the machine. */
+#ifndef OTTLA_BROKER_COORDINATOR_SHARE_PARTITION_H
+#define OTTLA_BROKER_COORDINATOR_SHARE_PARTITION_H
+
+#include "broker/coordinator/share/state.h"
+#include "messages/errors.h"
+#include "messages/share_acknowledge.h"
+#include "messages/share_fetch.h"
+
+#define SHARE_ACKNOWLEDGEMENT share_acknowledge_request_acknowledgement_batch
+#define SHARE_ACQUIRED_RANGE share_fetch_response_acquired_records
+
+/* The values are Kafka's. */
+enum share_acknowledge_type { SHARE_GAP, SHARE_ACCEPT, SHARE_RELEASE, SHARE_REJECT, SHARE_RENEW };
+
+/* Acquiring a whole log batch may exceed the lock limit by at most this many records. */
+enum { SHARE_MAX_OVERSHOOT = 10000 };
+
+struct share_settings {
+    int64_t lock_ms;
+    int64_t backoff_ms; /* before the second delivery of a released record; 0: none */
+    int64_t max_backoff_ms;
+    int32_t max_locks; /* of records that were delivered and are not complete */
+    int32_t delivery_limit;
+    bool has_dead_letters;
+    bool may_renew;
+};
+
+/* Records. Several machines may add to one struct. */
+struct share_counters {
+    uint64_t acquired;
+    uint64_t accepted;
+    uint64_t released;
+    uint64_t rejected;
+    uint64_t lock_timeouts;
+    uint64_t locked; /* now */
+};
+
+/* Consecutive offsets in one state. */
+struct share_run {
+    int64_t first;
+    int64_t last;
+    int64_t due_ms;   /* the end of the lock, or of the backoff; 0: none */
+    uint64_t holder;  /* of the lock; 0: none */
+    uint64_t version; /* of its last change that has to be stored */
+    int32_t width;    /* the number of records that were first delivered together with it */
+    int16_t deliveries;
+    int8_t state;     /* enum share_record_state */
+    bool is_rejected; /* SHARE_ARCHIVING: by a member, not by the delivery limit */
+};
+
+/* The host may read all fields, and may change `settings` between calls. */
+struct share_partition {
+    struct share_settings settings;
+    struct share_counters *counters;
+    /* From the start offset on, without holes. The last run is available and has no end. */
+    struct share_run *runs;
+    size_t run_count;
+    size_t run_capacity;
+    uint64_t version;
+    uint64_t durable_version;
+    int64_t open_count; /* records that count towards max_locks */
+    int64_t locked_count;
+    int64_t archiving_count;
+    int64_t complete_count; /* above the start offset */
+    int64_t deadline_ms;    /* for share_partition_expire; INT64_MAX: none */
+};
+
+/* A batch of the partition's log. */
+struct share_log_batch {
+    int64_t first;
+    int64_t last;
+    bool is_skipped; /* a control batch, an empty one, or one of an aborted transaction */
+};
+
+/* One member's attempt to acquire records. */
+struct share_acquisition {
+    uint64_t holder;
+    int32_t max_records;
+    int32_t batch_size;   /* a range ends with the log batch in which it reaches this size */
+    bool is_record_limit; /* max_records is exact; else it is rounded up to whole log batches */
+    /* The result. */
+    struct buffer ranges; /* struct SHARE_ACQUIRED_RANGE, ascending */
+    int64_t record_count;
+};
+
+/* Starts from the stored state, whose batches are valid. `settings` and `counters` are set and the
+ * other fields zero. A stored record that was delivered before waits for its backoff again. */
+void share_partition_load(struct share_partition *partition, int64_t start_offset,
+                          const struct SHARE_STATE_BATCH *batches, int32_t count, int64_t now_ms);
+
+/* Starts a share partition that has no stored start offset, likewise. That is a change. */
+void share_partition_start(struct share_partition *partition, int64_t start_offset);
+
+/* Releases its memory. Safe before it has started. */
+void share_partition_free(struct share_partition *partition);
+
+/* The first offset that can be acquired now, which may be past the log end; -1: none. `below` gets
+ * the offset up to which the log has to be read for `max_records` records. */
+int64_t share_partition_next(const struct share_partition *partition, int32_t max_records,
+                             int64_t *below);
+
+/* Acquires records of the batches, which are all that the log has from offset `from` up to the
+ * last of them. Archives the available offsets that have no record to deliver. */
+void share_partition_acquire(struct share_partition *partition,
+                             struct share_acquisition *acquisition, int64_t from,
+                             const struct share_log_batch *batches, size_t count, int64_t now_ms);
+
+/* Archives the available offsets in [from, below), which the log no longer has. */
+void share_partition_skip(struct share_partition *partition, int64_t from, int64_t below);
+
+/* Whether the batches are ascending, and each has one type or one for each offset. */
+bool share_acknowledgements_are_valid(const struct SHARE_ACKNOWLEDGEMENT *batches, int32_t count,
+                                      bool has_renewals);
+
+/* Applies all of the valid batches, or none; then `message` says why. Offsets below the start
+ * offset are ignored. */
+enum kafka_error share_partition_acknowledge(struct share_partition *partition, uint64_t holder,
+                                             const struct SHARE_ACKNOWLEDGEMENT *batches,
+                                             int32_t count, int64_t now_ms, const char **message);
+
+/* Releases all locks of the holder, without a backoff. */
+void share_partition_release(struct share_partition *partition, uint64_t holder);
+
+/* Ends the locks and backoffs that are due. */
+void share_partition_expire(struct share_partition *partition, int64_t now_ms);
+
+/* The first run from offset `from` on that durably waits for its dead letters; null: none. It is
+ * valid until the next change. */
+const struct share_run *share_partition_dead_letters(const struct share_partition *partition,
+                                                     int64_t from);
+
+/* The dead letters of the offsets [first, last] are written. */
+void share_partition_archive(struct share_partition *partition, int64_t first, int64_t last);
+
+/* The start offset: all records below it are complete. */
+static inline int64_t share_partition_start_offset(const struct share_partition *partition)
+{
+    return partition->runs[0].first;
+}
+
+/* Appends the state batches of the changes after durable_version. A write of them and the start
+ * offset makes the current `version` durable. */
+void share_partition_changes(const struct share_partition *partition, struct buffer *batches);
+
+/* The write of this version has succeeded. */
+void share_partition_written(struct share_partition *partition, uint64_t version);
+
+#endif
