@@ -17,6 +17,10 @@ enum {
     REFILL_COST = 64, /* besides its bytes, so that empty blocks are not free */
 };
 
+_Static_assert(VARINT32_LIMIT_BYTES + RECORD_DELAY_KEY_MAX_BYTES <= LOOKAHEAD_BYTES &&
+                   VARINT32_LIMIT_BYTES + RECORD_DELAY_VALUE_MAX_BYTES <= LOOKAHEAD_BYTES,
+               "the window holds a whole key or value of a delay header");
+
 static enum status codec_error(enum status status)
 {
     return status == STATUS_OK || status == STATUS_LIMIT ? status : STATUS_CORRUPT;
@@ -31,6 +35,7 @@ enum status record_stream_start(struct record_stream *stream, struct view batch,
     stream->records_left = header->record_count;
     stream->field = FIELD_HEAD;
     stream->skip_bytes = 0;
+    stream->record.delay = (struct record_delay){0};
     stream->record_left_bytes = 0;
     stream->is_drained = batch_compression(header) == COMPRESSION_NONE;
     stream->window = stream->is_drained ? body : VIEW_EMPTY;
@@ -120,6 +125,20 @@ static bool begin_record(struct record_stream *stream)
     return true;
 }
 
+/* The field's bytes start the window. One that does not fit it is too long for a delay header. */
+static void read_delay(struct record_stream *stream, enum field field)
+{
+    bool fits = stream->skip_bytes <= stream->window.length;
+    struct view bytes = fits ? view_slice(stream->window, 0, stream->skip_bytes) : VIEW_NULL;
+    if (field == FIELD_HEAD) {
+        stream->record.delay = (struct record_delay){0};
+    } else if (field == FIELD_HEADER_KEY) {
+        stream->delay_header = delay_header_of(bytes);
+    } else if (field == FIELD_HEADER_VALUE && stream->delay_header != DELAY_HEADER_NONE) {
+        record_delay_add(&stream->record.delay, stream->delay_header, bytes);
+    }
+}
+
 /* Parses the current state and moves to the next. False if the record is malformed. */
 static bool parse_field(struct record_stream *stream)
 {
@@ -140,6 +159,9 @@ static bool parse_field(struct record_stream *stream)
         return false;
     }
     stream->record_left_bytes -= used;
+    if (stream->reads_delays) {
+        read_delay(stream, field);
+    }
     if (field == FIELD_HEAD) {
         stream->record.has_key = number >= 0;
     }

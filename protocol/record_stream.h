@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "protocol/compress.h"
+#include "protocol/record_delay.h"
 #include "protocol/records.h"
 
 enum {
@@ -24,11 +25,14 @@ struct record_summary {
     int32_t size_bytes; /* uncompressed, without the length field */
     int64_t timestamp;
     bool has_key;
+    struct record_delay delay; /* zeroed unless the stream reads delays */
 };
 
 /* Starts zeroed and can be reused for any number of batches. */
 struct record_stream {
     struct decompressor decompressor; /* the caller may set is_strict */
+    bool reads_delays;                /* and this */
+    enum delay_header delay_header;   /* of the current header */
     struct batch_header header;
     uint8_t *buffer;      /* RECORD_STREAM_BUFFER_BYTES; null until a batch is compressed */
     struct view window;   /* uncompressed bytes that are not parsed yet */

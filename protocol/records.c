@@ -102,6 +102,7 @@ static enum status take_body(const struct batch_header *header, struct view *bod
         status = varint_take_32(body, &offset_delta);
     }
     if (status == STATUS_OK) {
+        record->body = *body;
         status = take_field(body, &record->key);
     }
     if (status == STATUS_OK) {
@@ -186,27 +187,40 @@ static void count_record(struct batch_header *header, int32_t offset_delta, int6
     header->record_count++;
 }
 
-void batch_builder_add_at(struct batch_builder *builder, int32_t offset_delta,
-    int64_t timestamp_ms, struct view key, struct view value,
-    const struct record_header *headers, int32_t header_count)
+/* Writes a record up to its offset delta; returns the room for the rest. */
+static uint8_t *begin_record(struct batch_builder *builder, int32_t offset_delta,
+    int64_t timestamp_ms, size_t body_bytes)
 {
-    assert(header_count >= 0);
     count_record(&builder->header, offset_delta, timestamp_ms);
     /* Times are a client's word and may lie any distance apart; reading wraps the same way. */
     int64_t timestamp_delta =
         (int64_t)((uint64_t)timestamp_ms - (uint64_t)builder->header.base_timestamp);
-    size_t size = 1 + varint_size(timestamp_delta) + varint_size(offset_delta) +
-        field_size(key) + field_size(value) + varint_size(header_count);
-    for (int32_t i = 0; i < header_count; i++) {
-        assert(headers[i].key.data != NULL);
-        size += field_size(headers[i].key) + field_size(headers[i].value);
-    }
+    size_t size = 1 + varint_size(timestamp_delta) + varint_size(offset_delta) + body_bytes;
     assert(size <= INT32_MAX);
     uint8_t *at = buffer_extend(&builder->records, varint_size((int64_t)size) + size);
     at += varint_store(at, (int64_t)size);
     *at++ = 0;
     at += varint_store(at, timestamp_delta);
-    at += varint_store(at, offset_delta);
+    return at + varint_store(at, offset_delta);
+}
+
+void batch_builder_add_body(struct batch_builder *builder, int32_t offset_delta,
+    int64_t timestamp_ms, struct view body)
+{
+    memcpy(begin_record(builder, offset_delta, timestamp_ms, body.length), body.data, body.length);
+}
+
+void batch_builder_add_at(struct batch_builder *builder, int32_t offset_delta,
+    int64_t timestamp_ms, struct view key, struct view value,
+    const struct record_header *headers, int32_t header_count)
+{
+    assert(header_count >= 0);
+    size_t size = field_size(key) + field_size(value) + varint_size(header_count);
+    for (int32_t i = 0; i < header_count; i++) {
+        assert(headers[i].key.data != NULL);
+        size += field_size(headers[i].key) + field_size(headers[i].value);
+    }
+    uint8_t *at = begin_record(builder, offset_delta, timestamp_ms, size);
     at = store_field(at, key);
     at = store_field(at, value);
     at += varint_store(at, header_count);

@@ -151,6 +151,7 @@ struct record {
     struct view value;
     int32_t header_count;
     struct view headers;          /* as on the wire; record_next_header reads them */
+    struct view body;             /* key, value and headers as on the wire */
 };
 
 /* Where reading the records of one batch stands. */
@@ -191,6 +192,10 @@ void batch_builder_add(struct batch_builder *builder, int64_t timestamp_ms, stru
 void batch_builder_add_at(struct batch_builder *builder, int32_t offset_delta,
     int64_t timestamp_ms, struct view key, struct view value,
     const struct record_header *headers, int32_t header_count);
+
+/* batch_builder_add_at for the `body` of a record that was read. */
+void batch_builder_add_body(struct batch_builder *builder, int32_t offset_delta,
+    int64_t timestamp_ms, struct view body);
 
 /* Appends the batch, packed as the attributes' compression says, and releases the builder's
  * memory; builder->header is that of the batch written. */

@@ -238,6 +238,17 @@ static void roll(struct partition_log *log, int64_t now_ms)
     log_write_submit(log);
 }
 
+int64_t partition_log_retention_offset(const struct partition_log *log, int64_t now_ms)
+{
+    const struct log_content *content = log->content;
+    if (content == NULL || content->segment_count == 0) {
+        return log->start_offset;
+    }
+    size_t deletable = count_deletable(log, now_ms);
+    return deletable == content->segment_count ? log->next_offset
+                                               : content->segments[deletable]->base_offset;
+}
+
 int64_t partition_log_retention(struct partition_log *log, int64_t now_ms)
 {
     struct log_content *content = log->content;
@@ -257,6 +268,9 @@ int64_t partition_log_retention(struct partition_log *log, int64_t now_ms)
             roll(log, now_ms);
         }
         raise_start(log, content->segments[deletable]->base_offset);
+    } else if (log->identity.subdirectory != NULL && log->start_offset == log->next_offset
+        && log_active(content)->size_bytes > 0) {
+        roll(log, now_ms); /* its owner has deleted every record */
     }
     log_drop_below_start(log, now_ms);
     return log->start_offset;
@@ -534,6 +548,15 @@ struct log_deletion *log_deletion_new(struct log_shard *shard,
     deletion->done = done;
     deletion->context = context;
     return deletion;
+}
+
+enum status log_subdirectory_remove(const struct log_identity *identity)
+{
+    char directory[FILE_PATH_MAX];
+    assert(identity->subdirectory != NULL);
+    log_directory_path(identity, directory);
+    enum status status = file_remove_tree(directory);
+    return status == STATUS_OK ? file_sync_parent(directory) : status;
 }
 
 void log_deletion_begin_batch(struct log_deletion *const *deletions, size_t count)

@@ -117,6 +117,7 @@ struct partition_log {
     struct log_content *content;      /* null: never written */
     enum status status;
     bool unread;                      /* nobody is expected to read it soon */
+    bool has_subdirectories;
 };
 
 _Static_assert(sizeof(struct partition_log) <= 200, "a log that was never written costs little");
@@ -131,7 +132,7 @@ enum log_file_kind {
     LOG_SEGMENT_FILES = LOG_FILE_SNAPSHOT
 };
 
-/* <data>/<topic>-<partition>. */
+/* <data>/<topic>-<partition>, and the subdirectory if there is one. */
 void log_directory_path(const struct log_identity *identity, char path[FILE_PATH_MAX]);
 
 /* "log", "index" and so on. */

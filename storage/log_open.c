@@ -38,6 +38,7 @@ struct listing {
     bool has_swap;
     bool has_cleaner_checkpoint;
     bool has_purge_offset;
+    bool has_subdirectories;
 };
 
 static void add_offset(struct offsets *offsets, int64_t value)
@@ -90,9 +91,8 @@ static bool list_entry(void *context, const char *name, bool is_directory)
     struct listing *listing = context;
     int64_t offset;
     if (is_directory) {
-        return true;
-    }
-    if (ends_with(name, ".deleted") || ends_with(name, ".tmp")) {
+        listing->has_subdirectories = true;
+    } else if (ends_with(name, ".deleted") || ends_with(name, ".tmp")) {
         remove_in(listing->directory, name);
     } else if (log_file_offset(name, "log", &offset)) {
         add_offset(&listing->segments, offset);
@@ -716,6 +716,7 @@ static enum status try_load(struct partition_log *log, const struct log_recovery
         listing.txn_indexes.count = 0;
         status = status == STATUS_OK ? file_list(listing.directory, list_entry, &listing) : status;
     }
+    log->has_subdirectories = listing.has_subdirectories;
     sort_offsets(&listing.segments);
     sort_offsets(&listing.snapshots);
     sort_offsets(&listing.indexes);

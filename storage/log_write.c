@@ -395,6 +395,7 @@ static struct log_write *new_write(struct partition_log *log, struct log_segment
     write->data_path = memory_copy_text(log->identity.data_path);
     write->job.sync_path = write->data_path;
     write->topic_id = log->identity.topic_id;
+    write->is_nested = log->identity.subdirectory != NULL;
     write->base_offset = segment->base_offset;
     write->position = segment->written_bytes;
     write->end_offset = log->content->written_offset;

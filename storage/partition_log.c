@@ -38,8 +38,9 @@ struct log_settings log_settings_default(void)
 
 void log_directory_path(const struct log_identity *identity, char path[FILE_PATH_MAX])
 {
-    int length = snprintf(path, FILE_PATH_MAX, "%s/%s-%d", identity->data_path, identity->topic,
-        (int)identity->partition);
+    bool is_nested = identity->subdirectory != NULL;
+    int length = snprintf(path, FILE_PATH_MAX, "%s/%s-%d%s%s", identity->data_path, identity->topic,
+        (int)identity->partition, is_nested ? "/" : "", is_nested ? identity->subdirectory : "");
     assert(length > 0 && length < FILE_PATH_MAX);
 }
 
@@ -540,6 +541,24 @@ int64_t partition_log_last_stable(const struct partition_log *log)
 uint64_t partition_log_size_bytes(const struct partition_log *log)
 {
     return log->content == NULL ? 0 : log->content->size_bytes;
+}
+
+uint64_t partition_log_bytes_above(const struct partition_log *log, int64_t offset)
+{
+    const struct log_content *content = log->content;
+    if (content == NULL || content->segment_count == 0) {
+        return 0;
+    }
+    uint64_t bytes = content->size_bytes;
+    for (size_t i = log_segment_at(content, offset) + 1; i > 0; i--) {
+        bytes -= content->segments[i - 1]->size_bytes;
+    }
+    return bytes;
+}
+
+bool partition_log_has_subdirectories(const struct partition_log *log)
+{
+    return log->has_subdirectories;
 }
 
 uint64_t partition_log_position(const struct partition_log *log)

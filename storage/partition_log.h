@@ -74,6 +74,7 @@ struct log_identity {
     const char *topic;
     int32_t partition;
     struct uuid topic_id;
+    const char *subdirectory; /* of the partition's directory; null for the partition's own log */
 };
 
 /* What the group's checkpoint says; all -1 without one: then all segments are checked. */
@@ -124,6 +125,12 @@ void log_deletion_begin(struct log_deletion *deletion, enum status status);
  * for all of them. The array is copied. */
 void log_deletion_begin_batch(struct log_deletion *const *deletions, size_t count);
 
+/* Removes the files of a log in a subdirectory. It must not be open. Blocks. */
+MUST_USE enum status log_subdirectory_remove(const struct log_identity *identity);
+
+/* Whether the log's directory had subdirectories when it was opened. */
+bool partition_log_has_subdirectories(const struct partition_log *log);
+
 /* Takes other settings from now on. */
 void partition_log_configure(struct partition_log *log, const struct log_settings *settings);
 
@@ -168,6 +175,9 @@ size_t partition_log_segment_count(const struct partition_log *log);
 
 /* Bytes from this offset (its batch) to the end; an estimate, exact to index.interval.bytes. */
 uint64_t partition_log_bytes_from(struct partition_log *log, int64_t offset);
+
+/* Bytes of the segments after the one that has this offset. Reads no file. */
+uint64_t partition_log_bytes_above(const struct partition_log *log, int64_t offset);
 
 /* STATUS_OK, STATUS_CORRUPT when damaged, or the writer's failure. */
 enum status partition_log_status(const struct partition_log *log);
@@ -264,6 +274,9 @@ MUST_USE enum status partition_log_delete_records(struct partition_log *log, int
 /* Rolls and removes segments by age and size, expires producers. Call it every
  * log.retention.check.interval.ms. Returns the start offset. */
 int64_t partition_log_retention(struct partition_log *log, int64_t now_ms);
+
+/* The offset below which retention.ms and retention.bytes would delete, even without delete_old. */
+int64_t partition_log_retention_offset(const struct partition_log *log, int64_t now_ms);
 
 /* The producers; never null; owned by the log. Readable and, for proposals, writable. */
 struct producer_state *partition_log_producers(struct partition_log *log);

@@ -283,6 +283,19 @@ struct producer_answer producer_state_check(const struct producer_state *state,
     return verdict(begins ? PRODUCER_ACCEPT : PRODUCER_OUT_OF_ORDER, NULL);
 }
 
+struct producer_position producer_state_position(const struct producer_state *state,
+    int64_t producer_id)
+{
+    const struct producer *producer = find(state, producer_id);
+    if (producer == NULL) {
+        return (struct producer_position){-1, -1};
+    }
+    const struct kept_batch *last = last_batch(producer);
+    return last != NULL && last->epoch >= producer->epoch
+        ? (struct producer_position){last->epoch, last->last_sequence}
+        : (struct producer_position){producer->epoch, -1};
+}
+
 void producer_state_propose(struct producer_state *state, const struct producer_batch *batch)
 {
     struct producer *producer = use(state, batch->producer_id);

@@ -68,6 +68,16 @@ void producer_state_free(struct producer_state *state);
 struct producer_answer producer_state_check(const struct producer_state *state,
     const struct producer_batch *batch);
 
+/* How far a producer has come, with its proposed batches. Each field is -1 if it is unknown. */
+struct producer_position {
+    int16_t epoch;
+    int32_t last_sequence; /* in that epoch */
+};
+
+/* The position that producer_state_check judges by. */
+struct producer_position producer_state_position(const struct producer_state *state,
+    int64_t producer_id);
+
 /* Remembers a batch that was given offsets and proposed. It must have been accepted. */
 void producer_state_propose(struct producer_state *state, const struct producer_batch *batch);
 

@@ -276,11 +276,27 @@ void topic_settings_resolve(const struct config *config, const struct topic_over
     struct view type = text_of(&from, TOPIC_CONFIG_MESSAGE_TIMESTAMP_TYPE);
     settings->uses_append_time = view_is(type, "LogAppendTime");
     settings->preallocates = view_is(text_of(&from, TOPIC_CONFIG_PREALLOCATE), "true");
+    settings->delays_delivery =
+        view_is(text_of(&from, TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE), "true");
     settings->producer_expire_ms = config_int(config, CONFIG_PRODUCER_ID_EXPIRATION_MS);
     bool parsed = config_real_parse(text_of(&from, TOPIC_CONFIG_MIN_CLEANABLE_DIRTY_RATIO),
                                     &settings->min_cleanable_ratio);
     assert(parsed);
     assert(settings->segment_bytes > 0 && settings->partition_groups > 0);
+}
+
+int32_t topic_settings_compression_level(const struct topic_settings *settings)
+{
+    switch (settings->compression) {
+    case TOPIC_COMPRESSION_GZIP:
+        return settings->gzip_level;
+    case TOPIC_COMPRESSION_LZ4:
+        return settings->lz4_level;
+    case TOPIC_COMPRESSION_ZSTD:
+        return settings->zstd_level;
+    default:
+        return INT32_MIN;
+    }
 }
 
 enum status topic_overrides_check(const struct config *config,

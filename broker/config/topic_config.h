@@ -68,6 +68,7 @@ struct topic_settings {
     bool compacts;                    /* cleanup.policy has compact */
     bool deletes;                     /* cleanup.policy has delete */
     bool preallocates;
+    bool delays_delivery;             /* ottla.delayed.delivery.enable */
 };
 
 /* Reads one override as a client gives it. STATUS_NOT_FOUND: no topic has such a key.
@@ -79,6 +80,9 @@ MUST_USE enum status topic_override_check(struct view name, struct view value, s
 /* The settings that checked overrides make with the broker's configuration. */
 void topic_settings_resolve(const struct config *config, const struct topic_override *overrides,
                             uint32_t count, struct topic_settings *settings);
+
+/* The level of the topic's own compression.type; INT32_MIN selects the codec's default. */
+int32_t topic_settings_compression_level(const struct topic_settings *settings);
 
 /* Whether the values together make sense; STATUS_INVALID with a sentence in *why when not. */
 MUST_USE enum status topic_overrides_check(const struct config *config,

@@ -24,6 +24,7 @@ struct shard_counters {
     uint64_t transactions_aborted;
     uint64_t transactions_timed_out;    /* these are among the aborted */
     uint64_t denials[ACL_RESOURCE_END]; /* by the authorizer */
+    struct histogram delay_lateness;    /* of delivered records, from their due time */
 };
 
 /* Any thread may read these. */

@@ -20,6 +20,7 @@
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/confirm.h"
 #include "broker/peer/directory.h"
+#include "broker/replica/delay/delay_store.h"
 #include "broker/replica/elections.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/recovery/group_kept.h"
@@ -345,9 +346,11 @@ static void open_partition(struct group *group, int32_t number,
     enum status status = topic_log_open(partition, checkpoint, boot, comes_again, &damage);
     if (status == STATUS_OK && damage.file[0] == '\0') {
         partition->next_offset = partition_log_end(partition->log);
-        return;
-    }
-    if (status == STATUS_OK) {
+        status = delay_store_recover(partition, checkpoint, comes_again);
+        if (status == STATUS_OK) {
+            return;
+        }
+    } else if (status == STATUS_OK) {
         log_error("replica", "The log of %s-%d is corrupt in %s at position %" PRIu64 ", offset "
                   "%" PRId64 ": %s.", topic_log_name(group), number, damage.file, damage.position,
                   damage.offset, damage.reason);
@@ -581,6 +584,7 @@ void group_update_topic(struct group *group, struct topic_image *topic)
         if (group->partitions[i]->log != NULL) {
             partition_log_configure(group->partitions[i]->log, &group->log_settings);
         }
+        delay_store_configure(group->partitions[i]);
     }
     struct checkpoint none = {.group = group->id};
     int32_t before = group->partition_count;

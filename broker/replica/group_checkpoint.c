@@ -135,8 +135,10 @@ void group_checkpoint(struct group *group)
     run->waiting = 1; /* held until every flush is asked for */
     for (int32_t i = 0; i < group->partition_count && !planted(PLANT_CHECKPOINT_WITHOUT_FLUSH);
          i++) {
-        run->waiting++;
-        partition_log_flush(group->partitions[i]->log, flushed, run);
+        for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            run->waiting++;
+            partition_log_flush(at->log, flushed, run);
+        }
     }
     flushed(run, STATUS_OK, 0);
 }

@@ -12,6 +12,7 @@
 #include "broker/replica/admission.h"
 #include "broker/replica/confirm.h"
 #include "broker/peer/directory.h"
+#include "broker/replica/delay/delay_store.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/in_sync.h"
@@ -74,6 +75,17 @@ static void log_leader_change(const struct group *group)
     }
 }
 
+static void begin_leading_log(struct partition *partition)
+{
+    int64_t end = partition_log_end(partition->log);
+    bool keeps = planted(PLANT_OFFSETS_KEPT) && partition->next_offset > end;
+    partition->next_offset = keeps ? partition->next_offset : end;
+    partition->lead_offset = partition->next_offset;
+    if (!planted(PLANT_PROPOSED_KEPT)) {
+        producer_state_forget_from(partition_log_producers(partition->log), partition->next_offset);
+    }
+}
+
 static void begin_leading(struct group *group)
 {
     assert(!group->leads && list_is_empty(&group->proposals));
@@ -82,13 +94,11 @@ static void begin_leading(struct group *group)
     atomic_fetch_add(&group->shard->health.led_groups, group->topic != NULL ? 1 : 0);
     for (int32_t i = 0; i < group->partition_count; i++) {
         struct partition *partition = group->partitions[i];
-        int64_t end = partition_log_end(partition->log);
-        bool keeps = planted(PLANT_OFFSETS_KEPT) && partition->next_offset > end;
-        partition->next_offset = keeps ? partition->next_offset : end;
-        partition->lead_offset = partition->next_offset;
-        if (!planted(PLANT_PROPOSED_KEPT)) {
-            producer_state_forget_from(partition_log_producers(partition->log),
-                                       partition->next_offset);
+        for (struct partition *at = partition; at != NULL; at = at->next_log) {
+            begin_leading_log(at);
+        }
+        if (partition->delay != NULL) {
+            delay_leader_start(partition->delay);
         }
     }
     group_move_note(group); /* the leader before may have begun what is wanted no more */
@@ -137,8 +147,12 @@ void group_stop_leading(struct group *group)
     in_sync_end(group);
     for (int32_t i = 0; i < group->partition_count; i++) {
         struct partition *partition = group->partitions[i];
-        if (!planted(PLANT_PROPOSED_KEPT)) {
-            producer_state_drop_proposed(partition_log_producers(partition->log), 0);
+        for (struct partition *at = partition; at != NULL && !planted(PLANT_PROPOSED_KEPT);
+             at = at->next_log) {
+            producer_state_drop_proposed(partition_log_producers(at->log), 0);
+        }
+        if (partition->delay != NULL) {
+            delay_leader_stop(partition->delay);
         }
         transaction_gate_reset(partition);
         partition_wake(partition);

@@ -13,6 +13,8 @@
 #include "base/planted.h"
 #include "broker/node.h"
 #include "broker/replica/admission.h"
+#include "broker/replica/delay/delay_append.h"
+#include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/in_sync.h"
 #include "broker/replica/proposals.h"
@@ -55,6 +57,9 @@ void partition_end(struct partition *partition)
         partition_log_close(partition->log);
     }
     partition->log = NULL;
+    if (partition->next_log != NULL) {
+        partition_end(partition->next_log);
+    }
     partition_wake(partition);
 }
 
@@ -64,8 +69,8 @@ struct log_deletion *partition_remove(struct partition *partition,
 {
     struct replicas *replicas = partition->group->shard->replicas;
     struct log_identity identity = topic_log_identity(partition);
-    if (partition->log != NULL) {
-        partition_log_cancel_write(partition->log);
+    for (struct partition *at = partition; at != NULL && at->log != NULL; at = at->next_log) {
+        partition_log_cancel_write(at->log);
     }
     partition_end(partition);
     return log_deletion_new(replicas->logs, &identity,
@@ -78,6 +83,7 @@ void partition_free(struct partition *partition)
     if (partition->log != NULL) {
         partition_log_close(partition->log);
     }
+    delay_store_free(partition);
     refused_free(&partition->refused);
     free(partition);
 }
@@ -215,8 +221,7 @@ static void expect_again(struct append *append, int16_t error)
         return;
     }
     struct producer_batch batch = producer_batch_of(&header, partition->next_offset);
-    struct producer_answer answer =
-        producer_state_check(partition_log_producers(partition->log), &batch);
+    struct producer_answer answer = delay_append_check(partition, &batch);
     bool is_here = answer.verdict == PRODUCER_DUPLICATE ||
                    answer.verdict == PRODUCER_DUPLICATE_PROPOSED;
     if (!is_here) {
@@ -258,7 +263,7 @@ void partition_refuse(struct append *append, int16_t error)
 static void answer_duplicate(struct append *append, const struct producer_answer *answer)
 {
     struct group *group = append->partition->group;
-    assert(answer->base_offset >= 0);
+    assert(answer->base_offset >= 0 || append->partition->delay != NULL);
     append->base_offset = answer->base_offset;
     append->append_time_ms = answer->timestamp_ms;
     append->proposal.done = append_ended;
@@ -314,8 +319,7 @@ static void expect_missing(struct partition *partition, const struct producer_ba
 static bool check_producer(struct append *append, const struct producer_batch *batch)
 {
     struct partition *partition = append->partition;
-    struct producer_state *producers = partition_log_producers(partition->log);
-    struct producer_answer answer = producer_state_check(producers, batch);
+    struct producer_answer answer = delay_append_check(partition, batch);
     if (answer.verdict == PRODUCER_DUPLICATE || answer.verdict == PRODUCER_DUPLICATE_PROPOSED) {
         answer_duplicate(append, &answer);
         return false;
@@ -351,14 +355,40 @@ static bool check_transaction(struct append *append, const struct batch_header *
     return error == KAFKA_NONE;
 }
 
-static int16_t append_error(const struct partition *partition, const struct append *append)
+static int16_t append_error(struct partition *partition, const struct append *append)
 {
     int16_t error = partition_error(partition);
+    if (error == KAFKA_NONE && append->delayed.length > 0 &&
+        delay_store_create(partition) != STATUS_OK) {
+        error = KAFKA_KAFKA_STORAGE_ERROR;
+    }
     if (error == KAFKA_NONE && append->least_in_sync > 1 &&
         !in_sync_has(partition->group, append->least_in_sync)) {
         error = KAFKA_NOT_ENOUGH_REPLICAS;
     }
     return error;
+}
+
+/* `producer` is null unless its sequence is tracked. */
+static enum raft_result propose_batch(struct append *append, const struct batch_header *header,
+                                      const struct producer_batch *producer)
+{
+    struct partition *partition = append->partition;
+    uint8_t *payload = append->payload.block->bytes +
+                       (append->payload.data - append->payload.block->bytes);
+    store_be32(payload, (uint32_t)partition->number | (uint32_t)PAYLOAD_BATCH << 24);
+    batch_set_offset_and_epoch(payload + GROUP_PAYLOAD_PREFIX, partition->next_offset,
+                               partition_epoch(partition));
+    append->base_offset = partition->next_offset;
+    enum raft_result result = group_propose(partition->group, append->payload, &append->proposal);
+    if (result != RAFT_OK) {
+        return result;
+    }
+    partition->next_offset += header->last_offset_delta + 1;
+    if (producer != NULL) {
+        producer_state_propose(partition_log_producers(partition->log), producer);
+    }
+    return RAFT_OK;
 }
 
 void partition_append(struct partition *partition, struct append *append)
@@ -376,8 +406,6 @@ void partition_append(struct partition *partition, struct append *append)
         return;
     }
     append->proposal.copies = in_sync_copies(partition->group, append->least_in_sync);
-    uint8_t *payload = append->payload.block->bytes +
-                       (append->payload.data - append->payload.block->bytes);
     struct batch_header header = header_of(append);
     struct producer_batch producer = producer_batch_of(&header, partition->next_offset);
     bool is_idempotent = append->is_client && header.producer_id >= 0;
@@ -385,21 +413,18 @@ void partition_append(struct partition *partition, struct append *append)
     if ((checks && !check_producer(append, &producer)) || !check_transaction(append, &header)) {
         return;
     }
-    store_be32(payload, (uint32_t)partition->number | (uint32_t)PAYLOAD_BATCH << 24);
-    batch_set_offset_and_epoch(payload + GROUP_PAYLOAD_PREFIX, partition->next_offset,
-                               partition_epoch(partition));
     assert(partition->next_offset >= partition_log_end(partition->log));
-    append->base_offset = partition->next_offset;
     append->proposal.done = append_ended;
-    enum raft_result result = group_propose(partition->group, append->payload, &append->proposal);
+    const struct producer_batch *tracked = checks ? &producer : NULL;
+    enum raft_result result = partition->delay != NULL && delay_append_is_needed(append, &header)
+                                  ? delay_append_propose(append, &header, tracked)
+                                  : propose_batch(append, &header, tracked);
     if (result != RAFT_OK) {
         partition_refuse(append, error_of_result(result));
         return;
     }
-    partition->next_offset += header.last_offset_delta + 1;
     if (checks) {
         refused_taken(&partition->refused, &producer);
-        producer_state_propose(partition_log_producers(partition->log), &producer);
     }
 }
 
@@ -451,11 +476,13 @@ static enum status append_to_log(struct partition *partition, struct slice batch
     if (planted(PLANT_PRODUCERS_NOT_FOLLOWED) && !group->leads) {
         producer_state_forget_from(partition_log_producers(partition->log), end);
     }
-    if (partition->refused != NULL) {
-        end_refusal(partition, slice_view(batch));
+    struct partition *owner =
+        partition->delay != NULL ? partition->delay->logs[LOG_RECORDS] : partition;
+    if (owner->refused != NULL) {
+        end_refusal(owner, slice_view(batch));
     }
     const struct group_machine *machine = group->machine;
-    if (machine != NULL) {
+    if (machine != NULL && owner == partition) {
         machine->applied(partition->group, partition, slice_view(batch));
     }
     partition_wake(partition);
@@ -473,7 +500,8 @@ enum status partition_restart(struct partition *partition, int64_t offset)
     const struct group_machine *machine = partition->group->machine;
     assert(offset > partition_log_end(partition->log));
     enum status status = partition_log_reset(partition->log, offset);
-    if (status == STATUS_OK && machine != NULL && machine->restarted != NULL) {
+    if (status == STATUS_OK && machine != NULL && machine->restarted != NULL &&
+        log_role_of(partition->number) == LOG_RECORDS) {
         machine->restarted(partition->group, partition);
     }
     return status;
@@ -492,10 +520,11 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
     }
     /* A copy of a compacted log may end before the offsets that were given out. */
     if (header.base_offset > partition_log_end(partition->log) &&
-        !partition->group->log_settings.compact) {
+        (!partition->group->log_settings.compact ||
+         log_role_of(partition->number) != LOG_RECORDS)) {
         log_error("replica", "The log of %s-%d has a gap: the next committed batch starts at "
                   "offset %" PRId64 ", but the log end offset is %" PRId64 ". The replica goes "
-                  "offline.", topic_log_name(partition->group), partition->number,
+                  "offline.", topic_log_name(partition->group), log_owner_of(partition->number),
                   header.base_offset, partition_log_end(partition->log));
         return STATUS_CORRUPT;
     }
@@ -511,6 +540,8 @@ enum status partition_apply(struct partition *partition, enum payload_kind kind,
     switch (kind) {
     case PAYLOAD_BATCH:
         return apply_batch(partition, body, now_ms);
+    case PAYLOAD_MULTI:
+        return multi_entry_apply(partition, body, now_ms);
     case PAYLOAD_LOG_START: {
         if (body.length != sizeof(uint64_t)) {
             return STATUS_CORRUPT;

@@ -32,6 +32,8 @@ struct partition {
     struct list watches;      /* struct watch */
     struct refused *refused;  /* what producers are to send again; null as a rule */
     struct gated_producer *gate; /* transactions/gate.h; null as a rule */
+    struct delay_store *delay;   /* delay/delay_store.h; null as a rule */
+    struct partition *next_log;  /* the next log of the delay store, or null */
     bool damaged;
 };
 
@@ -48,15 +50,17 @@ struct append {
     bool starts_at_zero;      /* an unknown producer's first sequence must be 0 (KIP-890) */
     int32_t least_in_sync;    /* refused when fewer are in sync (min.insync.replicas), and answered
                                * when so many have it */
+    struct view delayed;      /* a batch for the intake log of the delay store, or empty */
+    bool is_all_delayed;      /* that is the payload's batch, and the partition's log gets none */
     void (*done)(struct append *append);
 
     int16_t error;            /* Kafka error code */
-    int64_t base_offset;
+    int64_t base_offset;      /* -1 also if all records are delayed */
     int64_t append_time_ms;   /* -1 unless the topic uses LogAppendTime */
 };
 
 /* What an entry's first four bytes say, besides the partition's number. */
-enum payload_kind { PAYLOAD_BATCH = 0, PAYLOAD_LOG_START = 1 };
+enum payload_kind { PAYLOAD_BATCH = 0, PAYLOAD_LOG_START = 1, PAYLOAD_MULTI = 2 };
 
 /* Makes room for the partition; its log is opened by group_open. */
 struct partition *partition_new(struct group *group, int32_t number);

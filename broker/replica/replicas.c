@@ -120,6 +120,7 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
     early_init(&replicas->early);
     admission_init(replicas);
     cleaner_init(&replicas->cleaner);
+    delay_queue_init(&replicas->delay_queue);
     elections_init(&replicas->elections, (int)config_long(config, CONFIG_OTTLA_ELECTIONS_MAX));
     linger_init(&replicas->linger, (uint32_t)config_int(config, CONFIG_OTTLA_REPLICA_LINGER_MS));
     list_init(&replicas->writes);
@@ -160,6 +161,7 @@ void replicas_close_groups(struct replicas *replicas)
     HASH_ITER(by_id, replicas->groups, group, next) {
         group_close(group, false);
     }
+    delay_queue_end(&replicas->delay_queue);
     log_shard_drain(replicas->logs);
 }
 
@@ -398,7 +400,9 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
     int64_t wall_ms = clock_wall_ms();
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         for (int32_t i = 0; i < group->partition_count && group->storage == STATUS_OK; i++) {
-            partition_log_retention(group->partitions[i]->log, wall_ms);
+            for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+                partition_log_retention(at->log, wall_ms);
+            }
         }
     }
 }

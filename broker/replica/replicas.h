@@ -15,6 +15,7 @@
 #include "broker/metadata/topic_index.h"
 #include "broker/replica/admission.h"
 #include "broker/replica/compaction/cleaner.h"
+#include "broker/replica/delay/delay_leader.h"
 #include "broker/replica/early.h"
 #include "broker/replica/elections.h"
 #include "broker/replica/group.h"
@@ -40,6 +41,7 @@ enum replicas_log {
     REPLICAS_LOG_LOSS,
     REPLICAS_LOG_START,
     REPLICAS_LOG_UNREAD,
+    REPLICAS_LOG_DELAY,
     REPLICAS_LOGS
 };
 
@@ -93,6 +95,7 @@ struct replicas {
     unsigned installs_sent;           /* replicas that groups led here bring up to date */
     struct admissions admissions;
     struct cleaner cleaner;
+    struct delay_queue delay_queue;
     uint64_t window_bytes;            /* of entries that all groups keep for peers */
     uint64_t window_max_bytes;        /* their share of the memory budget */
     uint64_t lag_ms;                  /* replica.lag.time.max.ms (in_sync.h) */

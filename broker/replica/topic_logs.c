@@ -3,11 +3,11 @@
 
 #include <assert.h>
 
-#include "base/bytes.h"
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/placement/placed_boot.h"
 #include "broker/replica/replicas.h"
 #include "protocol/records.h"
@@ -77,12 +77,10 @@ static uint32_t count_messages(const struct journal_record *record)
     if (record->entry_kind != RAFT_ENTRY_DATA || payload.length <= GROUP_PAYLOAD_PREFIX) {
         return 0;
     }
-    bool is_batch = load_be32(payload.data) >> 24 == PAYLOAD_BATCH;
-    struct view batch =
-        view_slice(payload, GROUP_PAYLOAD_PREFIX, payload.length - GROUP_PAYLOAD_PREFIX);
-    return is_batch && batch_read_header(batch, &header) == STATUS_OK
-               ? (uint32_t)header.last_offset_delta + 1
-               : 1;
+    struct view batch = payload_batch(payload, LOG_RECORDS);
+    batch = batch.length > 0 ? batch : payload_batch(payload, LOG_INTAKE);
+    return batch_read_header(batch, &header) == STATUS_OK ? (uint32_t)header.last_offset_delta + 1
+                                                          : 1;
 }
 
 /* Responses wait for the journal, not for the log, so the journal enforces the flush settings. */
@@ -146,8 +144,9 @@ struct log_identity topic_log_identity(const struct partition *partition)
     return (struct log_identity){
         .data_path = log_dir_path(group->shard->broker->log_dir),
         .topic = topic_log_name(group),
-        .partition = partition->number,
+        .partition = log_owner_of(partition->number),
         .topic_id = topic_log_id(group),
+        .subdirectory = delay_log_name(partition->number),
     };
 }
 
@@ -170,41 +169,58 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     placed_boot_keep(boot, partition->number, &recovery);
     *damage = (struct log_damage){.file = ""};
     struct log_shard *logs = group->shard->replicas->logs;
-    enum status status = partition_log_open(logs, &identity, &group->log_settings, &recovery,
-                                            &partition->log, damage);
+    bool is_nested = identity.subdirectory != NULL;
+    const struct log_settings *settings =
+        is_nested ? &partition->delay->settings : &group->log_settings;
+    enum status status =
+        partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);
     if (status == STATUS_INVALID) {
         /* The directory is that of an earlier topic of this name: a crash cut its deletion off. */
-        status = log_dir_discard_partition(group->shard->broker->log_dir, identity.topic,
-                                           identity.partition);
+        status = is_nested ? log_subdirectory_remove(&identity)
+                           : log_dir_discard_partition(group->shard->broker->log_dir,
+                                                       identity.topic, identity.partition);
     } else {
         return status;
     }
     return status != STATUS_OK ? status
-                               : partition_log_open(logs, &identity, &group->log_settings,
-                                                    &recovery, &partition->log, damage);
+                               : partition_log_open(logs, &identity, settings, &recovery,
+                                                    &partition->log, damage);
+}
+
+size_t topic_log_count(const struct group *group)
+{
+    size_t count = 0;
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        count += group->partitions[i]->delay != NULL ? LOG_ROLES : 1;
+    }
+    return count;
+}
+
+static struct checkpoint_partition checkpoint_of(const struct partition *partition)
+{
+    int64_t synced = partition_log_synced(partition->log);
+    int64_t start = partition_log_start(partition->log);
+    assert(synced <= partition_log_end(partition->log));
+    return (struct checkpoint_partition){
+        .topic_id = topic_log_id(partition->group),
+        .partition = partition->number,
+        .next_offset = synced,
+        /* It may have been raised since the sync, by an entry that comes again. */
+        .log_start = start < synced ? start : synced,
+    };
 }
 
 size_t topic_log_checkpoint_partitions(const struct group *group,
                                        struct checkpoint_partition **partitions)
 {
     size_t count = 0;
-    struct checkpoint_partition *made =
-        memory_new_zero((size_t)group->partition_count, sizeof *made);
+    struct checkpoint_partition *made = memory_new_zero(topic_log_count(group), sizeof *made);
     for (int32_t i = 0; i < group->partition_count; i++) {
-        const struct partition *partition = group->partitions[i];
-        if (partition_log_segment_count(partition->log) == 0) {
-            continue; /* never written: nothing to vouch for */
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            if (partition_log_segment_count(at->log) > 0) { /* else it was never written */
+                made[count++] = checkpoint_of(at);
+            }
         }
-        int64_t synced = partition_log_synced(partition->log);
-        int64_t start = partition_log_start(partition->log);
-        assert(synced <= partition_log_end(partition->log));
-        made[count++] = (struct checkpoint_partition){
-            .topic_id = topic_log_id(group),
-            .partition = partition->number,
-            .next_offset = synced,
-            /* It may have been raised since the sync, by an entry that comes again. */
-            .log_start = start < synced ? start : synced,
-        };
     }
     *partitions = made;
     return count;

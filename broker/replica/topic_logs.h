@@ -33,6 +33,9 @@ MUST_USE enum status topic_log_open(struct partition *partition,
                                     const struct journal_boot *boot, bool comes_again,
                                     struct log_damage *damage);
 
+/* The number of the group's logs, with those of delay stores. */
+size_t topic_log_count(const struct group *group);
+
 /* What a checkpoint says of the group's partitions: a new array (the caller's), and how many are in
  * it. Of a log that was never written there is nothing to say. */
 size_t topic_log_checkpoint_partitions(const struct group *group,

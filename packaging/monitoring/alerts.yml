@@ -81,6 +81,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An open transaction has blocked read_committed consumers of {{ $labels.topic }}-{{ $labels.partition }} for 20 minutes. Run kafka-transactions find-hanging."
+      - alert: OttlaDelayedDeliveryLate
+        expr: >-
+          histogram_quantile(0.99, rate(ottla_delayed_delivery_lateness_seconds_bucket[5m])) > 5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} delivers delayed records more than 5 s late. Look for long transactions, or add partitions."
       - alert: OttlaConsumerLagGrowing
         expr: >-
           sum by (job, consumergroup, topic) (kafka_consumergroup_lag) > 1000

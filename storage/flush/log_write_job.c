@@ -16,21 +16,36 @@ static bool sync_each(const struct log_write *write)
     return write->sync && !write->job.grouped;
 }
 
-static enum status make_directory(struct log_write *write)
+static enum status make_with_metadata(const char *directory, struct uuid topic_id, bool durable)
 {
     char path[FILE_PATH_MAX];
     char id[UUID_TEXT_LENGTH + 1];
     char text[96];
-    enum status status = file_make_directory(write->directory);
+    enum status status = file_make_directory(directory);
     if (status != STATUS_OK) {
         return status;
     }
-    assert(strlen(write->directory) + 32 < sizeof path);
-    uuid_text(write->topic_id, id);
-    int length = snprintf(path, sizeof path, "%s/partition.metadata", write->directory);
+    assert(strlen(directory) + 32 < sizeof path);
+    uuid_text(topic_id, id);
+    int length = snprintf(path, sizeof path, "%s/partition.metadata", directory);
     assert(length > 0 && (size_t)length < sizeof path);
     snprintf(text, sizeof text, "version: 0\ntopic_id: %s", id);
-    return file_replace(path, view_text(text), sync_each(write));
+    return file_replace(path, view_text(text), durable);
+}
+
+/* The partition's own log may never be written, but its directory needs the topic id. */
+static enum status make_directory(struct log_write *write)
+{
+    enum status status = STATUS_OK;
+    if (write->is_nested) {
+        char parent[FILE_PATH_MAX];
+        int length = (int)(strrchr(write->directory, '/') - write->directory);
+        snprintf(parent, sizeof parent, "%.*s", length, write->directory);
+        status = make_with_metadata(parent, write->topic_id, true);
+    }
+    return status == STATUS_OK
+               ? make_with_metadata(write->directory, write->topic_id, sync_each(write))
+               : status;
 }
 
 enum status log_note_gaps(const char *directory)
@@ -159,6 +174,9 @@ static enum status sync_files(struct log_write *write)
     enum status status = STATUS_OK;
     if (write->sync_names) {
         status = file_sync_directory(write->directory);
+    }
+    if (status == STATUS_OK && write->sync_names && write->is_nested) {
+        status = file_sync_parent(write->directory);
     }
     if (status == STATUS_OK && write->sync_names) {
         status = file_sync_directory(write->data_path);

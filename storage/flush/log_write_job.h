@@ -15,6 +15,7 @@ struct log_write {
     struct uuid topic_id;
     int64_t base_offset;
     bool make_directory; /* and write partition.metadata */
+    bool is_nested;      /* `directory` is a subdirectory of the partition's */
     bool sync;
     bool sync_names;
     bool direct;           /* past the page cache */

@@ -124,8 +124,20 @@ def http_seeds():
     yield from (b'Basic YWxpY2U6cDp3', b' bearer\ta.b.c ', b'alice:secret')
 
 
+def delay_seeds():
+    def sized(data):  # a zig-zag varint of one byte
+        return bytes([2 * len(data)]) + data
+
+    for key in (b'ottla-deliver-at', b'ottla-delay-ms'):
+        record = sized(b'\0\0\0\1\1\2' + sized(key) + sized(b'1700000000000'))
+        yield from (b'\0' + record, b'\3' + record * 2)
+    yield b'\0' + sized(b'\0\0\0' + sized(b'\2\2\2') + sized(b'\2\2\0\2x') + b'\0')
+    runs = (1, 2, 0, 3, 0, 4, 5, 6, 7, 1, 9, 2, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0)
+    yield bytes(2 * number for number in (0, 9, 2, 2, *runs))
+
+
 def main():
-    makers = {'http': http_seeds,
+    makers = {'http': http_seeds, 'delay': delay_seeds,
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,

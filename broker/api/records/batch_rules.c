@@ -7,13 +7,18 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "broker/api/records/delay_split.h"
 #include "messages/errors.h"
 
 enum {
     NO_TIME = -1,
     CODEC_START_COST = 4096, /* credit for setting up a codec */
     COMPRESS_COST = 8,       /* credit for each byte that is compressed */
+    /* A batch with delayed records is decompressed in one piece. */
+    DELAYED_BATCH_MAX_BYTES = 4 * 1024 * 1024,
 };
+
+_Static_assert(COMPRESS_LEVEL_DEFAULT == INT32_MIN, "see topic_settings_compression_level");
 
 #define WHY_KEY "A compacted topic takes no record without a key"
 #define WHY_TIME \
@@ -48,20 +53,6 @@ static bool is_out_of_time(const struct topic_settings *settings, int64_t time_m
                : (uint64_t)now_ms - (uint64_t)time_ms > (uint64_t)settings->timestamp_before_max_ms;
 }
 
-static int32_t level_of(const struct topic_settings *settings)
-{
-    switch (settings->compression) {
-    case TOPIC_COMPRESSION_GZIP:
-        return settings->gzip_level;
-    case TOPIC_COMPRESSION_LZ4:
-        return settings->lz4_level;
-    case TOPIC_COMPRESSION_ZSTD:
-        return settings->zstd_level;
-    default:
-        return COMPRESS_LEVEL_DEFAULT;
-    }
-}
-
 static bool recompresses(const struct batch_check *check)
 {
     uint8_t wanted = check->settings->compression;
@@ -77,7 +68,7 @@ static bool reads_records(const struct batch_check *check)
     const struct topic_settings *settings = check->settings;
     const struct batch_header *header = &check->header;
     if (check->opens_compressed || batch_compression(header) == COMPRESSION_NONE ||
-        settings->compacts || recompresses(check)) {
+        settings->compacts || settings->delays_delivery || recompresses(check)) {
         return true;
     }
     return !settings->uses_append_time &&
@@ -114,6 +105,21 @@ static void reject_unreadable(struct batch_check *check, enum status status)
     }
 }
 
+/* Why the delay headers of a record are invalid; null if they are not. */
+static const char *delay_error(const struct batch_check *check, const struct record_delay *delay)
+{
+    if (!check->may_delay) {
+        return "Delayed delivery needs cluster format level 5: finish the upgrade of all nodes";
+    }
+    if (delay->is_malformed) {
+        return "The headers ottla-deliver-at and ottla-delay-ms take milliseconds as decimal "
+               "digits";
+    }
+    return record_delay_is_too_long(delay, check->now_ms)
+               ? "The time in ottla-deliver-at or ottla-delay-ms is more than 366 days ahead"
+               : NULL;
+}
+
 /* False if the batch is rejected as a whole. One invalid timestamp gives the batch that error, as
  * in Kafka. */
 static bool check_record(struct batch_checker *checker, const struct record_summary *record)
@@ -130,9 +136,19 @@ static bool check_record(struct batch_checker *checker, const struct record_summ
         reject(check, KAFKA_INVALID_RECORD, "A record exceeds max.decompressed.message.bytes");
         return false;
     }
-    if (settings->compacts && !record->has_key) {
+    const char *why = settings->compacts && !record->has_key ? WHY_KEY : NULL;
+    if (record->delay.is_delayed) {
+        if ((size_t)record->size_bytes + BATCH_HEADER_BYTES > check->max_bytes) {
+            reject(check, KAFKA_MESSAGE_TOO_LARGE,
+                   "A delayed record must fit max.message.bytes without compression");
+            return false;
+        }
+        check->delayed_count++;
+        why = why != NULL ? why : delay_error(check, &record->delay);
+    }
+    if (why != NULL) {
         refuse(&check->refusal, index);
-        check->refusal.why = check->error == KAFKA_NONE ? WHY_KEY : check->refusal.why;
+        check->refusal.why = check->error == KAFKA_NONE ? why : check->refusal.why;
         check->error = check->error == KAFKA_NONE ? KAFKA_INVALID_RECORD : check->error;
     } else if (!settings->uses_append_time && record->timestamp != NO_TIME &&
                is_out_of_time(settings, record->timestamp, check->now_ms)) {
@@ -176,7 +192,8 @@ static void start_recompression(struct batch_checker *checker)
     size_t head_bytes = check->prefix_bytes + BATCH_HEADER_BYTES;
     memset(buffer_extend(&checker->output, head_bytes), 0, head_bytes);
     compressor_start(&checker->compressor, (enum compression)check->settings->compression,
-                     level_of(check->settings), total_bytes, &checker->output);
+                     topic_settings_compression_level(check->settings), total_bytes,
+                     &checker->output);
     checker->is_recompressing = true;
 }
 
@@ -212,6 +229,35 @@ static bool recompress(struct batch_checker *checker, int64_t *credit)
     return true;
 }
 
+/* Prepares a valid batch with delayed records for the intake log. */
+static void separate_delayed(struct batch_checker *checker, int64_t *credit)
+{
+    assert(checker->stream.is_drained);
+    struct batch_check *check = checker->check;
+    uint64_t total_bytes = checker->stream.total_bytes;
+    if (total_bytes > DELAYED_BATCH_MAX_BYTES && total_bytes > check->max_bytes) {
+        reject(check, KAFKA_MESSAGE_TOO_LARGE,
+               "A batch with delayed records may expand to 4 MiB or max.message.bytes at most");
+        return;
+    }
+    if (check->delayed_count == check->header.record_count) {
+        check->header.max_timestamp = check->now_ms;
+    } else {
+        *credit -= batch_check_uses_codec(check) ? (int64_t)total_bytes * COMPRESS_COST : 0;
+        delay_split(check);
+    }
+    size_t size_bytes = batch_size_bytes(&check->header);
+    size_t entry_bytes = size_bytes + (check->delayed != NULL ? check->delayed->capacity : 0);
+    if (size_bytes > check->max_bytes) {
+        reject(check, KAFKA_MESSAGE_TOO_LARGE,
+               "The batch is too large after its delayed records are taken out");
+    } else if (entry_bytes > check->delayed_max_bytes || total_bytes > check->delayed_max_bytes) {
+        reject(check, KAFKA_MESSAGE_TOO_LARGE,
+               "The delayed records do not fit the journal: raise journal.size.bytes on all "
+               "brokers");
+    }
+}
+
 /* False if the result is already complete. */
 static bool begin(struct batch_checker *checker, struct batch_check *check, int64_t *credit)
 {
@@ -222,6 +268,8 @@ static bool begin(struct batch_checker *checker, struct batch_check *check, int6
     }
     *credit -= batch_check_uses_codec(check) ? CODEC_START_COST : 0;
     checker->stream.decompressor.is_strict = true;
+    checker->stream.reads_delays = check->settings->delays_delivery;
+    check->delayed_count = 0;
     enum status status = record_stream_start(&checker->stream, check->batch, &check->header);
     if (status != STATUS_OK) {
         reject_unreadable(check, status);
@@ -252,7 +300,9 @@ bool batch_checker_run(struct batch_checker *checker, struct batch_check *check,
         if (!check_records(checker, credit)) {
             return false;
         }
-        if (check->error == KAFKA_NONE && recompresses(check)) {
+        if (check->error == KAFKA_NONE && check->delayed_count > 0) {
+            separate_delayed(checker, credit);
+        } else if (check->error == KAFKA_NONE && recompresses(check)) {
             start_recompression(checker);
         }
     }

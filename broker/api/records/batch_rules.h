@@ -34,6 +34,8 @@ struct batch_check {
     size_t max_bytes;            /* of the batch after recompression */
     size_t prefix_bytes;         /* room in front of a recompressed batch */
     bool opens_compressed;       /* false: only if the topic's settings need the records */
+    bool may_delay;              /* the cluster format level allows delayed records */
+    size_t delayed_max_bytes;    /* of a batch that has some, with and without compression */
 
     /* The result has the max timestamp of the records and no LogAppendTime flag. If that is a
      * change and `repacked` is null, the caller writes it into the batch (batch_set_times). */
@@ -41,6 +43,10 @@ struct batch_check {
     int16_t error;
     struct refusal refusal;      /* the caller frees it */
     struct block *repacked;      /* prefix and recompressed batch, or null; the caller's */
+    /* If all records are delayed, the max timestamp is `now_ms`. If only some are, `header` and
+     * `repacked` have the others. */
+    int32_t delayed_count;
+    struct block *delayed;       /* the batch of those; else null; the caller's */
 };
 
 /* The state of the check in progress. Starts zeroed; serves one check after the other. */

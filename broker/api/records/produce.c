@@ -92,6 +92,7 @@ static int16_t check_batch(const struct request *request, struct produce_part *p
     size_t broker_limit =
         batch_limit_bytes(request->home, topic_image_group(part->topic, part->part.partition));
     part->check->max_bytes = topic_limit < broker_limit ? topic_limit : broker_limit;
+    part->check->delayed_max_bytes = broker_limit / 2;
     if (batch.length > part->check->max_bytes) {
         part->check->refusal.why = batch.length > topic_limit ? NULL : BATCH_LIMIT_REASON;
         return KAFKA_MESSAGE_TOO_LARGE;
@@ -125,7 +126,8 @@ static struct topic_image *find_topic(const struct request *request,
 static void append_done(struct append *append)
 {
     struct produce_part *part = container_of(append, struct produce_part, append);
-    assert(append->error != KAFKA_NONE || append->base_offset >= 0);
+    assert(append->error != KAFKA_NONE || append->base_offset >= 0 ||
+           append->partition->delay != NULL);
     struct shard *shard = append->partition->group->shard;
     part->part.error = append->error;
     if (append->error == KAFKA_NONE) {
@@ -165,7 +167,7 @@ static void produce_run(struct shard *shard, struct part *base)
     }
     uint8_t *bytes = part->append.payload.block->bytes +
                      (part->append.payload.data - part->append.payload.block->bytes);
-    if (topic_image_settings(part->topic)->uses_append_time) {
+    if (topic_image_settings(part->topic)->uses_append_time && !part->append.is_all_delayed) {
         batch_set_append_time(bytes + GROUP_PAYLOAD_PREFIX, &part->check->header, clock_wall_ms());
     }
     assert(part->append.payload.length > GROUP_PAYLOAD_PREFIX + BATCH_HEADER_BYTES);
@@ -242,7 +244,7 @@ static void count_traffic(struct request *request)
         if (part->part.error != KAFKA_NONE) {
             counters[TRAFFIC_FAILED_PRODUCES]++;
         } else {
-            counters[TRAFFIC_MESSAGES_IN] += (uint64_t)part->check->header.record_count;
+            counters[TRAFFIC_MESSAGES_IN] += (uint64_t)part->check->header.last_offset_delta + 1;
             counters[TRAFFIC_BYTES_IN] += batch_size_bytes(&part->check->header);
         }
     }
@@ -283,10 +285,11 @@ static void client_gone(struct request *request)
 }
 
 /* A batch is out of order here when the one before was passed on. A transactional batch is not
- * forwarded: its producer retries it. */
+ * forwarded, nor is one with delayed records: its producer retries it. */
 static bool is_elsewhere(const struct produce_part *part)
 {
     return part->append.payload.length > 0 && part->verification == NULL &&
+           part->append.delayed.length == 0 &&
            (part->part.error == KAFKA_NOT_LEADER_OR_FOLLOWER ||
             part->part.error == KAFKA_NOT_ENOUGH_REPLICAS ||
             part->part.error == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER);
@@ -472,6 +475,7 @@ static void begin_part(struct request *request, struct produce_part *part,
         check->settings = topic_image_settings(part->topic);
         check->now_ms = clock_wall_ms();
         check->prefix_bytes = GROUP_PAYLOAD_PREFIX;
+        check->may_delay = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_QUEUES;
         check->opens_compressed =
             config_bool(request->home->broker->config, CONFIG_OTTLA_VALIDATE_COMPRESSED_RECORDS);
     }
@@ -493,6 +497,18 @@ static void prepare_verification(struct request *request, struct produce_part *p
     part->append.starts_at_zero = part->verification->base.adds;
 }
 
+static void set_delayed(struct produce_part *part)
+{
+    const struct block *split = part->check->delayed;
+    struct view payload = slice_view(part->append.payload);
+    part->append.is_all_delayed = split == NULL;
+    part->append.delayed =
+        split != NULL
+            ? (struct view){split->bytes, split->capacity}
+            : view_slice(payload, GROUP_PAYLOAD_PREFIX, payload.length - GROUP_PAYLOAD_PREFIX);
+    part->append.proposal.when_durable = false; /* a majority, whatever `acks` says */
+}
+
 static void add_part(struct request *request, struct produce_part *part)
 {
     const struct produce_request *message = request->message;
@@ -507,6 +523,9 @@ static void add_part(struct request *request, struct produce_part *part)
     part->append.proposal.when_durable = message->acks != ACKS_ALL;
     part->append.proposal.deadline_ms = clock_monotonic_ms() + (uint64_t)state->timeout_ms;
     part->append.done = append_done;
+    if (part->check->delayed_count > 0) {
+        set_delayed(part);
+    }
     fan_out_add(state->fan, &part->part, part->topic, part->part.partition);
 }
 
@@ -545,6 +564,7 @@ static void produce_release(struct request *request)
     for (int32_t i = 0; i < state->part_count; i++) {
         topic_image_unref(state->parts[i].topic);
         block_unref(state->parts[i].check->repacked);
+        block_unref(state->parts[i].check->delayed);
         refusal_free(&state->parts[i].check->refusal);
     }
 }

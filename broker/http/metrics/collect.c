@@ -17,6 +17,7 @@
 #include "broker/peer/lag.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/in_sync.h"
+#include "broker/replica/delay/delay_store.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "storage/producer_state.h"
@@ -122,6 +123,9 @@ static void sample_partition(const struct shard *shard, struct topic_sample *top
     topic->partitions[number].last_stable_offset = partition_log_last_stable(partition->log);
     topic->partitions[number].open_transactions =
         (int32_t)producer_state_open_count(partition_log_producers(partition->log));
+    if (partition->delay != NULL) {
+        topic->partitions[number].delayed_records = delay_leader_waiting(partition->delay);
+    }
 }
 
 static void sample_traffic(const struct shard *shard, struct topic_sample *topic)
@@ -277,6 +281,7 @@ static bool shard_slice(struct shard_job *job)
     sample->connections = atomic_load(&job->shard->connections->count);
     sample->raft_log_bytes = job->shard->replicas->window_bytes;
     sample->cleaner = cleaner_read_stats(job->shard->replicas);
+    sample->share = share_stats_of(job->shard);
     return false;
 }
 

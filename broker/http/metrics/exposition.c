@@ -113,6 +113,28 @@ void metric_real_sample(struct exposition *out, const char *suffix, struct view 
     append(&out->text, number);
 }
 
+void metric_histogram_samples(struct exposition *out, struct view labels,
+                              const struct histogram *histogram)
+{
+    struct buffer all = {0};
+    uint64_t count = 0;
+    for (int i = 0; i <= HISTOGRAM_BOUNDS; i++) {
+        char bound[sizeof "-1.23456e-308"] = "+Inf";
+        if (i < HISTOGRAM_BOUNDS) {
+            snprintf(bound, sizeof bound, "%g", histogram_bounds_us[i] / 1e6);
+        }
+        count += histogram->counts[i];
+        all.length = 0;
+        buffer_append(&all, labels.data, labels.length);
+        metric_label(&all, "le", view_text(bound));
+        metric_real_sample(out, "_bucket", buffer_view(&all), (double)count);
+    }
+    assert(count == histogram_count(histogram));
+    buffer_free(&all);
+    metric_real_sample(out, "_sum", labels, (double)histogram->sum_us / 1e6);
+    metric_real_sample(out, "_count", labels, (double)count);
+}
+
 void metric_gauge(struct exposition *out, const char *name, double value, const char *help)
 {
     metric_family(out, name, METRIC_GAUGE, help);

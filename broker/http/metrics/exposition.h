@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
+#include "base/histogram.h"
 #include "base/view.h"
 
 struct exposition {
@@ -35,6 +36,10 @@ void metric_partition_sample(struct exposition *out, struct view labels, int32_t
 /* A sample whose name has a suffix, which may be empty, and whose value need not be whole. */
 void metric_real_sample(struct exposition *out, const char *suffix, struct view labels,
                         double value);
+
+/* The buckets, sum and count of a histogram, in seconds. */
+void metric_histogram_samples(struct exposition *out, struct view labels,
+                              const struct histogram *histogram);
 
 /* A family of one sample without labels. */
 void metric_gauge(struct exposition *out, const char *name, double value, const char *help);

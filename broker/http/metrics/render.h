@@ -45,6 +45,12 @@ void render_cleaner(struct exposition *out, const struct snapshot *snapshot);
 /* Open transactions. */
 void render_transactions(struct exposition *out, const struct snapshot *snapshot);
 
+/* Delayed delivery. */
+void render_delay(struct exposition *out, const struct snapshot *snapshot);
+
+/* Share groups. */
+void render_share(struct exposition *out, const struct snapshot *snapshot);
+
 /* Denials, and dropped audit lines. */
 void render_authorization(struct exposition *out, const struct broker *broker,
                           const struct snapshot *snapshot);

@@ -43,23 +43,6 @@ static void render_sum_and_count(struct exposition *out, const char *request,
     metric_real_sample(out, "_count", view_text(labels.text), (double)histogram_count(histogram));
 }
 
-static void render_histogram(struct exposition *out, const char *request,
-                             const struct histogram *histogram)
-{
-    uint64_t count = 0;
-    for (int i = 0; i <= HISTOGRAM_BOUNDS; i++) {
-        char bound[sizeof "-1.23456e-308"] = "+Inf";
-        if (i < HISTOGRAM_BOUNDS) {
-            snprintf(bound, sizeof bound, "%g", histogram_bounds_us[i] / 1e6);
-        }
-        count += histogram->counts[i];
-        struct labels labels = labels_of(request, "le", bound);
-        metric_real_sample(out, "_bucket", view_text(labels.text), (double)count);
-    }
-    assert(count == histogram_count(histogram));
-    render_sum_and_count(out, request, histogram, 1e6);
-}
-
 static void render_summary(struct exposition *out, const char *request,
                            const struct histogram *histogram, const struct histogram *before)
 {
@@ -88,7 +71,8 @@ static void render_requests(struct exposition *out, const struct load_sample *no
                   "The time from the end of a request to its response.");
     for (int key = 0; key < COUNTED_API_KEYS; key++) {
         if (used_api(now, key) != NULL) {
-            render_histogram(out, used_api(now, key), &now->requests[key]);
+            struct labels labels = labels_of(used_api(now, key), NULL, NULL);
+            metric_histogram_samples(out, view_text(labels.text), &now->requests[key]);
         }
     }
     metric_family(out, "kafka_network_requestmetrics_totaltimems", METRIC_SUMMARY,

@@ -15,6 +15,7 @@
 
 #include "base/arena.h"
 #include "base/buffer.h"
+#include "broker/api/share/share_stats.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/shard.h"
 #include "broker/replica/compaction/cleaner.h"
@@ -44,6 +45,7 @@ struct partition_sample {
     int64_t log_end_offset;
     int64_t size_bytes;
     int64_t end_offset;
+    int64_t delayed_records; /* that wait; only on the leader */
 };
 
 struct topic_sample {
@@ -101,6 +103,7 @@ struct shard_sample {
     uint64_t connections;
     uint64_t raft_log_bytes;
     struct cleaner_stats cleaner;
+    struct share_stats share;
 };
 
 struct quorum_sample {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
@@ -29,16 +30,14 @@ void placing_init(struct group *group)
     list_init(&group->placing.held);
 }
 
-/* Whether the entry is a whole batch; its partition's number and its header. */
+/* Whether the entry has a whole batch for a partition's own log; the number and the header. */
 static bool is_batch(const struct raft_entry *entry, int32_t *number, struct batch_header *header)
 {
     struct view payload = slice_view(entry->payload);
-    if (entry->kind != RAFT_ENTRY_DATA || payload.length < PLACED_HEAD_BYTES ||
-        load_be32(payload.data) >> 24 != PAYLOAD_BATCH) {
+    if (entry->kind != RAFT_ENTRY_DATA || payload.length < PLACED_HEAD_BYTES) {
         return false;
     }
-    struct view batch =
-        view_slice(payload, GROUP_PAYLOAD_PREFIX, payload.length - GROUP_PAYLOAD_PREFIX);
+    struct view batch = payload_batch(payload, LOG_RECORDS);
     *number = (int32_t)(load_be32(payload.data) & 0xffffff);
     return batch_read_header(batch, header) == STATUS_OK &&
            batch_size_bytes(header) == batch.length;
@@ -99,7 +98,8 @@ struct slice placing_begin(struct group *group, const struct raft_entry *entry)
     struct slice payload = entry->payload;
     struct batch_header header;
     int32_t number;
-    if (!may_place(group) || !is_batch(entry, &number, &header)) {
+    if (!may_place(group) || !is_batch(entry, &number, &header) ||
+        payload.data[0] != PAYLOAD_BATCH) {
         return (struct slice){0};
     }
     make_room(replicas);

@@ -10,10 +10,12 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/node.h"
+#include "broker/replica/delay/delay_store.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/reassignment/install.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/peer/peers.h"
 #include "messages/errors.h"
@@ -109,17 +111,17 @@ static void encode(const struct group *group, struct buffer *body)
     };
     arena_init(&arena, SIZE_MAX / 2);
     fill_members(group, &arena, &request);
-    request.partitions =
-        arena_take(&arena, (size_t)group->partition_count, sizeof *request.partitions);
-    request.partitions_count = group->partition_count;
+    request.partitions = arena_take(&arena, topic_log_count(group), sizeof *request.partitions);
     for (int32_t i = 0; i < group->partition_count; i++) {
-        const struct partition *partition = group->partitions[i];
-        int64_t end = partition_log_end(partition->log);
-        request.partitions[i] = (struct peer_install_request_partition){
-            .partition_index = partition->number,
-            .log_start_offset = partition_log_start(partition->log),
-            .end_offset = planted(PLANT_INSTALL_SHORT) && end > 0 ? end - 1 : end,
-        };
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            int64_t end = partition_log_end(at->log);
+            request.partitions[request.partitions_count++] =
+                (struct peer_install_request_partition){
+                    .partition_index = at->number,
+                    .log_start_offset = partition_log_start(at->log),
+                    .end_offset = planted(PLANT_INSTALL_SHORT) && end > 0 ? end - 1 : end,
+                };
+        }
     }
     enum status status = message_encode_to(&peer_install_request_type, 0, &request, body);
     assert(status == STATUS_OK);
@@ -200,7 +202,7 @@ static enum status copy_part(const struct log_part *part, struct buffer *out)
 int16_t install_read(struct group *group, int32_t number, int64_t offset, size_t max_bytes,
                      struct buffer *out)
 {
-    struct partition *partition = group_partition(group, number);
+    struct partition *partition = group_log(group, number, false);
     if (partition == NULL || partition->log == NULL) {
         return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/node.h"
+#include "broker/replica/delay/delay_store.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/recovery/group_discard.h"
 #include "broker/replica/recovery/group_loss.h"
@@ -180,8 +181,10 @@ static void flush_all(struct install *install)
     assert(install->flushes == 0);
     install->flushes = 1; /* held until every flush is asked for */
     for (int32_t i = 0; i < group->partition_count; i++) {
-        install->flushes++;
-        partition_log_flush(group->partitions[i]->log, flushed, install);
+        for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            install->flushes++;
+            partition_log_flush(at->log, flushed, install);
+        }
     }
     flushed(install, STATUS_OK, 0);
 }
@@ -310,7 +313,7 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
     struct install *install = container_of(call, struct install, call);
     struct group *group = install->group;
     const struct install_partition *wanted = &install->order->partitions[install->at];
-    struct partition *partition = group_partition(group, wanted->number);
+    struct partition *partition = group_log(group, wanted->number, false);
     struct peer_read_response response;
     struct arena arena;
     arena_init(&arena, ANSWER_BYTES);
@@ -387,7 +390,7 @@ static void advance(struct install *install)
     const struct install_order *order = install->order;
     for (; install->at < order->partition_count; install->at++) {
         const struct install_partition *wanted = &order->partitions[install->at];
-        struct partition *partition = group_partition(install->group, wanted->number);
+        struct partition *partition = group_log(install->group, wanted->number, true);
         if (partition == NULL || partition->log == NULL || partition->damaged) {
             end(install, KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
             return;

@@ -9,6 +9,7 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/replica/delay/delay_store.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 
@@ -65,7 +66,8 @@ static uint64_t rate_of(const struct group *group, int32_t partition, enum throt
         topic->overrides, topic->override_count,
         side == THROTTLE_LEADER ? TOPIC_CONFIG_LEADER_REPLICATION_THROTTLED_REPLICAS
                                 : TOPIC_CONFIG_FOLLOWER_REPLICATION_THROTTLED_REPLICAS);
-    if (listed == NULL || !throttle_lists(listed->value, partition, broker->node_id)) {
+    if (listed == NULL ||
+        !throttle_lists(listed->value, log_owner_of(partition), broker->node_id)) {
         return 0;
     }
     return (uint64_t)rate;

@@ -6,6 +6,7 @@
 #include <uthash.h>
 
 #include "base/memory.h"
+#include "broker/replica/delay/delay_store.h"
 #include "broker/replica/partition.h"
 #include "messages/errors.h"
 
@@ -56,6 +57,18 @@ static void remove_if_unused(struct partition *partition, struct gated_producer 
     }
 }
 
+/* A transaction with only delayed records is open in the intake log alone. */
+static void add_intake(const struct delay_store *store, int64_t id, struct producer_view *view)
+{
+    struct producer_info info;
+    if (producer_state_find(partition_log_producers(store->logs[LOG_INTAKE]->log), id, &info)) {
+        view->epoch = (int16_t)(info.epoch > view->epoch ? info.epoch : view->epoch);
+        view->open_epoch =
+            (int16_t)(info.transaction_first_offset >= 0 ? info.epoch : view->open_epoch);
+        view->is_in_log = true;
+    }
+}
+
 static struct producer_view view_of(const struct partition *partition, int64_t id)
 {
     struct producer_view view = {.epoch = -1, .open_epoch = -1, .coordinator_epoch = -1};
@@ -65,6 +78,9 @@ static struct producer_view view_of(const struct partition *partition, int64_t i
         view.open_epoch = (int16_t)(info.transaction_first_offset >= 0 ? info.epoch : -1);
         view.coordinator_epoch = info.coordinator_epoch;
         view.is_in_log = true;
+    }
+    if (partition->delay != NULL) {
+        add_intake(partition->delay, id, &view);
     }
     const struct gated_producer *producer = find(partition, id);
     if (producer != NULL && producer->markers > 0) {
@@ -165,7 +181,7 @@ int16_t transaction_gate_check(struct partition *partition, const struct batch_h
 {
     assert(header->producer_id >= 0 && !batch_has(header, BATCH_CONTROL));
     bool is_transactional = batch_has(header, BATCH_TRANSACTIONAL);
-    if (!is_transactional && partition->gate == NULL &&
+    if (!is_transactional && partition->gate == NULL && partition->delay == NULL &&
         producer_state_open_count(partition_log_producers(partition->log)) == 0) {
         return KAFKA_NONE;
     }

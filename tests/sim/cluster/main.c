@@ -25,6 +25,8 @@
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/compaction/keyed_writer.h"
+#include "tests/sim/cluster/delay/delay_model.h"
+#include "tests/sim/cluster/delay/delay_writer.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/transactions/ledger.h"
@@ -72,7 +74,7 @@ static bool is_whole(void)
 
 static bool is_over(void)
 {
-    return clients_are_done() && ledger_is_done();
+    return clients_are_done() && ledger_is_done() && delay_writers_are_done();
 }
 
 static void require_soon(bool (*holds)(void), void (*tell)(void), const char *what)
@@ -94,6 +96,12 @@ static void tell_over(void)
 {
     clients_are_done();
     ledger_is_done();
+    check_is_whole(true);
+}
+
+static void tell_delayed(void)
+{
+    delay_model_is_settled();
     check_is_whole(true);
 }
 
@@ -133,6 +141,9 @@ static void finish(void)
     for (int i = 0; i < MODEL_PARTITIONS; i++) {
         model_check_read(i, model_end_offset(i));
     }
+    require_soon(delay_model_is_settled, tell_delayed, "a record that is due is not delivered");
+    delay_model_pass_time();
+    require_soon(delay_model_is_settled, tell_delayed, "a delayed record is lost");
     require_soon(check_compaction_is_purged, tell_whole, "expired tombstones are not purged");
     require_soon(is_whole, tell_whole, "the cluster does not become whole");
     if (world_chance(4)) {
@@ -186,6 +197,7 @@ static struct outcome run(uint64_t seed, bool tell)
     if (seed % 2 == 1) {
         keyed_writer_start();
     }
+    delay_writers_start();
     run_for(CALM_MS);
     if (!world_chance(10)) {
         faults_start();

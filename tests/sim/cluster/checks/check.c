@@ -14,6 +14,7 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/directory.h"
+#include "broker/replica/delay/delay_store.h"
 #include "broker/replica/group.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/peer/lag.h"
@@ -23,6 +24,7 @@
 #include "protocol/crc32c.h"
 #include "protocol/records.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/voters.h"
 #include "tests/sim/cluster/world.h"
@@ -332,8 +334,12 @@ static const struct partition *owner_of(const struct partition_log *log)
         const struct group *group = replicas == NULL ? NULL : replicas->groups;
         for (; group != NULL; group = group->by_id.next) {
             for (int32_t k = 0; k < group->partition_count; k++) {
-                if (group->partitions[k]->log == log) {
-                    return group->partitions[k];
+                const struct partition *at = group->partitions[k];
+                while (at != NULL && at->log != log) {
+                    at = at->next_log;
+                }
+                if (at != NULL) {
+                    return at;
                 }
             }
         }
@@ -426,6 +432,9 @@ static void note_batch(const struct partition *partition, struct view batch)
         int64_t *end = &committed_ends[partition->number];
         int64_t here = batch_last_offset(&header) + 1;
         *end = here > *end ? here : *end;
+    }
+    if (is_new && strcmp(topic_log_name(partition->group), DELAY_TOPIC) == 0) {
+        delay_model_committed(partition, batch);
     }
     uint32_t crc = crc32c(batch);
     int32_t node = node_current()->id;
@@ -665,9 +674,19 @@ static void compare_logs(const struct partition *a, const struct partition *b)
     int64_t end = partition_log_end(a->log);
     world_require(end == partition_log_end(b->log), "%s-%d ends at %" PRId64 " and %" PRId64,
                   topic_log_name(a->group), a->number, end, partition_log_end(b->log));
+    if (a->next_log != NULL && b->next_log != NULL) {
+        compare_logs(a->next_log, b->next_log);
+    }
+    if (strcmp(topic_log_name(a->group), DELAY_TOPIC) == 0 && delay_model_trims() &&
+        log_role_of(a->number) == LOG_RECORDS) {
+        return; /* each replica applies retention by itself */
+    }
     world_require(partition_log_start(a->log) == partition_log_start(b->log),
                   "%s-%d begins at %" PRId64 " and %" PRId64, topic_log_name(a->group), a->number,
                   partition_log_start(a->log), partition_log_start(b->log));
+    if (log_role_of(a->number) != LOG_RECORDS) {
+        return; /* nobody asks for its epochs */
+    }
     if (a->group->log_settings.compact) {
         return; /* a copy of a compacted log lacks the batches with which some epochs began */
     }

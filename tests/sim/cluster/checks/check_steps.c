@@ -2,6 +2,7 @@
  * functions): what is told to other nodes, proposed, forgotten and taken over. */
 #include <assert.h>
 #include <inttypes.h>
+#include <string.h>
 #include <stdlib.h>
 
 #include "base/bytes.h"
@@ -9,6 +10,8 @@
 #include "broker/controller/controller.h"
 #include "broker/metadata/image.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/replica/delay/multi_entry.h"
+#include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/group.h"
 #include "broker/replica/in_sync.h"
@@ -24,6 +27,7 @@
 #include "storage/log_dir.h"
 #include "storage/producer_state.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -88,13 +92,10 @@ void __wrap_peers_send(struct shard *shard, uint64_t group, const struct raft_me
 /* The batch of an entry that is for this partition; false when it is something else. */
 static bool batch_of(struct view payload, int32_t partition, struct batch_header *header)
 {
-    uint32_t prefix = payload.length > GROUP_PAYLOAD_PREFIX ? load_be32(payload.data) : 0;
-    if (prefix >> 24 != PAYLOAD_BATCH || (int32_t)(prefix & 0xffffff) != partition) {
-        return false;
-    }
-    struct view batch = {payload.data + GROUP_PAYLOAD_PREFIX,
-                         payload.length - GROUP_PAYLOAD_PREFIX};
-    return batch_read_header(batch, header) == STATUS_OK;
+    struct view batch = payload_batch(payload, log_role_of(partition));
+    return batch.length > 0 &&
+           log_owner_of((int32_t)load_be32(payload.data)) == log_owner_of(partition) &&
+           batch_read_header(batch, header) == STATUS_OK;
 }
 
 /* A leader gives out offsets when it has applied all that it found, and without a gap. */
@@ -109,6 +110,9 @@ static void check_proposal(const struct group *group, struct view payload)
     int32_t number = (int32_t)(load_be32(payload.data) & 0xffffff);
     if (!batch_of(payload, number, &header)) {
         return;
+    }
+    if (strcmp(topic_log_name(group), DELAY_TOPIC) == 0) {
+        delay_model_proposed(payload_batch(payload, LOG_RECORDS));
     }
     int64_t offset = header.base_offset;
     int64_t end = partition_log_end(group_partition(group, number)->log);
@@ -161,9 +165,11 @@ static const struct partition *partition_of(const struct producer_state *state)
         const struct group *group = broker->shards[i].replicas->groups;
         for (; group != NULL; group = group->by_id.next) {
             for (int32_t k = 0; k < group->partition_count; k++) {
-                struct partition_log *log = group->partitions[k]->log;
-                if (log != NULL && partition_log_producers(log) == state) {
-                    return group->partitions[k];
+                const struct partition *at = group->partitions[k];
+                for (; at != NULL && at->log != NULL; at = at->next_log) {
+                    if (partition_log_producers(at->log) == state) {
+                        return at;
+                    }
                 }
             }
         }
@@ -243,13 +249,13 @@ void __wrap_producer_state_propose(struct producer_state *state,
     __real_producer_state_propose(state, batch);
 }
 
-static void check_nothing_proposed(const struct group *group)
+static void check_nothing_proposed(struct group *group)
 {
     const struct sim_node *node = node_current();
     for (size_t i = 0; i < PROPOSED_KEPT_MOST && i < proposed_count; i++) {
         const struct proposed *known = &proposed[i];
         if (known->group == group->id && known->node == node->id && known->life == node->life) {
-            const struct partition *partition = group_partition(group, known->partition);
+            const struct partition *partition = group_log(group, known->partition, false);
             struct producer_answer answer = __real_producer_state_check(
                 partition_log_producers(partition->log), &known->batch);
             world_require(answer.verdict != PRODUCER_DUPLICATE_PROPOSED,

@@ -1,0 +1,204 @@
+#!/usr/bin/env python3
+"""Delayed delivery on a cluster: kills, failovers, catch-up, reassignment and transactions."""
+
+import collections
+import contextlib
+import glob
+import os
+import random
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import delayed
+import kcat
+import metrics
+import wire
+from client import NONE, wait_for
+from cluster import Cluster
+from delayed import ENABLED, HOUR_MS, after, at, now_ms
+
+STATE = "__transaction_state"
+SETTINGS = {"transaction.state.log.num.partitions": 1, "auto.leader.rebalance.enable": "false"}
+
+
+@contextlib.contextmanager
+def started(count=3):
+    each = {node: metrics.listener() for node in range(1, count + 1)}
+    with Cluster(count, SETTINGS, each) as cluster:
+        delayed.wait_level(cluster)
+        cluster.create_topic("t", **ENABLED)
+        yield cluster
+
+
+def assert_each_once(records, expected):
+    counts = collections.Counter(record["value"] for record in records)
+    wanted = collections.Counter(expected)
+    assert counts == wanted, (list(counts - wanted)[:5], list(wanted - counts)[:5])
+    delayed.assert_none_early(records)
+
+
+def test_each_record_once_through_kills_of_the_leader_and_of_all_nodes():
+    generator = random.Random(globals()["OPTIONS"].seed)
+    with started() as cluster:
+        producer = delayed.Producer(cluster, "t")
+        producer.send([(b"far", after(HOUR_MS))])
+        expected = []
+        for turn in range(4):
+            for number in range(20):
+                records = [
+                    (b"%d-%d-%d" % (turn, number, i), at(now_ms() + generator.randrange(2500)))
+                    for i in range(25)
+                ]
+                records += [(b"%d-%d" % (turn, number), [])] * (number % 2)
+                producer.send(records, number % 3 == 0)
+                expected += [value for value, _ in records]
+            delayed.wait_value(cluster, "t", expected[-2 * generator.randrange(1, 100)])
+            killed = cluster.running() if turn == 2 else [cluster.wait_leader("t")]
+            for node in killed:
+                cluster.kill(node)
+            if turn != 2:
+                producer.repeat()
+            for node in killed:
+                cluster.start(node, wait=False)
+            for node in killed:
+                cluster[node].wait_ready()
+            producer.repeat()
+        producer.send([(b"end", after(2500))])
+        assert_each_once(delayed.wait_value(cluster, "t", b"end"), [*expected, b"end"])
+        delayed.wait_waiting(cluster, "t", 1)
+
+
+def test_kcat_reads_each_record_once_across_a_failover():
+    kcat.require()
+    with started() as cluster, tempfile.TemporaryFile("w+") as output:
+        lines = [str(number) for number in range(2000)]
+        command = ["kcat", "-b", cluster.bootstrap, "-C", "-q", "-E", "-t", "t", "-o", "beginning"]
+        due_ms = now_ms() + 1500
+        with subprocess.Popen([*command, "-c", "2001", "-f", "%T %s\n"], stdout=output) as consumer:
+            try:
+                words = ["-P", "-t", "t", "-X", "enable.idempotence=true", "-z", "lz4"]
+                words += ["-H", f"{delayed.AT}={due_ms}"]
+                kcat.kcat(cluster.bootstrap, *words, lines=lines)
+                cluster.kill(cluster.wait_leader("t"))
+                delayed.Producer(cluster, "t").send([(b"end", at(due_ms))])
+                assert consumer.wait(90) == 0
+            finally:
+                consumer.kill()
+        output.seek(0)
+        received = [line.split() for line in output]
+        assert [value for _, value in received] == [*lines, "end"]
+        assert all(int(time_ms) >= due_ms for time_ms, _ in received)
+
+
+def reassign(cluster, replicas):
+    def accepted():
+        topics = [{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": replicas}]}]
+        with cluster.connect() as client:
+            response = client.call("AlterPartitionReassignments", 0, timeoutMs=5000, topics=topics)
+        parts = [part for topic in response["responses"] for part in topic["partitions"]]
+        return response["errorCode"] == NONE and parts[0]["errorCode"] == NONE
+
+    wait_for("the controller accepts the reassignment", accepted, 60)
+    for node in cluster:
+        wait_for(
+            "the reassignment ends",
+            lambda n=node: cluster.partition(n, "t", 0)["replicaNodes"] == replicas,
+            60,
+        )
+
+
+def test_waiting_records_and_producers_move_with_the_partition():
+    with started() as cluster:
+        producer = delayed.Producer(cluster, "t")
+        first, second, _ = cluster.partition(1, "t", 0)["replicaNodes"]
+        reassign(cluster, [first])
+        folder = os.path.join(cluster[second].data_dir, "t-0")
+        wait_for("the old replica is removed", lambda: not os.path.exists(folder), 60)
+        producer.send([(b"far", after(HOUR_MS))] * 100)
+        producer.send([(b"delivered", after(0))])
+        delayed.wait_value(cluster, "t", b"delivered")
+        producer.send([(b"moved", after(2000))])
+        reassign(cluster, [second])
+        assert glob.glob(folder + "/delay-schedule/*.log")
+        cluster.kill(first)
+        assert producer.repeat() == -1
+        producer.send([(b"end", after(2000))])
+        records = delayed.wait_value(cluster, "t", b"end")
+        assert_each_once(records, [b"delivered", b"moved", b"end"])
+        delayed.wait_waiting(cluster, "t", 100)
+
+
+def test_followers_serve_delivered_records_only():
+    with started() as cluster:
+        delayed.Producer(cluster, "t").send([(b"far", after(HOUR_MS)), (b"due", after(100))])
+        wanted = [{"topic": "t", "partitions": [{"partition": 0, "partitionMaxBytes": 1 << 20}]}]
+
+        def served(node):
+            with cluster.connect(node) as client:
+                response = client.call("Fetch", 11, replicaId=-1, topics=wanted)
+            batches = wire.read_batches(response["responses"][0]["partitions"][0]["records"])
+            return [record["value"] for one in batches for record in one["records"]]
+
+        for node in cluster:
+            assert wait_for("the record", lambda n=node: served(n), 60) == [b"due"]
+
+
+class TransactionalProducer:
+    """A producer of transaction version 2."""
+
+    def __init__(self, cluster, name):
+        self.cluster, self.name, self.sequence = cluster, name, 0
+        self.identity = {}
+        self.to_coordinator("InitProducerId", 4, transactionTimeoutMs=600000)
+
+    def to_coordinator(self, api, version, **fields):
+        fields = {"transactionalId": self.name, **self.identity, **fields}
+        response = delayed.ask(self.cluster, STATE, lambda to: to.call(api, version, **fields))
+        assert response["errorCode"] == NONE, response
+        self.identity = {key: response[key] for key in ("producerId", "producerEpoch")}
+        self.sequence = 0
+
+    def send(self, records):
+        producer = (*self.identity.values(), self.sequence)
+        data = delayed.batch(records, producer, delayed.TRANSACTIONAL)
+        response = delayed.produce(self.cluster, "t", data, 12, transactionalId=self.name)
+        assert response["errorCode"] == NONE, response
+        self.sequence += len(records)
+
+    def end(self, commit):
+        self.to_coordinator("EndTxn", 5, committed=commit)
+
+
+def test_open_transactions_hold_their_records_across_a_failover():
+    with started() as cluster:
+
+        def has_coordinator():
+            with cluster.connect() as client:
+                return client.call("FindCoordinator", 1, key="k", keyType=1)["errorCode"] == NONE
+
+        wait_for("a coordinator", has_coordinator, 60)
+        committing = TransactionalProducer(cluster, "committing")
+        aborting = TransactionalProducer(cluster, "aborting")
+        delayed.Producer(cluster, "t").send([(b"before", after(300))])
+        committing.send([(b"committed-1", after(0))])
+        aborting.send([(b"aborted-1", after(0))])
+        delayed.wait_value(cluster, "t", b"before")
+        cluster.kill(cluster.wait_leader("t"))
+        committing.send([(b"committed-2", after(0))])
+        aborting.send([(b"aborted-2", after(0))])
+        assert delayed.values(cluster, "t") == [b"before"]
+        aborting.end(False)
+        committing.end(True)
+        aborting.send([(b"end", after(0))])
+        aborting.end(True)
+        records = delayed.wait_value(cluster, "t", b"end")
+        assert_each_once(records, [b"before", b"committed-1", b"committed-2", b"end"])
+        delayed.wait_waiting(cluster, "t", 0)
+
+
+if __name__ == "__main__":
+    cases.main("cluster", globals())
