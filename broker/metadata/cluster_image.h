@@ -62,6 +62,7 @@ struct cluster_image {
     int setting_count;
     const struct quorum_voter *voters;    /* image_voters */
     int voter_count;
+    int32_t removed_voter;       /* image_removed_voter */
     size_t max_batch_bytes;      /* the lowest CLUSTER_BATCH_FEATURE of the registered brokers */
     int16_t format_level;        /* of the cluster (format_level.h) */
     struct security_image security;

@@ -23,6 +23,7 @@ struct image *image_new(const struct config *config)
     topic_index_init(&image->by_collision, TOPIC_INDEX_COLLISION);
     image->next_group_id = METADATA_GROUP_ID + 1;
     image->format_level = FORMAT_LEVEL_FIRST;
+    image->removed_voter = -1;
     return image;
 }
 
@@ -173,6 +174,12 @@ const struct quorum_voter *image_voters(const struct image *image, int *count)
     assert(image != NULL && count != NULL);
     *count = image->voter_count;
     return image->voters;
+}
+
+int32_t image_removed_voter(const struct image *image)
+{
+    assert(image->removed_voter >= -1);
+    return image->removed_voter;
 }
 
 int image_broker_count(const struct image *image)

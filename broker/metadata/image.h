@@ -124,6 +124,9 @@ bool image_broker_is_cordoned(const struct image *image,
  * configuration. Valid until the next image_apply. */
 const struct quorum_voter *image_voters(const struct image *image, int *count);
 
+/* The voter that the latest RemoveVoterRecord removed; -1 if this image has applied none. */
+int32_t image_removed_voter(const struct image *image);
+
 /* The lowest group id that was never given out, and the next producer id. */
 uint64_t image_next_group_id(const struct image *image);
 int64_t image_next_producer_id(const struct image *image);

@@ -418,6 +418,7 @@ static enum status apply_remove_voter(struct image *image, const void *message,
         return STATUS_INVALID;
     }
     remove_voter(image, at);
+    image->removed_voter = record->voter_id;
     changes->brokers_changed = true;
     return STATUS_OK;
 }

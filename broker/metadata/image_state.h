@@ -53,6 +53,7 @@ struct image {
     int broker_count;
     struct quorum_voter *voters; /* sorted by id; each owns its host */
     int voter_count;
+    int32_t removed_voter; /* the latest, or -1; snapshots do not keep it */
     struct image_config_entry *configs;
     size_t config_count;
     struct record_table *group_configs; /* group_config_table.h */

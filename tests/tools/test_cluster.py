@@ -22,7 +22,7 @@ def test_api_versions_and_nodes():
     same("kafka-cluster", "list-endpoints", *server())
     same("kafka-cluster", "list-endpoints", *server(), "--include-fenced-brokers")
     same("kafka-cluster", "unregister", *server(), "--id", 9, code=1, err="BrokerIdNotRegistered")
-    same("kafka-cluster", "unregister-controller", *server(), "--id", 9, code=int(REFERENCE))
+    same("kafka-cluster", "unregister-controller", *server(), "--id", 9, code=1)
 
 
 def test_quorum():
