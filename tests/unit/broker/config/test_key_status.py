@@ -11,6 +11,7 @@ from pathlib import Path
 
 # These name keys only to validate, describe or log them.
 NOT_READERS = {"settings.c", "key_status.c", "describe.c", "image_settings.c", "alter_configs.c"}
+NOT_READERS |= {"group_keys.c"}
 # The field of struct topic_settings for each key that is not in the table of topic_config.c.
 OTHER_FIELDS = {
     "TOPIC_CONFIG_CLEANUP_POLICY": "deletes",
@@ -51,10 +52,14 @@ def read_keys(root, rows):
     for row in rows:
         if row["name"].startswith("sasl.") or row["scope"].startswith("quota-"):
             read |= {enum_name(row)} if re.search(rf'"{row["name"]}"[,)]', by_name) else set()
-        if row["scope"] == "topic" and enum_name(row) in read:
+        if row["scope"] in ("topic", "group") and enum_name(row) in read:
             names = re.split(r"[,*]", row["broker_synonyms"])
             read |= {enum_name({"scope": "broker", "name": name}) for name in names}
-    return read
+    # The bounds of a group key count if the key does. So does the choice of the only assignor.
+    rules = (root / "broker/config/group_keys.c").read_text()
+    for key, *bounds in re.findall(r"{(CONFIG_\w+),\s+(\w+),\s+(\w+)}", rules):
+        read |= set(bounds) if key in read else set()
+    return read | set(re.findall(r"\w+_(?:SHARE|STREAMS)_ASSIGNOR(?:S|_NAME)\b", rules))
 
 
 def main():

@@ -165,8 +165,8 @@ START_TEST(mistakes)
     fresh_request("");
     refused(KAFKA_INVALID_REQUEST, "Topics have no default resource: name a topic");
     fresh_request("");
-    resources[0].resource_type = CONFIG_RESOURCE_GROUP;
-    refused(KAFKA_INVALID_REQUEST, "Resources of type 32 cannot be changed while the broker runs");
+    resources[0].resource_type = CONFIG_RESOURCE_CLIENT_METRICS;
+    refused(KAFKA_INVALID_REQUEST, "Resources of type 16 cannot be changed while the broker runs");
 }
 END_TEST
 
