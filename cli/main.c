@@ -37,6 +37,7 @@ static const struct {
     {"container-health", container_health_main},
     {"group", people_group_main},
     {"produce", people_produce_main},
+    {"replay", people_replay_main},
     {"topic", people_topic_main},
 };
 

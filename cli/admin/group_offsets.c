@@ -171,18 +171,17 @@ static void complete_step(struct reset_step *step, enum reset_kind kind, int64_t
     }
 }
 
-bool admin_plan_reset(struct client *client, struct arena *arena, const char *group,
-                      enum reset_kind kind, int64_t value, struct reset_plan plan)
+bool admin_plan_reset(struct client *client, struct arena *arena,
+                      struct partition_offsets committed, enum reset_kind kind, int64_t value,
+                      struct reset_plan plan)
 {
     assert(kind != RESET_TO_TIME || value >= 0);
     struct topic_partitions keys = ADMIN_KEYS(arena, plan);
-    struct partition_offsets committed;
     struct partition_offsets starts;
     struct partition_offsets ends;
     struct partition_offsets timed = {0};
     /* The end comes before the time, so that a record that arrives in between is not skipped. */
     if (!check_partitions(client, arena, keys) ||
-        !admin_committed_offsets(client, arena, group, &committed) ||
         !list_all(client, arena, keys, ADMIN_EARLIEST, &starts) ||
         !list_all(client, arena, keys, ADMIN_LATEST, &ends) ||
         (kind == RESET_TO_TIME && !list_all(client, arena, keys, value, &timed))) {

@@ -47,10 +47,11 @@ MUST_USE bool admin_committed_offsets(struct client *client, struct arena *arena
 MUST_USE bool admin_group_lag(struct client *client, struct arena *arena,
                               const struct group_description *group, struct partition_lags *lags);
 
-/* Completes a plan whose steps have sorted, distinct keys. Changes nothing on the brokers. Fails if
- * a partition does not exist or has no leader. */
-MUST_USE bool admin_plan_reset(struct client *client, struct arena *arena, const char *group,
-                               enum reset_kind kind, int64_t value, struct reset_plan plan);
+/* Completes a plan whose steps have sorted, distinct keys, for a group with these offsets. Changes
+ * nothing on the brokers. Fails if a partition does not exist or has no leader. */
+MUST_USE bool admin_plan_reset(struct client *client, struct arena *arena,
+                               struct partition_offsets committed, enum reset_kind kind,
+                               int64_t value, struct reset_plan plan);
 
 /* Commits the plan's offsets. The broker rejects this while the group has members. */
 MUST_USE bool admin_execute_reset(struct client *client, struct arena *arena, const char *group,

@@ -60,8 +60,8 @@ bool admin_list_groups(struct client *client, struct arena *arena, bool only_con
     return true;
 }
 
-static void add_partitions(struct arena *arena, struct view topic, struct ints indexes,
-                           struct topic_partitions *partitions)
+void admin_add_partitions(struct arena *arena, struct view topic, struct ints indexes,
+                          struct topic_partitions *partitions)
 {
     const char *name = text_of(arena, topic);
     EACH(index, indexes) {
@@ -74,15 +74,14 @@ assignment_of(struct arena *arena, const struct consumer_group_describe_response
 {
     struct topic_partitions partitions = {0};
     EACH_FIELD(topic, found->topic_partitions) {
-        add_partitions(arena, topic->topic_name, INTS_OF(topic->partitions), &partitions);
+        admin_add_partitions(arena, topic->topic_name, INTS_OF(topic->partitions), &partitions);
     }
     admin_sort_unique(&partitions);
     return partitions;
 }
 
-static bool check_one_group(struct client *client, int32_t count)
+bool admin_check_one_group(struct client *client, int32_t count)
 {
-    assert(count >= 0);
     return count == 1 || client_check(client, FAILURE_PROTOCOL,
                                       VIEW_LITERAL("The response has no result for the group."));
 }
@@ -96,10 +95,11 @@ static bool describe_consumer(struct client *client, struct arena *arena,
     struct consumer_group_describe_response response;
     if (!client_request(client, TO_COORDINATOR(group->id), API_CONSUMER_GROUP_DESCRIBE, &request,
                         arena, &response) ||
-        !check_one_group(client, response.groups_count) ||
+        !admin_check_one_group(client, response.groups_count) ||
         !client_check(client, response.groups->error_code, response.groups->error_message)) {
         return false;
     }
+    group->type = GROUP_TYPE_CONSUMER;
     group->state = text_of(arena, response.groups->group_state);
     group->assignor = text_of(arena, response.groups->assignor_name);
     group->epoch = response.groups->group_epoch;
@@ -132,14 +132,14 @@ static struct topic_partitions decode_assignment(struct arena *arena, struct vie
     if (message_decode(&consumer_protocol_assignment_type, 0, &bytes, arena, &assignment) ==
         STATUS_OK) {
         EACH_FIELD(topic, assignment.assigned_partitions) {
-            add_partitions(arena, topic->topic, INTS_OF(topic->partitions), &partitions);
+            admin_add_partitions(arena, topic->topic, INTS_OF(topic->partitions), &partitions);
         }
     }
     admin_sort_unique(&partitions);
     return partitions;
 }
 
-static bool describe_classic(struct client *client, struct arena *arena,
+static bool describe_classic(struct client *client, struct arena *arena, bool only_consumers,
                              struct group_description *group)
 {
     assert(group->members.count == 0);
@@ -148,16 +148,17 @@ static bool describe_classic(struct client *client, struct arena *arena,
     struct describe_groups_response response;
     if (!client_request(client, TO_COORDINATOR(group->id), API_DESCRIBE_GROUPS, &request, arena,
                         &response) ||
-        !check_one_group(client, response.groups_count) ||
+        !admin_check_one_group(client, response.groups_count) ||
         !client_check(client, response.groups->error_code, response.groups->error_message)) {
         return false;
     }
-    if (!is_consumer_protocol(response.groups->protocol_type)) {
+    bool consumes = is_consumer_protocol(response.groups->protocol_type);
+    if (only_consumers && !consumes) {
         return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
                            "GroupId %s is not a consumer group (%.*s).", group->id,
                            VIEW_PRINT(response.groups->protocol_type));
     }
-    group->is_classic = true;
+    group->type = GROUP_TYPE_CLASSIC;
     group->state = text_of(arena, response.groups->group_state);
     group->assignor = text_of(arena, response.groups->protocol_data);
     EACH_FIELD(member, response.groups->members) {
@@ -166,7 +167,7 @@ static bool describe_classic(struct client *client, struct arena *arena,
             text_of(arena, member->group_instance_id),
             text_of(arena, member->client_id),
             text_of(arena, member->client_host),
-            decode_assignment(arena, member->member_assignment),
+            decode_assignment(arena, consumes ? member->member_assignment : VIEW_EMPTY),
             .protocol = -1,
         };
     }
@@ -179,18 +180,42 @@ bool admin_describe_group(struct client *client, struct arena *arena, const char
     assert(id != NULL);
     *group = (struct group_description){.id = id};
     if (!describe_consumer(client, arena, group)) {
-        int code = client_failure(client).code;
-        if ((code != KAFKA_UNSUPPORTED_VERSION && code != KAFKA_GROUP_ID_NOT_FOUND) ||
-            !describe_classic(client, arena, group)) {
+        const struct last_failure first = *client_last_failure(client);
+        if (first.code != KAFKA_UNSUPPORTED_VERSION && first.code != KAFKA_GROUP_ID_NOT_FOUND) {
+            return false;
+        }
+        if (!describe_classic(client, arena, true, group)) {
+            /* For a group of another type, the first message is the one that fits the tool. */
+            if (client_failure(client).code == first.code) {
+                *client_last_failure(client) = first;
+            }
             return false;
         }
     }
+    admin_finish_description(client, arena, group);
+    return true;
+}
+
+bool admin_describe_classic_group(struct client *client, struct arena *arena, const char *id,
+                                  struct group_description *group)
+{
+    assert(id != NULL);
+    *group = (struct group_description){.id = id};
+    if (!describe_classic(client, arena, false, group)) {
+        return false;
+    }
+    admin_finish_description(client, arena, group);
+    return true;
+}
+
+void admin_finish_description(struct client *client, struct arena *arena,
+                              struct group_description *group)
+{
     ARRAY_SORT(group->members, array_compare_names);
-    const struct node_info *coordinator = client_coordinator(client, id, 0);
+    const struct node_info *coordinator = client_coordinator(client, group->id, 0);
     assert(coordinator != NULL); /* cached by the successful call */
     group->coordinator = *coordinator;
     group->coordinator.address.host = text_of(arena, view_text(coordinator->address.host));
-    return true;
 }
 
 bool admin_delete_group(struct client *client, struct arena *arena, const char *id)
@@ -201,6 +226,6 @@ bool admin_delete_group(struct client *client, struct arena *arena, const char *
     struct delete_groups_response response;
     return client_request(client, TO_COORDINATOR(id), API_DELETE_GROUPS, &request, arena,
                           &response) &&
-           check_one_group(client, response.results_count) &&
+           admin_check_one_group(client, response.results_count) &&
            client_check(client, response.results->error_code, response.results->error_message);
 }

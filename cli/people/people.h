@@ -1,4 +1,5 @@
-/* The commands for people: `ottla topic|group|cluster|produce|consume`, and what they share. */
+/* The commands for people: `ottla topic|group|cluster|produce|consume|replay`, and what they
+ * share. */
 #ifndef OTTLA_CLI_PEOPLE_PEOPLE_H
 #define OTTLA_CLI_PEOPLE_PEOPLE_H
 
@@ -27,6 +28,7 @@ int people_group_main(int count, char **words);
 int people_cluster_main(int count, char **words);
 int people_produce_main(int count, char **words);
 int people_consume_main(int count, char **words);
+int people_replay_main(int count, char **words);
 
 /* Fills command->props. Prints any error. */
 MUST_USE bool people_load_config(struct command *command);

@@ -132,7 +132,11 @@ static bool add_column(struct formatter *formatter, enum formatter_column column
         snprintf(text, sizeof text, "Offset:%" PRId64, record->offset);
         break;
     case COLUMN_DELIVERY:
-        snprintf(text, sizeof text, "Delivery:NOT_PRESENT"); /* only share groups count them */
+        if (consumed->delivery_count > 0) {
+            snprintf(text, sizeof text, "Delivery:%d", consumed->delivery_count);
+        } else {
+            snprintf(text, sizeof text, "Delivery:NOT_PRESENT");
+        }
         break;
     case COLUMN_EPOCH:
         snprintf(text, sizeof text, "Epoch:%d", consumed->batch->leader_epoch);

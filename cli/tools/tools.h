@@ -22,6 +22,7 @@ int kafka_cluster_main(int count, char **words);
 int kafka_configs_main(int count, char **words);
 int kafka_console_consumer_main(int count, char **words);
 int kafka_console_producer_main(int count, char **words);
+int kafka_console_share_consumer_main(int count, char **words);
 int kafka_consumer_groups_main(int count, char **words);
 int kafka_consumer_perf_test_main(int count, char **words);
 int kafka_delegation_tokens_main(int count, char **words);
@@ -38,7 +39,9 @@ int kafka_reassign_partitions_main(int count, char **words);
 int kafka_run_class_main(int count, char **words);
 int kafka_server_start_main(int count, char **words);
 int kafka_server_stop_main(int count, char **words);
+int kafka_share_groups_main(int count, char **words);
 int kafka_storage_main(int count, char **words);
+int kafka_streams_groups_main(int count, char **words);
 int kafka_topics_main(int count, char **words);
 int kafka_transactions_main(int count, char **words);
 

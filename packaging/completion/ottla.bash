@@ -18,9 +18,19 @@ _ottla_names() {
   local server=${OTTLA_BOOTSTRAP_SERVER:-localhost:9092}
   local pattern=' (-b|--bootstrap-server)[ =]+([^ ]+)'
   if [[ $COMP_LINE =~ $pattern ]]; then server=${BASH_REMATCH[2]}; fi
-  local tool=kafka-topics
-  if [ "$1" = group ]; then tool=kafka-consumer-groups; fi
-  timeout 1 ottla "$tool" --bootstrap-server "$server" --list 2>/dev/null
+  local tool tools=kafka-topics
+  if [ "$1" = group ]; then
+    case $COMP_LINE in
+      *kafka-*share-* | *"ottla replay"*) tools=kafka-share-groups ;;
+      *kafka-streams-groups*) tools=kafka-streams-groups ;;
+      *"ottla group"* | *kafka-configs*)
+        tools="kafka-consumer-groups kafka-share-groups kafka-streams-groups" ;;
+      *) tools=kafka-consumer-groups ;;
+    esac
+  fi
+  for tool in $tools; do
+    timeout 1 ottla "$tool" --bootstrap-server "$server" --list 2>/dev/null || break
+  done
 }
 
 _ottla() {
@@ -47,7 +57,7 @@ _ottla() {
     _ottla_offer < <(sed -n '/^Commands:/,/^$/s/^  \([a-zA-Z-]\+\).*/\1/p' <<<"$help")
   elif [[ $previous != -* ]]; then
     case $command in
-      topic | produce | consume) _ottla_offer < <(_ottla_names topic) ;;
+      topic | produce | consume | replay) _ottla_offer < <(_ottla_names topic) ;;
       group) _ottla_offer < <(_ottla_names group) ;;
     esac
   fi

@@ -40,6 +40,7 @@ JAVA_CLASSES = {
     "kafka-configs": TOOLS + "ConfigCommand",
     "kafka-console-consumer": TOOLS + "consumer.ConsoleConsumer",
     "kafka-console-producer": TOOLS + "ConsoleProducer",
+    "kafka-console-share-consumer": TOOLS + "consumer.ConsoleShareConsumer",
     "kafka-consumer-groups": TOOLS + "consumer.group.ConsumerGroupCommand",
     "kafka-consumer-perf-test": TOOLS + "ConsumerPerformance",
     "kafka-delegation-tokens": TOOLS + "DelegationTokenCommand",
@@ -53,7 +54,9 @@ JAVA_CLASSES = {
     "kafka-metadata-quorum": TOOLS + "MetadataQuorumCommand",
     "kafka-producer-perf-test": TOOLS + "ProducerPerformance",
     "kafka-reassign-partitions": TOOLS + "reassign.ReassignPartitionsCommand",
+    "kafka-share-groups": TOOLS + "consumer.group.ShareGroupCommand",
     "kafka-storage": "kafka.tools.StorageTool",
+    "kafka-streams-groups": TOOLS + "streams.StreamsGroupCommand",
     "kafka-topics": TOOLS + "TopicCommand",
     "kafka-transactions": TOOLS + "TransactionsCommand",
 }
@@ -183,8 +186,17 @@ def broker():
         "listener.name.sasl.scram-sha-256.sasl.jaas.config": login,
         "listener.name.sasl.scram-sha-512.sasl.jaas.config": login,
     }
+    # A member that a case has left in a group stays, however slow the machine is.
+    for kind in ("consumer", "share", "streams"):
+        settings[f"group.{kind}.session.timeout.ms"] = 1800000
+        settings[f"group.{kind}.max.session.timeout.ms"] = 1800000
+        settings[f"group.{kind}.assignment.interval.ms"] = 0
+    settings["group.streams.initial.rebalance.delay.ms"] = 0
+    settings["group.share.record.lock.duration.ms"] = 600000
+    settings["group.share.max.record.lock.duration.ms"] = 600000
     if ottla.REFERENCE:
         settings["offsets.topic.num.partitions"] = 2
+        settings["share.coordinator.state.topic.num.partitions"] = 2
     started = ottla.new_broker(overrides=settings, port=port).start()
     atexit.register(started.__exit__, None, None, None)
     return started

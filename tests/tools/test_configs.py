@@ -24,7 +24,7 @@ def settled(text, *words):
 
 def needs_kafka():
     if not REFERENCE:
-        raise cases.Skip("Ottla has no group or client metrics configuration")
+        raise cases.Skip("Ottla has only the root logger")
 
 
 def test_topics():
@@ -147,16 +147,19 @@ def test_scram():
 
 
 def test_groups_and_client_metrics():
-    needs_kafka()
-    for entity, setting in (
-        ("group", "consumer.session.timeout.ms=50000"),
-        ("client-metrics", "interval.ms=60000"),
-    ):
+    entities = [("group", "consumer.session.timeout.ms=50000")]
+    if REFERENCE:  # Ottla has no client metrics subscriptions
+        entities.append(("client-metrics", "interval.ms=60000"))
+    for entity, setting in entities:
         assert "doesn't exist" in configs("--describe", f"--{entity}", "TWIN").out
         configs("--alter", f"--{entity}", "TWIN", "--add-config", setting)
         settled(setting, f"--{entity}", "TWIN")
         configs("--describe", f"--{entity}", "TWIN")
     configs("--describe", "--entity-type", "groups", normal=[sorted_lines])
+    configs("--describe", "--group", "TWIN", "--all", normal=[sorted_lines])
+    for wrong in ("share.delivery.count.limit=99", "no.such.key=1"):
+        configs("--alter", "--group", "TWIN", "--add-config", wrong, code=1, err="InvalidConfig")
+    configs("--alter", "--group", "TWIN", "--delete-config", "consumer.session.timeout.ms")
 
 
 if __name__ == "__main__":

@@ -20,6 +20,8 @@ def test_admin_tools():
 
 
 def test_record_tools():
+    for script in ("share", "group_types", "replay"):
+        against_kafka(script)
     against_kafka("console")
     against_kafka("transactions")
 

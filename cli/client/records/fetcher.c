@@ -275,6 +275,7 @@ enum status fetcher_next(struct fetcher *fetcher, struct consumed *consumed)
         }
         consumed->topic = assigned->topic;
         consumed->partition = assigned->partition;
+        consumed->delivery_count = 0;
         consumed->batch = &fetcher->fetched.iterator.header;
         return status;
     }

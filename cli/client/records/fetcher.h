@@ -12,6 +12,7 @@ struct consumed {
     int32_t partition;
     const struct batch_header *batch;
     struct record record;
+    int16_t delivery_count; /* 0 outside a share group */
 };
 
 struct fetcher {

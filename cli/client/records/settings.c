@@ -185,3 +185,41 @@ const char *consumer_settings_read(struct arena *arena, struct props *props,
     }
     return reader.error;
 }
+
+const char *share_settings_read(struct arena *arena, struct props *props,
+                                struct share_settings *settings)
+{
+    static const char *const modes[] = {"batch_optimized", "record_limit", NULL};
+    static const char *const of_group[] = {"auto.offset.reset", "isolation.level",
+                                           "session.timeout.ms", "heartbeat.interval.ms", NULL};
+    static const char *const of_consumers[] = {"enable.auto.commit",
+                                               "group.instance.id",
+                                               "group.protocol",
+                                               "group.remote.assignor",
+                                               "partition.assignment.strategy",
+                                               NULL};
+    struct reader reader = {arena, props};
+    for (const char *const *key = of_group; *key != NULL; key++) {
+        if (props_take(props, *key) != NULL) {
+            reject(&reader, text_format(arena,
+                                        "%s cannot be set when using a share group. Set the "
+                                        "group config share.%s with kafka-configs.",
+                                        *key, *key));
+        }
+    }
+    for (const char *const *key = of_consumers; *key != NULL; key++) {
+        if (props_take(props, *key) != NULL) {
+            reject(&reader, text_format(arena, "%s cannot be set when using a share group.", *key));
+        }
+    }
+    settings->group_id = read_id(&reader, "group.id");
+    settings->auto_creates_topics = read_bool(&reader, "allow.auto.create.topics", true);
+    settings->limits_records = read_choice(&reader, "share.acquire.mode", modes, 0);
+    settings->max_records = read_int(&reader, "max.poll.records", 1, 500);
+    settings->fetch_min_bytes = read_int(&reader, "fetch.min.bytes", 0, 1);
+    settings->fetch_max_bytes =
+        (int32_t)read_long(&reader, "fetch.max.bytes", 0, (int64_t)256 * MIB, (int64_t)50 * MIB);
+    settings->fetch_max_wait_ms = read_int(&reader, "fetch.max.wait.ms", 0, 500);
+    settings->metadata_max_age_ms = read_int(&reader, "metadata.max.age.ms", 0, 5000);
+    return reader.error;
+}

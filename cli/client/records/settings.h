@@ -46,11 +46,24 @@ struct consumer_settings {
     int32_t metadata_max_age_ms;
 };
 
-/* Both take the properties that they know. They return an error message, or null. */
+struct share_settings {
+    const char *group_id;
+    bool auto_creates_topics;
+    bool limits_records; /* share.acquire.mode=record_limit */
+    int32_t max_records; /* max.poll.records */
+    int32_t fetch_min_bytes;
+    int32_t fetch_max_bytes;
+    int32_t fetch_max_wait_ms;
+    int32_t metadata_max_age_ms;
+};
+
+/* All three take the properties that they know. They return an error message, or null. */
 MUST_USE const char *producer_settings_read(struct arena *arena, struct props *props,
                                             struct producer_settings *settings);
 MUST_USE const char *consumer_settings_read(struct arena *arena, struct props *props,
                                             struct consumer_settings *settings);
+MUST_USE const char *share_settings_read(struct arena *arena, struct props *props,
+                                         struct share_settings *settings);
 
 /* Kafka's name of a compression, such as "lz4". */
 const char *settings_compression_name(enum compression compression);

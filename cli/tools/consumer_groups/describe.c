@@ -6,9 +6,7 @@
 #include "cli/command/columns.h"
 #include "cli/tools/consumer_groups/actions.h"
 
-#define MISSING "-"
-
-static const char *number_if(struct arena *arena, bool is_known, int64_t number)
+const char *groups_number_if(struct arena *arena, bool is_known, int64_t number)
 {
     return is_known ? text_number(arena, number) : MISSING;
 }
@@ -73,9 +71,9 @@ static bool print_offsets(struct command *command, const struct group_descriptio
         const struct group_member *member = lag->member;
         bool has_lag = lag->committed >= 0 && lag->log_end >= 0;
         COLUMNS_ADD(&table, group->id, lag->key.topic, text_number(arena, lag->key.partition),
-                    number_if(arena, lag->leader_epoch >= 0, lag->leader_epoch),
-                    number_if(arena, lag->committed >= 0, lag->committed),
-                    number_if(arena, lag->log_end >= 0, lag->log_end),
+                    groups_number_if(arena, lag->leader_epoch >= 0, lag->leader_epoch),
+                    groups_number_if(arena, lag->committed >= 0, lag->committed),
+                    groups_number_if(arena, lag->log_end >= 0, lag->log_end),
                     has_lag ? text_number(arena, lag->log_end - lag->committed) : MISSING,
                     member != NULL ? member->id : MISSING, member != NULL ? member->host : MISSING,
                     member != NULL ? member->client_id : MISSING);
@@ -85,8 +83,7 @@ static bool print_offsets(struct command *command, const struct group_descriptio
     return true;
 }
 
-/* "a:0,1;b:2" */
-static const char *assignment_text(struct arena *arena, struct topic_partitions assignment)
+const char *groups_assignment_text(struct arena *arena, struct topic_partitions assignment)
 {
     struct strings parts = {0};
     EACH(key, assignment) {
@@ -129,13 +126,14 @@ static void print_members(struct command *command, const struct group_descriptio
     struct columns table = COLUMNS_OF(arena, columns);
     EACH(member, group->members) {
         const char *upgraded = member->protocol == 1 ? "true" : "false";
-        COLUMNS_ADD(&table, group->id, member->id, member->instance_id, member->host,
-                    member->client_id, text_number(arena, member->assignment.count),
-                    number_if(arena, !group->is_classic, member->epoch),
-                    assignment_text(arena, member->assignment),
-                    number_if(arena, !group->is_classic, group->assignment_epoch),
-                    assignment_text(arena, member->target_assignment),
-                    member->protocol >= 0 ? upgraded : MISSING);
+        COLUMNS_ADD(
+            &table, group->id, member->id, member->instance_id, member->host, member->client_id,
+            text_number(arena, member->assignment.count),
+            groups_number_if(arena, group->type != GROUP_TYPE_CLASSIC, member->epoch),
+            groups_assignment_text(arena, member->assignment),
+            groups_number_if(arena, group->type != GROUP_TYPE_CLASSIC, group->assignment_epoch),
+            groups_assignment_text(arena, member->target_assignment),
+            member->protocol >= 0 ? upgraded : MISSING);
     }
     note_state(group);
     putchar('\n');
@@ -162,8 +160,8 @@ static void print_state(struct command *command, const struct group_description 
                 text_format(arena, "%s:%d  (%d)", coordinator->address.host,
                             coordinator->address.port, coordinator->id),
                 group->assignor[0] != '\0' ? group->assignor : MISSING, group->state,
-                number_if(arena, !group->is_classic, group->epoch),
-                number_if(arena, !group->is_classic, group->assignment_epoch),
+                groups_number_if(arena, group->type != GROUP_TYPE_CLASSIC, group->epoch),
+                groups_number_if(arena, group->type != GROUP_TYPE_CLASSIC, group->assignment_epoch),
                 text_number(arena, group->members.count));
     if (note_state(group)) {
         putchar('\n');

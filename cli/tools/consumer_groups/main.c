@@ -11,7 +11,6 @@
 
 #define ACTIONS "list|describe|delete|reset-offsets|delete-offsets|validate-regex"
 #define STATES "PreparingRebalance,CompletingRebalance,Stable,Dead,Empty,Assigning,Reconciling"
-#define RESET "reset-offsets"
 
 static const struct option_spec specs[] = {
     OPTIONS_BOOTSTRAP,
@@ -68,18 +67,17 @@ int consumer_groups_fail(const struct command *command, bool with_exception)
     return consumer_groups_exit_code(command);
 }
 
-static bool contains_ignoring_case(struct strings words, const char *word)
+bool groups_filter_admits(struct strings filter, const char *word)
 {
-    EACH(other, words) {
+    EACH(other, filter) {
         if (strcasecmp(*other, word) == 0) {
             return true;
         }
     }
-    return false;
+    return filter.count == 0;
 }
 
-/* The values of --state or --type. False after a usage error. */
-static bool read_filter(struct command *command, const char *option, const char *choices,
+bool groups_read_filter(struct command *command, const char *option, const char *choices,
                         struct strings *filter)
 {
     assert(options_has(command->options, "list"));
@@ -87,7 +85,7 @@ static bool read_filter(struct command *command, const char *option, const char 
     struct strings valid = text_split(command->arena, choices, ',');
     *filter = text_split(command->arena, value != NULL ? value : "", ',');
     EACH(word, *filter) {
-        if (!contains_ignoring_case(valid, *word)) {
+        if (!groups_filter_admits(valid, *word)) {
             command_usage_error(command, "Invalid %s list '%s'. Valid %ss are: %s", option, value,
                                 option, strings_join(command->arena, valid, ", "));
             return false;
@@ -101,8 +99,8 @@ static int list_groups(struct command *command)
     struct strings states;
     struct strings types;
     struct group_listings groups;
-    if (!read_filter(command, "state", STATES, &states) ||
-        !read_filter(command, "type", "Classic,Consumer", &types)) {
+    if (!groups_read_filter(command, "state", STATES, &states) ||
+        !groups_read_filter(command, "type", "Classic,Consumer", &types)) {
         return 1;
     }
     if (!admin_list_groups(command->client, command->arena, true, &groups)) {
@@ -121,8 +119,8 @@ static int list_groups(struct command *command)
     };
     struct columns table = COLUMNS_OF(command->arena, columns);
     EACH(group, groups) {
-        if ((states.count == 0 || contains_ignoring_case(states, group->state)) &&
-            (types.count == 0 || contains_ignoring_case(types, group->type))) {
+        if (groups_filter_admits(states, group->state) &&
+            groups_filter_admits(types, group->type)) {
             COLUMNS_ADD(&table, group->id, group->type[0] != '\0' ? group->type : "Unknown",
                         group->state[0] != '\0' ? group->state : "Unknown");
         }
@@ -204,6 +202,20 @@ static const char *check_options(const struct options *options)
     return options_number(options, "timeout", 0) < 0 ? "--timeout must not be negative" : NULL;
 }
 
+bool groups_connect(struct command *command)
+{
+    const struct options *options = command->options;
+    if (!command_load_config(command)) {
+        return false;
+    }
+    if (options_has(options, "timeout") ||
+        props_take(&command->props, "default.api.timeout.ms") == NULL) {
+        props_set(command->arena, &command->props, "default.api.timeout.ms",
+                  text_number(command->arena, options_number(options, "timeout", 30000)));
+    }
+    return command_start_client(command, "adminclient-1");
+}
+
 static int run(struct command *command)
 {
     const struct options *options = command->options;
@@ -214,15 +226,7 @@ static int run(struct command *command)
     if (options_has(options, "validate-regex")) {
         return validate_regex(command);
     }
-    if (!command_load_config(command)) {
-        return 1;
-    }
-    if (options_has(options, "timeout") ||
-        props_take(&command->props, "default.api.timeout.ms") == NULL) {
-        props_set(command->arena, &command->props, "default.api.timeout.ms",
-                  text_number(command->arena, options_number(options, "timeout", 30000)));
-    }
-    if (!command_start_client(command, "adminclient-1")) {
+    if (!groups_connect(command)) {
         return 1;
     }
     if (options_has(options, "list")) {

@@ -12,29 +12,12 @@
 #include "cli/util/moment.h"
 #include "io/clock.h"
 
-#define SCENARIOS \
-    "to-earliest|to-latest|to-current|to-offset|shift-by|to-datetime|by-duration|from-file"
-
-/* The values of --topic. */
-struct scope {
-    struct strings topics;              /* named without partitions */
-    struct topic_partitions partitions; /* named as topic:0,1 */
-};
-
-struct reset {
-    struct command *command;
-    enum reset_kind kind;
-    int64_t value;
-    struct scope scope;
-    struct plan file;
-};
-
-/* This and the next functions return an error message, or null. */
-static const char *parse_scope(const struct command *command, struct scope *scope)
+const char *groups_parse_scope(const struct command *command, const char *topic_option,
+                               struct reset_scope *scope)
 {
     assert(scope->topics.count == 0 && scope->partitions.count == 0);
     struct arena *arena = command->arena;
-    struct strings values = options_values(command->options, "topic");
+    struct strings values = options_values(command->options, topic_option);
     EACH(value, values) {
         const char *topic;
         const char *list;
@@ -60,8 +43,6 @@ static const char *parse_scope(const struct command *command, struct scope *scop
 static const char *parse_time(const struct command *command, int64_t *timestamp)
 {
     const char *datetime = options_value(command->options, "to-datetime");
-    const char *duration = options_value(command->options, "by-duration");
-    assert((datetime == NULL) != (duration == NULL));
     if (datetime != NULL) {
         return moment_parse_time(datetime, timestamp)
                    ? NULL
@@ -71,6 +52,8 @@ static const char *parse_time(const struct command *command, int64_t *timestamp)
                                  "2025-01-31T08:00:00.000+01:00",
                                  datetime);
     }
+    const char *duration = options_value(command->options, "by-duration");
+    assert(duration != NULL);
     int64_t duration_ms;
     if (!moment_parse_duration(duration, &duration_ms)) {
         return text_format(command->arena,
@@ -82,29 +65,59 @@ static const char *parse_time(const struct command *command, int64_t *timestamp)
     return NULL;
 }
 
-static const char *parse_reset(struct reset *reset)
+/* kafka-share-groups lacks --shift-by and --by-duration. */
+static const struct scenario {
+    const char *option;
+    enum reset_kind kind;
+} scenarios[] = {
+    {"to-earliest", RESET_TO_EARLIEST}, {"to-latest", RESET_TO_LATEST},
+    {"to-current", RESET_TO_CURRENT},   {"to-offset", RESET_TO_OFFSETS},
+    {"shift-by", RESET_SHIFT_BY},       {"to-datetime", RESET_TO_TIME},
+    {"by-duration", RESET_TO_TIME},     {"from-file", RESET_TO_OFFSETS},
+};
+
+static const char *parse_scenario(struct reset *reset)
+{
+    const struct options *options = reset->command->options;
+    struct arena *arena = reset->command->arena;
+    struct strings names = {0};
+    int given = 0;
+    EACH_OF(scenario, scenarios, (int)(sizeof scenarios / sizeof *scenarios)) {
+        if (!options_define(options, scenario->option)) {
+            continue;
+        }
+        strings_add(arena, &names, scenario->option);
+        if (options_has(options, scenario->option)) {
+            given++;
+            reset->kind = scenario->kind;
+        }
+    }
+    return given == 1 ? NULL
+                      : text_format(arena, "--reset-offsets requires exactly one of: --%s",
+                                    strings_join(arena, names, ", --"));
+}
+
+const char *groups_parse_reset(struct reset *reset, const char *topic_option,
+                               const char *all_option)
 {
     const struct options *options = reset->command->options;
     struct arena *arena = reset->command->arena;
     if (options_count(options, "dry-run|execute") == 2) {
         return "--reset-offsets only accepts one of --execute and --dry-run";
     }
-    if (options_count(options, SCENARIOS) != 1) {
-        return "--reset-offsets requires exactly one of: --to-earliest, --to-latest, --to-current, "
-               "--to-offset, --shift-by, --to-datetime, --by-duration, --from-file";
+    const char *error = parse_scenario(reset);
+    if (error != NULL) {
+        return error;
     }
-    if (!options_has(options, "topic|all-topics|from-file")) {
-        return "One of the reset scopes should be defined: --all-topics, --topic.";
+    reset->has_all_topics = options_has(options, all_option);
+    if (!reset->has_all_topics && !options_has(options, topic_option) &&
+        !options_has(options, "from-file")) {
+        return text_format(arena, "One of the reset scopes should be defined: --%s, --%s.",
+                           all_option, topic_option);
     }
-    reset->kind = options_has(options, "to-earliest")               ? RESET_TO_EARLIEST
-                  : options_has(options, "to-latest")               ? RESET_TO_LATEST
-                  : options_has(options, "to-current")              ? RESET_TO_CURRENT
-                  : options_has(options, "shift-by")                ? RESET_SHIFT_BY
-                  : options_has(options, "to-datetime|by-duration") ? RESET_TO_TIME
-                                                                    : RESET_TO_OFFSETS;
-    reset->value = options_number(options, "shift-by", options_number(options, "to-offset", 0));
-    const char *error =
-        reset->kind == RESET_TO_TIME ? parse_time(reset->command, &reset->value) : NULL;
+    reset->value =
+        options_number(options, reset->kind == RESET_SHIFT_BY ? "shift-by" : "to-offset", 0);
+    error = reset->kind == RESET_TO_TIME ? parse_time(reset->command, &reset->value) : NULL;
     if (options_has(options, "from-file")) {
         struct strings groups = options_values(options, "group");
         const char *text = "";
@@ -114,11 +127,10 @@ static const char *parse_reset(struct reset *reset)
                                    &reset->file);
         }
     }
-    return error != NULL ? error : parse_scope(reset->command, &reset->scope);
+    return error != NULL ? error : groups_parse_scope(reset->command, topic_option, &reset->scope);
 }
 
-/* The partitions of --topic. A topic with an error is left out, and added to `failed`. */
-static bool resolve_scope(struct command *command, const struct scope *scope,
+bool groups_resolve_scope(struct command *command, const struct reset_scope *scope,
                           struct topic_partitions *keys, struct partition_results *failed)
 {
     struct topic_infos topics;
@@ -139,14 +151,14 @@ static bool resolve_scope(struct command *command, const struct scope *scope,
     return true;
 }
 
-static bool select_steps(const struct reset *reset, const char *group, struct reset_plan *plan)
+static bool select_steps(const struct reset *reset, const char *group,
+                         struct partition_offsets committed, struct reset_plan *plan)
 {
     assert(plan->count == 0);
     struct command *command = reset->command;
     struct arena *arena = command->arena;
     struct topic_partitions keys = {0};
     struct partition_results failed = {0};
-    struct partition_offsets committed;
     if (options_has(command->options, "from-file")) {
         EACH(entry, reset->file) {
             if (strcmp(entry->group, group) == 0) {
@@ -156,13 +168,10 @@ static bool select_steps(const struct reset *reset, const char *group, struct re
         if (plan->count == 0) {
             printf("\nError: No reset plan for group %s found.\n", group);
         }
-    } else if (options_has(command->options, "all-topics")) {
-        if (!admin_committed_offsets(command->client, arena, group, &committed)) {
-            return false;
-        }
+    } else if (reset->has_all_topics) {
         keys = ADMIN_KEYS(arena, committed);
         admin_sort_unique(&keys);
-    } else if (!resolve_scope(command, &reset->scope, &keys, &failed)) {
+    } else if (!groups_resolve_scope(command, &reset->scope, &keys, &failed)) {
         return false;
     }
     EACH(key, keys) {
@@ -195,6 +204,18 @@ static void print_adjustments(const struct reset *reset, struct reset_plan plan)
     }
 }
 
+bool groups_plan_reset(const struct reset *reset, const char *group,
+                       struct partition_offsets committed, struct reset_plan *plan)
+{
+    if (!select_steps(reset, group, committed, plan) ||
+        !admin_plan_reset(reset->command->client, reset->command->arena, committed, reset->kind,
+                          reset->value, *plan)) {
+        return false;
+    }
+    print_adjustments(reset, *plan);
+    return true;
+}
+
 static bool reset_group(const struct reset *reset, const char *group, struct reset_plan *plan)
 {
     struct client *client = reset->command->client;
@@ -211,24 +232,25 @@ static bool reset_group(const struct reset *reset, const char *group, struct res
                group, description.state);
         return true;
     }
-    if (!select_steps(reset, group, plan) ||
-        !admin_plan_reset(client, arena, group, reset->kind, reset->value, *plan)) {
+    struct partition_offsets committed;
+    if (!admin_committed_offsets(client, arena, group, &committed) ||
+        !groups_plan_reset(reset, group, committed, plan)) {
         return false;
     }
-    print_adjustments(reset, *plan);
     return !options_has(reset->command->options, "execute") ||
            admin_execute_reset(client, arena, group, *plan);
 }
 
-static void print_plans(struct command *command, struct strings groups,
-                        const struct reset_plan *plans)
+void groups_print_plans(struct command *command, struct strings groups,
+                        const struct reset_plan *plans, bool has_fixed_widths)
 {
     struct arena *arena = command->arena;
     bool exports = options_has(command->options, "export");
     bool has_one_group = options_values(command->options, "group").count == 1;
     struct column columns[] = {
         {"GROUP", 15}, {"TOPIC", 15, true}, {"PARTITION", 10}, {"NEW-OFFSET"}};
-    struct columns table = COLUMNS_OF(arena, columns);
+    struct column fixed[] = {{"GROUP", 30}, {"TOPIC", 30}, {"PARTITION", 10}, {"NEW-OFFSET", 15}};
+    struct columns table = has_fixed_widths ? COLUMNS_OF(arena, fixed) : COLUMNS_OF(arena, columns);
     for (int32_t i = 0; i < groups.count; i++) {
         const char *group = groups.items[i];
         columns[0].width =
@@ -253,7 +275,7 @@ int consumer_groups_reset(struct command *command, struct strings groups)
 {
     assert(options_has(command->options, "reset-offsets"));
     struct reset reset = {command};
-    const char *error = parse_reset(&reset);
+    const char *error = groups_parse_reset(&reset, "topic", "all-topics");
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
@@ -268,7 +290,7 @@ int consumer_groups_reset(struct command *command, struct strings groups)
                                                     : consumer_groups_fail(command, false);
         }
     }
-    print_plans(command, groups, plans);
+    groups_print_plans(command, groups, plans, false);
     return 0;
 }
 
@@ -295,23 +317,13 @@ static void print_deletion_summary(const char *group, int code)
     }
 }
 
-int consumer_groups_delete_offsets(struct command *command, struct strings groups)
+bool groups_delete_offsets(struct command *command, const char *group, struct topic_partitions keys,
+                           struct partition_results rows)
 {
-    assert(groups.count == 1);
     struct arena *arena = command->arena;
-    struct scope scope = {0};
-    const char *error = parse_scope(command, &scope);
-    if (error != NULL) {
-        return command_usage_error(command, "%s", error);
-    }
-    struct topic_partitions keys;
-    struct partition_results rows = {0};
     struct partition_results results = {0};
-    if (!resolve_scope(command, &scope, &keys, &rows)) {
-        return consumer_groups_fail(command, true);
-    }
     struct failure whole = {0};
-    if (!admin_delete_offsets(command->client, arena, groups.items[0], keys, &results)) {
+    if (!admin_delete_offsets(command->client, arena, group, keys, &results)) {
         whole = client_failure(command->client);
     }
     int code = whole.code;
@@ -331,8 +343,26 @@ int consumer_groups_delete_offsets(struct command *command, struct strings group
                         ? "Successful"
                         : text_format(arena, "Error: %s", failure_text(arena, row->failure)));
     }
-    print_deletion_summary(groups.items[0], code);
+    print_deletion_summary(group, code);
     putchar('\n');
     columns_print(&table);
-    return whole.code != KAFKA_NONE ? consumer_groups_exit_code(command) : 0;
+    return whole.code == KAFKA_NONE;
+}
+
+int consumer_groups_delete_offsets(struct command *command, struct strings groups)
+{
+    assert(groups.count == 1);
+    struct reset_scope scope = {0};
+    const char *error = groups_parse_scope(command, "topic", &scope);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    struct topic_partitions keys;
+    struct partition_results rows = {0};
+    if (!groups_resolve_scope(command, &scope, &keys, &rows)) {
+        return consumer_groups_fail(command, true);
+    }
+    return groups_delete_offsets(command, groups.items[0], keys, rows)
+               ? 0
+               : consumer_groups_exit_code(command);
 }

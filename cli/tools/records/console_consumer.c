@@ -5,7 +5,6 @@
 #include "cli/tools/tools.h"
 
 #include <inttypes.h>
-#include <string.h>
 #include <strings.h>
 
 static const struct option_spec options[] = {
@@ -40,19 +39,6 @@ static const struct option_property properties[] = {
     {"isolation-level", "isolation.level"},
     {0},
 };
-
-/* Sets a property that an option implies, unless the property says something else. */
-static const char *imply(struct command *command, const char *option, const char *key,
-                         const char *value)
-{
-    const char *other = props_take(&command->props, key);
-    if (other != NULL && strcmp(other, value) != 0) {
-        return text_format(command->arena, "--%s and %s=%s do not match; remove one of them.",
-                           option, key, other);
-    }
-    props_set(command->arena, &command->props, key, value);
-    return NULL;
-}
 
 static const char *read_offset(struct arena *arena, const char *text, struct consume_records *run)
 {
@@ -98,41 +84,16 @@ static const char *read_settings(struct command *command, struct consume_records
     const struct options *given = command->options;
     const char *error = NULL;
     if (options_has(given, "group")) {
-        error = imply(command, "group", "group.id", options_value(given, "group"));
+        error = properties_imply(command, "group", "group.id", options_value(given, "group"));
     }
     if (error == NULL && options_has(given, "from-beginning")) {
-        error = imply(command, "from-beginning", "auto.offset.reset", "earliest");
+        error = properties_imply(command, "from-beginning", "auto.offset.reset", "earliest");
     }
     error = error ? error : consumer_settings_read(command->arena, &command->props, &run->settings);
     run->idle_ms = options_number(given, "timeout-ms", -1);
     run->max_records = options_number(given, "max-messages", -1);
     run->max_records = run->max_records < -1 ? 0 : run->max_records;
     return error != NULL ? error : read_subscription(command, run);
-}
-
-static bool read_formatter(struct command *command, struct formatter *formatter)
-{
-    static const struct option_property shortcuts[] = {
-        {"key-deserializer", "key.deserializer"}, {"value-deserializer", "value.deserializer"}};
-    struct props props = {0};
-    EACH_OF(shortcut, shortcuts, 2) {
-        const char *class_name = options_value(command->options, shortcut->option);
-        if (class_name != NULL && class_name[0] != '\0') {
-            props_set(command->arena, &props, shortcut->key, class_name);
-        }
-    }
-    if (!properties_from_options(command, "formatter-config", "formatter-property", &props)) {
-        return false;
-    }
-    const char *error = formatter_configure(
-        command->arena, options_value(command->options, "formatter"), &props, formatter);
-    if (error != NULL) {
-        command_error("%s", error);
-        return false;
-    }
-    formatter->skips_errors = options_has(command->options, "skip-message-on-error");
-    props_warn_unused(command->arena, &props);
-    return true;
 }
 
 static int run(struct command *command)
@@ -146,10 +107,11 @@ static int run(struct command *command)
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
-    if (!read_formatter(command, &formatter) ||
+    if (!properties_of_formatter(command, &formatter) ||
         !command_start_client(command, "console-consumer")) {
         return 1;
     }
+    formatter.skips_errors = options_has(command->options, "skip-message-on-error");
     int code = consume_records_run(command->client, &records);
     buffer_free(&formatter.line);
     if (records.has_timed_out) {

@@ -1,6 +1,8 @@
 /* Precedence follows Kafka's tools. */
 #include "cli/tools/records/properties.h"
 
+#include <string.h>
+
 #include <assert.h>
 
 bool properties_from_options(const struct command *command, const char *file_option,
@@ -33,5 +35,41 @@ bool properties_of_client(struct command *command, const struct option_property 
             props_set(command->arena, &command->props, row->key, value);
         }
     }
+    return true;
+}
+
+const char *properties_imply(struct command *command, const char *option, const char *key,
+                             const char *value)
+{
+    const char *other = props_take(&command->props, key);
+    if (other != NULL && strcmp(other, value) != 0) {
+        return text_format(command->arena, "--%s and %s=%s do not match; remove one of them.",
+                           option, key, other);
+    }
+    props_set(command->arena, &command->props, key, value);
+    return NULL;
+}
+
+bool properties_of_formatter(struct command *command, struct formatter *formatter)
+{
+    static const struct option_property shortcuts[] = {
+        {"key-deserializer", "key.deserializer"}, {"value-deserializer", "value.deserializer"}};
+    struct props props = {0};
+    EACH_OF(shortcut, shortcuts, 2) {
+        const char *class_name = options_value(command->options, shortcut->option);
+        if (class_name != NULL && class_name[0] != '\0') {
+            props_set(command->arena, &props, shortcut->key, class_name);
+        }
+    }
+    if (!properties_from_options(command, "formatter-config", "formatter-property", &props)) {
+        return false;
+    }
+    const char *error = formatter_configure(
+        command->arena, options_value(command->options, "formatter"), &props, formatter);
+    if (error != NULL) {
+        command_error("%s", error);
+        return false;
+    }
+    props_warn_unused(command->arena, &props);
     return true;
 }

@@ -3,6 +3,7 @@
 #define OTTLA_CLI_TOOLS_RECORDS_PROPERTIES_H
 
 #include "cli/command/command.h"
+#include "cli/records/formatter.h"
 
 /* An option that stands for a client property. A table of these ends with a row of zeros. */
 struct option_property {
@@ -18,5 +19,12 @@ MUST_USE bool properties_from_options(const struct command *command, const char 
 /* Fills command->props from --command-config, --command-property and the table's options, each
  * overriding the former. Prints any error. */
 MUST_USE bool properties_of_client(struct command *command, const struct option_property *table);
+
+/* Sets a property that an option implies. Returns an error message if it has another value. */
+MUST_USE const char *properties_imply(struct command *command, const char *option, const char *key,
+                                      const char *value);
+
+/* Configures the formatter from the options of the console consumers. Prints any error. */
+MUST_USE bool properties_of_formatter(struct command *command, struct formatter *formatter);
 
 #endif

@@ -1,0 +1,151 @@
+/* Listing, selecting and deleting the groups of one type. */
+#include "cli/tools/consumer_groups/typed.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <string.h>
+#include <strings.h>
+
+#include "cli/command/columns.h"
+
+const char *typed_check_options(const struct command *command, const struct typed_tool *tool)
+{
+    const struct options *options = command->options;
+    if (options_count(options, "list|describe|delete|delete-offsets|" RESET) != 1) {
+        return "Command must include exactly one action: --list, --describe, --delete, "
+               "--reset-offsets, --delete-offsets.";
+    }
+    if (!options_has(options, "list") && options_count(options, "group|all-groups") != 1) {
+        return "This action takes one of these options: --group, --all-groups";
+    }
+    if (options_count(options, tool->views) > 1) {
+        return text_format(
+            command->arena, "--describe takes at most one of these options: --%s",
+            strings_join(command->arena, text_split(command->arena, tool->views, '|'), ", --"));
+    }
+    if (options_has(options, "describe") && options_value(options, "state") != NULL) {
+        return "--describe does not take a value for --state";
+    }
+    if (options_has(options, "delete-offsets") && options_values(options, "group").count != 1) {
+        return "--delete-offsets takes one --group";
+    }
+    if (options_has(options, RESET) && options_count(options, "dry-run|execute") != 1) {
+        return "--reset-offsets takes one of these options: --dry-run, --execute";
+    }
+    return options_number(options, "timeout", 0) < 0 ? "--timeout must not be negative" : NULL;
+}
+
+bool typed_listings(struct command *command, const struct typed_tool *tool,
+                    struct group_listings *groups)
+{
+    struct group_listings all;
+    if (!admin_list_groups(command->client, command->arena, false, &all)) {
+        return false;
+    }
+    *groups = (struct group_listings){0};
+    EACH(group, all) {
+        if (strcasecmp(group->type, tool->type) == 0) {
+            *ARRAY_PUSH(command->arena, *groups) = *group;
+        }
+    }
+    return true;
+}
+
+int typed_list(struct command *command, const struct typed_tool *tool)
+{
+    assert(options_has(command->options, "list"));
+    struct strings states;
+    struct group_listings groups;
+    if (!groups_read_filter(command, "state", tool->states, &states)) {
+        return 1;
+    }
+    if (!typed_listings(command, tool, &groups)) {
+        return tool->fail(command, true);
+    }
+    struct column columns[] = {{"GROUP", 15, true}, {"STATE"}};
+    struct columns table = COLUMNS_OF(command->arena, columns);
+    EACH(group, groups) {
+        if (!options_has(command->options, "state")) {
+            puts(group->id);
+        } else if (groups_filter_admits(states, group->state)) {
+            COLUMNS_ADD(&table, group->id, group->state);
+        }
+    }
+    if (options_has(command->options, "state")) {
+        columns_print(&table);
+    }
+    return 0;
+}
+
+bool typed_select(struct command *command, const struct typed_tool *tool, struct strings *groups)
+{
+    assert(options_count(command->options, "group|all-groups") == 1);
+    struct group_listings all = {0};
+    *groups = options_values(command->options, "group");
+    if (groups->count == 0 && !typed_listings(command, tool, &all)) {
+        return false;
+    }
+    EACH(group, all) {
+        strings_add(command->arena, groups, group->id);
+    }
+    strings_sort_unique(groups);
+    return true;
+}
+
+/* Why the group is not deleted, as Kafka's tool prints it; null if it was. DeleteGroups alone would
+ * also delete a group of another type. */
+static const char *delete_one(struct command *command, const struct typed_tool *tool,
+                              const struct group_listing *listing, const char *id)
+{
+    struct arena *arena = command->arena;
+    if (listing == NULL && strcmp(tool->type, "share") == 0) {
+        return text_format(arena, "%s: Group '%s' is not a share group.",
+                           failure_exception(KAFKA_GROUP_ID_NOT_FOUND), id);
+    }
+    if (listing == NULL) {
+        return text_format(arena, "%s: Group '%s' does not exist or is not a %s group.",
+                           failure_exception(FAILURE_ARGUMENT), id, tool->type);
+    }
+    if (strcmp(listing->state, "Empty") != 0) {
+        return text_format(arena, "%s: %c%s group '%s' is not EMPTY.",
+                           failure_exception(KAFKA_NON_EMPTY_GROUP),
+                           toupper((unsigned char)tool->type[0]), tool->type + 1, id);
+    }
+    return admin_delete_group(command->client, arena, id)
+               ? NULL
+               : failure_text(arena, client_failure(command->client));
+}
+
+struct strings typed_delete(struct command *command, const struct typed_tool *tool,
+                            struct group_listings listings, struct strings groups)
+{
+    struct arena *arena = command->arena;
+    struct strings deleted = {0};
+    struct strings failed = {0};
+    EACH(group, groups) {
+        const char *error = delete_one(command, tool, ARRAY_FIND(listings, *group), *group);
+        if (error == NULL) {
+            strings_add(arena, &deleted, *group);
+        } else {
+            strings_add(
+                arena, &failed,
+                text_format(arena, "* Group '%s' could not be deleted due to: %s", *group, error));
+        }
+    }
+    assert(deleted.count + failed.count == groups.count);
+    bool is_share = strcmp(tool->type, "share") == 0;
+    const char *names = is_share && deleted.count == 0
+                            ? ""
+                            : text_format(arena, "'%s'", strings_join(arena, deleted, "', '"));
+    if (failed.count == 0) {
+        printf("Deletion of requested %s groups (%s) was successful.\n", tool->type, names);
+        return deleted;
+    }
+    printf("\nError: Deletion of some %s groups failed:\n%s\n", tool->type,
+           strings_join(arena, failed, "\n"));
+    if (deleted.count > 0) {
+        printf("\nThese %s groups were deleted successfully: %s%s\n", tool->type, names,
+               is_share ? "" : ".");
+    }
+    return deleted;
+}
