@@ -18,6 +18,7 @@ NAMES = {
     if name.endswith("Request") and message.api is not None
 }
 TOPICS = ("a", "b")
+MEMBER = "bWVtYmVyLW9mLWEtdGVzdA"  # a base64 uuid, as Java's clients choose one
 TOKEN_NOT_FOUND, TOKEN_DENIED = 62, 65
 FILTERED = None  # the response has no error, and lists nothing
 
@@ -111,6 +112,48 @@ def group_requests(world):
     ]
 
 
+def new_group_requests(world):
+    """Consumer, share and streams groups. The heartbeats join groups of their own."""
+    joining = {"memberId": MEMBER, "memberEpoch": 0}
+    subscribed = {"subscribedTopicNames": list(TOPICS)}
+    consumer = {"groupId": "a-consumer", **joining, "rebalanceTimeoutMs": 1000}
+    consumer |= {**subscribed, "topicPartitions": []}
+    share = {"groupId": "a-share", **joining, **subscribed}
+    streams = {"groupId": "a-streams", **joining, "rebalanceTimeoutMs": 1000, "processId": "p"}
+    streams |= {"activeTasks": [], "standbyTasks": [], "warmupTasks": []}
+    streams["topology"] = {"subtopologies": [{"subtopologyId": "0", "sourceTopics": list(TOPICS)}]}
+    by_id = [{"topicId": world.ids[name], "partitions": [{}]} for name in TOPICS]
+    session = {"groupId": "a-share", "memberId": MEMBER, "topics": by_id}
+    offsets = [{"groupId": "a-queue", "topics": each_topic("topicName", partitions=[0])}]
+    altered = {"groupId": "a-queue", "topics": each_topic("topicName", partitions=[{}])}
+    deleted = {"groupId": "a-queue", "topics": each_topic("topicName")}
+    update = {"groupId": "a-streams", "memberId": MEMBER}
+    state = {"groupId": "a-state", "topics": by_id}
+
+    def described(kind):
+        return {"groupIds": [f"a-{kind}", f"b-{kind}"], "includeAuthorizedOperations": True}
+
+    return [
+        ("ConsumerGroupHeartbeat", GROUP_DENIED, consumer),
+        ("ConsumerGroupDescribe", GROUP_DENIED, described("consumer")),
+        ("ShareGroupHeartbeat", GROUP_DENIED, share),
+        ("ShareGroupDescribe", GROUP_DENIED, described("share")),
+        ("ShareFetch", GROUP_DENIED, {**session, "maxRecords": 1, "batchSize": 1}),
+        ("ShareAcknowledge", GROUP_DENIED, {**session, "shareSessionEpoch": -1}),
+        ("AlterShareGroupOffsets", GROUP_DENIED, altered),
+        ("DescribeShareGroupOffsets", GROUP_DENIED, {"groups": offsets}),
+        ("DeleteShareGroupOffsets", GROUP_DENIED, deleted),
+        ("StreamsGroupHeartbeat", GROUP_DENIED, streams),
+        ("StreamsGroupDescribe", GROUP_DENIED, described("streams")),
+        ("StreamsGroupTopologyDescriptionUpdate", GROUP_DENIED, update),
+        ("InitializeShareGroupState", CLUSTER_DENIED, state),
+        ("WriteShareGroupState", CLUSTER_DENIED, state),
+        ("ReadShareGroupState", CLUSTER_DENIED, state),
+        ("ReadShareGroupStateSummary", CLUSTER_DENIED, state),
+        ("DeleteShareGroupState", CLUSTER_DENIED, state),
+    ]
+
+
 def transaction_requests(world):
     number, epoch = world.producer
     own = {"transactionalId": "a-txn", "producerId": number, "producerEpoch": epoch}
@@ -155,6 +198,8 @@ def config_requests():
     for api in ("AlterConfigs", "IncrementalAlterConfigs"):
         requests.append((api, TOPIC_DENIED, change(2, "a", "retention.ms", "999999")))
         requests.append((api, CLUSTER_DENIED, change(4, "", "log.retention.ms", "999999")))
+        limit = change(32, "a-group", "share.delivery.count.limit", "3")
+        requests.append((api, GROUP_DENIED, limit))
     return requests
 
 
@@ -185,6 +230,7 @@ def admin_requests(world):
         ("DescribeQuorum", CLUSTER_DENIED, {"topics": quorum}),
         ("UpdateFeatures", CLUSTER_DENIED, {"featureUpdates": [feature]}),
         ("UnregisterBroker", CLUSTER_DENIED, {"brokerId": world.node}),
+        ("UnregisterController", CLUSTER_DENIED, {"controllerId": 99}),
         ("AddRaftVoter", CLUSTER_DENIED, {**voter, **listeners, "timeoutMs": 1}),
         ("RemoveRaftVoter", CLUSTER_DENIED, voter),
         ("UpdateRaftVoter", CLUSTER_DENIED, {**voter, **listeners}),
@@ -216,6 +262,7 @@ def security_requests():
 def requests(world):
     """(API, its error without rights, fields, first version, last version)"""
     rows = record_requests(world) + group_requests(world) + transaction_requests(world)
+    rows += new_group_requests(world)
     rows += config_requests() + admin_requests(world) + security_requests()
     return [(*row, *(0, 99)[len(row) - 3 :]) for row in rows]
 

@@ -23,6 +23,7 @@ SETTINGS = {
     "group.initial.rebalance.delay.ms": 0,
     "offsets.topic.num.partitions": 2,
     "transaction.state.log.num.partitions": 2,
+    "share.coordinator.state.topic.num.partitions": 2,
     "delegation.token.secret.key": "a secret for tests",
 }
 
@@ -163,7 +164,7 @@ def decisions_in(name, response):
         fixed = [one for one in response["topics"] if one["name"] in ("a", "b")]
         found.append(sorted((one["name"], one.get("topicAuthorizedOperations")) for one in fixed))
         found.append(response.get("clusterAuthorizedOperations"))
-    if name == "DescribeGroups":
+    if name == "DescribeGroups" or name.endswith("GroupDescribe"):
         found.append(sorted(values_of(response, "authorizedOperations".__eq__)))
     if name in ("ListGroups", "ListTransactions"):
         ids = values_of(response, lambda field: field in ("groupId", "transactionalId"))

@@ -19,8 +19,8 @@ def configs(*keys):
 # Only deliberate differences belong here, each as narrow as its reason.
 KNOWN = [
     # ---- Features
-    *group("Ottla has no share groups or new group protocol.",
-           ("ApiVersions.apiKeys.length",), ("ApiVersions.*Features*",)),
+    *group("Ottla has its own format level, one metadata version, and no eligible leader replicas.",
+           ("ApiVersions.*Features*",)),
     *group("Without records, an empty list of aborted transactions and null say the same.",
            ("Fetch.*.abortedTransactions without records", "None", "[[]]"),
            ("Fetch.*.abortedTransactions without records", "[[]]", "None")),

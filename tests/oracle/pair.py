@@ -16,25 +16,30 @@ import compression
 import wire
 
 PARKED, CLOSED, TIMEOUT = "PARKED", "CLOSED", "TIMEOUT"
-WORDS = ("errorMessage", "batchIndexErrorMessage", "documentation")
+WORDS = ("errorMessage", "batchIndexErrorMessage", "documentation", "acknowledgeErrorMessage",
+         "statusDetail")
 NOTHING = bytes(16)
 UUID = re.compile(r"-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$")
 # Requests that change nothing. Kafka's brokers hear of a change a little after it was answered, so
 # these are asked until the answers agree; what is a difference still is one after SETTLE_S.
 READS = ("Metadata", "ListOffsets", "OffsetForLeaderEpoch", "DescribeConfigs", "DescribeGroups",
-         "ListGroups", "OffsetFetch", "DescribeCluster", "DescribeLogDirs", "FindCoordinator")
+         "ListGroups", "OffsetFetch", "DescribeCluster", "DescribeLogDirs", "FindCoordinator",
+         "ListConfigResources")
 SETTLE_S = 10
 # COORDINATOR_LOAD_IN_PROGRESS and CONCURRENT_TRANSACTIONS: they depend on the broker's speed.
 TRANSIENT_ERRORS = (14, 51)
 CONTROL = 0x20  # batch attribute
 # Topics whose sizes differ: each broker has its own records for consumer groups, and every_batch
 # has batches that only one accepts.
-OWN_SIZES = ("__consumer_offsets", "__transaction_state", "batches-")
+OWN_SIZES = ("__consumer_offsets", "__transaction_state", "__share_group_state", "batches-")
 # Clients look up the results of these by topic and partition, or by name. Kafka builds most of
 # these responses from a map and Ottla from the request, which shows only if an entry is repeated
 # or has no partitions.
 KEYED = ("Produce", "Fetch", "ListOffsets", "DeleteRecords", "OffsetCommit", "OffsetDelete",
-         "DescribeLogDirs", "DescribeConfigs", "DeleteGroups", "TxnOffsetCommit")
+         "DescribeLogDirs", "DescribeConfigs", "DeleteGroups", "TxnOffsetCommit", "ShareFetch",
+         "ShareAcknowledge", "InitializeShareGroupState", "ReadShareGroupState",
+         "WriteShareGroupState", "DeleteShareGroupState", "ReadShareGroupStateSummary",
+         "DescribeShareGroupOffsets", "AlterShareGroupOffsets", "DeleteShareGroupOffsets")
 
 
 class Var:
@@ -247,7 +252,7 @@ def as_map(value):
 # ---- comparing
 KEYS = ("name", "topic", "topicName", "topicId", "groupId", "key", "resourceType", "resourceName",
         "partitionIndex", "partition", "index", "partitionId", "apiKey", "memberId", "brokerId",
-        "nodeId", "transactionalId", "firstOffset", "producerId")
+        "nodeId", "transactionalId", "firstOffset", "producerId", "subtopologyId", "statusCode")
 
 
 def named(item):

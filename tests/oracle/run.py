@@ -17,6 +17,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "lib")]
 
 import fetch_limits  # noqa: E402
+import group_settings  # noqa: E402
+import group_types  # noqa: E402
 import groups  # noqa: E402
 import known  # noqa: E402
 import malformed  # noqa: E402
@@ -43,6 +45,7 @@ SETTINGS = {"num.partitions": 2, "group.initial.rebalance.delay.ms": 0, "node.id
             "transaction.abort.timed.out.transaction.cleanup.interval.ms": 300,
             "share.coordinator.state.topic.replication.factor": 1,
             "share.coordinator.state.topic.min.isr": 1, "inter.broker.listener.name": "PLAINTEXT",
+            "share.coordinator.state.topic.num.partitions": 4, **group_types.SETTINGS,
             "max.request.partition.size.limit": topic_partitions.BROKER_LIMIT,
             "log.retention.ms": 9000000000000}  # records of 1970 stay
 SHARDS = {"ottla.shards": 3}  # a limit on a response must hold across shards
@@ -68,7 +71,12 @@ SCENES = {
     topic_settings.setting_values: 1, topic_settings.setting_effects: 1,
     topic_settings.size_limits: 1, topic_settings.compression_levels: 1,
     topic_settings.rolling_and_retention: 1, topics.deleted_topic: 1, mutations.mutated_requests: 1,
-    malformed.batch_timestamps: 1, malformed.compressed_batches: 1}
+    malformed.batch_timestamps: 1, malformed.compressed_batches: 1,
+    group_settings.group_config_values: 1, group_settings.mutated_group_configs: 1,
+    group_types.consumer_group: 1, group_types.share_group: 1, group_types.share_records: 1,
+    group_types.streams_group: 1, group_types.other_group_types: 1,
+    group_types.mutated_consumer_requests: 1, group_types.mutated_share_requests: 1,
+    group_types.mutated_share_state_requests: 1, group_types.mutated_streams_requests: 1}
 
 
 def short(value, most):
