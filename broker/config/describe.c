@@ -49,7 +49,12 @@ static struct view group_value(const struct describer *from, enum config_key key
 static bool is_set(const struct describer *from, enum config_key key)
 {
     if (config_keys[key].scope == CONFIG_SCOPE_GROUP) {
-        return group_value(from, key).data != NULL;
+        assert(config_keys[key].synonym_count == 1); /* as every internal group key has */
+        enum config_key behind = (enum config_key)config_keys[key].synonyms[0].key;
+        return group_value(from, key).data != NULL ||
+               config_origin(from->config, behind) != CONFIG_ORIGIN_DEFAULT ||
+               setting(from, from->node_id, behind).data != NULL ||
+               setting(from, VIEW_EMPTY, behind).data != NULL;
     }
     return setting(from, from->resource->resource_name, key).data != NULL ||
            setting(from, VIEW_EMPTY, key).data != NULL;
@@ -213,7 +218,7 @@ static enum status fill_other_row(const struct describer *from, enum config_key 
     if (status == STATUS_OK && source == CONFIG_SOURCE_TOPIC) {
         add_synonym(row, info, row->value, source);
     }
-    if (info->scope == CONFIG_SCOPE_GROUP && is_set(from, key)) {
+    if (info->scope == CONFIG_SCOPE_GROUP && group_value(from, key).data != NULL) {
         row->value = group_value(from, key);
         add_synonym(row, info, row->value, CONFIG_SOURCE_GROUP);
     }

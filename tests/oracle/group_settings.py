@@ -64,7 +64,9 @@ def group_config_values(world):
             )
         describe(world, group)
         pair.call("ListConfigResources", 1, resourceTypes=[GROUP])
-        pair.call("AlterConfigs", 2, resources=[resource(group, "share.delivery.count.limit", "3")])
+        whole = resource(group, "share.delivery.count.limit", "3")
+        del whole["configs"][0]["configOperation"]
+        pair.call("AlterConfigs", 2, resources=[whole])
         describe(world, group)
         deletion = resource(group, "share.delivery.count.limit", None, DELETE)
         pair.call("IncrementalAlterConfigs", 1, resources=[deletion])

@@ -54,12 +54,17 @@ KNOWN = [
            ("*.configs.min.insync.replicas", "*'configSource': 3*", "'ABSENT'")),
     *group("An internal key, set here so that Kafka applies retention at once.",
            ("*.configs.log.initial.task.delay.ms", "*", "'ABSENT'")),
+    *group("Internal keys, set here so that Kafka assigns in the heartbeat.",
+           ("*.configs.group.*.assignor.offload.enable", "*", "'ABSENT'")),
     *group("Ottla rejects a change to a broker key that is unknown or not dynamic; Kafka "
            "acknowledges it and changes nothing.",
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker {'name': 'nope'*"),
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker *.hours'*: 1}"),
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "v* alter_broker_configs: *.name *"),
            ("DescribeConfigs.*.configs.nope", "*", "'ABSENT'")),
+    *group("Kafka shows the value of an internal group key as it was sent, and any other parsed.",
+           ("DescribeConfigs.*.assignor.offload.enable.*value", "'FALSE'", "'false'"),
+           ("DescribeConfigs.*.streams.*value", "' +050000 '", "'50000'")),
     *group("CreateTopics reports the parsed value, as DescribeConfigs does on both brokers.",
            ("CreateTopics.echoed value",)),
     *group("Harmless values that release 0.1.0 accepts, and may have stored: appending nothing to "
@@ -119,6 +124,13 @@ KNOWN = [
            ("OffsetCommit.*.errorCode", "25", "69"), ("OffsetCommit.*.errorCode", "25", "22")),
     *group("The protocol with the empty name is reported by that name, not as none.",
            ("JoinGroup.protocolName", "None", "''", "v* join_group: protocols.0.name = *")),
+
+    # ---- Share groups
+    *group("Kafka stores state batches that no broker writes: negative or reversed offsets, unknown "
+           "states, negative delivery counts.",
+           ("WriteShareGroupState.*.errorCode", "0", "42", "v* WriteShareGroupState: *Batches.0.*")),
+    *group("Ottla responds to each entry of a partition that is named twice; Kafka to one.",
+           ("*ShareGroupState*.length", "*", "*", "* in a second element = *")),
 
     # ---- Transactions
     *group("InitProducerId with a wrong epoch is fenced and changes nothing. Kafka first aborts "

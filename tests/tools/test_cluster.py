@@ -5,8 +5,6 @@ import re
 
 from harness import file_with, main, same, server, succeeds
 
-from ottla import REFERENCE
-
 
 def without_progress(text):
     """Offsets and times in the metadata log move between two calls."""

@@ -19,6 +19,7 @@ OTHER_FIELDS = {
     "TOPIC_CONFIG_INTERNAL_SEGMENT_BYTES": "segment_bytes",
     "TOPIC_CONFIG_MESSAGE_TIMESTAMP_TYPE": "uses_append_time",
     "TOPIC_CONFIG_MIN_CLEANABLE_DIRTY_RATIO": "min_cleanable_ratio",
+    "TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE": "delays_delivery",
     "TOPIC_CONFIG_PREALLOCATE": "preallocates",
 }
 PREFIXES = {"broker": "", "topic": "TOPIC_", "group": "GROUP_", "client": "CLIENT_METRICS_"}
@@ -38,7 +39,7 @@ def read_keys(root, rows):
         if path.name not in NOT_READERS
     }
     resolver = code.pop(root / "broker/config/topic_config.c")
-    users = "\n".join(code.values())
+    users = "\n".join([*code.values(), *re.findall(r"return settings->\w+", resolver)])
     read = set(re.findall(r"\b(?:[A-Z_]+_)?CONFIG_\w+", users))
     read |= set(re.findall(r"\bCONFIG_\w+", resolver))
     fields = dict(re.findall(r"TARGET\((TOPIC_CONFIG_\w+), (\w+)\)", resolver)) | OTHER_FIELDS
