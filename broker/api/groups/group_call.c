@@ -72,8 +72,12 @@ struct topic_image *group_call_topic(const struct request *request)
 bool group_call_may_use_topic(struct coordinator_call *call, struct shard *here, struct view topic)
 {
     assert(call->client != NULL);
-    return request_may(call->client, here, call->api == API_OFFSET_FETCH ? ACL_DESCRIBE : ACL_READ,
-                       ACL_TOPIC, topic);
+    bool changes_offsets = call->api == API_OFFSET_COMMIT || call->api == API_TXN_OFFSET_COMMIT ||
+                           call->api == API_OFFSET_DELETE ||
+                           call->api == API_ALTER_SHARE_GROUP_OFFSETS ||
+                           call->api == API_DELETE_SHARE_GROUP_OFFSETS;
+    return request_may(call->client, here, changes_offsets ? ACL_READ : ACL_DESCRIBE, ACL_TOPIC,
+                       topic);
 }
 
 static void answered(struct coordinator_call *call, enum api_key api, const void *response)

@@ -14,6 +14,10 @@ struct topic_image;
 /* The whole request goes to the coordinator of this group, whose answer is the answer. */
 void group_call(struct request *request, struct view group_id);
 
+/* Whether the cluster serves this API of consumer, share or streams groups. If not, the request has
+ * got its response. */
+bool group_call_is_enabled(struct request *request);
+
 /* The context of a coordinator's request: who asks, from where. Memory is the request's. */
 struct coordinator_context group_call_context(struct request *request);
 

@@ -1,4 +1,4 @@
-/* Requests that concern several groups: OffsetFetch, DescribeGroups, DeleteGroups, ListGroups. Each
+/* Requests that concern several groups: OffsetFetch, DeleteGroups, ListGroups, the describes. Each
  * group is a part of its own with its own small request and memory, asked on the shard of its
  * coordinator; the parts' answers are put together at home. */
 #include <assert.h>
@@ -7,16 +7,21 @@
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/groups/group_call.h"
+#include "broker/api/groups/handlers.h"
+#include "broker/api/groups/share_offsets.h"
 #include "broker/api/handlers.h"
 #include "broker/request/name_set.h"
 #include "broker/api/groups/offset_fetch_forward.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/replica/replicas.h"
+#include "messages/consumer_group_describe.h"
 #include "messages/delete_groups.h"
 #include "messages/describe_groups.h"
 #include "messages/list_groups.h"
 #include "messages/offset_fetch.h"
+#include "messages/share_group_describe.h"
+#include "messages/streams_group_describe.h"
 #include "protocol/api_table.h"
 
 enum {
@@ -290,6 +295,78 @@ void list_groups_handle(struct request *request)
     for (int32_t i = 0; i < count; i++) {
         calls->parts[i].message = request->message;
         fan_out_add(calls->fan, &calls->parts[i].part, topic, i);
+    }
+    fan_out_go(calls->fan);
+}
+
+/* ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe differ only in their types. */
+#define DESCRIBE_HANDLER(name)                                                                    \
+    static void name##_merge(struct request *request, struct calls *calls)                        \
+    {                                                                                             \
+        const struct name##_request *message = request->message;                                  \
+        struct name##_response response = {.groups_count = calls->count};                         \
+        response.groups = request_take(request, (size_t)calls->count, sizeof *response.groups);   \
+        for (int32_t i = 0; i < calls->count; i++) {                                              \
+            const struct name##_response *one = calls->parts[i].response;                         \
+            assert(one->groups_count == 1);                                                       \
+            response.groups[i] = one->groups[0];                                                  \
+            if (message->include_authorized_operations && one->groups[0].error_code == 0) {       \
+                response.groups[i].authorized_operations =                                        \
+                    request_authorized_operations(request, ACL_GROUP, message->group_ids[i]);     \
+            }                                                                                     \
+        }                                                                                         \
+        request_answer(request, request->home, &response);                                        \
+    }                                                                                             \
+                                                                                                  \
+    void name##_handle(struct request *request)                                                   \
+    {                                                                                             \
+        const struct name##_request *message = request->message;                                  \
+        if (names_too_many(request, message->group_ids_count) ||                                  \
+            !group_call_is_enabled(request)) {                                                    \
+            return;                                                                               \
+        }                                                                                         \
+        struct calls *calls = calls_begin(request, message->group_ids_count, name##_merge);       \
+        for (int32_t i = 0; i < calls->count; i++) {                                              \
+            struct name##_request *one = request_take(request, 1, sizeof *one);                   \
+            *one = *message;                                                                      \
+            one->group_ids = &message->group_ids[i];                                              \
+            one->group_ids_count = 1;                                                             \
+            calls->parts[i].message = one;                                                        \
+            calls_add(request, &calls->parts[i], ACL_DESCRIBE, message->group_ids[i]);            \
+        }                                                                                         \
+        fan_out_go(calls->fan);                                                                   \
+    }
+
+DESCRIBE_HANDLER(consumer_group_describe)
+DESCRIBE_HANDLER(share_group_describe)
+DESCRIBE_HANDLER(streams_group_describe)
+
+static void merge_share_offsets(struct request *request, struct calls *calls)
+{
+    struct describe_share_group_offsets_response *response =
+        request_take(request, 1, sizeof *response);
+    response->groups = request_take(request, (size_t)calls->count, sizeof *response->groups);
+    for (int32_t i = 0; i < calls->count; i++) {
+        const struct describe_share_group_offsets_response *one = calls->parts[i].response;
+        assert(one->groups_count == 1);
+        response->groups[response->groups_count++] = one->groups[0];
+    }
+    share_offsets_complete(request, response);
+}
+
+void describe_share_group_offsets_handle(struct request *request)
+{
+    const struct describe_share_group_offsets_request *message = request->message;
+    if (names_too_many(request, message->groups_count) || !group_call_is_enabled(request)) {
+        return;
+    }
+    struct calls *calls = calls_begin(request, message->groups_count, merge_share_offsets);
+    for (int32_t i = 0; i < calls->count; i++) {
+        struct describe_share_group_offsets_request *one = request_take(request, 1, sizeof *one);
+        one->groups = &message->groups[i];
+        one->groups_count = 1;
+        calls->parts[i].message = one;
+        calls_add(request, &calls->parts[i], ACL_DESCRIBE, message->groups[i].group_id);
     }
     fan_out_go(calls->fan);
 }

@@ -1,2 +1,2 @@
 group_api_sources = files('find_coordinator.c', 'group_call.c', 'group_calls.c',
-  'heartbeats.c', 'offset_fetch_forward.c', 'offsets_group.c')
+  'heartbeats.c', 'offset_fetch_forward.c', 'modern_host.c', 'offsets_group.c', 'share_offsets.c')

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "broker/api/groups/modern_host.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
@@ -64,6 +65,7 @@ static void *create(struct hosted *hosted)
         .find_topic = host_find_topic,
         .new_uuid = host_new_uuid,
         .max_batch_bytes = hosted_max_batch_bytes,
+        .modern = &modern_group_host,
     };
     struct coordinator_config config = read_config(hosted_shard(hosted)->broker->config);
     return coordinator_new(&config, &host);
@@ -114,6 +116,11 @@ static enum coordinator_confirmation confirmation(const struct coordinator_call 
     return call->api == API_OFFSET_FETCH ? CONFIRM_BEFORE : CONFIRM_NEVER;
 }
 
+static void flush(void *machine)
+{
+    coordinator_flush(machine);
+}
+
 static void committed(void *machine, uint64_t batch_id, int64_t now_ms)
 {
     coordinator_committed(machine, batch_id, now_ms);
@@ -155,6 +162,7 @@ const struct coordinator_type group_coordinator_type = {
     .request = request,
     .reject = reject,
     .confirmation = confirmation,
+    .flush = flush,
     .committed = committed,
     .failed = failed,
     .tick = tick,

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "broker/coordinator/group/answers.h"
 #include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/modern.h"
 #include "broker/coordinator/common/texts.h"
 #include "messages/delete_groups.h"
 #include "messages/describe_groups.h"
@@ -19,7 +20,8 @@ enum { DESCRIBE_NOT_FOUND_VERSION = 6 };
 /* Whether others may see it: its first record is committed, or a member has been told of it. */
 static bool is_visible(const struct coordinator *coordinator, const struct consumer_group *group)
 {
-    return group->generation > 0 || offset_store_group(&coordinator->store, group->id) != NULL;
+    return modern_find(coordinator->modern, group->id) == NULL &&
+           (group->generation > 0 || offset_store_group(&coordinator->store, group->id) != NULL);
 }
 
 static struct consumer_group *visible_group(const struct coordinator *coordinator, struct view id)
@@ -40,13 +42,18 @@ static bool names_any(const struct view *names, int32_t count, const char *text)
     return count <= 0;
 }
 
+bool coordinator_passes_filters(const struct list_groups_request *request, const char *state,
+                                const char *type)
+{
+    return names_any(request->states_filter, request->states_filter_count, state) &&
+           names_any(request->types_filter, request->types_filter_count, type);
+}
+
 static bool is_listed(const struct coordinator *coordinator, const struct consumer_group *group,
                       const struct list_groups_request *message)
 {
     return is_visible(coordinator, group) &&
-           names_any(message->states_filter, message->states_filter_count,
-                     consumer_group_state_text(group->state)) &&
-           names_any(message->types_filter, message->types_filter_count, "classic");
+           coordinator_passes_filters(message, consumer_group_state_text(group->state), "classic");
 }
 
 void coordinator_handle_list(const struct request_context *request, const void *message)
@@ -55,7 +62,8 @@ void coordinator_handle_list(const struct request_context *request, const void *
     struct arena *arena = request->context->arena;
     struct list_groups_response response = list_groups_response_default;
     int32_t room;
-    response.groups = coordinator_answer_list(arena, HASH_COUNT(coordinator->groups),
+    size_t all = HASH_COUNT(coordinator->groups) + modern_group_count(coordinator->modern);
+    response.groups = coordinator_answer_list(arena, all,
                                               &list_groups_response_listed_group_default,
                                               sizeof(*response.groups), &room);
     assert(response.groups_count == 0);
@@ -72,6 +80,9 @@ void coordinator_handle_list(const struct request_context *request, const void *
                                  : coordinator_answer_text(arena, group->protocol_type);
         out->group_state = view_text(consumer_group_state_text(group->state));
         out->group_type = VIEW_LITERAL("classic");
+    }
+    if (room > 0) {
+        modern_list(coordinator->modern, message, arena, &response);
     }
     coordinator_answer(coordinator, request->context->token, API_LIST_GROUPS, &response);
 }
@@ -107,8 +118,10 @@ static void describe_missing(const struct request_context *request,
         return;
     }
     out->error_code = KAFKA_GROUP_ID_NOT_FOUND;
-    out->error_message = arena_format(request->context->arena, "Group %.*s not found.",
-                                      VIEW_PRINT(out->group_id));
+    bool exists = modern_find(request->coordinator->modern, out->group_id) != NULL;
+    out->error_message = arena_format(request->context->arena, "Group %.*s %s.",
+                                      VIEW_PRINT(out->group_id),
+                                      exists ? "is not a classic group" : "not found");
 }
 
 static void describe_group(const struct request_context *request, struct view id,

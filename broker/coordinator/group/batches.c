@@ -93,6 +93,17 @@ void coordinator_batch_put_offset(struct batch *batch, struct view group, struct
     value_done(batch, record);
 }
 
+void coordinator_batch_put_record(struct batch *batch, struct view key, struct view value)
+{
+    struct batch_record *record = record_add(batch);
+    buffer_append(&batch->bytes, key.data, key.length);
+    key_done(batch, record, value.data == NULL);
+    if (value.data != NULL) {
+        buffer_append(&batch->bytes, value.data, value.length);
+        value_done(batch, record);
+    }
+}
+
 void coordinator_batch_drop_group(struct batch *batch, struct view group)
 {
     struct batch_record *record = record_add(batch);

@@ -22,6 +22,7 @@ enum batch_kind {
     BATCH_OFFSETS,       /* committed offsets */
     BATCH_DELETE_OFFSETS,
     BATCH_DELETE_GROUPS,
+    BATCH_MODERN,        /* the changes of a consumer, share or streams group */
     BATCH_EXPIRY         /* offsets and groups past their retention */
 };
 
@@ -85,6 +86,7 @@ void coordinator_batch_put_group(struct batch *batch, struct view group,
 void coordinator_batch_put_group_value(struct batch *batch, struct view group, struct view value);
 void coordinator_batch_put_offset(struct batch *batch, struct view group, struct view topic,
                                   int32_t partition, const struct coordinator_offset *offset);
+void coordinator_batch_put_record(struct batch *batch, struct view key, struct view value);
 void coordinator_batch_drop_group(struct batch *batch, struct view group);
 void coordinator_batch_drop_offset(struct batch *batch, struct view group, struct view topic,
                                    int32_t partition);

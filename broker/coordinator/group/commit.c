@@ -8,6 +8,7 @@
 #include "broker/coordinator/group/answers.h"
 #include "base/planted.h"
 #include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/modern.h"
 #include "messages/offset_commit.h"
 #include "messages/txn_offset_commit.h"
 
@@ -213,6 +214,27 @@ static enum kafka_error check_member(const struct committing *committing,
     return waits ? KAFKA_REBALANCE_IN_PROGRESS : KAFKA_NONE;
 }
 
+/* One partition that a member of a consumer or streams group may not commit fails all. */
+static enum kafka_error check_modern(const struct committing *committing,
+                                     const struct modern_group *group)
+{
+    const struct committer committer = {committing->member_id, committing->instance_id,
+                                        committing->generation,
+                                        committing->request->context->version,
+                                        is_transactional(committing)};
+    enum kafka_error error = KAFKA_NONE;
+    for (size_t i = 0; i < committing->topic_count; i++) {
+        const struct found_topic *found = &committing->found[i];
+        for (int32_t k = 0; k < found->in->partitions_count && error == KAFKA_NONE; k++) {
+            int32_t partition = found->in->partitions[k].partition_index;
+            if (partition_error(found, partition) == KAFKA_NONE) {
+                error = modern_check_commit(group, &committer, &found->topic, partition);
+            }
+        }
+    }
+    return error;
+}
+
 /* The group, made when a client that is in none commits to it for the first time. */
 static enum kafka_error find_group(const struct committing *committing,
                                    struct consumer_group **group)
@@ -221,6 +243,14 @@ static enum kafka_error find_group(const struct committing *committing,
     int16_t first_not_found = is_transactional(committing) ? TXN_GROUP_ID_NOT_FOUND_VERSION
                                                            : GROUP_ID_NOT_FOUND_VERSION;
     *group = coordinator_group(coordinator, committing->group_id);
+    const struct modern_group *modern = modern_find(coordinator->modern, committing->group_id);
+    if (modern != NULL) {
+        enum kafka_error error = check_modern(committing, modern);
+        if (error == KAFKA_NONE && *group == NULL) {
+            *group = coordinator_group_make(coordinator, committing->group_id);
+        }
+        return error;
+    }
     if (*group != NULL) {
         return check_member(committing, *group);
     }

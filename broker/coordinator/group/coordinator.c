@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/modern.h"
 #include "broker/coordinator/group/records.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
@@ -36,6 +37,7 @@ struct coordinator *coordinator_new(const struct coordinator_config *config,
     struct coordinator *coordinator = memory_new_zero(1, sizeof(*coordinator));
     coordinator->host = *host;
     list_init(&coordinator->batches);
+    coordinator->modern = modern_groups_new(coordinator);
     coordinator_configure(coordinator, config);
     return coordinator;
 }
@@ -46,6 +48,7 @@ void coordinator_free(struct coordinator *coordinator)
         return;
     }
     assert(!coordinator->active && coordinator->groups == NULL);
+    modern_groups_free(coordinator->modern);
     offset_store_free(&coordinator->store);
     coordinator_timers_free(&coordinator->timers);
     free(coordinator);
@@ -101,8 +104,16 @@ static void check_readable(struct coordinator *coordinator, struct view key, str
 void coordinator_replay(struct coordinator *coordinator, struct view key, struct view value)
 {
     assert(!coordinator->active);
-    check_readable(coordinator, key, value);
-    offset_store_apply(&coordinator->store, key, value);
+    enum modern_replay result = modern_replay(coordinator->modern, key, value);
+    if (result == REPLAY_FOREIGN) {
+        check_readable(coordinator, key, value);
+        offset_store_apply(&coordinator->store, key, value);
+    } else if (result == REPLAY_UNREADABLE && !coordinator->is_unavailable) {
+        log_error("coordinator", "Cannot read a record of type %d in __consumer_offsets: it has "
+                  "value version %d. The groups of that partition are unavailable; run the newer "
+                  "version that wrote it.", prefix_of(key), prefix_of(value));
+        coordinator->is_unavailable = true;
+    }
 }
 
 void coordinator_replay_transactional(struct coordinator *coordinator, int64_t producer_id,
@@ -138,6 +149,7 @@ void coordinator_loaded(struct coordinator *coordinator, int64_t now_ms)
     if (coordinator->is_unavailable) {
         return; /* no live group and no timer, so nothing is written */
     }
+    modern_loaded(coordinator->modern);
     const struct stored_group *stored;
     for (stored = coordinator->store.groups; stored != NULL; stored = stored->hh.next) {
         coordinator_group_load(coordinator, stored);
@@ -167,6 +179,7 @@ void coordinator_resign(struct coordinator *coordinator)
         coordinator_refuse_batch(coordinator, batch);
         coordinator_batch_free(batch);
     }
+    modern_resign(coordinator->modern);
     while (coordinator->groups != NULL) {
         refuse_group(coordinator, coordinator->groups);
         coordinator_group_drop(coordinator, coordinator->groups);
@@ -215,7 +228,14 @@ static request_handler *handler_of(enum api_key api)
 
 bool coordinator_serves(enum api_key api)
 {
-    return handler_of(api) != NULL;
+    return handler_of(api) != NULL || modern_serves(api);
+}
+
+void coordinator_handle_classic(const struct request_context *request, const void *message)
+{
+    request_handler *handler = handler_of(request->api);
+    assert(handler != NULL);
+    handler(request, message);
 }
 
 static void reject_unavailable(struct coordinator *coordinator,
@@ -241,7 +261,9 @@ void coordinator_request(struct coordinator *coordinator, const struct coordinat
         return;
     }
     struct request_context in_work = {coordinator, context, api};
-    handler_of(api)(&in_work, request);
+    if (!modern_request(&in_work, request)) {
+        coordinator_handle_classic(&in_work, request);
+    }
 }
 
 /* Takes the batch out of the queue; commits come in order, failures in any. */
@@ -287,6 +309,7 @@ void coordinator_topic_deleted(struct coordinator *coordinator, struct view name
     begin(coordinator, now_ms);
     if (coordinator->active && !coordinator->is_unavailable) {
         coordinator_drop_topic(coordinator, name, id);
+        modern_topic_deleted(coordinator->modern, id);
     }
 }
 
@@ -322,6 +345,7 @@ static void fire(struct coordinator *coordinator, struct coordinator_timer *time
 void coordinator_tick(struct coordinator *coordinator, int64_t now_ms)
 {
     begin(coordinator, now_ms);
+    modern_tick(coordinator->modern);
     uint64_t sequence = coordinator->timers.sequence;
     for (;;) {
         struct coordinator_timer *timer =
@@ -338,11 +362,14 @@ void coordinator_clock_set(struct coordinator *coordinator, int64_t by_ms)
     assert(!coordinator->in_host);
     coordinator->now_ms += by_ms;
     coordinator_timers_move(&coordinator->timers, by_ms);
+    modern_clock_set(coordinator->modern, by_ms);
 }
 
 int64_t coordinator_next_deadline_ms(const struct coordinator *coordinator)
 {
-    return coordinator_timers_next_ms(&coordinator->timers);
+    int64_t classic_ms = coordinator_timers_next_ms(&coordinator->timers);
+    int64_t modern_ms = modern_next_deadline_ms(coordinator->modern);
+    return classic_ms < modern_ms ? classic_ms : modern_ms;
 }
 
 static void count_group(struct coordinator_counts *counts, const struct consumer_group *group)
@@ -367,7 +394,10 @@ const struct stored_group *coordinator_next_group(struct coordinator *coordinato
     if (group != NULL) {
         const struct consumer_group *live = coordinator_group(coordinator, group->id);
         store->next_sampled = group->hh.next;
-        *members = live != NULL ? live->member_count : 0;
+        const struct modern_group *modern = modern_find(coordinator->modern, group->id);
+        *members = modern != NULL ? modern_member_count(modern)
+                   : live != NULL ? live->member_count
+                                  : 0;
     }
     return group;
 }
@@ -384,4 +414,5 @@ void coordinator_count(const struct coordinator *coordinator, struct coordinator
     for (group = coordinator->groups; group != NULL; group = group->hh.next) {
         count_group(counts, group);
     }
+    modern_count(coordinator->modern, counts);
 }

@@ -1,4 +1,4 @@
-/* The classic consumer-group coordinator of one __consumer_offsets partition, as a step machine.
+/* The group coordinator of one __consumer_offsets partition, as a step machine.
  *
  * It owns the groups, members, timers and committed offsets of its partition and knows no clock,
  * socket or file. In come decoded requests, ticks, and the fate of the records it emitted; out go
@@ -14,6 +14,8 @@
  * append -> coordinator_committed -> SyncGroup answers. A failed append is answered with the error
  * and leaves the durable layer alone. Every request is answered exactly once, at once or later;
  * at coordinator_resign whatever is parked gets NOT_COORDINATOR.
+ *
+ * This folder has the offsets and the classic groups; modern/ has the other group types.
  *
  * Behaviour follows Apache Kafka 4.4 (KIP-62 rebalance timeout, KIP-134 initial delay, KIP-345
  * static members, KIP-394 member ids, KIP-211 offset expiration, KIP-814 skipped assignments).
@@ -34,6 +36,7 @@
 #include "messages/errors.h"
 
 struct coordinator;
+struct modern_host;
 
 /* The broker settings it obeys; names as in Kafka's configuration, given in milliseconds/bytes. */
 struct coordinator_config {
@@ -81,6 +84,9 @@ struct coordinator_host {
 
     /* The size above which `append` fails a batch. Null: COORDINATOR_BATCH_MOST_BYTES. */
     size_t (*max_batch_bytes)(void *owner);
+
+    /* For consumer, share and streams groups (modern/host.h). Null: only classic groups exist. */
+    const struct modern_host *modern;
 };
 
 /* A follower's machine: it replays and answers nothing. `config` and `host` are copied. */
@@ -120,7 +126,8 @@ void coordinator_resign(struct coordinator *coordinator);
 bool coordinator_is_active(const struct coordinator *coordinator);
 
 /* Whether this API is answered here: JoinGroup, SyncGroup, Heartbeat, LeaveGroup, OffsetCommit,
- * TxnOffsetCommit, OffsetFetch, OffsetDelete, ListGroups, DescribeGroups, DeleteGroups. */
+ * TxnOffsetCommit, OffsetFetch, OffsetDelete, ListGroups, DescribeGroups, DeleteGroups, and those
+ * of modern_serves. */
 bool coordinator_serves(enum api_key api);
 
 /* One request; `request` is the decoded struct of `api` in context->version and is not needed

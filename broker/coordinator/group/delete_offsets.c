@@ -6,6 +6,7 @@
 
 #include "broker/coordinator/group/answers.h"
 #include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/modern.h"
 #include "messages/offset_delete.h"
 
 #define IN_TOPIC offset_delete_request_offset_delete_request_topic
@@ -16,6 +17,7 @@ struct deleting {
     const struct request_context *request;
     const struct offset_delete_request *message;
     const struct consumer_group *group;
+    const struct modern_group *modern;
     struct offset_delete_response *response;
     struct batch *batch;
 };
@@ -44,11 +46,12 @@ static int32_t partition_count(const struct deleting *deleting, struct view topi
 
 static enum kafka_error delete_one(struct deleting *deleting, struct view topic, int32_t partition)
 {
-    if (consumer_group_is_subscribed(deleting->group, topic)) {
+    if (deleting->modern != NULL ? modern_is_subscribed(deleting->modern, topic)
+                                 : consumer_group_is_subscribed(deleting->group, topic)) {
         return KAFKA_GROUP_SUBSCRIBED_TO_TOPIC;
     }
     const struct coordinator *coordinator = deleting->request->coordinator;
-    struct view group = deleting->group->id;
+    struct view group = deleting->message->group_id;
     assert(deleting->batch != NULL);
     if (coordinator_has_open_batch(coordinator, group) ||
         offset_store_is_open(&coordinator->store, group, topic, partition) ||
@@ -112,11 +115,15 @@ static struct batch *delete_offsets(struct deleting *deleting)
     deleting->group = coordinator_group(coordinator, deleting->message->group_id);
     enum kafka_error error = deleting->message->group_id.length == 0 ? KAFKA_INVALID_GROUP_ID
                                                                      : check_group(deleting->group);
+    deleting->modern = modern_find(coordinator->modern, deleting->message->group_id);
+    if (deleting->modern != NULL) {
+        error = modern_has_offsets(deleting->modern) ? KAFKA_NONE : KAFKA_GROUP_ID_NOT_FOUND;
+    }
     if (error != KAFKA_NONE) {
         deleting->response->error_code = (int16_t)error;
         return NULL;
     }
-    deleting->batch = coordinator_batch_new(BATCH_DELETE_OFFSETS, deleting->group->id);
+    deleting->batch = coordinator_batch_new(BATCH_DELETE_OFFSETS, deleting->message->group_id);
     delete_all(deleting);
     if (deleting->batch->count > 0) {
         return coordinator_emit(coordinator, deleting->batch);

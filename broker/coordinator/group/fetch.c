@@ -7,6 +7,7 @@
 
 #include "broker/coordinator/group/answers.h"
 #include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/modern.h"
 #include "messages/offset_fetch.h"
 
 enum { GROUPS_VERSION = 8, TOPIC_ID_VERSION = 10 };
@@ -175,7 +176,14 @@ static void fetch_groups(const struct request_context *request,
         const struct offset_fetch_request_offset_fetch_request_group *in = &message->groups[i];
         struct OUT_GROUP *out = &response->groups[i];
         struct fetching fetching = start(request, in->group_id, message->require_stable);
+        const struct modern_group *modern = modern_find(request->coordinator->modern, in->group_id);
         out->group_id = in->group_id;
+        if (modern != NULL) {
+            out->error_code = (int16_t)modern_check_fetch(modern, in->member_id, in->member_epoch);
+        }
+        if (out->error_code != KAFKA_NONE) {
+            continue;
+        }
         if (in->topics_count < 0) {
             fetch_all(&fetching, out);
             continue;

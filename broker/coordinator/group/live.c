@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/modern.h"
 
 enum { GROUP_VALUE_LIMIT_BYTES = 256 * 1024 * 1024 };
 
@@ -62,7 +63,8 @@ static struct consumer_group *read_group(const struct coordinator *coordinator,
     arena_init(&arena, GROUP_VALUE_LIMIT_BYTES);
     struct group_metadata_value value;
     struct consumer_group *group;
-    if (stored->value.data != NULL && coordinator_read_group_value(stored->value, &arena, &value)) {
+    if (stored->value.data != NULL && modern_find(coordinator->modern, stored->id) == NULL &&
+        coordinator_read_group_value(stored->value, &arena, &value)) {
         group = consumer_group_load(stored->id, &value);
     } else {
         group = consumer_group_new(stored->id, coordinator->now_ms);

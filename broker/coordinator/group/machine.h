@@ -21,6 +21,7 @@ struct coordinator {
     struct coordinator_host host;
     struct offset_store store;        /* the durable layer */
     struct consumer_group *groups;    /* the live layer, hash by id; empty when not active */
+    struct modern_groups *modern;     /* consumer, share and streams groups */
     struct coordinator_timers timers;
     struct coordinator_timer retention;
     struct list batches;              /* emitted, in order, fate unknown */
@@ -197,6 +198,15 @@ void coordinator_drop_topic(struct coordinator *coordinator, struct view name, s
 /* Adds tombstones for everything the group has, offsets on their way included. */
 void coordinator_put_group_tombstones(const struct coordinator *coordinator, struct batch *batch,
                                       struct view group);
+
+struct list_groups_request;
+
+/* admin.c: whether a group in this state and of this type is to be listed. */
+bool coordinator_passes_filters(const struct list_groups_request *request, const char *state,
+                                const char *type);
+
+/* Passes a request to its handler below. */
+void coordinator_handle_classic(const struct request_context *request, const void *message);
 
 /* The request handlers. */
 void coordinator_handle_join(const struct request_context *request, const void *message);

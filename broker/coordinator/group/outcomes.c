@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/modern.h"
 #include "broker/coordinator/common/texts.h"
 #include "messages/delete_groups.h"
 #include "messages/leave_group.h"
@@ -225,7 +226,8 @@ static void mark_saved(struct coordinator *coordinator, const struct batch *batc
 {
     struct consumer_group *group =
         batch->group.data == NULL ? NULL : coordinator_group(coordinator, batch->group);
-    if (group != NULL && batch->kind != BATCH_OFFSETS && batch->kind != BATCH_DELETE_OFFSETS) {
+    if (group != NULL && batch->kind != BATCH_OFFSETS && batch->kind != BATCH_DELETE_OFFSETS &&
+        batch->kind != BATCH_MODERN) {
         group->unsaved = !saved;
     }
 }
@@ -239,6 +241,8 @@ void coordinator_batch_committed(struct coordinator *coordinator, struct batch *
         assignment_committed(coordinator, batch);
     } else if (batch->kind == BATCH_STATIC_MEMBER) {
         static_member_committed(coordinator, batch);
+    } else if (batch->kind == BATCH_MODERN) {
+        modern_batch_done(coordinator->modern, batch, KAFKA_NONE);
     }
     give_answer(coordinator, batch);
     struct consumer_group *group =
@@ -251,6 +255,10 @@ void coordinator_batch_committed(struct coordinator *coordinator, struct batch *
 void coordinator_batch_failed(struct coordinator *coordinator, struct batch *batch,
                               enum kafka_error error)
 {
+    if (batch->kind == BATCH_MODERN) {
+        modern_batch_done(coordinator->modern, batch, error);
+        return;
+    }
     log_warn("coordinator", "Cannot write the records of consumer group %.*s to "
              "__consumer_offsets: %s. Its clients get an error and may retry.",
              VIEW_PRINT(batch->group), kafka_error_name(error));

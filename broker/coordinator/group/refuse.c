@@ -4,6 +4,7 @@
 
 #include "broker/coordinator/group/answers.h"
 #include "broker/coordinator/group/coordinator.h"
+#include "broker/coordinator/group/modern/modern.h"
 #include "messages/delete_groups.h"
 #include "messages/describe_groups.h"
 #include "messages/heartbeat.h"
@@ -184,6 +185,10 @@ void coordinator_refuse(enum api_key api, int16_t version, const void *request,
 {
     assert(coordinator_serves(api) && error != KAFKA_NONE);
     int16_t code = (int16_t)error;
+    if (modern_serves(api)) {
+        modern_refuse(api, request, error, arena, response);
+        return;
+    }
     switch (api) {
     case API_JOIN_GROUP:
         refuse_join(version, request, code, response);

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/modern.h"
 
 /* From when the age of an offset counts. */
 enum age_base { AGE_NEVER, AGE_SINCE_EMPTY, AGE_SINCE_COMMIT };
@@ -66,10 +67,12 @@ static bool expire_offsets(struct coordinator *coordinator, const struct consume
     if (base == AGE_NEVER) {
         return false;
     }
+    const struct modern_group *modern = modern_find(coordinator->modern, group->id);
     bool all = true;
     const struct stored_topic *topic;
     for (topic = stored->topics; topic != NULL; topic = topic->hh.next) {
-        bool subscribed = consumer_group_is_subscribed(group, topic->name);
+        bool subscribed = modern != NULL ? modern_is_subscribed(modern, topic->name)
+                                         : consumer_group_is_subscribed(group, topic->name);
         all = !subscribed && expire_topic(coordinator, group, base, topic, batch) && all;
     }
     return all;
@@ -83,7 +86,8 @@ static void expire_group(struct coordinator *coordinator, struct consumer_group 
     struct batch *batch = coordinator_batch_new(BATCH_EXPIRY, group->id);
     bool none_left = expire_offsets(coordinator, group, batch) &&
                      !offset_store_has_open(&coordinator->store, group->id);
-    if (none_left && group->state == GROUP_EMPTY) {
+    if (none_left && group->state == GROUP_EMPTY &&
+        modern_find(coordinator->modern, group->id) == NULL) {
         assert(group->member_count == 0);
         coordinator_batch_drop_group(batch, group->id);
         coordinator_group_drop(coordinator, group);

@@ -1,0 +1,175 @@
+/* Gives the group coordinator settings and topics, and runs its calls to the share coordinators and
+ * to the controller. A call may outlive the machine that made it. */
+#include "broker/api/groups/modern_host.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "broker/api/groups/offsets_group.h"
+#include "broker/api/share/state_call.h"
+#include "broker/config/topic_name.h"
+#include "broker/metadata/group_config.h"
+#include "broker/node.h"
+#include "broker/quorum/controller_call.h"
+#include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
+#include "protocol/api_table.h"
+
+enum { SHARE_STATE_TIMEOUT_MS = 10000 };
+
+struct remote {
+    struct share_state_call share;
+    struct controller_call controller;
+    struct request_sender sender;
+    struct shard *shard;
+    struct arena arena;
+    struct view group;
+    uint64_t ticket;
+};
+
+static int64_t number(void *owner, struct view group, enum config_key key)
+{
+    const struct shard *shard = hosted_shard(owner);
+    return group_config_number(shard->replicas->cluster, shard->broker->config, group, key);
+}
+
+static struct view text(void *owner, struct view group, enum config_key key)
+{
+    const struct shard *shard = hosted_shard(owner);
+    return group_config_text(shard->replicas->cluster, shard->broker->config, group, key);
+}
+
+static bool find_topic(void *owner, struct view name, struct uuid id, struct coordinator_topic *out)
+{
+    const struct replicas *replicas = hosted_shard(owner)->replicas;
+    const struct topic_image *topic =
+        name.data != NULL ? replicas_topic(replicas, name) : replicas_topic_by_id(replicas, id);
+    if (topic == NULL || topic->partition_count == 0) {
+        return false;
+    }
+    *out = (struct coordinator_topic){topic->name, topic->id, topic->partition_count};
+    return true;
+}
+
+static struct view next_topic(void *owner, uint32_t *cursor)
+{
+    const struct topic_image *topic =
+        topic_index_next(&hosted_shard(owner)->replicas->topics_by_name, cursor);
+    return topic != NULL ? topic->name : VIEW_NULL;
+}
+
+static uint64_t topics_version(void *owner)
+{
+    return hosted_shard(owner)->replicas->topics_by_name.changes;
+}
+
+static const struct request *request_of(void *token)
+{
+    const struct coordinator_call *call = token;
+    assert(call->client != NULL);
+    return call->client;
+}
+
+static bool may_describe(void *owner, void *token, struct view topic)
+{
+    return request_may_quietly(request_of(token), hosted_shard(owner), ACL_DESCRIBE, ACL_TOPIC,
+                               topic);
+}
+
+static void finish(struct remote *remote, const void *response)
+{
+    const struct topic_image *topic =
+        replicas_topic(remote->shard->replicas, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
+    struct coordinator *coordinator = NULL;
+    if (topic != NULL && topic->partition_count > 0) {
+        int32_t partition = coordinator_partition_for(remote->group, topic->partition_count);
+        coordinator = offsets_group_coordinator(remote->shard,
+                                                topic_image_group(topic, partition)->id, partition);
+    }
+    if (coordinator != NULL) {
+        struct hosted *hosted = coordinator_owner(coordinator);
+        coordinator_call_done(coordinator, remote->group, remote->ticket, response,
+                              hosted_begin_event(hosted));
+        hosted_end_event(hosted);
+    }
+    arena_free(&remote->arena);
+    free(remote);
+}
+
+static void share_state_done(struct share_state_call *call, const void *response)
+{
+    finish(container_of(call, struct remote, share), response);
+}
+
+static void *decode(struct remote *remote, const struct message_type *type, struct view bytes)
+{
+    void *message = arena_take(&remote->arena, 1, type->body->size_bytes);
+    assert(message != NULL);
+    return message_decode(type, type->last_version, &bytes, &remote->arena, message) == STATUS_OK
+               ? message
+               : NULL;
+}
+
+static void controller_done(struct controller_call *call, int16_t error, struct view body)
+{
+    struct remote *remote = container_of(call, struct remote, controller);
+    finish(remote,
+           error == KAFKA_NONE ? decode(remote, api_find(call->api_key)->response, body) : NULL);
+}
+
+static void call_controller(struct remote *remote, const struct modern_remote_call *call,
+                            struct view body)
+{
+    const struct request *request = request_of(call->token);
+    remote->sender = request->sender;
+    remote->sender.principal.user = arena_copy(&remote->arena, request->sender.principal.user);
+    remote->sender.principal.address =
+        arena_copy(&remote->arena, request->sender.principal.address);
+    remote->controller =
+        (struct controller_call){.api_key = (int16_t)call->api,
+                                 .api_version = api_find(call->api)->request->last_version,
+                                 .repeatable = true,
+                                 .client_id = arena_copy(&remote->arena, request->client_id),
+                                 .sender = &remote->sender,
+                                 .body = body,
+                                 .done = controller_done};
+    controller_call(remote->shard, &remote->controller);
+}
+
+static void call_remote(void *owner, const struct modern_remote_call *call)
+{
+    struct shard *shard = hosted_shard(owner);
+    if (atomic_load(&shard->broker->closing)) {
+        return; /* the machine is about to go, and fails what waits in it */
+    }
+    const struct message_type *type = api_find(call->api)->request;
+    struct remote *remote = memory_new_zero(1, sizeof *remote);
+    struct buffer bytes = {0};
+    enum status status = message_encode_to(type, type->last_version, call->request, &bytes);
+    assert(status == STATUS_OK);
+    arena_init(&remote->arena, SIZE_MAX / 2);
+    remote->shard = shard;
+    remote->group = arena_copy(&remote->arena, call->group);
+    remote->ticket = call->ticket;
+    struct view body = arena_copy(&remote->arena, buffer_view(&bytes));
+    buffer_free(&bytes);
+    if (call->api == API_CREATE_TOPICS) {
+        call_controller(remote, call, body);
+        return;
+    }
+    remote->share = (struct share_state_call){call->api, decode(remote, type, body), &remote->arena,
+                                              SHARE_STATE_TIMEOUT_MS, share_state_done};
+    assert(remote->share.request != NULL);
+    share_state_call(shard, &remote->share);
+}
+
+const struct modern_host modern_group_host = {
+    .number = number,
+    .text = text,
+    .topic = find_topic,
+    .next_topic = next_topic,
+    .topics_version = topics_version,
+    .may_describe = may_describe,
+    .call = call_remote,
+};

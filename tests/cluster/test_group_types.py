@@ -1,0 +1,386 @@
+#!/usr/bin/env python3
+"""Consumer groups (KIP-848), and the members of share and streams groups, request by request."""
+
+import os
+import sys
+from contextlib import contextmanager
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import acls
+import cases
+import group_members as groups
+from client import NONE, Client, batch, wait_for
+from cluster import Cluster
+from group_members import (
+    ClassicMember,
+    Member,
+    ShareMember,
+    StreamsMember,
+    delete_group,
+    describe,
+    listed,
+    settle,
+)
+from ottla import Broker
+
+ALL = {("t", p) for p in range(6)}
+CHANGELOG = {"name": "g-log", "topicConfigs": [{"key": "cleanup.policy", "value": "compact"}]}
+TOPOLOGY = [
+    {"subtopologyId": "0", "sourceTopics": ["t"], "repartitionSinkTopics": ["g-words"]},
+    {
+        "subtopologyId": "1",
+        "repartitionSourceTopics": [{"name": "g-words"}],
+        "stateChangelogTopics": [CHANGELOG],
+    },
+]
+MISSING_SOURCE, WRONG_PARTITIONS, MISSING_INTERNAL, SHUTDOWN = 1, 2, 3, 4
+
+
+@contextmanager
+def one_node(settings=None):
+    with Broker(groups.SETTINGS | (settings or {})) as broker, Client(broker.port) as client:
+        client.create_topic("t", 6)
+        groups.wait_coordinator(client)
+        yield broker, client
+
+
+def crash(broker, *members):
+    broker.kill9()
+    broker.start()
+    client = Client(broker.port)
+    groups.wait_coordinator(client)
+    for member in members:
+        member.client = client
+    return client
+
+
+def set_group(client, key, value):
+    resource = {"resourceType": 32, "resourceName": "g", "configs": [{"name": key, "value": value}]}
+    response = client.call("IncrementalAlterConfigs", 1, resources=[resource])
+    assert response["responses"][0]["errorCode"] == NONE, response
+
+
+def test_a_partition_moves_only_after_its_owner_has_revoked_it():
+    with one_node() as (broker, client):
+        a, b = Member(client), Member(client)
+        assert a.beat() == ALL and a.response["heartbeatIntervalMs"] == 5000
+        assert b.beat() == set() and b.response["heartbeatIntervalMs"] == 100
+        assert a.send() == NONE and b.beat() == set(), "a has not reported the revocation"
+        assert listed(client) == {"g": ("consumer", "Reconciling")}
+        client = crash(broker, a, b)
+        assert b.beat() == set()
+        assert settle(a, b) == [3, 3] and listed(client) == {"g": ("consumer", "Stable")}
+        before = describe(client, "Consumer")
+        client = crash(broker, a, b)
+        after = describe(client, "Consumer")
+        for one in (before, after):
+            one["members"].sort(key=lambda member: member["memberId"])
+        assert before == after
+        kept = set(a.owned)
+        c = Member(client)
+        assert settle(c, a, b) == [2, 2, 2] and a.owned < kept
+        b.leave()
+        assert settle(a, c) == [3, 3]
+
+
+def test_epochs_fence_heartbeats_and_commits():
+    with one_node() as (_, client):
+        a, b = Member(client), Member(client)
+        a.beat()
+        first = a.epoch
+        settle(b, a)
+        assert a.send(memberEpoch=first) == NONE, "the last response may have been lost"
+        assert a.send(memberEpoch=a.epoch + 1) == groups.FENCED_EPOCH
+        assert a.send(memberId="stranger") == groups.UNKNOWN_MEMBER
+        own, other = min(a.owned), min(b.owned)
+        assert a.commit(*own, 5, epoch=first) == NONE, "it has owned the partition since"
+        assert a.commit(*other, 5, epoch=first) == groups.STALE_EPOCH
+        assert client.commit("g", {own: 9}) == {own: groups.UNKNOWN_MEMBER}
+        assert client.committed("g", [own, other]) == {own: (5, NONE), other: (-1, NONE)}
+        assert delete_group(client) == groups.NON_EMPTY
+        a.leave()
+        b.leave()
+        assert client.commit("g", {own: 9}) == {own: NONE}
+        assert (delete_group(client), listed(client)) == (NONE, {})
+        assert client.committed("g", [own]) == {own: (-1, NONE)}
+
+
+def test_a_static_member_keeps_its_partitions():
+    with one_node() as (_, client):
+        a, b = Member(client, instanceId="one"), Member(client)
+        settle(a, b)
+        owned, epoch = set(a.owned), b.epoch
+        successor = Member(client, instanceId="one")
+        assert successor.send() == groups.UNRELEASED_INSTANCE
+        a.leave(-2)
+        assert successor.beat() == owned
+        assert len(b.beat()) == 3 and b.epoch == epoch
+        assert a.send(memberEpoch=epoch) == groups.FENCED_INSTANCE
+
+
+def test_silent_and_slow_members_are_removed():
+    limits = {"group.consumer.min.session.timeout.ms": 100}
+    with one_node(limits | {"group.consumer.min.heartbeat.interval.ms": 10}) as (_, client):
+        slow, b = Member(client, rebalanceTimeoutMs=200), Member(client)
+        slow.beat()
+        b.beat()
+        wait_for("its removal", lambda: slow.send() == groups.UNKNOWN_MEMBER)
+        assert b.beat() == ALL
+        set_group(client, "consumer.heartbeat.interval.ms", "50")
+        set_group(client, "consumer.session.timeout.ms", "300")
+        b.beat()
+        assert b.response["heartbeatIntervalMs"] == 50
+        wait_for("an empty group", lambda: listed(client) == {"g": ("consumer", "Empty")})
+
+
+def test_subscriptions_follow_the_topics():
+    with one_node() as (_, client):
+        a = Member(client, topics=["named"], subscribedTopicRegex="(?i)LOG-[0-9]+")
+        assert a.beat() == set()
+        for name in ("named", "log-1", "log-x"):
+            client.create_topic(name)
+        wait_for("the new topics", lambda: a.beat() == {("named", 0), ("log-1", 0)})
+        client.delete_topics(["log-1"])
+        a.fields["subscribedTopicNames"] = ["t"]
+        wait_for("the new subscription", lambda: a.beat() == ALL)
+        client.create_topic("a" * 200)
+        for wrong in ("(", "(?=a)b", "(a)\\1", "a++", "(a*)*[bc]", "a" * 20000):
+            assert a.send(subscribedTopicRegex=wrong) == 128, wrong
+        assert a.beat() == ALL
+
+
+def test_the_range_assignor_aligns_topics():
+    with one_node() as (_, client):
+        client.create_topic("u", 6)
+        members = [Member(client, ["t", "u"], serverAssignor="range") for _ in range(4)]
+        assert sorted(settle(*members)) == [2, 2, 4, 4]
+        for member in members:
+            assert {p for t, p in member.owned if t == "t"} == {p for _, p in member.owned}
+        assert describe(client, "Consumer")["assignorName"] == "range"
+
+
+def test_invalid_heartbeats_change_nothing():
+    with one_node({"group.consumer.max.size": 1}) as (_, client):
+        for error, fields in (
+            (groups.INVALID_REQUEST, {"groupId": ""}),
+            (groups.INVALID_REQUEST, {"memberId": ""}),
+            (groups.INVALID_REQUEST, {"memberEpoch": -3}),
+            (groups.INVALID_REQUEST, {"rebalanceTimeoutMs": -1}),
+            (groups.INVALID_REQUEST, {"subscribedTopicNames": None}),
+            (groups.INVALID_REQUEST, {"subscribedTopicNames": ["n" * 30000] * 80}),
+            (112, {"serverAssignor": "own"}),
+            (groups.NOT_FOUND, {"memberEpoch": 1}),
+        ):
+            assert Member(client).send(**fields) == error, list(fields)
+        assert listed(client) == {}
+        assert Member(client).beat() == ALL and Member(client).send() == groups.FULL
+        assert ShareMember(client).send() == groups.NOT_FOUND
+    with one_node({"group.coordinator.rebalance.protocols": "classic"}) as (_, client):
+        assert Member(client).send() == StreamsMember(client, TOPOLOGY).send() == 35
+
+
+def test_a_classic_group_is_upgraded_and_downgraded_while_it_runs():
+    with one_node() as (broker, client):
+        old, new = ClassicMember(client), Member(client)
+        old.join(assigns=ALL)
+        assert client.commit("g", {("t", 0): 7}, old.epoch, old.id) == {("t", 0): NONE}
+        assert new.beat() == set()
+        client = crash(broker, old, new)
+        assert settle(old, new) == [3, 3] and listed(client) == {"g": ("consumer", "Stable")}
+        another = ClassicMember(client)
+        another.join()
+        assert settle(old, new, another) == [2, 2, 2]
+        assert another.call("LeaveGroup", 2)["errorCode"] == NONE
+        assert settle(old, new) == [3, 3]
+        new.leave()
+        assert old.send() == groups.REBALANCING
+        old.join(assigns=ALL)
+        assert old.owned == ALL
+        client = crash(broker, old)
+        assert old.send() == NONE and listed(client) == {"g": ("classic", "Stable")}
+        assert client.committed("g", [("t", 0)]) == {("t", 0): (7, NONE)}
+
+
+def test_an_empty_group_changes_its_type_and_keeps_its_offsets():
+    with one_node({"group.consumer.migration.policy": "disabled"}) as (broker, client):
+        old, new = ClassicMember(client), Member(client)
+        new.beat()
+        assert new.commit("t", 0, 7) == NONE and client.join("g")[0] == 23
+        new.leave()
+        old.join(assigns=ALL)
+        assert new.send() == groups.NOT_FOUND
+        assert old.call("LeaveGroup", 2)["errorCode"] == NONE
+        StreamsMember(client, TOPOLOGY[:1]).beat()
+        client = crash(broker)
+        assert listed(client) == {"g": ("streams", "Stable")}
+        assert client.committed("g", [("t", 0)]) == {("t", 0): (7, NONE)}
+
+
+def test_an_empty_group_expires_with_its_offsets():
+    with one_node({"offsets.retention.check.interval.ms": 50}) as (_, client):
+        gone, kept, busy = (Member(client, group=name) for name in ("gone", "kept", "busy"))
+        for member in (gone, kept, busy):
+            member.beat()
+        assert kept.commit("t", 0, 1) == NONE
+        kept.leave()
+        gone.leave()
+        wait_for("the expiry", lambda: set(listed(client)) == {"kept", "busy"})
+
+
+def share_offsets(client):
+    """{partition: (start offset, lag)} of topic t"""
+    groups_ = [{"groupId": "g", "topics": None}]
+    (group,) = client.call("DescribeShareGroupOffsets", 1, groups=groups_)["groups"]
+    assert group["errorCode"] == NONE, group
+    partitions = [one for topic in group["topics"] for one in topic["partitions"]]
+    return {one["partitionIndex"]: (one["startOffset"], one["lag"]) for one in partitions}
+
+
+def alter_share_offset(client, partition, offset):
+    partitions = [{"partitionIndex": partition, "startOffset": offset}]
+    topics = [{"topicName": "t", "partitions": partitions}]
+    response = client.call("AlterShareGroupOffsets", 0, groupId="g", topics=topics)
+    return response["errorCode"] or response["responses"][0]["partitions"][0]["errorCode"]
+
+
+def test_share_members_share_partitions_and_offsets_are_administered():
+    with one_node() as (broker, client):
+        client.produce("t", 1, batch([b"v"] * 10))
+        assert [alter_share_offset(client, *one) for one in ((1, 4), (6, 0))] == [NONE, 3]
+        members = [ShareMember(client) for _ in range(12)]
+        wait_for("the partitions' state", lambda: members[0].beat() == ALL)
+        assert settle(*members, exclusive=False) == [1] * 12
+        assert sorted(min(one.owned) for one in members) == sorted([*ALL] * 2)
+        client = crash(broker, *members)
+        assert listed(client) == {"g": ("share", "Stable")}
+        assert share_offsets(client) == {p: (4, 6) if p == 1 else (-1, -1) for p in range(6)}
+        assert alter_share_offset(client, 1, 0) == delete_group(client) == groups.NON_EMPTY
+        assert client.commit("g", {("t", 0): 1}) == {("t", 0): groups.NOT_FOUND}
+        for member in members:
+            member.leave()
+        topics = [{"topicName": "t"}, {"topicName": "absent"}]
+        deleted = client.call("DeleteShareGroupOffsets", 0, groupId="g", topics=topics)
+        assert [one["errorCode"] for one in deleted["responses"]] == [NONE, 3]
+        assert share_offsets(client) == {}
+        assert alter_share_offset(client, 1, 9) == NONE and share_offsets(client) == {1: (9, 1)}
+        assert delete_group(client) == NONE
+        client = crash(broker)
+        named = [{"groupId": "g", "topics": [{"topicName": "t", "partitions": [1]}]}]
+        (group,) = client.call("DescribeShareGroupOffsets", 1, groups=named)["groups"]
+        assert group["topics"][0]["partitions"][0]["startOffset"] == -1 and listed(client) == {}
+
+
+def test_a_streams_group_creates_its_topics_and_places_standbys():
+    with one_node({"group.streams.num.standby.replicas": 1}) as (broker, client):
+        a = StreamsMember(client, TOPOLOGY, userEndpoint={"host": "a", "port": 1})
+        b = StreamsMember(client, TOPOLOGY)
+        assert a.beat() == set() and list(a.statuses()) == [MISSING_INTERNAL]
+        wait_for("all tasks", lambda: len(a.beat()) == 12)
+        assert len(client.metadata()["g-log"][1]) == 6 and a.standby == set()
+        assert settle(b, a) == [6, 6]
+        stateful = [{task for task in one.owned if task[0] == "1"} for one in (a, b)]
+        assert [b.standby, a.standby] == stateful
+        (endpoint,) = b.response["partitionsByUserEndpoint"]
+        assert sum(len(one["partitions"]) for one in endpoint["activePartitions"]) == 6
+        client = crash(broker, a, b)
+        owned = set(a.owned)
+        assert a.beat() == owned and listed(client) == {"g": ("streams", "Stable")}
+        assert a.commit("t", 0, 1) == NONE
+        assert StreamsMember(client, TOPOLOGY[:1]).send() == groups.INVALID_REQUEST
+        assert a.send(memberEpoch=-1, shutdownApplication=True) == NONE
+        assert len(b.beat()) == 12 and b.standby == set() and list(b.statuses()) == [SHUTDOWN]
+        described = describe(client, "Streams")["topology"]["subtopologies"]
+        assert described[1]["stateChangelogTopics"][0]["partitions"] == 6
+
+
+def test_a_streams_member_learns_what_is_wrong_with_its_topology():
+    def joined(name, *subtopologies):
+        member = StreamsMember(client, list(subtopologies), groupId=name)
+        member.send()
+        return member
+
+    with one_node() as (_, client):
+        client.create_topic("u", 2)
+        source = {"subtopologyId": "0", "sourceTopics": ["t", "u"]}
+        assert MISSING_SOURCE in joined("a", source | {"sourceTopics": ["absent"]}).statuses()
+        together = {"copartitionGroups": [{"sourceTopics": [0, 1]}]}
+        assert WRONG_PARTITIONS in joined("b", source | together).statuses()
+        for wrong in (
+            {"sourceTopics": []},
+            {"sourceTopics": [groups.OFFSETS]},
+            {"copartitionGroups": [{"sourceTopics": [2]}]},
+            {"repartitionSourceTopics": [{"name": "unwritten"}]},
+            {"stateChangelogTopics": [{"name": "log", "partitions": 3}]},
+        ):
+            assert joined("c", source | wrong).response["errorCode"] == 130, wrong
+        replicated = {"stateChangelogTopics": [{"name": "log", "replicationFactor": 3}]}
+        member = joined("d", source | replicated)
+
+        def detail():
+            member.beat()
+            return member.statuses()[MISSING_INTERNAL]
+
+        wait_for("the cause", lambda: "INVALID_REPLICATION_FACTOR" in detail())
+        assert listed(client) == {name: ("streams", "NotReady") for name in "abd"}
+
+
+def test_patterns_and_internal_topics_use_the_members_rights():
+    with acls.users() as users, users.secure(Broker(groups.SETTINGS)) as broker:
+        with Client(broker.port) as admin, users.connect(broker, "alice") as alice:
+            for name in ("t", "hidden"):
+                admin.create_topic(name)
+            groups.wait_coordinator(admin)
+            acls.grant(admin, acls.acl("alice", acls.READ, acls.GROUP, "*"))
+            acls.grant(admin, acls.acl("alice", acls.DESCRIBE, acls.TOPIC, "t"))
+            acls.grant(admin, acls.acl("alice", acls.DESCRIBE, acls.TOPIC, "g-", acls.PREFIXED))
+            assert Member(alice, [], subscribedTopicRegex=".*").beat() == {("t", 0)}
+            assert Member(alice, ["hidden"]).send() == acls.TOPIC_DENIED
+            Member(admin, ["hidden"]).beat()
+            assert describe(alice, "Consumer")["errorCode"] == acls.TOPIC_DENIED
+            member = StreamsMember(alice, TOPOLOGY, groupId="s")
+
+            def detail():
+                member.beat()
+                return member.statuses()[MISSING_INTERNAL]
+
+            wait_for("the denial", lambda: "TOPIC_AUTHORIZATION_FAILED" in detail())
+            assert "g-log" not in admin.metadata()
+
+
+def test_groups_survive_the_loss_of_their_coordinator():
+    with Cluster(3, groups.SETTINGS) as cluster:
+        cluster.create_topic("t", 6)
+        with cluster.connect() as client:
+            wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE)
+
+        def on_coordinator(step):
+            """Leadership may still move to the preferred replica."""
+
+            def attempt():
+                with cluster.connect(cluster.wait_leader(groups.OFFSETS)) as client:
+                    for member in members:
+                        member.client = client
+                    try:
+                        return step()
+                    except AssertionError:
+                        codes = {one.response["errorCode"] for one in members if one.response}
+                        if not codes & {14, 15, 16}:
+                            raise
+                        return False
+
+            wait_for("the coordinator", attempt, 60)
+
+        a, b, share = members = [Member(None), Member(None), ShareMember(None, group="s")]
+        on_coordinator(lambda: settle(a, b) == [3, 3] and share.beat() == ALL)
+        before = [(one.epoch, one.owned) for one in members]
+        old = cluster.wait_leader(groups.OFFSETS)
+        cluster.kill(old)
+        cluster.wait_leader(groups.OFFSETS, other_than=old)
+        on_coordinator(lambda: all(one.beat() for one in members))
+        assert [(one.epoch, one.owned) for one in members] == before
+
+
+OPTIONS = None
+if __name__ == "__main__":
+    cases.main("cluster", globals())
