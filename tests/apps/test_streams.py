@@ -12,6 +12,7 @@ from pathlib import Path
 import harness  # isort: skip
 import cases
 import kafka_peer
+from client import Client
 from cluster import Cluster
 from harness import Application, read
 from ottla import REFERENCE, new_broker
@@ -24,6 +25,7 @@ SETTINGS = ["topic.segment.ms=200", "topic.min.cleanable.dirty.ratio=0.01"]
 SETTINGS += ["session.timeout.ms=6000", "heartbeat.interval.ms=1000"]
 SETTINGS += ["statestore.cache.max.bytes=0"]  # every count is written, so that none can go missing
 STATES = {"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort"}
+ROLES = ("activeTasks", "standbyTasks")
 OPTIONS = None
 
 
@@ -32,8 +34,8 @@ class WordCount:
         self.bootstrap, self.expected = bootstrap, Counter()
         self.random = random.Random(OPTIONS.seed)
 
-    def start(self, name, state_dir):
-        settings = [f"bootstrap.servers={self.bootstrap}", f"state.dir={state_dir}", *SETTINGS]
+    def start(self, name, state_dir, own=SETTINGS):
+        settings = [f"bootstrap.servers={self.bootstrap}", f"state.dir={state_dir}", *own]
         return Application(name, harness.java_command("streams", "WordCount", *settings))
 
     def write(self, count):
@@ -119,6 +121,42 @@ def test_word_count():
         broker.stop()
         check_files(broker)
         return note
+
+
+def test_word_count_with_the_streams_protocol():
+    """The broker creates the internal topics, and assigns active and standby tasks (KIP-1071)."""
+    own = ["group.protocol=streams", "statestore.cache.max.bytes=0"]
+    settings = {"group.streams.num.standby.replicas": 1}
+    with new_broker(overrides=settings) as broker, tempfile.TemporaryDirectory() as state_dir:
+        harness.create_topics(broker, "lines", "counts")
+        words = WordCount(broker.bootstrap)
+        words.write(500)
+
+        def tasks():
+            """(active, standby) of each member of the stable group"""
+            with Client(broker.port) as client:
+                (group,) = client.call("StreamsGroupDescribe", 1, groupIds=["wordcount"])["groups"]
+            return group["groupState"] == "Stable" and [
+                tuple(sum(len(t["partitions"]) for t in member["assignment"][r]) for r in ROLES)
+                for member in group["members"]
+            ]
+
+        def is_shared():
+            found = tasks() or []
+            return [one[0] for one in found] == [3, 3] and sum(one[1] for one in found) == 3
+
+        with words.start("first", f"{state_dir}/1", own) as first:
+            first.wait_for("the first counts", words.is_complete)
+            with words.start("second", f"{state_dir}/2", own) as second:
+                second.wait_for("three active tasks each, and three standbys", is_shared)
+                words.write(500)
+                harness.crash(broker)
+                second.wait_for("the counts of both", words.is_complete)
+                first.wait_for("a stable group", is_shared)
+        broker.stop()
+        records = dump(broker, "__consumer_offsets-*/*.log", "--offsets-decoder")
+        assert {*re.findall(r'"type":"?(\d+)', records)} >= {"17", "19", "20", "21", "22", "23"}
+        return f"{words.expected.total()} words"
 
 
 def test_word_count_on_three_nodes():
