@@ -32,12 +32,16 @@ TEXTS = ["", "a-b", "__cluster_metadata", "g", "1", "2", "*", "-1", "PLAINTEXT",
          "127.0.0.1", "consumer", "range", "retention.ms", "cleanup.policy", "compact", "delete",
          "log.retention.ms", "min.insync.replicas", "compression.type", "zstd", "x" * 249, "x" * 250,
          "metadata.version", "kraft.version", "cordoned.log.dirs", "0:1,1:1", "segment.bytes",
-         "follower.replication.throttled.replicas", "9223372036854775807", "\u00e9.."]
+         "follower.replication.throttled.replicas", "9223372036854775807",
+         "share.auto.offset.reset", "earliest", "errors.deadletterqueue.topic.name", "\u00e9.."]
 NUMBERS = {
-    "int8": (0, 1, -1, 2, 3, 4, 8, 16, 127, -128), "int16": (0, 1, -1, 2, 3, 32767, -32768),
+    "int8": (0, 1, -1, 2, 3, 4, 8, 16, 32, 127, -128), "int16": (0, 1, -1, 2, 3, 32767, -32768),
     "uint16": (0, 1, 9092, 65535), "uint32": (0, 1, 2**32 - 1), "float64": (0.0, 1.5),
     "int32": (0, 1, -1, -2, 2, 3, 5, 100, 1000, 2**31 - 1, -2**31),
     "int64": (0, 1, -1, -2, -3, 2, 10, 1000000, 2**63 - 1, -2**63)}
+# Few enough that requests meet in the same groups and share sessions.
+GROUP_TEXTS = {"groupId": ("g", "h", "i", "j"), "subtopologyId": ("0", "1"),
+               "memberId": ("bWVtYmVyLW9mLWEtdGVzdA", "YW5vdGhlci1tZW1iZXItMQ")}
 # Of these few, as they end what the others need.
 RARE = {"DeleteTopics": 5, "UnregisterBroker": 50}
 
@@ -85,6 +89,8 @@ class Maker:
         if field.kind == "uuid":
             return random.choice(self.ids)
         if field.kind == "string":
+            if field.name in GROUP_TEXTS and random.random() < 0.7:
+                return random.choice(GROUP_TEXTS[field.name])
             is_name = field.name in ("name", "topic", "topicName") and random.random() < 0.6
             return random.choice(NAMES if is_name else self.texts)
         if field.kind == "records":
@@ -100,6 +106,8 @@ class Maker:
             return random.choice((0, 10, 100, 500))
         if name in ("numpartitions", "replicationfactor", "count"):
             return random.choice((1, 1, 2, 3, 0, -1))
+        if name in ("memberepoch", "sharesessionepoch") and random.random() < 0.7:
+            return random.choice((0, 0, 1, 2))
         if "partition" in name and random.random() < 0.7:
             return random.choice((0, 1))
         if name.endswith(("brokerid", "nodeid", "voterid", "replicas")) and random.random() < 0.6:

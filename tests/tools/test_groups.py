@@ -18,10 +18,8 @@ from harness import (
     succeeds,
 )
 
-import cases
 import wire
 from client import batch, wait_for
-from ottla import REFERENCE
 
 TOOL = "kafka-consumer-groups"
 TOPIC = "orders-with-a-name-that-is-quoted"
@@ -194,8 +192,6 @@ def test_delete_groups_and_offsets():
 
 
 def test_consumer_protocol():
-    if not REFERENCE:
-        raise cases.Skip("Ottla has no KIP-848 groups")
     commit("modern", p0=4)
     with wire.Conn(broker().bootstrap) as client:
         member = {"groupId": "modern", "memberId": "member-1"}

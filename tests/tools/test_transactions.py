@@ -136,8 +136,13 @@ def test_perf_test_commits_transactions():
         assert markers > 4, markers
         tight = (PERF, *server(), "--topic", "tight", "--num-records", 9, "--record-size", 300)
         fails("RecordTooLargeException", *tight, "--transactional-id", "tight")
-        wait_for("the abort", lambda: "CompleteAbort" in succeeds(
-            TOOL, *server(), "describe", "--transactional-id", "tight"))
+        wait_for(
+            "the abort",
+            lambda: (
+                "CompleteAbort"
+                in succeeds(TOOL, *server(), "describe", "--transactional-id", "tight")
+            ),
+        )
     unsafe = ("--transactional-id", "x", "--producer-props", "acks=1")
     fails("needs enable.idempotence", *run, 1, *unsafe)
     fails("greater than zero", *run, 1, "--transaction-duration-ms", 0)
@@ -156,9 +161,20 @@ def test_logs_of_transactions_print_like_kafka():
         assert committed("t", 3, own.bootstrap) == ["a", "B", "c"]
         formatter = "org.apache.kafka.tools.consumer.TransactionLogMessageFormatter"
         printed = same(
-            CONSUMER, "--bootstrap-server", own.bootstrap, "--topic", "__transaction_state",
-            "--from-beginning", "--formatter", formatter, "--max-messages", 21, "--partition", 0,
-            normal=[lambda text: text.replace("\n", "")]).out
+            CONSUMER,
+            "--bootstrap-server",
+            own.bootstrap,
+            "--topic",
+            "__transaction_state",
+            "--from-beginning",
+            "--formatter",
+            formatter,
+            "--max-messages",
+            21,
+            "--partition",
+            0,
+            normal=[lambda text: text.replace("\n", "")],
+        ).out
         assert '"transactionStatus":"CompleteAbort"' in printed
         own.stop()
         data = shutil.copytree(own.data_dir, os.path.join(scratch(), "data"))
