@@ -295,7 +295,7 @@ static int run(struct command *command)
     }
     int code = 0;
     EACH(group, groups) {
-        if (!streams_describe(command, *group, &code)) {
+        if (!streams_groups_print_view(command, *group, &code)) {
             return fail(command, true);
         }
     }

@@ -226,7 +226,7 @@ static bool print_topology(struct arena *arena, const struct streams_description
     return true;
 }
 
-bool streams_describe(struct command *command, const char *group, int *code)
+bool streams_groups_print_view(struct command *command, const char *group, int *code)
 {
     assert(options_has(command->options, "describe"));
     bool shows_topology = options_has(command->options, "topology");
