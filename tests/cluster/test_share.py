@@ -4,9 +4,12 @@
 import atexit
 import contextlib
 import functools
+import itertools
 import os
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -32,6 +35,7 @@ from share import (
     configure,
     offsets_of,
     partitions_of,
+    ranges_in,
     ranges_of,
     started,
 )
@@ -108,9 +112,7 @@ def test_max_records_covers_all_partitions_and_each_gets_its_turn():
             response = member.fetch(maxRecords=30, shareAcquireMode=RECORD_LIMIT, maxWaitMs=5000)
             assert len(offsets_of(ranges_of(response))) <= 30
             for one in partitions_of(response):
-                taken[one["partitionIndex"]] += len(
-                    offsets_of(ranges_of({"responses": [{"partitions": [one]}]}))
-                )
+                taken[one["partitionIndex"]] += len(offsets_of(ranges_in(one)))
         assert taken == dict.fromkeys(range(4), 50)
         for partition in range(4):
             member.send_fetch(maxWaitMs=LONG_WAIT_MS)
@@ -119,7 +121,7 @@ def test_max_records_covers_all_partitions_and_each_gets_its_turn():
 
 
 def test_no_stall_when_producers_stop_while_records_are_outstanding():
-    """A waiting fetch gets the records of a release, of a closed session and of a lost connection."""
+    """A waiting fetch gets the records of a release, a closed session and a lost connection."""
     queue = Queue.create(broker(), "stall")
     queue.produce(3)
     with queue.member() as first, queue.member() as second, queue.member() as third:
@@ -350,13 +352,14 @@ def test_a_reset_state_replaces_the_cached_one():
     with queue.member() as member:
         assert member.take() == [(0, 3, 1)]
         assert member.close_session((0, 3, ACCEPT)) == NONE
+    queue.produce(1)
     queue.initialize(2, epoch=2)
     with queue.member() as member:
-        assert member.take() == [(2, 3, 1)]
+        assert member.take() == [(2, 4, 1)]
         assert queue.state_call("DeleteShareGroupState", 0)["errorCode"] == NONE
         queue.initialize(1, epoch=2)
         assert member.acknowledge((2, 3, ACCEPT)) == NOT_LEADER
-        assert member.take() == [(1, 3, 1)]
+        assert member.take() == [(1, 4, 1)]
 
 
 def dead_letters(cluster, topic, count):
@@ -423,6 +426,66 @@ def test_a_dead_letter_waits_for_its_topic_through_a_crash():
             queue.wait_start(2)
         ((headers, key, value),) = dead_letters(cluster, "dlq.t", 1)
         assert (dict(headers)["__dlq.errors.offset"], key, value) == (b"0", None, None)
+
+
+def evict(cluster, topic):
+    """Drops the topic's files from the page cache."""
+    for path in Path(cluster[1].data_dir).glob(f"{topic}-*/*.log"):
+        with path.open("rb") as file:
+            os.fsync(file.fileno())
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def test_records_and_dead_letters_come_from_a_cold_log():
+    broker().create_topic("dlq.cold", errors_deadletterqueue_group_enable="true")
+    configs = {
+        "share.auto.offset.reset": "by_duration:P1D",
+        "errors.deadletterqueue.topic.name": "dlq.cold",
+        "errors.deadletterqueue.copy.record.enable": "true",
+    }
+    queue = Queue.create(broker(), "cold", start=-1, configs=configs)
+    for _ in range(30):
+        queue.produce(20)
+    broker().restart(1)
+    with queue.member() as member:
+        records = {}
+        while len(records) < 600:
+            evict(broker(), "cold")
+            response = member.fetch(maxRecords=250, maxWaitMs=LONG_WAIT_MS)
+            records |= {record["offset"]: record["value"] for record in records_of(response)}
+        assert records == {offset: b"value %d" % (offset % 20) for offset in range(600)}
+        evict(broker(), "cold")
+        assert member.acknowledge((599, 599, REJECT)) == NONE
+    assert dead_letters(broker(), "dlq.cold", 1)[0][2] == b"value 19"
+
+
+def test_concurrent_members_accept_each_record_once():
+    partitions, batches = range(4), 40
+    queue = Queue.create(
+        broker(), "busy", len(partitions), configs={"share.delivery.count.limit": 10}
+    )
+    accepted, total = [], len(partitions) * batches * 10
+    deadline = time.monotonic() + DEADLINE_S
+
+    def work(mode):
+        with queue.member(partitions) as member:
+            while len(accepted) < total and time.monotonic() < deadline:
+                response = member.fetch(maxWaitMs=50, maxRecords=7, shareAcquireMode=mode)
+                for one in partitions_of(response):
+                    member.partitions = [one["partitionIndex"]]
+                    for first, last, count in ranges_in(one):
+                        kind = RELEASE if count == 1 and first % 3 == 0 else ACCEPT
+                        assert member.acknowledge((first, last, kind)) == NONE
+                        offsets = range(first, last + 1) if kind == ACCEPT else ()
+                        accepted.extend((one["partitionIndex"], offset) for offset in offsets)
+
+    with ThreadPoolExecutor(6) as pool:
+        workers = [pool.submit(work, number % 2) for number in range(6)]
+        for _, partition in itertools.product(range(batches), partitions):
+            queue.produce(10, partition)
+        for worker in workers:
+            worker.result()
+    assert sorted(accepted) == list(itertools.product(partitions, range(batches * 10)))
 
 
 def test_the_shared_broker_stops_cleanly_with_a_waiting_fetch():

@@ -126,13 +126,16 @@ def partitions_of(response):
     return [one for topic in response["responses"] for one in topic["partitions"]]
 
 
-def ranges_of(response):
-    """The acquired records of all partitions as [(first offset, last offset, delivery count)]."""
+def ranges_in(partition):
+    """The acquired records as [(first offset, last offset, delivery count)]."""
     return [
         (one["firstOffset"], one["lastOffset"], one["deliveryCount"])
-        for partition in partitions_of(response)
         for one in partition["acquiredRecords"]
     ]
+
+
+def ranges_of(response):
+    return [one for partition in partitions_of(response) for one in ranges_in(partition)]
 
 
 def offsets_of(ranges):

@@ -59,6 +59,7 @@ struct window {
 static enum status read_header(const struct log_part *part, size_t at, struct window *window,
                                struct batch_header *header)
 {
+    assert(at < part->length_bytes);
     struct view bytes;
     if (part->slice.block != NULL) {
         bytes = view_slice(slice_view(part->slice), at, part->length_bytes - at);
@@ -106,9 +107,11 @@ static enum status scan_part(struct scan *scan, const struct log_part *part)
 /* Leaves out the batches before the first acquired record and after the last one. */
 static void trim(struct share_part *part, const struct scan *scan)
 {
+    assert(part->acquisition.ranges.length > 0 && part->record_bytes == 0);
     const struct SHARE_ACQUIRED_RANGE *ranges = (void *)part->acquisition.ranges.data;
     const struct share_log_batch *batches = (void *)scan->batches.data;
     const size_t *ends = (void *)scan->ends.data;
+    assert(batches != NULL && ends != NULL);
     int64_t last = ranges[part->acquisition.ranges.length / sizeof *ranges - 1].last_offset;
     size_t index = 0;
     while (batches[index].last < ranges[0].first_offset) {
@@ -126,6 +129,7 @@ static void trim(struct share_part *part, const struct scan *scan)
 static enum status take(struct share_part *part, struct share_leader *leader, struct scan *scan,
                         int64_t from)
 {
+    assert(part->read.total_bytes > 0 && part->acquisition.ranges.length == 0);
     struct share_fetch *fetch = part->fetch;
     for (size_t i = 0; i < part->read.part_count; i++) {
         enum status status = scan_part(scan, &part->read.parts[i]);
@@ -153,6 +157,7 @@ static enum status take(struct share_part *part, struct share_leader *leader, st
 static enum status read_log(struct share_part *part, const struct share_leader *leader,
                             struct partition *partition, int64_t from, int64_t below)
 {
+    assert(from < below && from >= partition_log_start(partition->log));
     size_t max_bytes = part->fetch->max_bytes - part->fetch->byte_count;
     struct log_read *read = &part->read;
     enum status status =
@@ -175,6 +180,7 @@ static void range_loaded(struct log_prefetch *prefetch)
 static enum status attempt(struct share_part *part, struct share_leader *leader,
                            struct partition *partition)
 {
+    assert(leader->state == SHARE_LEADER_ACTIVE && part->acquisition.record_count == 0);
     const struct share_fetch *fetch = part->fetch;
     int64_t wanted = fetch->max_records - fetch->record_count;
     int64_t below;

@@ -56,6 +56,7 @@ static void job_free(struct dead_letters *job)
 
 static void finish(struct dead_letters *job)
 {
+    assert(job->leader == NULL || job->leader->dead_letters == job);
     if (job->leader != NULL) {
         job->leader->dead_letters = NULL;
         share_leader_changed(job->leader);
@@ -93,6 +94,7 @@ static void retry_due(struct shard_timer *timer)
 
 static void fail(struct dead_letters *job, const char *problem)
 {
+    assert(job->leader != NULL && !job->is_calling && !job->retry.set);
     warn(job->leader, problem, "Its records stay in flight, and the write is retried");
     job->retry.run = retry_due;
     shard_timer_set(job->leader->shard, &job->retry, RETRY_MS);
@@ -124,6 +126,7 @@ static void created(struct controller_call *call, int16_t error, struct view bod
 
 static void create_topic(struct dead_letters *job)
 {
+    assert(!job->is_calling);
     struct create_topics_request_creatable_topic_config configs[] = {
         {VIEW_LITERAL("errors.deadletterqueue.group.enable"), VIEW_LITERAL("true")},
         {VIEW_LITERAL("message.timestamp.type"), VIEW_LITERAL("CreateTime")}};
@@ -237,6 +240,7 @@ static enum status read_originals(struct dead_letters *job, struct originals *or
 /* Null if the log no longer has the record, or its batch cannot be unpacked. */
 static const struct record *find_original(struct originals *originals, int64_t offset)
 {
+    assert(offset >= 0 && offset < originals->below);
     while (originals->batch_last < offset) {
         struct view batch;
         struct view records;
@@ -276,6 +280,7 @@ struct letter_batch {
 static bool add_letter(struct letter_batch *batch, struct share_leader *leader,
                        const struct share_run *run, int64_t offset, const struct record *original)
 {
+    assert(run->state == SHARE_ARCHIVING && offset >= run->first && offset <= run->last);
     enum { NUMBER_BYTES = 24 };
     char numbers[3][NUMBER_BYTES];
     snprintf(numbers[0], NUMBER_BYTES, "%d", leader->partition);
@@ -320,6 +325,7 @@ static bool add_letter(struct letter_batch *batch, struct share_leader *leader,
 static void add_letters(struct dead_letters *job, struct letter_batch *batch,
                         struct originals *originals)
 {
+    assert(job->ranges.length == 0);
     const struct share_partition *machine = &job->leader->machine;
     const struct share_run *run = share_partition_dead_letters(machine, 0);
     for (; run != NULL; run = share_partition_dead_letters(machine, run->last + 1)) {
@@ -363,6 +369,7 @@ static void produced(struct node_call *call, const void *message)
 
 static void produce(struct dead_letters *job, const struct topic_image *topic, struct view batch)
 {
+    assert(!job->is_calling && job->ranges.length > 0 && topic->partition_count > 0);
     struct shard *shard = job->leader->shard;
     struct produce_request_partition_produce_data partition = {
         .index = job->leader->partition % topic->partition_count, .records.bytes = batch};
@@ -413,6 +420,7 @@ static void write_batch(struct dead_letters *job, struct partition *partition,
 
 static void attempt(struct dead_letters *job)
 {
+    assert(job->leader != NULL && !job->is_calling);
     struct share_leader *leader = job->leader;
     struct partition *partition = share_leader_partition(leader);
     const struct share_run *run = share_partition_dead_letters(&leader->machine, 0);

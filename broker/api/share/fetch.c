@@ -17,6 +17,7 @@ static void probe_part(struct shard *shard, struct part *base);
 struct share_leader *share_part_leader(struct shard *shard, struct share_part *part, bool create,
                                        struct partition **partition, int16_t *error)
 {
+    assert(shard == part->shard && part->topic != NULL);
     struct part lookup = part->part;
     *partition = part_partition(shard, &lookup);
     *error = *partition != NULL ? partition_error(*partition) : lookup.error;
@@ -49,6 +50,7 @@ static void acknowledged(struct share_waiter *waiter, int16_t error)
 /* Returns whether the part waits for the write. */
 static bool acknowledge(struct shard *shard, struct share_part *part)
 {
+    assert(!part->is_acknowledged && part->acknowledge_error == KAFKA_NONE);
     struct partition *partition;
     int16_t *error = &part->acknowledge_error;
     struct share_leader *leader = share_part_leader(shard, part, false, &partition, error);
@@ -95,6 +97,7 @@ static uint64_t available_bytes(const struct share_part *part, struct share_lead
 /* Returns whether the part waits for the share partition's state. */
 static bool estimate(struct shard *shard, struct share_part *part)
 {
+    assert(wants_records(part) && !list_contains(&part->waiter.link));
     struct partition *partition;
     struct share_leader *leader =
         share_part_leader(shard, part, true, &partition, &part->part.error);
@@ -108,6 +111,7 @@ static bool estimate(struct shard *shard, struct share_part *part)
         part->available_bytes = available_bytes(part, leader, partition);
         return false;
     }
+    part->has_loaded |= leader->state != SHARE_LEADER_ACTIVE;
     part->waiter.wake = state_checked;
     return share_leader_await_current(leader, &part->waiter);
 }
@@ -199,6 +203,7 @@ static void watch_part(struct shard *shard, struct part *base)
 
 static void add_part(struct share_fetch *fetch, struct share_part *part)
 {
+    assert(part->topic != NULL && part->fetch == fetch);
     fan_out_add(fetch->fan, &part->part, part->topic, part->key.partition);
 }
 
@@ -250,6 +255,7 @@ static bool may_wait(const struct share_fetch *fetch)
 
 static void wait_or_respond(struct share_fetch *fetch)
 {
+    assert(!fetch->is_waiting && !fetch->wake.set);
     struct shard *home = fetch->request->home;
     if (fetch->record_count > 0 || !may_wait(fetch)) {
         shard_timer_stop(&fetch->deadline);
@@ -299,6 +305,23 @@ static void acquire_round(struct request *request)
     }
 }
 
+/* In Kafka the first share partition that has loaded its state ends the wait, so that response has
+ * the records of one partition. librdkafka's tests rely on it. */
+static void keep_one_after_load(struct share_fetch *fetch)
+{
+    bool has_loaded = false;
+    bool has_one = false;
+    for (size_t i = 0; i < fetch->part_count; i++) {
+        has_loaded |= fetch->parts[i].has_loaded;
+        fetch->parts[i].has_loaded = false;
+    }
+    for (size_t i = 0; i < fetch->part_count && has_loaded; i++) {
+        struct share_part *part = &fetch->parts[(fetch->first_part + i) % fetch->part_count];
+        part->available_bytes = has_one ? 0 : part->available_bytes;
+        has_one |= part->available_bytes > 0;
+    }
+}
+
 static void probe_done(struct request *request)
 {
     struct share_fetch *fetch = request->state;
@@ -307,6 +330,7 @@ static void probe_done(struct request *request)
         bytes += fetch->parts[i].available_bytes;
     }
     if (bytes >= fetch->min_bytes || !may_wait(fetch)) {
+        keep_one_after_load(fetch);
         acquire_round(request);
     } else {
         wait_or_respond(fetch);
@@ -329,6 +353,7 @@ static void probe_round(struct share_fetch *fetch)
 
 void share_fetch_run(struct share_fetch *fetch)
 {
+    assert(fetch->session != NULL && fetch->fan == NULL);
     struct request *request = fetch->request;
     struct shard *only = NULL; /* the shard of all partitions, or else the request's */
     for (size_t i = 0; i < fetch->part_count; i++) {

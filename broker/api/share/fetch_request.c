@@ -79,6 +79,7 @@ static bool list_named(struct request *request, const struct share_acknowledge_r
 static void list_changes(struct request *request, const struct named_list *named,
                          struct share_session_step *step)
 {
+    assert(request->api_key == API_SHARE_FETCH);
     const struct share_fetch_request *message = request->message;
     step->added.items = request_take(request, named->count, sizeof *step->added.items);
     for (size_t i = 0; i < named->count; i++) {
@@ -105,6 +106,7 @@ static void list_changes(struct request *request, const struct named_list *named
 static void list_parts(struct share_fetch *fetch, const struct named_list *named,
                        struct share_session_partitions fetched, bool has_renewals)
 {
+    assert(fetch->part_count == 0);
     fetch->parts = request_take(fetch->request, named->count + fetched.count, sizeof *fetch->parts);
     for (size_t n = 0, f = 0; n < named->count || f < fetched.count;) {
         int order = n == named->count ? 1
@@ -213,6 +215,7 @@ static int16_t check(const struct request *request, const struct share_acknowled
 
 static void start(struct share_fetch *fetch, const struct share_acknowledge_request *message)
 {
+    assert(fetch->request->connection != NULL);
     struct request *request = fetch->request;
     struct named_list named = {0};
     struct share_session_step step = {.group = message->group_id,

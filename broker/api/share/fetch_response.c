@@ -39,6 +39,7 @@ static void range_unreadable(const struct file_range_error *failure)
 
 static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
 {
+    assert(gap < request->gap_count && out == request->connection->out);
     const struct share_part *part = ((const struct share_fetch *)request->state)->sent[gap];
     size_t skip = part->skipped_bytes;
     size_t left = part->record_bytes;
@@ -86,6 +87,7 @@ static int32_t lock_timeout_ms(const struct share_fetch *fetch)
 static void fill_partition(const struct share_part *part, struct told_nodes *nodes,
                            struct share_fetch_response_partition_data *out)
 {
+    assert((part->record_bytes > 0) == (part->acquisition.record_count > 0));
     struct told_leader leader;
     *out = share_fetch_response_partition_data_default;
     out->partition_index = part->key.partition;
@@ -140,11 +142,11 @@ static void respond_to_fetch(struct share_fetch *fetch)
     }
     response.node_endpoints =
         request_take(request, (size_t)nodes.count, sizeof *response.node_endpoints);
-    for (const struct node_endpoint *node = nodes.items;
-         response.node_endpoints_count < nodes.count; node++) {
-        response.node_endpoints[response.node_endpoints_count++] =
-            (struct share_fetch_response_node_endpoint){node->node_id, node->host, node->port,
-                                                        node->rack};
+    response.node_endpoints_count = nodes.count;
+    for (int32_t i = 0; i < nodes.count; i++) {
+        const struct node_endpoint *node = &nodes.items[i];
+        response.node_endpoints[i] = (struct share_fetch_response_node_endpoint){
+            node->node_id, node->host, node->port, node->rack};
     }
     response.acquisition_lock_timeout_ms = lock_timeout_ms(fetch);
     if (request->quota != NULL) {
@@ -156,6 +158,7 @@ static void respond_to_fetch(struct share_fetch *fetch)
 
 static void respond_to_acknowledge(struct share_fetch *fetch)
 {
+    assert(fetch->record_count == 0);
     struct request *request = fetch->request;
     struct share_acknowledge_response response = share_acknowledge_response_default;
     struct share_acknowledge_response_partition_data *data =
@@ -183,11 +186,11 @@ static void respond_to_acknowledge(struct share_fetch *fetch)
     }
     response.node_endpoints =
         request_take(request, (size_t)nodes.count, sizeof *response.node_endpoints);
-    for (const struct node_endpoint *node = nodes.items;
-         response.node_endpoints_count < nodes.count; node++) {
-        response.node_endpoints[response.node_endpoints_count++] =
-            (struct share_acknowledge_response_node_endpoint){node->node_id, node->host, node->port,
-                                                              node->rack};
+    response.node_endpoints_count = nodes.count;
+    for (int32_t i = 0; i < nodes.count; i++) {
+        const struct node_endpoint *node = &nodes.items[i];
+        response.node_endpoints[i] = (struct share_acknowledge_response_node_endpoint){
+            node->node_id, node->host, node->port, node->rack};
     }
     response.acquisition_lock_timeout_ms = lock_timeout_ms(fetch);
     request_answer(request, request->home, &response);

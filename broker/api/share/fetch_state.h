@@ -23,6 +23,7 @@ struct share_part {
     bool is_acknowledged; /* the acknowledgements have reached the share partition */
     bool has_written;     /* and have changed its state */
     bool is_fetched;      /* it is in the session, and the request wants records */
+    bool has_loaded;      /* it has waited for the share partition to load */
     bool is_confirmed;    /* this node has just proven to be the leader */
 
     struct share_waiter waiter;

@@ -42,7 +42,7 @@ static void close_leader(struct share_leader *leader, int16_t error)
 {
     struct share_shard *share = leader->shard->share;
     if (leader->state != SHARE_LEADER_CLOSED) {
-        assert(share->leaders != NULL);
+        assert((leader == share->leaders) == (leader->hh.prev == NULL) && share->leaders != NULL);
         HASH_DEL(share->leaders, leader);
         leader->state = SHARE_LEADER_CLOSED;
         leader->error = error;
@@ -107,6 +107,7 @@ static bool is_unconfirmed(const struct share_leader *leader)
 
 static void require_call(struct share_leader *leader)
 {
+    assert(leader->confirmed_call <= leader->call_count);
     if (!is_unconfirmed(leader)) {
         leader->required_ms = clock_monotonic_ms();
     }
@@ -144,6 +145,7 @@ static void take_state(struct share_leader *leader, const struct share_operation
 
 static void call_succeeded(struct share_leader *leader, const struct share_operation *result)
 {
+    assert(leader->confirmed_call < leader->call_count);
     leader->confirmed_call = leader->call_count;
     leader->confirmed_ms = leader->call_began_ms;
     if (result->api == API_READ_SHARE_GROUP_STATE) {
@@ -160,6 +162,7 @@ static void call_succeeded(struct share_leader *leader, const struct share_opera
  * that fails for this reason may still take effect. */
 static void call_failed(struct share_leader *leader, int16_t error)
 {
+    assert(error != KAFKA_NONE);
     bool is_loading = leader->state == SHARE_LEADER_LOADING;
     if (error == KAFKA_COORDINATOR_NOT_AVAILABLE && !is_loading) {
         wake_all(&leader->writers, error);
@@ -193,6 +196,7 @@ static void call_done(struct share_state_call *call, const void *response)
 
 static void start_call(struct share_leader *leader, enum api_key api)
 {
+    assert(!leader->is_calling && leader->state != SHARE_LEADER_CLOSED);
     const struct share_partition *machine = &leader->machine;
     struct share_operation operation = {.group = leader->group,
                                         .topic_id = leader->topic_id,
@@ -250,6 +254,7 @@ static void range_loaded(struct log_prefetch *prefetch)
 
 static void seek(struct share_leader *leader, struct partition *partition)
 {
+    assert(leader->state == SHARE_LEADER_SEEKING && !leader->is_prefetching);
     struct view reset = text_of(leader, GROUP_CONFIG_SHARE_AUTO_OFFSET_RESET);
     struct log_time_offset found = {.offset = -1};
     int64_t duration_ms;
@@ -356,6 +361,7 @@ static void notify(struct share_leader *leader, struct partition *partition, uin
 
 static void run_closed(struct share_leader *leader)
 {
+    assert(leader->dead_letters == NULL && !leader->timer.set);
     wake_all(&leader->writers,
              leader->error != KAFKA_NONE ? leader->error : (int16_t)KAFKA_NOT_LEADER_OR_FOLLOWER);
     wake_all(&leader->checkers, leader->error);
@@ -415,6 +421,7 @@ static void partition_changed(struct watch *watch)
 static struct share_leader *new_leader(struct shard *shard, struct view key,
                                        const struct partition *partition)
 {
+    assert(key.length >= sizeof(struct key_prefix));
     struct share_leader *leader = memory_new_zero(1, sizeof *leader + key.length);
     size_t prefix = sizeof(struct key_prefix);
     memcpy(leader->key, key.data, key.length);
@@ -523,6 +530,7 @@ static void release_here(struct shard *shard, struct mail *mail)
 
 void share_leaders_release(struct shard *here, uint64_t holder)
 {
+    assert(holder != 0);
     for (int i = 0; i < here->broker->shard_count && !here->share->is_stopped; i++) {
         struct release *release = memory_new_zero(1, sizeof *release);
         release->mail.run = release_here;

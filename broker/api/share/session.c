@@ -38,6 +38,7 @@ static void take_out(struct share_sessions *sessions, struct share_session *sess
                      enum share_session_state state)
 {
     assert(sessions->table != NULL && sessions->partition_count >= session->partitions.count);
+    assert((session == sessions->table) == (session->hh.prev == NULL));
     HASH_DEL(sessions->table, session);
     sessions->partition_count -= session->partitions.count;
     memory_free(session->partitions.items);
@@ -107,6 +108,7 @@ static bool fits(const struct share_sessions *sessions, const struct share_sessi
 static int16_t open_session(struct share_sessions *sessions, struct request *request,
                             struct share_session_step *step, struct view key)
 {
+    assert(step->epoch == SHARE_EPOCH_OPEN && !request->connection->closed);
     struct share_session *old = step->session;
     size_t limit =
         (size_t)config_int(request->home->broker->config, CONFIG_GROUP_SHARE_MAX_SHARE_SESSIONS);
@@ -135,6 +137,7 @@ static int16_t open_session(struct share_sessions *sessions, struct request *req
 
 static int16_t advance(struct share_sessions *sessions, const struct share_session_step *step)
 {
+    assert(atomic_load(&step->session->state) == SHARE_SESSION_OPEN);
     struct share_session *session = step->session;
     if (session->epoch != step->epoch) {
         return KAFKA_INVALID_SHARE_SESSION_EPOCH;
@@ -207,6 +210,7 @@ int16_t share_session_step(struct request *request, struct share_session_step *s
 
 void share_sessions_connection_closed(struct connection *connection)
 {
+    assert(connection->closed);
     if (!connection->has_share_sessions) {
         return;
     }

@@ -108,6 +108,7 @@ static bool is_retriable(const struct job *job, const struct share_operation *re
 static void keep_result(struct job *job, struct share_operation *operation,
                         const struct share_operation *result)
 {
+    assert(is_open(operation) && !is_open(result));
     *operation = *result;
     operation->message = arena_copy(job->call->arena, result->message);
     if (result->batch_count > 0) {
@@ -145,6 +146,7 @@ static void responded(struct node_call *call, const void *response)
 /* Sends operation `first` and the later ones of its node, and sets their nodes to -1. */
 static void send_from(struct job *job, size_t first)
 {
+    assert(job->nodes[first] >= 0 && is_open(&job->operations[first]));
     size_t left = job->count - first;
     size_t capacity = left < ATTEMPT_MAX_PARTITIONS ? left : ATTEMPT_MAX_PARTITIONS;
     struct attempt *attempt =
@@ -211,6 +213,7 @@ static void send_all(struct job *job, const struct topic_image *topic)
 
 static void run_round(struct job *job)
 {
+    assert(job->in_flight == 0 && !list_contains(&job->link));
     struct shard *shard = job->shard;
     job->in_flight++; /* the round's own, so that it cannot end before all are sent */
     if (!shard->share->is_stopped && job->count > 0 && share_groups_are_enabled(shard)) {

@@ -59,6 +59,7 @@ bool share_partition_exists(const struct shard *shard, struct uuid topic_id, int
 void share_state_topic_create(struct shard *shard, struct controller_call *call,
                               struct buffer *body)
 {
+    assert(call->done != NULL);
     struct view name = VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE);
     const struct peer_auto_create_request message = {.names = &name, .names_count = 1};
     *call = (struct controller_call){
@@ -164,6 +165,7 @@ static void loaded(void *machine, int64_t now_ms)
 
 static struct share_operation *operation_of(struct coordinator_call *call)
 {
+    assert(call->type == &share_coordinator_type);
     return &container_of(call, struct share_coordinator_call, call)->operation;
 }
 

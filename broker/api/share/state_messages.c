@@ -89,6 +89,7 @@ static struct array array_of(const void *parent, const struct message_field *fie
 
 static char *element_of(struct array array, const struct message_field *field, int32_t index)
 {
+    assert(index >= 0 && index < array.count);
     return array.elements + (size_t)index * field->structure->size_bytes;
 }
 
@@ -173,6 +174,7 @@ static char *new_message(const struct message_type *type, struct arena *arena)
 /* The number of operations from the first on that have its topic id. */
 static int32_t topic_length(struct share_operation *const *operations, size_t count)
 {
+    assert(count > 0);
     size_t length = 1;
     while (length < count && uuid_equal(operations[length]->topic_id, operations[0]->topic_id)) {
         length++;

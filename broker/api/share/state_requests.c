@@ -36,6 +36,7 @@ static void release(struct request *request)
  * gets an empty response. */
 static struct state_request *begin(struct request *request)
 {
+    assert(request->state == NULL);
     const struct api *api = request->api;
     bool has_empty_topic = false;
     int64_t count = share_message_count(api->request, request->message, &has_empty_topic);
@@ -72,6 +73,7 @@ static void respond(struct request *request)
 
 void share_state_deny(struct request *request, int16_t error)
 {
+    assert(error != KAFKA_NONE);
     struct state_request *state = begin(request);
     if (state != NULL) {
         for (size_t i = 0; i < state->count; i++) {

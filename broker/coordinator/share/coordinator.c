@@ -51,6 +51,7 @@ static struct entry *find(const struct share_coordinator *coordinator, struct vi
 static struct entry *add(struct share_coordinator *coordinator, struct view key,
                          struct uuid topic_id, int32_t partition)
 {
+    assert(find(coordinator, key) == NULL);
     struct entry *entry = memory_new_zero(1, sizeof *entry);
     entry->key = coordinator_text_copy(key);
     entry->topic_id = topic_id;
@@ -63,6 +64,7 @@ static struct entry *add(struct share_coordinator *coordinator, struct view key,
 static void drop(struct share_coordinator *coordinator, struct entry *entry)
 {
     assert(coordinator->entries != NULL);
+    assert((entry == coordinator->entries) == (entry->hh.prev == NULL));
     HASH_DEL(coordinator->entries, entry);
     coordinator_text_free(&entry->key);
     memory_free(entry->value.state_batches);
@@ -90,6 +92,7 @@ void share_coordinator_free(struct share_coordinator *coordinator)
 void share_coordinator_replay(struct share_coordinator *coordinator, struct view key,
                               struct view value)
 {
+    assert(coordinator->appended_id == 0 && list_is_empty(&coordinator->dirty));
     struct share_snapshot_key fields;
     struct share_snapshot_value state;
     if (!share_key_read(key, &fields)) {
@@ -114,6 +117,7 @@ static void mark_dirty(struct share_coordinator *coordinator, struct entry *entr
 
 static void stamp(struct share_coordinator *coordinator, struct entry *entry, int64_t now_ms)
 {
+    assert(!entry->is_deleted);
     int32_t epoch = entry->value.snapshot_epoch;
     entry->value.snapshot_epoch = epoch < INT32_MAX ? epoch + 1 : 0;
     entry->value.create_timestamp = now_ms;
@@ -261,6 +265,7 @@ void share_coordinator_request(struct share_coordinator *coordinator,
 /* Appends one batch with as many dirty entries as fit, and at least one. */
 static void append_batch(struct share_coordinator *coordinator)
 {
+    assert(!list_is_empty(&coordinator->dirty));
     size_t limit = coordinator->host.max_batch_bytes(coordinator->host.owner);
     size_t size = BATCH_HEADER_BYTES;
     struct buffer *bytes = &coordinator->scratch;

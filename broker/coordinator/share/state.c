@@ -31,6 +31,7 @@ static bool read_message(struct view bytes, const struct message_type *type, str
 
 void share_key_write(struct buffer *out, struct view group, struct uuid topic_id, int32_t partition)
 {
+    assert(group.data != NULL && group.length <= INT16_MAX);
     const struct share_snapshot_key key = {group, topic_id, partition};
     write_message(out, &share_snapshot_key_type, &key);
 }
@@ -93,6 +94,7 @@ static int32_t rank_of(const struct SHARE_STATE_BATCH *batch)
 static void append_range(struct sorted *out, const struct SHARE_STATE_BATCH *like, int64_t first,
                          int64_t last)
 {
+    assert(first <= last && (out->count == 0 || out->batches[out->count - 1].last_offset < first));
     struct SHARE_STATE_BATCH *tail = out->count > 0 ? &out->batches[out->count - 1] : NULL;
     if (tail != NULL && tail->last_offset + 1 == first && rank_of(tail) == rank_of(like)) {
         tail->last_offset = last;
@@ -140,6 +142,7 @@ static struct sorted merge_two(struct sorted left, struct sorted right, int64_t 
 bool share_batches_merge(struct share_snapshot_value *value, int64_t start_offset,
                          const struct SHARE_STATE_BATCH *batches, int32_t count)
 {
+    assert(count >= 0 && value->state_batches_count <= SHARE_STATE_MAX_BATCHES);
     enum { LEVELS = 32 };
     struct sorted levels[LEVELS] = {0};
     for (int32_t from = 0, to = 1; from < count; from = to++) {
