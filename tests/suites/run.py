@@ -6,11 +6,13 @@ row that fails without being listed is a failure, and so is one that did not run
 
 Rows whose note says "3 nodes", and the suite franz-go-3node, run against three brokers as one
 cluster; all others against one broker. The suite librdkafka-3node repeats the rows about
-transactions and compaction on three brokers. Each broker also has a SASL listener, and the rows about
+transactions, compaction and share groups on three brokers, and librdkafka-consumer-3node has the
+consumer tests with group.protocol=consumer. Each broker also has a SASL listener, and the rows about
 ACLs get a broker with an authorizer.
 
 usage: run.py [SUITE | NUMBER..]
-SUITE: librdkafka or franz-go, alone or with -3node; NUMBER: librdkafka's, e.g. 0030
+SUITE: librdkafka or franz-go, alone or with -3node, or librdkafka-consumer-3node
+NUMBER: librdkafka's, e.g. 0030; with a SUITE, only in that one
 """
 import csv
 import fcntl
@@ -33,20 +35,25 @@ from secured import BINARY, MECHANISMS, jaas  # noqa: E402
 
 LAYER = "suites"
 SETTINGS = {"num.partitions": 4, "auto.create.topics.enable": "true",
-            "group.initial.rebalance.delay.ms": 3000}
+            "group.initial.rebalance.delay.ms": 3000,
+            "group.share.min.record.lock.duration.ms": 1000}
 PARALLEL = 4  # the tests mostly wait
+SHARE = ("017", "018")  # the numbers of the share consumer's tests, which wait for minutes
+SHARE_PARALLEL, SHARE_TIMEOUT_S = 14, "1500"
+CONSUMER = "librdkafka-consumer-3node"
 NODES = 3
 THREE = "3 nodes"  # in the note of a row: what it was run on
 RACKS = {node: {"broker.rack": "RACK%d" % node} for node in range(1, NODES + 1)}
 CLUSTER_SETTINGS = {
     **SETTINGS, "default.replication.factor": NODES,
     "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector"}
-REPEATED_ON_THREE = ("0061", "0077", "0129", "0137")
+REPEATED_ON_THREE = ("0061", "0077", "0129", "0137", *SHARE)
 NOTHING = "ran nothing in this mode"
 USER, PASSWORD = "admin", "admin-secret"
 LOGIN = "security.protocol=sasl_plaintext\nsasl.mechanism=PLAIN\nsasl.username=%s\n" \
         "sasl.password=%s" % (USER, PASSWORD)
-WITH_AUTHORIZER = ("0109", "0115", "0119", "0081:Acls", "0081:with authorized operations")
+WITH_AUTHORIZER = ("0081", "0109", "0115", "0119", "0081:Acls",
+                   "0081:with authorized operations")
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
               "allow.everyone.if.no.acl.found": "true"}
 
@@ -88,7 +95,8 @@ def control(suite):
     """test -> its row (suite, test, result, seconds, note) on Kafka, those that passed."""
     if suite == "librdkafka-3node":
         return {test: [*row[:4], row[4].replace("1 node", THREE)]
-                for test, row in control("librdkafka").items() if test[:4] in REPEATED_ON_THREE}
+                for test, row in control("librdkafka").items()
+                if test.startswith(REPEATED_ON_THREE)}
     return {row[1]: row for row in table("control-%s.tsv" % suite) if row[2] == "PASS"}
 
 
@@ -113,6 +121,7 @@ class Suite:
 
     def __init__(self, name, env):
         self.name, self.env = name, env
+        self.project = "librdkafka" if name.startswith("librdkafka") else "franz-go"
         rows = control(name)
         self.control = {test: row for test, row in rows.items()
                         if tiers.includes(LAYER, "%s:%s" % (name, test))}
@@ -122,7 +131,7 @@ class Suite:
 
     def script(self, *args, **more):
         """Runs the suite's script and takes its rows."""
-        path = os.path.join(HERE, "run-%s.sh" % self.name.removesuffix("-3node"))
+        path = os.path.join(HERE, "run-%s.sh" % self.project)
         done = subprocess.run([path, *args], env={**self.env, **more}, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, text=True)
         with self.lock:
@@ -132,10 +141,10 @@ class Suite:
 
     def build(self):
         """False, with a failed row, if the suite cannot be had; one run at a time builds."""
-        name = self.name.removesuffix("-3node") + ".lock"
+        name = self.project + ".lock"
         with open(os.path.join(kafka_peer.cache_dir(), name), "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            script = os.path.join(HERE, "run-%s.sh" % self.name.removesuffix("-3node"))
+            script = os.path.join(HERE, "run-%s.sh" % self.project)
             done = subprocess.run([script, "--build-only"],
                                   env=self.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                   stderr=subprocess.STDOUT, text=True)
@@ -178,7 +187,7 @@ def librdkafka_jobs(suite, broker, numbers):
     for test in suite.wanted():
         _, _, _, seconds, note = suite.control[test]
         number = test[:4]
-        if (numbers and number not in numbers) or THREE in note:
+        if (numbers and number not in numbers) or THREE in note or number.startswith(SHARE):
             continue
         spec = spec_of(test)
         flags = "-p1" if note.startswith("full") else "-Q"
@@ -186,7 +195,7 @@ def librdkafka_jobs(suite, broker, numbers):
         found[spec] = (longest, "alone" in note, flags)
 
     def run(server, spec, flags):
-        suite.script(server, spec, TEST_FLAGS=flags, KAFKA_TOOL=tool, LOG_DIR=logs("librdkafka"))
+        suite.script(server, spec, TEST_FLAGS=flags, KAFKA_TOOL=tool, LOG_DIR=logs(suite.name))
 
     def run_authorized(spec, flags):
         with new_broker(overrides={**SETTINGS, **AUTHORIZER}, name="broker-acls") as own:
@@ -199,40 +208,55 @@ def librdkafka_jobs(suite, broker, numbers):
     return [(seconds, alone, job(spec, flags)) for spec, (seconds, alone, flags) in found.items()]
 
 
+def run_share_rows(suite, server, numbers):
+    specs = [test[:4] for test in suite.wanted()
+             if test.startswith(SHARE) and (not numbers or test[:4] in numbers)]
+    with ThreadPoolExecutor(SHARE_PARALLEL) as pool:
+        list(pool.map(lambda spec: suite.script(server, spec, TEST_FLAGS="-p1",
+                                                TEST_TIMEOUT=SHARE_TIMEOUT_S,
+                                                LOG_DIR=logs(suite.name)), specs))
+
+
 def franz_jobs(suite, broker, first_node):
     names = [row[1] for row in table("expected.tsv") if row[0] == suite.name] + suite.left_out
     skip = "^(%s)$" % "|".join(n.replace("*", ".*") for n in names if "/" not in n)
-    more = {"LOG_DIR": logs("franz-go"), **franz_logins(first_node)}
+    more = {"LOG_DIR": logs(suite.name), **franz_logins(first_node)}
     return [(10000, False, lambda: suite.script(broker.bootstrap, skip, **more))]
 
 
-def librdkafka_on_cluster(suite, cluster, numbers, auto_create):
-    """Those of the suite's rows that want three brokers, with or without auto-creation."""
+def librdkafka_on_cluster(suite, cluster, numbers, auto_create, authorizes):
+    """Those of the suite's rows that want three brokers with these two properties."""
     tool = "%s %s" % (sys.executable, os.path.join(HERE, "..", "lib", "kafka_tool.py"))
     rows = [suite.control[test] for test in suite.wanted() if THREE in suite.control[test][4]]
+    if auto_create and not authorizes:
+        run_share_rows(suite, cluster.bootstrap, numbers)
     for scenario in sorted({(spec_of(row[1]), "auto.create.topics.enable=false" in row[4],
                              row[4].startswith("full"), "SASL" in row[4]) for row in rows}):
         spec, no_auto_create, full, logs_in = scenario
-        if no_auto_create == auto_create or (numbers and spec[:4] not in numbers):
+        if (no_auto_create == auto_create or (numbers and spec[:4] not in numbers)
+                or spec.startswith(SHARE) or (spec in WITH_AUTHORIZER) != authorizes):
             continue
         suite.script(cluster[1].sasl_server if logs_in else cluster.bootstrap, spec,
                      TEST_FLAGS="-p1" if full else "-Q", TEST_CONF=LOGIN if logs_in else "",
                      SCENARIO="noautocreate" if no_auto_create else "default", KAFKA_TOOL=tool,
-                     LOG_DIR=logs("librdkafka"))
+                     LOG_DIR=logs(suite.name))
 
 
 def run_on_three(suites, numbers):
     """The rows of three brokers, one suite after the other: three brokers fill two cores."""
-    for auto_create in (True, False):
-        settings = {**CLUSTER_SETTINGS, "auto.create.topics.enable": str(auto_create).lower()}
+    for auto_create, authorizes in ((True, False), (False, False), (True, True)):
+        if authorizes and not any(suite.name == CONSUMER for suite in suites):
+            continue
+        settings = {**CLUSTER_SETTINGS, "auto.create.topics.enable": str(auto_create).lower(),
+                    **(AUTHORIZER if authorizes else {})}
         cluster = Cluster(NODES, settings, RACKS)
         for node in cluster:
             add_sasl_listener(cluster[node])
         with cluster:
             for suite in suites:
                 if suite.name.startswith("librdkafka"):
-                    librdkafka_on_cluster(suite, cluster, numbers, auto_create)
-                elif suite.name == "franz-go-3node" and auto_create:
+                    librdkafka_on_cluster(suite, cluster, numbers, auto_create, authorizes)
+                elif suite.name == "franz-go-3node" and auto_create and not authorizes:
                     for _, _, run in franz_jobs(suite, cluster, cluster[1]):
                         run()
 
@@ -241,9 +265,11 @@ def main(words):
     env = {**toolchains.tool_environment(), "PYTHONPATH": os.path.join(HERE, "..", "lib")}
     numbers = [word for word in words if word.isdigit()]
     three = {**env, "KGO_TEST_RF": str(NODES), "KGO_TEST_RECORDS": "20000"}
-    suites = [Suite(name, three if name == "franz-go-3node" else env)
-              for name in ("franz-go", "librdkafka", "franz-go-3node", "librdkafka-3node")
-              if not words or name in words or (numbers and name.startswith("librdkafka"))]
+    envs = {"franz-go": env, "librdkafka": env, "franz-go-3node": three, "librdkafka-3node": env,
+            CONSUMER: {**env, "TEST_CONSUMER_GROUP_PROTOCOL": "consumer"}}
+    named = [name for name in envs if name in words]
+    suites = [Suite(name, envs[name]) for name in named or envs
+              if named or not numbers or name.startswith("librdkafka")]
     suites = [suite for suite in suites if suite.control and suite.build()]
     with add_sasl_listener(new_broker(overrides=SETTINGS, name="broker-suites")) as broker:
         jobs = []
@@ -255,6 +281,8 @@ def main(words):
             list(pool.map(lambda job: job[2](), [job for job in jobs if not job[1]]))
         for _, _, run in [job for job in jobs if job[1]]:  # those that measure time
             run()
+        for suite in [suite for suite in suites if suite.name == "librdkafka"]:
+            run_share_rows(suite, broker.bootstrap, numbers)
     if not REFERENCE:
         run_on_three(suites, numbers)
     for suite in suites:
