@@ -82,6 +82,18 @@ def test_epochs_fence_and_bad_requests_change_nothing():
         assert [one["errorCode"] for one in found["coordinators"]] == [INVALID_REQUEST] * len(keys)
 
 
+def test_the_state_in_a_response_is_bounded():
+    with started() as cluster, cluster.connect() as client:
+        queue = Queue.create(cluster, "t")
+        assert write(queue, 0, [(2 * i, 2 * i, ARCHIVED, 1) for i in range(5000)]) == NONE
+        topics = [{"topicId": queue.id, "partitions": [{"partition": 0, "leaderEpoch": 5}] * 1000}]
+        response = client.call("ReadShareGroupState", 0, groupId=queue.group, topics=topics)
+        assert {one["errorCode"] for one in response["results"][0]["partitions"]} == {
+            INVALID_REQUEST
+        }
+        assert len(read(queue)[1]) == 5000
+
+
 def stored_values(cluster):
     """The values in the log of __share_group_state; None while the cleaner replaces a segment."""
     try:

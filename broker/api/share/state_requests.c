@@ -10,7 +10,8 @@
 #include "messages/peer_controller.h"
 #include "protocol/api_table.h"
 
-enum { MAX_PARTITIONS = 100000, PART_ARENA_BYTES = 16 * 1024 * 1024 };
+enum { MAX_PARTITIONS = 100000 };
+enum { MAX_STATE_BYTES = 64 * 1024 * 1024 }; /* in a response; each partition has an equal part */
 
 struct state_part {
     struct part part;
@@ -49,7 +50,7 @@ static struct state_request *begin(struct request *request)
     state->parts = request_take(request, state->count, sizeof *state->parts);
     state->operations = request_take(request, state->count, sizeof(struct share_operation *));
     for (size_t i = 0; i < state->count; i++) {
-        arena_init(&state->parts[i].arena, PART_ARENA_BYTES);
+        arena_init(&state->parts[i].arena, MAX_STATE_BYTES / state->count);
         state->operations[i] = &state->parts[i].call.operation;
     }
     request->state = state;

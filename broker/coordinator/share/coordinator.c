@@ -202,7 +202,11 @@ static void read_state(const struct entry *entry, struct share_operation *operat
     if (operation->api == API_READ_SHARE_GROUP_STATE && value->state_batches_count > 0) {
         size_t count = (size_t)value->state_batches_count;
         operation->batches = arena_take(operation->arena, count, sizeof *operation->batches);
-        assert(operation->batches != NULL);
+        if (operation->batches == NULL) {
+            fail(operation, KAFKA_INVALID_REQUEST,
+                 "The state is too large; read fewer partitions.");
+            return;
+        }
         memcpy(operation->batches, value->state_batches, count * sizeof *operation->batches);
         operation->batch_count = value->state_batches_count;
     }
