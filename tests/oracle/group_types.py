@@ -30,7 +30,7 @@ PLAIN = Var("topic:plain")
 
 
 def with_plain_epochs(scene):
-    """Share state has leader epochs that a request or a default gave it, not a partition's."""
+    """For scenes whose epochs come from a request or a default, not from a partition's leader."""
 
     @functools.wraps(scene)
     def play(world):
@@ -47,7 +47,6 @@ def with_plain_epochs(scene):
 
 
 def call(world, api, **values):
-    world.pair.note = world.pair.note or api
     return world.pair.call(api, world.versions[api][1], **values)
 
 
@@ -65,6 +64,7 @@ def joining(api, group, member=MEMBER, topic="plain"):
         return {**values, "subscribedTopicNames": [topic], "topicPartitions": []}
     subtopology = {"subtopologyId": "0", "sourceTopics": [topic]}
     topology = {"epoch": 0, "subtopologies": [subtopology]}
+    values["endpointInformationEpoch"] = -1
     return {**values, "processId": "process-" + member, "topology": topology, **NO_TASKS}
 
 
@@ -74,7 +74,10 @@ def beat(world, api, group, member=MEMBER, **values):
     def keep(side, response):
         if not response["errorCode"]:
             side.vars[f"epoch:{group}:{member}"] = response["memberEpoch"]
+            side.vars["endpoints"] = response.get("endpointInformationEpoch")
 
+    if api == STREAMS:
+        values = {"endpointInformationEpoch": Var("endpoints"), **values}
     own = {"groupId": group, "memberId": member, "memberEpoch": Var(f"epoch:{group}:{member}", 0)}
     return call(world, api, keep=keep, **own | values)
 
@@ -159,6 +162,7 @@ def consumer_group(world):
     end_group(world, CONSUMER, group)
 
 
+@with_plain_epochs
 def streams_group(world):
     group, pair = world.fresh("streams"), world.pair
     tasks = {**NO_TASKS, "activeTasks": [{"subtopologyId": "0", "partitions": [0, 1]}]}
@@ -206,6 +210,7 @@ def start_at(world, group, topic, offset=0):
 @with_plain_epochs
 def share_group(world):
     group, topic = world.fresh("share"), mutations.filled_topic(world)
+    world.pair.note = "share group"
     start_at(world, group, topic, 2)
     share_offsets(world, group)
     describe_group(world, SHARE, group)
@@ -255,20 +260,21 @@ def share_records(world):
     at = functools.partial(session, group, topic)
     steps = (
         ("ShareFetch", at(0) | fetching(2) | {"shareAcquireMode": 1}),
-        ("ShareFetch", at(1, (0, 1, ACCEPT, RELEASE)) | fetching(3)),
+        ("ShareAcknowledge", at(1, (0, 1, ACCEPT, RELEASE))),
+        ("ShareFetch", at(2) | fetching(3) | {"shareAcquireMode": 1}),
         ("ShareFetch", at(0, member=OTHER) | fetching()),
-        ("ShareAcknowledge", at(2, (8, 9, ACCEPT))),  # records of the other member
-        ("ShareAcknowledge", at(3, (0, 0, ACCEPT))),
-        ("ShareAcknowledge", at(4, (2, 2, RENEW)) | {"isRenewAck": True}),
-        ("ShareAcknowledge", at(5, (1, 3, RELEASE, REJECT, RELEASE))),
-        ("ShareAcknowledge", at(5, (3, 3, ACCEPT))),
-        ("ShareFetch", at(6) | fetching()),
-        ("ShareAcknowledge", at(7, (3, 3, ACCEPT), (2, 2, ACCEPT))),
-        ("ShareAcknowledge", at(8, (3, 3, ACCEPT), (50, 60, ACCEPT))),
-        ("ShareFetch", at(9) | fetching(wait_ms=100)),
-        ("ShareAcknowledge", at(-1, (8, 11, ACCEPT), member=OTHER)),
+        ("ShareAcknowledge", at(3, (8, 9, ACCEPT))),  # records of the other member
+        ("ShareAcknowledge", at(4, (0, 0, ACCEPT))),
+        ("ShareAcknowledge", at(5, (2, 2, RENEW)) | {"isRenewAck": True}),
+        ("ShareAcknowledge", at(6, (1, 3, RELEASE, REJECT, RELEASE))),
+        ("ShareAcknowledge", at(6, (3, 3, ACCEPT))),
+        ("ShareFetch", at(7) | fetching()),
+        ("ShareAcknowledge", at(8, (3, 3, ACCEPT), (2, 2, ACCEPT))),
+        ("ShareFetch", at(9, (3, 3, ACCEPT)) | fetching(wait_ms=100)),
+        ("ShareAcknowledge", at(10, (50, 60, ACCEPT))),
+        ("ShareAcknowledge", at(-1, (4, 11, ACCEPT), member=OTHER)),
         ("ShareAcknowledge", at(-1)),
-        ("ShareFetch", at(10) | fetching()),
+        ("ShareFetch", at(11) | fetching()),
     )
     for number, (api, values) in enumerate(steps):
         pair.note = f"share records, step {number}"
@@ -429,5 +435,6 @@ def mutated_share_state_requests(world):
     mutations.mutated_requests(world, requests)
 
 
+@with_plain_epochs
 def mutated_streams_requests(world):
     mutations.mutated_requests(world, (*group_requests(STREAMS), update_topology_description))

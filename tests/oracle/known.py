@@ -125,10 +125,43 @@ KNOWN = [
     *group("The protocol with the empty name is reported by that name, not as none.",
            ("JoinGroup.protocolName", "None", "''", "v* join_group: protocols.0.name = *")),
 
+    *group("Ottla asks for early heartbeats while a change is pending, so that it ends sooner.",
+           ("*GroupHeartbeat.heartbeatIntervalMs", "5000", "100")),
+    *group("Each broker generates a random id for a member that has none.",
+           ("ConsumerGroupHeartbeat.memberId", "*", "*", "v0 join_*: memberId = *")),
+    *group("Ottla resolves a pattern in the heartbeat; Kafka does it afterwards.",
+           ("ConsumerGroupHeartbeat.memberEpoch", "2", "3", "*: subscribedTopicRegex = *")),
+    *group("The rack and the rebalance timeout play no part in a task assignment, so Ottla does "
+           "not compute a new one.",
+           *[("StreamsGroupHeartbeat.memberEpoch", "3", "2", f"v* steady_*: {field} = *")
+             for field in ("rackId", "rebalanceTimeoutMs")]),
+    *group("Members only compare this epoch with the last one that they got.",
+           ("StreamsGroupHeartbeat.endpointInformationEpoch",)),
+
     # ---- Share groups
     *group("Kafka stores state batches that no broker writes: negative or reversed offsets, unknown "
            "states, negative delivery counts.",
            ("WriteShareGroupState.*.errorCode", "0", "42", "v* WriteShareGroupState: *Batches.0.*")),
+    *group("Kafka throws an exception. Ottla responds for each partition, or names the fault.",
+           ("DescribeShareGroupOffsets.*.errorCode", "-1", "0", "v* describe_share_offsets: *"),
+           ("AlterShareGroupOffsets.errorCode", "-1", "0", "*.partitionIndex *= -*"),
+           ("ShareFetch.errorCode", "-1", "0", "v* share_fetch: * twice"),
+           ("ShareFetch.errorCode", "-1", "42", "*: shareAcquireMode = *"),
+           ("ShareFetch.*.errorCode", "-1", "0", "*: maxBytes = -*"),
+           ("ShareFetch.responses.length", "*", "[[]]", "v* share_fetch: max[BR]* = -*")),
+    *group("Without a wait, Kafka responds before it has loaded the share partition.",
+           *[("ShareFetch.responses.length", "[[]]", "*", "v* share_fetch: maxWaitMs = " + value)
+             for value in ("-*", "0", "1", "default")]),
+    *group("Kafka reports two ranges from one offset if the batch size is not positive.",
+           ("ShareFetch.*.acquiredRecords.length", "*", "*", "v* share_fetch: batchSize = *")),
+    *group("Overlapping acknowledgements and a negative offset are invalid; Kafka applies them.",
+           *[("Share*.*rrorCode", "0", "42", "v* share_*acknowledge: " + change)
+             for change in ("* twice", "*.firstOffset = -1")]),
+    *group("A partition without acknowledgements gets a result too, which clients ignore.",
+           ("ShareAcknowledge.responses.length", "[[]]", "*"),
+           ("ShareFetch.responses.length", "[[]]", "*", "*.acknowledgementBatches *= [[]]")),
+    *group("Both errors make the client open a new share session.",
+           ("Share*.errorCode", "123", "122", "*acknowledge: groupId = ''")),
     *group("Ottla responds to each entry of a partition that is named twice; Kafka to one.",
            ("*ShareGroupState*.length", "*", "*", "* in a second element = *")),
 

@@ -42,6 +42,9 @@ SKIPPED = (
     "add_partitions: transactions = *",
     "write_markers: markers.0.topics in a second element = *",
     "write_markers: markers.0.topics* twice",
+    "describe_share_offsets: *.partitions.0 = [12]*",
+    # A wait of 25 days.
+    "share_fetch_and_acknowledge: maxWaitMs = 2147483647",
     # This id belongs to another producer on each broker.
     "write_markers: markers.0.producerId* = 1",
 )
