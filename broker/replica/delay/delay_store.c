@@ -98,6 +98,8 @@ static enum status open_store(struct partition *partition, const struct checkpoi
     }
     if (status != STATUS_OK) {
         delay_store_free(partition);
+    } else if (partition->group->leads) {
+        delay_leader_start(store);
     }
     return status;
 }
@@ -125,11 +127,7 @@ enum status delay_store_create(struct partition *partition)
         return STATUS_INVALID;
     }
     const struct checkpoint none = {.group = partition->group->id};
-    enum status status = open_store(partition, &none, true);
-    if (status == STATUS_OK && partition->group->leads) {
-        delay_leader_start(partition->delay);
-    }
-    return status;
+    return open_store(partition, &none, true);
 }
 
 struct partition *group_log(struct group *group, int32_t number, bool creates)
