@@ -162,6 +162,9 @@ static void note_written(struct partition_log *log, struct log_write *write)
     content->tail.written += write->batch_count;
     assert(content->tail.written <= content->tail.count);
     content->written_offset = write->end_offset;
+    if (write->is_nested) {
+        log_drop_tail(log, SIZE_MAX); /* no client reads it, so the tails of topics come first */
+    }
     if (write->sync) {
         note_synced(content, segment);
         log->shard->stats.syncs++;

@@ -188,8 +188,10 @@ static void shard_tick(struct shard *shard)
         return;
     }
     connections_tick(shard, now_ms);
-    memory_trimmer_tick(&server_of(shard->broker)->trimmers[shard->number],
-                        shard->connections->received_bytes, now_ms);
+    /* The merges of delayed records are a load too, and outlast their producers. */
+    memory_trimmer_tick(
+        &server_of(shard->broker)->trimmers[shard->number],
+        shard->connections->received_bytes + shard->replicas->delay_queue.proposed_bytes, now_ms);
     replicas_tick(shard->replicas, now_ms);
     group_moves_tell(shard, now_ms);
     peers_tick(shard, now_ms);

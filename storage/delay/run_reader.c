@@ -78,7 +78,7 @@ static enum status read_item(struct run_reader *reader, struct run_cursor *curso
                              struct schedule_item *item)
 {
     int64_t offset = cursor->run->offset;
-    struct view batch;
+    struct view batch = VIEW_EMPTY;
     struct batch_header header = {.base_offset = -1};
     enum status status = STATUS_OK;
     while (status == STATUS_OK && header.base_offset < offset) {

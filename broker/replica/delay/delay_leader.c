@@ -191,6 +191,7 @@ static void propose(struct delay_store *store, struct schedule_step *step, int64
     shard_timer_stop(&leader->timer);
     leader->pending_bytes = bytes;
     queue_of(store)->pending_bytes += bytes;
+    queue_of(store)->proposed_bytes += bytes;
     leader->due_times = step->due_times;
     step->due_times = (struct buffer){0};
 }

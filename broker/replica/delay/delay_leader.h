@@ -14,7 +14,8 @@ struct delay_queue {
     struct list ready;
     struct shard_task task;
     struct shard_timer retry;
-    size_t pending_bytes; /* of the steps in flight */
+    size_t pending_bytes;    /* of the steps in flight */
+    uint64_t proposed_bytes; /* of all steps so far */
 };
 
 struct delay_leader {
