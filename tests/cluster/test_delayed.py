@@ -13,7 +13,9 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import cases
 import delayed
+import kafka_peer
 import metrics
+import share
 import toolchains
 from client import NONE, wait_for
 from cluster import Cluster
@@ -74,6 +76,47 @@ def test_stock_clients_with_codecs_mixed_batches_and_transactions():
             assert sorted(value for value, _ in received) == sorted(result["sent"]), client
             assert all(time_ms >= result["sent"][value] for value, time_ms in received), client
         delayed.wait_waiting(cluster, "t", 0)
+
+
+def java_tool(cluster, name, *words, text=None):
+    try:
+        command = kafka_peer.tool_command(name, "--bootstrap-server", cluster.bootstrap, *words)
+    except (OSError, subprocess.CalledProcessError) as why:
+        raise cases.Skip(f"Kafka's jars: {why}") from why
+    done = subprocess.run(command, input=text, capture_output=True, text=True, timeout=180)
+    assert done.returncode == 0 and "ERROR" not in done.stderr, done.stderr[-2000:]
+    return done.stdout.split()
+
+
+def test_java_produces_and_consumes():
+    with started() as cluster:
+        lines = [f"{DELAY}:{HOUR_MS}\tfar", "other:1\tplain", f"{DELAY}:500\tsoon"]
+        for options in ((), ("--sync",)):  # a mixed batch, then a batch for each record
+            words = ("--topic", "t", "--reader-property", "parse.headers=true", *options)
+            java_tool(cluster, "ConsoleProducer", *words, text="\n".join(lines))
+        words = ("--topic", "t", "--partition", "0", "--offset", "0", "--max-messages", "4")
+        received = java_tool(cluster, "org.apache.kafka.tools.consumer.ConsoleConsumer", *words)
+        assert sorted(received) == ["plain", "plain", "soon", "soon"]
+        delayed.wait_waiting(cluster, "t", 2)
+
+
+def test_a_share_group_gets_delivered_records_and_passes_unused_offsets():
+    with share.started(1, metrics.listener()) as cluster:
+        queue = share.Queue.create(cluster, "t", **ENABLED)
+        records = [(b"far", after(HOUR_MS)), (b"plain", []), (b"soon", after(200))]
+        delayed.Producer(cluster, "t").send(records)
+        with queue.member() as member:
+            taken = []
+            while 3 not in taken:
+                ranges = member.take()
+                acknowledgements = [(first, last, share.ACCEPT) for first, last, _ in ranges]
+                assert member.acknowledge(*acknowledgements) == NONE
+                taken += share.offsets_of(ranges)
+        assert 1 in taken and max(taken) == 3
+        queue.wait_start(4)
+        scrape = metrics.Scrape(cluster[1])
+        for outcome in ("acquired", "accepted"):
+            assert scrape.total(f"ottla_share_records_{outcome}_total") == len(taken)
 
 
 def test_order_offsets_and_timestamps():

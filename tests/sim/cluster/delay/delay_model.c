@@ -19,11 +19,11 @@ enum { RECORDS_MAX = 20000, PAST_ALL_MS = 4000000 };
 enum copy_state { COPY_IN_TRANSACTION, COPY_WAITING, COPY_ENDED };
 
 struct model_record {
+    int64_t time_ms;
+    int64_t offset; /* of an ordinary record */
+    int copies;
     bool is_delayed;
     bool is_relative;
-    int64_t time_ms;
-    int copies;
-    int64_t offset; /* of an ordinary record */
 };
 
 struct copy {
@@ -58,7 +58,7 @@ int64_t delay_model_time_ms(void)
 uint32_t delay_model_add(bool is_delayed, bool is_relative, int64_t time_ms)
 {
     assert(record_count < RECORDS_MAX);
-    records[record_count] = (struct model_record){is_delayed, is_relative, time_ms, 0, -1};
+    records[record_count] = (struct model_record){time_ms, -1, 0, is_delayed, is_relative};
     return record_count++;
 }
 
