@@ -264,7 +264,7 @@ static void answer_duplicate(struct append *append, const struct producer_answer
 {
     struct group *group = append->partition->group;
     assert(answer->base_offset >= 0 || append->partition->delay != NULL);
-    append->base_offset = answer->base_offset;
+    append->base_offset = append->is_all_delayed ? -1 : answer->base_offset;
     append->append_time_ms = answer->timestamp_ms;
     append->proposal.done = append_ended;
     uint64_t last = raft_last_index(group->raft);
