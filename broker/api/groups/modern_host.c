@@ -79,6 +79,7 @@ static bool may_describe(void *owner, void *token, struct view topic)
 
 static void finish(struct remote *remote, const void *response)
 {
+    assert(remote->ticket != 0);
     const struct topic_image *topic =
         replicas_topic(remote->shard->replicas, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
     struct coordinator *coordinator = NULL;
@@ -121,6 +122,7 @@ static void controller_done(struct controller_call *call, int16_t error, struct 
 static void call_controller(struct remote *remote, const struct modern_remote_call *call,
                             struct view body)
 {
+    assert(call->api == API_CREATE_TOPICS);
     const struct request *request = request_of(call->token);
     remote->sender = request->sender;
     remote->sender.principal.user = arena_copy(&remote->arena, request->sender.principal.user);

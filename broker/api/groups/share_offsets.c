@@ -201,6 +201,7 @@ static bool start_group(struct describer *describer, struct OUT_GROUP *group)
 
 static void next_group(struct describer *describer)
 {
+    assert(describer->next_group <= describer->response->groups_count);
     const struct describe_share_group_offsets_response *response = describer->response;
     while (describer->next_group < response->groups_count) {
         if (start_group(describer, &response->groups[describer->next_group++])) {
@@ -213,6 +214,7 @@ static void next_group(struct describer *describer)
 void share_offsets_complete(struct request *request,
                             struct describe_share_group_offsets_response *response)
 {
+    assert(request->api_key == API_DESCRIBE_SHARE_GROUP_OFFSETS);
     struct describer *describer = request_take(request, 1, sizeof *describer);
     describer->request = request;
     describer->response = response;

@@ -57,7 +57,7 @@ void coordinator_group_drop_if_void(struct coordinator *coordinator, struct cons
 
 /* The group as its stored value says; Empty without a type when it has only offsets. */
 static struct consumer_group *read_group(const struct coordinator *coordinator,
-                                         const struct stored_group *stored)
+                                         const struct stored_group *stored, bool *lacks_leader)
 {
     struct arena arena;
     arena_init(&arena, GROUP_VALUE_LIMIT_BYTES);
@@ -66,6 +66,7 @@ static struct consumer_group *read_group(const struct coordinator *coordinator,
     if (stored->value.data != NULL && modern_find(coordinator->modern, stored->id) == NULL &&
         coordinator_read_group_value(stored->value, &arena, &value)) {
         group = consumer_group_load(stored->id, &value);
+        *lacks_leader = value.members_count > 0 && value.leader.data == NULL;
     } else {
         group = consumer_group_new(stored->id, coordinator->now_ms);
     }
@@ -76,7 +77,8 @@ static struct consumer_group *read_group(const struct coordinator *coordinator,
 
 void coordinator_group_load(struct coordinator *coordinator, const struct stored_group *stored)
 {
-    struct consumer_group *group = read_group(coordinator, stored);
+    bool lacks_leader = false;
+    struct consumer_group *group = read_group(coordinator, stored, &lacks_leader);
     add_group(coordinator, group);
     for (struct consumer_member *member = consumer_group_first(group); member != NULL;
          member = consumer_group_next(group, member)) {
@@ -84,6 +86,8 @@ void coordinator_group_load(struct coordinator *coordinator, const struct stored
     }
     if (group->member_count > (size_t)coordinator->config.group_max_size) {
         (void)coordinator_prepare(coordinator, group, "it exceeds group.max.size");
+    } else if (lacks_leader) {
+        (void)coordinator_prepare(coordinator, group, "it became a classic group");
     }
 }
 

@@ -7,7 +7,7 @@
 
 #include "broker/coordinator/group/modern/subscriptions.h"
 
-/* Equal subscriptions are balanced after two passes; mixed ones may need more. */
+/* Only mixed subscriptions need these passes. */
 enum { BALANCE_PASSES_MAX = 32 };
 
 static int compare_members(const void *left, const void *right)
@@ -37,6 +37,7 @@ static int compare_indexes(const void *a, const void *b)
 /* Counts the member as a subscriber, or lists it once the lists exist. */
 static void subscribe(struct assignor_input *input, int32_t member, struct view name)
 {
+    assert(member < input->member_count);
     const struct subscribed_name *entry = subscribed_name(input->members[member]->group, name);
     assert(entry != NULL);
     if (entry->partition_count > 0) {
@@ -68,6 +69,7 @@ static void subscribe_all(struct assignor_input *input)
 
 void assignor_begin(struct assignor_input *input, struct modern_group *group)
 {
+    assert(!group->needs_refresh);
     struct arena *arena = &input->arena;
     int64_t members = (int64_t)modern_member_count(group);
     *input = (struct assignor_input){0};
@@ -151,6 +153,7 @@ static bool is_lighter(const struct balancer *balancer, int32_t a_place, int32_t
 
 static void swap(struct balancer *balancer, int32_t a_place, int32_t b_place)
 {
+    assert(a_place < balancer->count && b_place < balancer->count);
     int32_t a = balancer->heap[a_place];
     int32_t b = balancer->heap[b_place];
     balancer->heap[a_place] = b;
@@ -172,6 +175,7 @@ static void sift_down(struct balancer *balancer, int32_t at)
 
 static void sift_up(struct balancer *balancer, int32_t at)
 {
+    assert(at >= 0 && at < balancer->count);
     for (; at > 0 && is_lighter(balancer, at, (at - 1) / 2); at = (at - 1) / 2) {
         swap(balancer, at, (at - 1) / 2);
     }
@@ -181,6 +185,7 @@ static void sift_up(struct balancer *balancer, int32_t at)
  * `limit` partitions and at least two more than that subscriber. Returns whether any moved. */
 static bool balance_topic(struct balancer *balancer, int32_t t, int64_t limit)
 {
+    assert(balancer->input->topics[t].subscriber_count > 0);
     const struct assignor_topic *topic = &balancer->input->topics[t];
     bool has_moved = false;
     balancer->count = topic->subscriber_count;
@@ -258,6 +263,7 @@ void assign_uniform(struct assignor_input *input)
     /* New partitions first, then those of members above the average: that moves the fewest. */
     (void)balance(&balancer, INT64_MAX);
     (void)balance(&balancer, (total + input->member_count - 1) / input->member_count);
+    (void)balance(&balancer, total / input->member_count);
     int passes = 0;
     while (passes < BALANCE_PASSES_MAX && balance(&balancer, 0)) {
         passes++;

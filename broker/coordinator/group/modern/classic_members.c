@@ -34,6 +34,7 @@ static enum kafka_error check_join(struct modern_call *call, const struct modern
 static bool update_member(const struct heartbeat *heartbeat,
                           const struct consumer_protocol_subscription *subscription)
 {
+    assert(heartbeat->member != NULL);
     struct modern_call *call = heartbeat->call;
     const struct join_group_request *request = call->request;
     struct consumer_group_member_metadata_value value = heartbeat->member->metadata;
@@ -67,6 +68,7 @@ static bool update_member(const struct heartbeat *heartbeat,
 static void join(struct heartbeat *heartbeat,
                  const struct consumer_protocol_subscription *subscription)
 {
+    assert(heartbeat->group != NULL && heartbeat->is_classic);
     struct modern_call *call = heartbeat->call;
     const struct join_group_request *request = call->request;
     struct join_group_response *response = call->response;
@@ -167,6 +169,7 @@ static struct modern_member *require_member(struct modern_call *call,
 
 static void expect_join(struct modern_member *member)
 {
+    assert(modern_is_classic(member));
     if (!coordinator_timer_runs(&member->revocation)) {
         modern_await(member);
     }
@@ -179,6 +182,7 @@ static bool differs(struct view given, struct view actual)
 
 void classic_member_sync(struct modern_call *call, struct modern_group *group)
 {
+    assert(!group->is_ending);
     const struct sync_group_request *request = call->request;
     struct sync_group_response *response = call->response;
     struct modern_member *member = require_member(
@@ -210,6 +214,7 @@ void classic_member_sync(struct modern_call *call, struct modern_group *group)
 
 void classic_member_heartbeat(struct modern_call *call, struct modern_group *group)
 {
+    assert(!group->is_ending);
     const struct heartbeat_request *request = call->request;
     struct heartbeat_response *response = call->response;
     struct modern_member *member = require_member(
@@ -242,6 +247,7 @@ static enum kafka_error leave(struct modern_group *group, struct view id, struct
 
 void classic_member_leave(struct modern_call *call, struct modern_group *group)
 {
+    assert(!group->is_ending);
     const struct leave_group_request *request = call->request;
     struct leave_group_response *response = call->response;
     size_t before = modern_member_count(group);

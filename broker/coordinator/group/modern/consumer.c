@@ -31,6 +31,7 @@ enum consumer_assignor consumer_assignor_named(struct view name)
 /* The assignor's place in group.consumer.assignors, or SIZE_MAX. */
 static size_t place_of(const struct modern_groups *all, enum consumer_assignor assignor)
 {
+    assert(assignor < ASSIGNOR_COUNT);
     struct view list = modern_text(all, VIEW_EMPTY, CONFIG_GROUP_CONSUMER_ASSIGNORS);
     const char *names[] = {assignors[assignor].name, assignors[assignor].class_name};
     for (size_t i = 0; i < 2 && list.length > 0; i++) {
@@ -139,6 +140,7 @@ void consumer_save_target(struct modern_member *member)
 
 void consumer_load_target(struct modern_member *member, struct view record)
 {
+    assert(member != NULL && member->target.count == 0);
     struct arena arena;
     arena_init_unbounded(&arena);
     struct consumer_group_target_assignment_member_value value;
@@ -168,6 +170,7 @@ static void load_topics(struct assignment *set, const struct CURRENT_TOPIC *topi
 static void load(struct modern_group *group, struct modern_member *member, int16_t key_type,
                  struct view record)
 {
+    assert((member == NULL) == (key_type == group->type->keys.group));
     struct arena arena;
     arena_init_unbounded(&arena);
     if (key_type == group->type->keys.group) {

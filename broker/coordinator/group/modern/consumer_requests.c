@@ -53,6 +53,7 @@ static bool validate(struct heartbeat *heartbeat)
 /* Returns whether the subscription changed. A null field keeps its value. */
 static bool update_member(const struct heartbeat *heartbeat)
 {
+    assert(heartbeat->member->group->type == &consumer_group_type);
     struct modern_call *call = heartbeat->call;
     const struct consumer_group_heartbeat_request *request = call->request;
     struct consumer_group_member_metadata_value value = heartbeat->member->metadata;
@@ -97,6 +98,7 @@ static void put_assignment(struct modern_call *call, const struct modern_member 
 
 static void update(struct heartbeat *heartbeat, const struct pattern_match *match)
 {
+    assert(heartbeat->epoch >= EPOCH_JOIN);
     struct modern_call *call = heartbeat->call;
     const struct consumer_group_heartbeat_request *request = call->request;
     struct consumer_group_heartbeat_response *response = call->response;
@@ -135,6 +137,7 @@ static bool match_pattern(const struct heartbeat *heartbeat, struct pattern_matc
 
 void consumer_heartbeat(struct modern_call *call)
 {
+    assert(call->api == API_CONSUMER_GROUP_HEARTBEAT);
     const struct consumer_group_heartbeat_request *request = call->request;
     struct consumer_group_heartbeat_response *response = call->response;
     struct heartbeat heartbeat = {call,
@@ -247,6 +250,7 @@ static void describe_group(struct modern_call *call, struct view id, struct DESC
 
 void consumer_describe(struct modern_call *call)
 {
+    assert(call->api == API_CONSUMER_GROUP_DESCRIBE);
     const struct consumer_group_describe_request *request = call->request;
     struct consumer_group_describe_response *response = call->response;
     response->groups = modern_list_of(call, request->group_ids_count,

@@ -96,6 +96,7 @@ void modern_groups_free(struct modern_groups *groups)
 
 struct modern_group *modern_find(const struct modern_groups *groups, struct view id)
 {
+    assert(id.data != NULL);
     struct modern_group *group;
     HASH_FIND(hh, groups->groups, id.data, id.length, group);
     return group;
@@ -113,6 +114,7 @@ size_t modern_member_count(const struct modern_group *group)
 
 static void schedule_expiry(struct modern_groups *all)
 {
+    assert(all->coordinator->active);
     const struct coordinator *coordinator = all->coordinator;
     coordinator_timer_start(&all->timers, &all->empty_groups, TIMER_EMPTY_GROUPS,
                             coordinator->now_ms +
@@ -167,6 +169,7 @@ void modern_group_free(struct modern_group *group)
 
 bool modern_is_stable(const struct modern_group *group)
 {
+    assert(group->reconciled_count <= modern_member_count(group));
     return group->assignment_epoch >= group->epoch &&
            group->reconciled_count == modern_member_count(group);
 }
@@ -195,6 +198,7 @@ void modern_count(const struct modern_groups *groups, struct coordinator_counts 
 
 void modern_bump_epoch(struct modern_group *group, const char *reason, struct view member)
 {
+    assert(!group->is_ending && reason != NULL);
     if (group->is_logged_stable) {
         bool is_named = member.data != NULL;
         log_event(LOG_EVENT_REBALANCE, "coordinator",
@@ -210,6 +214,7 @@ void modern_bump_epoch(struct modern_group *group, const char *reason, struct vi
 
 void modern_set_assignment_epoch(struct modern_group *group, int32_t epoch, int64_t time_ms)
 {
+    assert(epoch == group->epoch);
     const struct consumer_group_target_assignment_metadata_value value = {epoch, time_ms};
     group->assignment_epoch = epoch;
     group->assignment_ms = time_ms;
@@ -280,6 +285,7 @@ static void expire_empty_groups(struct modern_groups *all)
 
 static void fence(struct modern_member *member, const char *reason)
 {
+    assert(!member->group->is_ending);
     struct modern_group *group = member->group;
     struct view id = coordinator_text_copy(member->id);
     modern_remove(member);

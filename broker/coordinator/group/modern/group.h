@@ -99,9 +99,8 @@ struct modern_group {
     struct list deferred; /* struct modern_call: requests that wait for the group to be free */
     bool has_failed;      /* its last append did */
     struct coordinator_timer retry;
-    bool is_ending;       /* it goes when its tombstones are committed */
-    bool needs_rebalance; /* as a classic group, when it has ended */
-    uint64_t ticket;      /* of its remote call in flight; 0: none */
+    bool is_ending;  /* it goes when its tombstones are committed */
+    uint64_t ticket; /* of its remote call in flight; 0: none */
 };
 
 struct modern_groups {

@@ -76,6 +76,7 @@ static const char *invalid_field(const struct heartbeat *heartbeat)
 
 bool heartbeat_validate(struct heartbeat *heartbeat)
 {
+    assert(heartbeat->group == NULL && heartbeat->member == NULL);
     const char *problem = invalid_field(heartbeat);
     if (problem != NULL) {
         modern_fail(heartbeat->call, KAFKA_INVALID_REQUEST, "%s", problem);
@@ -93,6 +94,7 @@ struct view heartbeat_new_member_id(struct modern_call *call)
 
 static bool find_group(struct heartbeat *heartbeat)
 {
+    assert(heartbeat->group_id.length > 0);
     struct modern_call *call = heartbeat->call;
     if (heartbeat->epoch != EPOCH_JOIN || modern_find(call->all, heartbeat->group_id) != NULL) {
         heartbeat->group = modern_require(call, heartbeat->type, heartbeat->group_id);
@@ -110,6 +112,7 @@ static bool find_group(struct heartbeat *heartbeat)
 
 static bool has_room(const struct heartbeat *heartbeat)
 {
+    assert(heartbeat->epoch == EPOCH_JOIN);
     const struct modern_group *group = heartbeat->group;
     int64_t max = modern_number(group->all, group->id, group->type->max_size);
     if (heartbeat->member != NULL || (int64_t)modern_member_count(group) < max) {
@@ -120,13 +123,15 @@ static bool has_room(const struct heartbeat *heartbeat)
     return false;
 }
 
-/* A static member takes the place of its predecessor once that has left. */
+/* A static member takes the place of its predecessor once that has left. It may also repeat its
+ * own join, whose response was lost. */
 static bool may_replace(const struct heartbeat *heartbeat, const struct modern_member *old)
 {
+    assert(view_equal(old->metadata.instance_id, heartbeat->instance_id));
     const struct modern_member *namesake = modern_member(heartbeat->group, heartbeat->member_id);
     bool is_released =
         old->epoch == EPOCH_STATIC_LEAVE || heartbeat->is_classic || modern_is_classic(old);
-    if (is_released && (namesake == NULL || namesake == old)) {
+    if (namesake == old || (is_released && namesake == NULL)) {
         return true;
     }
     modern_fail(heartbeat->call, KAFKA_UNRELEASED_INSTANCE_ID,
@@ -189,6 +194,7 @@ bool heartbeat_check_epoch(struct heartbeat *heartbeat)
 
 void heartbeat_enter(struct heartbeat *heartbeat)
 {
+    assert(heartbeat->group == NULL || heartbeat->group->type == heartbeat->type);
     if (heartbeat->group == NULL) {
         heartbeat->group =
             migration_create(heartbeat->call->all, heartbeat->type, heartbeat->group_id);
@@ -228,6 +234,7 @@ void heartbeat_leave(struct heartbeat *heartbeat)
 void heartbeat_refresh(struct modern_group *group, const struct modern_member *member,
                        const char *change)
 {
+    assert(member == NULL || (member->group == group && change != NULL));
     uint64_t version = modern_topics_version(group->all);
     int64_t old_hash = group->metadata_hash;
     if (group->needs_refresh || version != group->topics_version) {
@@ -261,6 +268,7 @@ bool heartbeat_assign(struct modern_group *group)
 
 bool heartbeat_reconcile(struct heartbeat *heartbeat, bool has_new_subscription)
 {
+    assert(heartbeat->member->group == heartbeat->group);
     struct modern_group *group = heartbeat->group;
     if (has_new_subscription && group->assignment_epoch < group->epoch) {
         subscriptions_prune_target(heartbeat->member);
@@ -280,6 +288,7 @@ bool heartbeat_reconcile(struct heartbeat *heartbeat, bool has_new_subscription)
 
 int32_t heartbeat_interval_ms(const struct modern_group *group, bool expects_change)
 {
+    assert(group->members != NULL);
     int64_t interval_ms = modern_number(group->all, group->id, group->type->heartbeat_interval);
     int64_t hurried_ms = (int64_t)modern_member_count(group) / HURRIED_MEMBERS_PER_MS;
     hurried_ms = hurried_ms > HURRIED_INTERVAL_MS ? hurried_ms : HURRIED_INTERVAL_MS;

@@ -90,6 +90,7 @@ static void drop(struct modern_groups *all, struct loaded_group *loaded)
 
 enum modern_replay modern_replay(struct modern_groups *groups, struct view key, struct view value)
 {
+    assert(groups->groups == NULL);
     struct record_key name = read_key(key);
     if (name.kind == NULL || groups->coordinator->host.modern == NULL) {
         return REPLAY_FOREIGN;
@@ -131,6 +132,7 @@ static void load_assignment_epoch(struct modern_group *group, struct view record
 
 static void load_record(struct modern_group *group, const struct record_key *key, struct view value)
 {
+    assert(key->kind->type == group->type && value.data != NULL);
     enum record_role role = key->kind->role;
     int16_t key_type = key->kind->value->id;
     struct modern_member *member =
@@ -155,6 +157,7 @@ static void load_record(struct modern_group *group, const struct record_key *key
 
 static void build(struct modern_groups *all, const struct loaded_group *loaded)
 {
+    assert(loaded->records.records != NULL);
     struct modern_group *group = NULL;
     for (enum record_role role = ROLE_GROUP; role < ROLES; role++) {
         const struct mapped_record *at;

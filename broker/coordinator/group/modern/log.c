@@ -28,6 +28,7 @@ static void append_string(struct buffer *key, struct view text)
 void modern_save_encoded(struct modern_group *group, int16_t key_type, struct view second,
                          struct view value)
 {
+    assert(key_type >= 0 && group->all->coordinator->active);
     struct buffer key = {0};
     buffer_append_be16(&key, (uint16_t)key_type);
     append_string(&key, group->id);
@@ -43,6 +44,7 @@ void modern_save_encoded(struct modern_group *group, int16_t key_type, struct vi
 void modern_save(struct modern_group *group, int16_t key_type, struct view second,
                  const struct message_type *type, const void *message)
 {
+    assert((type == NULL) == (message == NULL));
     struct buffer value = {0};
     if (message != NULL) {
         record_value_encode(&value, type, message);
@@ -59,6 +61,7 @@ bool modern_is_committed(const struct modern_group *group)
 /* Changes that exceed one batch go in several, oldest first. */
 static void append(struct modern_group *group)
 {
+    assert(group->in_flight.records == NULL && group->pending.records != NULL);
     struct coordinator *coordinator = group->all->coordinator;
     const struct coordinator_host *host = &coordinator->host;
     size_t limit = host->max_batch_bytes != NULL ? host->max_batch_bytes(host->owner)
@@ -96,6 +99,7 @@ void coordinator_flush(struct coordinator *coordinator)
 
 static void send_response(struct modern_call *call)
 {
+    assert(!list_contains(&call->link));
     coordinator_answer(call->all->coordinator, call->context.token, call->api, call->response);
 }
 
@@ -118,6 +122,7 @@ void modern_fail(struct modern_call *call, enum kafka_error error, const char *f
 
 void modern_respond(struct modern_call *call, struct modern_group *group)
 {
+    assert(group == NULL || group->all == call->all);
     if (call->is_out_of_space) {
         modern_fail(call, KAFKA_UNKNOWN_SERVER_ERROR, "The response is too large.");
     } else if (group == NULL || modern_is_committed(group)) {
@@ -136,6 +141,7 @@ static struct modern_call *pop_call(struct list *calls)
 
 void modern_fail_waiting(struct modern_group *group, enum kafka_error error)
 {
+    assert(error != KAFKA_NONE);
     struct modern_call *call;
     share_forget_request(group);
     while ((call = pop_call(&group->waiting)) != NULL ||
@@ -162,6 +168,7 @@ void modern_resume(struct modern_group *group)
 
 static void committed(struct modern_group *group)
 {
+    assert(group->appended_changes <= group->changes);
     record_map_free(&group->in_flight);
     group->has_failed = false;
     struct list_link *first;
@@ -183,6 +190,7 @@ static void committed(struct modern_group *group)
 /* The batch may be in the log after all, so each of its keys is written again. */
 static void failed(struct modern_group *group, enum kafka_error error)
 {
+    assert(error != KAFKA_NONE && !coordinator_timer_runs(&group->retry));
     if (!group->has_failed) {
         log_warn("coordinator",
                  "Cannot write the records of %s group %.*s to __consumer_offsets: %s. Its clients "

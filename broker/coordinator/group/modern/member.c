@@ -49,6 +49,7 @@ struct modern_member *modern_member_new(struct modern_group *group, struct view 
 
 static void unindex(struct modern_member *member)
 {
+    assert(member->group->classic_count >= modern_is_classic(member));
     struct modern_group *group = member->group;
     if (modern_static_member(group, member->metadata.instance_id) == member) {
         HASH_DELETE(hh_instance, group->instances, member);
@@ -99,6 +100,7 @@ void modern_member_free(struct modern_member *member)
 
 bool modern_member_take(struct modern_member *member, struct view record)
 {
+    assert(record.length >= 2);
     struct modern_group *group = member->group;
     struct kept_value old_record = member->record;
     const struct consumer_group_member_metadata_value old = member->metadata;
@@ -126,6 +128,7 @@ bool modern_member_take(struct modern_member *member, struct view record)
 bool modern_member_update(struct modern_member *member, const struct message_type *type,
                           const void *value)
 {
+    assert(type->id == member->group->type->keys.member);
     struct buffer record = {0};
     bool has_changed = false;
     record_value_encode(&record, type, value);
@@ -167,6 +170,7 @@ void modern_member_replace(struct modern_member *member, struct view id)
 
 void modern_touch(struct modern_member *member)
 {
+    assert(member->record.bytes.data != NULL);
     struct modern_group *group = member->group;
     int64_t timeout_ms = modern_is_classic(member)
                              ? member->metadata.classic_member_metadata->session_timeout_ms
@@ -177,6 +181,7 @@ void modern_touch(struct modern_member *member)
 
 void modern_await(struct modern_member *member)
 {
+    assert(member->group->type->is_exclusive);
     struct modern_group *group = member->group;
     coordinator_timer_start(&group->all->timers, &member->revocation, TIMER_REVOCATION,
                             modern_now(group) + member->metadata.rebalance_timeout_ms);
@@ -184,6 +189,7 @@ void modern_await(struct modern_member *member)
 
 void modern_remove(struct modern_member *member)
 {
+    assert(modern_member(member->group, member->id) == member);
     modern_member_erase(member);
     modern_member_free(member);
 }

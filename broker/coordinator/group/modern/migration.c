@@ -1,6 +1,7 @@
 /* A conversion is one batch with the tombstones of the old form and the records of the new one. An
  * upgrade takes effect at once. After a downgrade, requests wait until the batch is committed, and
- * the classic group is then loaded from its record. */
+ * the classic group is then loaded from its record. A record without a leader makes it rebalance,
+ * also after a failover. */
 #include "broker/coordinator/group/modern/migration.h"
 
 #include <assert.h>
@@ -82,6 +83,7 @@ void migration_write_assignment(const struct modern_member *member, struct buffe
 /* Leaves an Empty classic group for the offsets, if there are any. */
 static void retire_classic(struct modern_group *group, struct consumer_group *classic)
 {
+    assert(view_equal(classic->id, group->id));
     struct coordinator *coordinator = group->all->coordinator;
     for (struct consumer_member *member = consumer_group_first(classic); member != NULL;
          member = consumer_group_next(classic, member)) {
@@ -160,6 +162,7 @@ static void convert_metadata(struct modern_member *member, const struct consumer
 static void convert_member(struct modern_group *group, const struct consumer_member *old,
                            const struct embedded *embedded)
 {
+    assert(modern_member(group, old->id) == NULL);
     struct arena arena;
     struct assignment target = {0};
     struct modern_member *member = modern_member_new(group, old->id);
@@ -242,6 +245,7 @@ static struct modern_group *upgrade(struct modern_groups *all, struct consumer_g
 struct modern_group *migration_upgrade(struct modern_call *call, struct consumer_group *classic,
                                        struct view instance_id)
 {
+    assert(classic->state != GROUP_EMPTY);
     struct arena arena;
     arena_init(&arena, EMBEDDED_LIMIT_BYTES);
     struct embedded *members = arena_take(&arena, classic->member_count + 1, sizeof *members);
@@ -266,6 +270,7 @@ struct modern_group *migration_upgrade(struct modern_call *call, struct consumer
 
 static struct view metadata_for(const struct modern_member *member, struct view protocol)
 {
+    assert(modern_is_classic(member));
     const struct CLASSIC_METADATA *classic = member->metadata.classic_member_metadata;
     for (int32_t i = 0; i < classic->supported_protocols_count; i++) {
         if (view_equal(classic->supported_protocols[i].name, protocol)) {
@@ -319,7 +324,7 @@ void migration_downgrade(struct modern_group *group, bool needs_rebalance)
         .protocol_type = VIEW_LITERAL("consumer"),
         .generation = group->assignment_epoch,
         .protocol = migration_common_protocol(group),
-        .leader = group->members->id,
+        .leader = needs_rebalance ? VIEW_NULL : group->members->id,
         .current_state_timestamp = modern_now(group),
         .members =
             arena_take_unbounded(&arena, (int64_t)group->classic_count, sizeof *value.members),
@@ -344,7 +349,6 @@ void migration_downgrade(struct modern_group *group, bool needs_rebalance)
               VIEW_PRINT(group->id), value.generation);
     modern_end(group);
     modern_save_encoded(group, group_metadata_key_type.id, VIEW_NULL, buffer_view(&bytes));
-    group->needs_rebalance = needs_rebalance;
     buffer_free(&bytes);
     arena_free(&arena);
 }
@@ -353,7 +357,6 @@ void migration_finish(struct modern_group *group)
 {
     struct coordinator *coordinator = group->all->coordinator;
     struct view id = coordinator_text_copy(group->id);
-    bool needs_rebalance = group->needs_rebalance;
     assert(group->is_ending && modern_is_committed(group));
     modern_group_free(group);
     const struct stored_group *stored = offset_store_group(&coordinator->store, id);
@@ -362,10 +365,7 @@ void migration_finish(struct modern_group *group)
         if (classic != NULL) {
             coordinator_group_drop(coordinator, classic);
         }
-        classic = coordinator_group_revive(coordinator, id);
-        if (needs_rebalance && classic->state == GROUP_STABLE) {
-            (void)coordinator_prepare(coordinator, classic, "it became a classic group");
-        }
+        (void)coordinator_group_revive(coordinator, id);
     }
     coordinator_text_free(&id);
 }

@@ -115,6 +115,7 @@ static bool has(const struct assignment *set, const struct assigned *item)
 
 bool modern_waits_for_release(const struct modern_member *member)
 {
+    assert(member->state == MEMBER_UNRELEASED);
     bool waits = false;
     for (size_t i = 0; i < member->target.count && !waits; i++) {
         const struct assigned *item = &member->target.items[i];
@@ -125,6 +126,7 @@ bool modern_waits_for_release(const struct modern_member *member)
 
 void modern_set_target(struct modern_member *member, struct assignment *target)
 {
+    assert(target != &member->target);
     assigned_sort(target);
     bool has_changed = !assigned_equal(&member->target, target);
     assigned_move(&member->target, target);
@@ -197,6 +199,7 @@ static void put(struct assignment *set, const struct assigned *item)
 /* Enters the assignment epoch. A standby task runs until it can become active. */
 static void advance(const struct modern_member *member, struct step *next)
 {
+    assert(next->epoch == member->epoch);
     struct assignment kept = {0};
     assigned_move(&kept, &next->assigned);
     assigned_free(&next->revoking);
@@ -247,6 +250,7 @@ static struct step next_step(const struct modern_member *member, const struct ow
 bool modern_reconcile(struct modern_member *member, const struct ownership *owned,
                       bool has_new_subscription)
 {
+    assert((member->state == MEMBER_UNREVOKED) == (member->revoking.count > 0));
     bool is_revoking = may_own_any(&member->revoking, owned);
     if (!has_new_subscription && (is_revoking || modern_is_reconciled(member))) {
         return false;

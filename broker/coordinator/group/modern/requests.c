@@ -25,7 +25,7 @@ static const struct route {
     {API_STREAMS_GROUP_HEARTBEAT, .run = streams_heartbeat},
     {API_CONSUMER_GROUP_DESCRIBE, true, consumer_describe},
     {API_SHARE_GROUP_DESCRIBE, true, share_describe},
-    {API_STREAMS_GROUP_DESCRIBE, true, streams_describe},
+    {API_STREAMS_GROUP_DESCRIBE, true, streams_describe_groups},
     {API_DESCRIBE_SHARE_GROUP_OFFSETS, true, share_list_partitions},
     {API_ALTER_SHARE_GROUP_OFFSETS, .run = share_alter_offsets},
     {API_DELETE_SHARE_GROUP_OFFSETS, .run = share_delete_offsets},
@@ -72,6 +72,7 @@ static struct modern_group *group_of(const struct modern_groups *all, const stru
 /* A classic member takes over an empty group, with its offsets. */
 static void join_group(struct modern_call *call, struct modern_group *group)
 {
+    assert(call->api == API_JOIN_GROUP && !group->is_ending);
     const struct join_group_request *request = call->request;
     const struct coordinator_config *config = &call->all->coordinator->config;
     if (request->session_timeout_ms < config->min_session_timeout_ms ||
@@ -90,6 +91,7 @@ static void join_group(struct modern_call *call, struct modern_group *group)
 /* The group's records go first. The request then runs again, for the offsets. */
 static void delete_group(struct modern_call *call, struct modern_group *group)
 {
+    assert(call->api == API_DELETE_GROUPS && !group->is_ending);
     if (group->members != NULL) {
         modern_fail(call, KAFKA_NON_EMPTY_GROUP, NULL);
     } else if (group->share == NULL || share_delete_state(call, group)) {
@@ -101,6 +103,7 @@ static void delete_group(struct modern_call *call, struct modern_group *group)
 
 static void run_as_classic(struct modern_call *call)
 {
+    assert(!modern_serves(call->api));
     struct coordinator *coordinator = call->all->coordinator;
     const struct request_context request = {coordinator, &call->context, call->api};
     if (call->has_ended_group) {
@@ -114,6 +117,7 @@ static void run_as_classic(struct modern_call *call)
 
 void modern_run(struct modern_call *call)
 {
+    assert(!list_contains(&call->link));
     const struct route *route = route_of(call->api);
     assert(route != NULL);
     struct modern_group *group = group_of(call->all, route, call->request);

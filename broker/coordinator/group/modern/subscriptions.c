@@ -101,6 +101,7 @@ static void drop_names(struct modern_group *group, const struct view *names, int
 void subscriptions_add(struct modern_group *group,
                        const struct consumer_group_member_metadata_value *member)
 {
+    assert(member->subscribed_topic_regex.data != NULL);
     struct view expression = member->subscribed_topic_regex;
     add_names(group, member->subscribed_topic_names, member->subscribed_topic_names_count);
     if (expression.length == 0) {
@@ -149,6 +150,7 @@ uint64_t subscriptions_hash(struct view bytes, uint64_t number)
 
 uint64_t subscriptions_refresh(struct modern_group *group)
 {
+    assert(group->streams == NULL);
     uint64_t hash = 0;
     for (struct subscribed_name *at = group->names; at != NULL; at = at->hh.next) {
         struct coordinator_topic topic = {0};
@@ -177,6 +179,7 @@ static bool subscribes_to(const struct modern_member *member, struct uuid id)
 
 void subscriptions_prune_target(struct modern_member *member)
 {
+    assert(member->group->streams == NULL);
     struct assignment kept = {0};
     for (size_t i = 0; i < member->target.count; i++) {
         const struct assigned *item = &member->target.items[i];
@@ -204,6 +207,7 @@ static bool is_current(const struct modern_group *group, const struct subscribed
 /* Appends the names to `found`, as views. False if the pattern is too costly. */
 static bool match_all(struct modern_call *call, struct id_pattern *pattern, struct buffer *found)
 {
+    assert(found->length == 0);
     const struct coordinator_host *host = &call->all->coordinator->host;
     uint32_t cursor = 0;
     for (struct view name = host->modern->next_topic(host->owner, &cursor); name.data != NULL;
@@ -249,6 +253,7 @@ bool pattern_match(struct modern_call *call, const struct modern_group *group,
 
 void pattern_take(struct modern_group *group, struct view expression, struct view record)
 {
+    assert(group->type == &consumer_group_type);
     struct subscribed_pattern *entry = subscribed_pattern(group, expression);
     if (entry == NULL) {
         return;

@@ -124,6 +124,7 @@ static bool plan_alter(struct modern_call *call, struct modern_group *group,
                        const struct ALTER_IN *in, struct ALTER_OUT *out,
                        struct INITIALIZE_TOPIC *remote)
 {
+    assert(group->members == NULL && group->ticket == 0);
     struct coordinator_topic known;
     enum kafka_error error = modern_find_allowed(call, in->topic_name, (struct uuid){{0}}, &known);
     bool has_changed = false;
@@ -211,6 +212,7 @@ void share_alter_offsets(struct modern_call *call)
 static void altered(struct modern_call *call,
                     const struct initialize_share_group_state_response *result)
 {
+    assert(call->api == API_ALTER_SHARE_GROUP_OFFSETS);
     struct alter_share_group_offsets_response *response = call->response;
     int32_t next = 0;
     for (int32_t t = 0; t < response->responses_count; t++) {
@@ -234,6 +236,7 @@ static void altered(struct modern_call *call,
 static bool plan_delete(struct modern_call *call, struct modern_group *group, struct view name,
                         struct DELETE_OUT *out, bool *has_changed)
 {
+    assert(group->members == NULL && group->ticket == 0);
     struct coordinator_topic known;
     enum kafka_error error = modern_find_allowed(call, name, (struct uuid){{0}}, &known);
     struct share_topic *topic = error == KAFKA_NONE ? share_topic(group, known.id) : NULL;
@@ -251,6 +254,7 @@ static bool plan_delete(struct modern_call *call, struct modern_group *group, st
 
 static void start_deletion(struct modern_call *call, struct modern_group *group, bool has_changed)
 {
+    assert(group->share->topics != NULL);
     if (has_changed) {
         share_state_save(group);
     }
@@ -290,12 +294,19 @@ void share_delete_offsets(struct modern_call *call)
 bool share_delete_state(struct modern_call *call, struct modern_group *group)
 {
     bool has_changed = false;
-    if (group->share->topics == NULL) {
-        return true;
-    }
-    for (struct share_topic *at = group->share->topics; at != NULL; at = at->hh.next) {
+    struct share_topic *next;
+    assert(group->members == NULL && group->ticket == 0);
+    for (struct share_topic *at = group->share->topics; at != NULL; at = next) {
+        struct coordinator_topic known;
+        next = at->hh.next;
         has_changed |= !at->is_deleting;
         at->is_deleting = true;
+        if (!modern_topic_by_id(call->all, at->id, &known)) {
+            share_topic_remove(group, at);
+        }
+    }
+    if (group->share->topics == NULL) {
+        return true;
     }
     start_deletion(call, group, has_changed);
     return false;
@@ -303,6 +314,7 @@ bool share_delete_state(struct modern_call *call, struct modern_group *group)
 
 void share_admin_done(struct modern_group *group, struct modern_call *call, const void *response)
 {
+    assert(list_contains(&call->link) && group->members == NULL);
     if (call->api == API_DELETE_GROUPS && group->share->topics == NULL) {
         return; /* it runs again */
     }

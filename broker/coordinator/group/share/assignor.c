@@ -15,6 +15,7 @@ struct spread {
 
 static bool try_place(struct spread *spread, int32_t item, int32_t bin)
 {
+    assert(spread->extra >= 0 && spread->loads[bin] <= spread->each + 1);
     bool takes_extra = spread->loads[bin] == spread->each && spread->extra > 0;
     if (spread->bins[item] >= 0 || (spread->loads[bin] >= spread->each && !takes_extra)) {
         return false;
@@ -46,6 +47,7 @@ static void keep_pairs(const struct assignor_input *input, const struct assignor
 
 static void assign_topic(struct assignor_input *input, int32_t t, size_t *cursors)
 {
+    assert(input->topics[t].partition_count > 0 && input->topics[t].subscriber_count > 0);
     const struct assignor_topic *topic = &input->topics[t];
     bool spreads_members = topic->subscriber_count > topic->partition_count;
     int32_t items = spreads_members ? topic->subscriber_count : topic->partition_count;

@@ -68,6 +68,7 @@ static void put_assignment(struct modern_call *call, const struct modern_member 
 /* Notes the partitions that lack state; share_state_committed then asks for it. */
 static void scan(struct modern_group *group)
 {
+    assert(group->members != NULL);
     struct share_state *share = group->share;
     if (share->needs_scan && group->ticket == 0 && modern_now(group) >= share->next_scan_ms) {
         share->needs_scan = false;
@@ -80,6 +81,7 @@ static void scan(struct modern_group *group)
 
 void share_heartbeat(struct modern_call *call)
 {
+    assert(call->api == API_SHARE_GROUP_HEARTBEAT);
     const struct share_group_heartbeat_request *request = call->request;
     struct share_group_heartbeat_response *response = call->response;
     struct heartbeat heartbeat = {
@@ -179,6 +181,7 @@ static void describe_group(struct modern_call *call, struct view id, struct DESC
 
 void share_describe(struct modern_call *call)
 {
+    assert(call->api == API_SHARE_GROUP_DESCRIBE);
     const struct share_group_describe_request *request = call->request;
     struct share_group_describe_response *response = call->response;
     response->groups = modern_list_of(call, request->group_ids_count,

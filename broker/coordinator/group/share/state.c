@@ -34,6 +34,7 @@ void share_topic_remove(struct modern_group *group, struct share_topic *topic)
 
 void share_state_close(struct modern_group *group)
 {
+    assert(group->share->admin == NULL);
     while (group->share->topics != NULL) {
         share_topic_remove(group, group->share->topics);
     }
@@ -50,6 +51,7 @@ struct share_topic *share_topic(const struct modern_group *group, struct uuid id
 struct share_topic *share_topic_make(struct modern_group *group, struct uuid id, struct view name,
                                      int32_t partition_count)
 {
+    assert(partition_count >= 0 && name.data != NULL);
     struct share_topic *topic = share_topic(group, id);
     if (topic == NULL) {
         topic = memory_new_zero(1, sizeof *topic);
@@ -104,6 +106,7 @@ static struct STORED_PARTITIONS *list_in_state(const struct modern_group *group,
 
 void share_state_save(struct modern_group *group)
 {
+    assert(!group->is_ending);
     struct arena arena;
     struct share_group_state_partition_metadata_value value = {0};
     arena_init_unbounded(&arena);
@@ -142,6 +145,7 @@ static void load_in_state(struct modern_group *group, const struct STORED_PARTIT
 
 void share_state_load(struct modern_group *group, struct view record)
 {
+    assert(group->share->topics == NULL);
     struct arena arena;
     struct share_group_state_partition_metadata_value value;
     arena_init_unbounded(&arena);
@@ -168,6 +172,7 @@ void share_forget_topic(struct modern_group *group, struct uuid id)
 
 bool share_state_scan(struct modern_group *group)
 {
+    assert(group->ticket == 0 && !group->needs_refresh);
     bool has_changed = false;
     bool has_work = false;
     for (const struct subscribed_name *at = group->names; at != NULL; at = at->hh.next) {
@@ -191,6 +196,7 @@ bool share_state_scan(struct modern_group *group)
 
 static void initialize(struct modern_group *group)
 {
+    assert(group->share->admin == NULL);
     struct arena arena;
     arena_init_unbounded(&arena);
     struct initialize_share_group_state_request request = {.group_id = group->id};
@@ -296,6 +302,7 @@ static void initialized(struct modern_group *group,
 static void deleted(struct modern_group *group,
                     const struct delete_share_group_state_response *response)
 {
+    assert(group->share->remote_api == API_DELETE_SHARE_GROUP_STATE);
     for (int32_t t = 0; response != NULL && t < response->results_count; t++) {
         struct share_topic *topic = share_topic(group, response->results[t].topic_id);
         bool is_gone = topic != NULL && topic->is_deleting;

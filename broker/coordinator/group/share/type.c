@@ -60,6 +60,7 @@ static void save_current(struct modern_member *member)
 
 static void load_current(struct modern_member *member, struct view record, struct arena *arena)
 {
+    assert(member != NULL && member->assigned.count == 0);
     struct share_group_current_member_assignment_value value;
     record_value_decode(&share_group_current_member_assignment_value_type, record, arena, &value);
     member->epoch = value.member_epoch;

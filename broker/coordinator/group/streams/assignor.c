@@ -38,6 +38,7 @@ static int32_t copies_of(const struct planner *planner, int32_t subtopology)
 static int32_t place_for(const struct planner *planner, struct uuid topic, int32_t partition,
                          int32_t member)
 {
+    assert(member < planner->member_count && task_role(topic) != ROLE_WARMUP);
     int32_t subtopology = task_subtopology(topic);
     const int32_t *holders = holders_of(planner, subtopology, partition);
     if (task_role(topic) == ROLE_ACTIVE) {
@@ -107,6 +108,7 @@ static bool give_to_lightest(struct planner *planner, struct uuid topic, int32_t
 
 static void place_all(struct planner *planner, enum task_role role, int64_t total)
 {
+    assert(total >= planner->task_count);
     planner->each = (int32_t)(total / planner->member_count);
     planner->extra = (int32_t)(total % planner->member_count);
     for (int32_t m = 0; m < planner->member_count; m++) {
@@ -127,6 +129,7 @@ static void place_all(struct planner *planner, enum task_role role, int64_t tota
 
 static void plan(struct planner *planner, int64_t standby_replicas)
 {
+    assert(standby_replicas >= 0 && planner->task_count == 0);
     int32_t subtopologies = planner->topology->value.subtopologies_count;
     int64_t copies =
         standby_replicas < planner->member_count ? standby_replicas + 1 : planner->member_count;

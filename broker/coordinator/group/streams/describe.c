@@ -110,6 +110,7 @@ static struct DESCRIBED_TOPIC *describe_topics(struct modern_call *call,
 static void describe_topology(struct modern_call *call, const struct topology *topology,
                               struct streams_group_describe_response_topology *out)
 {
+    assert(topology->is_configured);
     out->epoch = topology->value.epoch;
     out->subtopologies = modern_list_of(call, topology->value.subtopologies_count, NULL,
                                         sizeof *out->subtopologies, &out->subtopologies_count);
@@ -171,8 +172,9 @@ static void describe_group(struct modern_call *call, struct view id, struct DESC
     }
 }
 
-void streams_describe(struct modern_call *call)
+void streams_describe_groups(struct modern_call *call)
 {
+    assert(call->api == API_STREAMS_GROUP_DESCRIBE);
     const struct streams_group_describe_request *request = call->request;
     struct streams_group_describe_response *response = call->response;
     response->groups = modern_list_of(call, request->group_ids_count,

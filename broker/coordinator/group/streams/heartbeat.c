@@ -43,6 +43,7 @@ static const char *invalid_field(const struct streams_group_heartbeat_request *r
 /* Reads the topology of a joining member. */
 static bool read_topology(struct modern_call *call, struct topology *topology)
 {
+    assert(topology->record.bytes.data == NULL);
     const struct streams_group_heartbeat_request *request = call->request;
     struct streams_group_topology_value value = {
         request->topology->epoch, (struct SUBTOPOLOGY *)(void *)request->topology->subtopologies,
@@ -83,6 +84,7 @@ static bool fits_group(const struct heartbeat *heartbeat, const struct topology 
 static bool report(struct heartbeat *heartbeat, enum task_role role,
                    const struct REQUEST_TASKS *tasks, int32_t count)
 {
+    assert(count <= 0 || heartbeat->member != NULL);
     for (int32_t i = 0; i < count; i++) {
         const struct topology *topology = &heartbeat->group->streams->topology;
         int32_t s = topology_find(topology, tasks[i].subtopology_id);
@@ -173,6 +175,7 @@ static void keep_offsets(const struct topology *topology, struct task_offsets *k
 /* Null, or why the group's assignment is not current. */
 static const char *assign(struct modern_group *group)
 {
+    assert(!group->needs_refresh);
     struct streams_group *streams = group->streams;
     int64_t waited_ms = modern_now(group) - streams->first_join_ms;
     if (streams->first_join_ms != 0 && waited_ms >= 0 &&
@@ -214,6 +217,7 @@ static void update(struct heartbeat *heartbeat, const struct topology *given)
     uint64_t old_changes = group->changes;
     bool had_endpoint = member->streams != NULL && member->streams->value.user_endpoint != NULL;
     update_member(heartbeat);
+    assert(member->streams != NULL);
     bool is_updated = group->changes != old_changes;
     keep_offsets(&streams->topology, &member->streams->offsets, request->task_offsets,
                  request->task_offsets_count);
@@ -263,6 +267,7 @@ static void run(struct heartbeat *heartbeat, const struct topology *given)
 
 void streams_heartbeat(struct modern_call *call)
 {
+    assert(call->api == API_STREAMS_GROUP_HEARTBEAT);
     const struct streams_group_heartbeat_request *request = call->request;
     struct heartbeat heartbeat = {call,
                                   &streams_group_type,

@@ -95,6 +95,7 @@ static void add_status(struct modern_call *call, enum streams_status status, str
 static void put_statuses(struct modern_call *call, const struct modern_member *member,
                          const char *delay)
 {
+    assert(member->streams != NULL);
     struct streams_group_heartbeat_response *response = call->response;
     const struct streams_group *streams = member->group->streams;
     const struct topology *topology = &streams->topology;
@@ -139,6 +140,7 @@ static bool is_out_of_step(const struct heartbeat *heartbeat)
 
 void streams_fill_response(const struct heartbeat *heartbeat, bool has_new_tasks, const char *delay)
 {
+    assert(heartbeat->group->streams->topology.is_configured);
     struct modern_call *call = heartbeat->call;
     const struct streams_group_heartbeat_request *request = call->request;
     struct streams_group_heartbeat_response *response = call->response;

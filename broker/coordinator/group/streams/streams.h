@@ -37,7 +37,7 @@ struct streams_group {
 
 /* StreamsGroupHeartbeat and StreamsGroupDescribe. */
 void streams_heartbeat(struct modern_call *call);
-void streams_describe(struct modern_call *call);
+void streams_describe_groups(struct modern_call *call);
 
 /* Whether all topics of the topology exist, with the right partition counts. */
 bool streams_is_ready(const struct modern_group *group);

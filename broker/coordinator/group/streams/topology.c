@@ -259,6 +259,7 @@ static bool is_usable_name(void *context, struct view name)
 
 const char *topology_problem(struct topology *topology)
 {
+    assert(topology->record.bytes.data != NULL);
     const struct streams_group_topology_value *value = &topology->value;
     int64_t references = 0;
     for (int32_t s = 0; s < value->subtopologies_count; s++) {
@@ -289,6 +290,7 @@ static bool set_status(struct topology *topology, enum streams_status status, co
 static bool set_status(struct topology *topology, enum streams_status status, const char *format,
                        ...)
 {
+    assert(status != STREAMS_READY);
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(topology->detail, sizeof topology->detail, format, arguments);
@@ -305,6 +307,7 @@ struct missing {
 
 static void add_missing(struct missing *missing, struct view name)
 {
+    assert(name.length > 0);
     if (missing->count < NAMES_SHOWN) {
         missing->first[missing->count] = name;
     }
@@ -314,6 +317,7 @@ static void add_missing(struct missing *missing, struct view name)
 static bool has_none(struct topology *topology, const struct missing *missing,
                      enum streams_status status, const char *kind)
 {
+    assert(status != STREAMS_READY);
     struct view second = missing->count > 1 ? missing->first[1] : VIEW_EMPTY;
     struct view third = missing->count > 2 ? missing->first[2] : VIEW_EMPTY;
     return missing->count == 0 ||
@@ -378,6 +382,7 @@ static bool copartition(const struct deriver *deriver, const struct SUBTOPOLOGY 
 
 static bool size_tasks(const struct deriver *deriver)
 {
+    assert(deriver->all != NULL);
     struct topology *topology = deriver->topology;
     const struct streams_group_topology_value *value = &topology->value;
     int64_t total = 0;
@@ -406,6 +411,7 @@ static bool size_tasks(const struct deriver *deriver)
 
 static bool has_internal_topics(const struct deriver *deriver)
 {
+    assert(deriver->all != NULL);
     struct topology *topology = deriver->topology;
     struct missing missing = {0};
     for (int32_t i = 0; i < topology->internal_count; i++) {

@@ -30,6 +30,7 @@ static void close_state(struct modern_group *group)
 
 void streams_member_free(struct modern_member *member)
 {
+    assert(member->streams != NULL);
     free(member->streams->offsets.items);
     free(member->streams->end_offsets.items);
     free(member->streams);
@@ -98,6 +99,7 @@ static struct CURRENT_TASKS *list_tasks(const struct modern_member *member,
                                         const struct assignment *set, enum task_role role,
                                         struct arena *arena, int32_t *count)
 {
+    assert(role != ROLE_WARMUP);
     const struct SUBTOPOLOGY *subtopologies = member->group->streams->topology.value.subtopologies;
     int32_t all;
     const struct topic_run *runs = assigned_runs(set, arena, &all);
@@ -176,6 +178,7 @@ static void load_tasks(const struct modern_member *member, struct assignment *se
 
 static void load_current(struct modern_member *member, struct view record, struct arena *arena)
 {
+    assert(member != NULL && member->assigned.count == 0);
     struct streams_group_current_member_assignment_value value;
     record_value_decode(&streams_group_current_member_assignment_value_type, record, arena, &value);
     member->epoch = value.member_epoch;
