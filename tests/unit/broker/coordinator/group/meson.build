@@ -16,3 +16,8 @@ foreach name : ['consumer_group', 'coordinator', 'offset_store', 'records', 'tim
     link_with: coordinator_harness, dependencies: [coordinator_dep, check]),
     suite: ['unit', 'broker'], protocol: 'tap')
 endforeach
+test('coordinator_assignors', executable('test_coordinator_assignors', 'test_assignors.c',
+  dependencies: [coordinator_dep, check]), suite: ['unit', 'broker'], protocol: 'tap')
+sim_groups = executable('sim_groups', 'sim_groups.c', 'sim_group_clients.c',
+  dependencies: coordinator_dep)
+test('sim_groups', sim_groups, args: ['1', '500'], suite: ['sim', 'broker'], timeout: 300)

@@ -1,0 +1,86 @@
+#!/usr/bin/env python3
+"""Java consumers move a running group from the classic protocol to KIP-848's and back."""
+
+import json
+import signal
+from collections import Counter
+from contextlib import ExitStack
+
+import harness  # isort: skip
+import cases
+import kafka_peer
+from client import Client
+from harness import Application
+from ottla import new_broker
+
+COOPERATIVE = "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"
+OPTIONS = None
+
+
+def consumer(broker, name, protocol):
+    options = ["--bootstrap-server", broker.bootstrap, "--topic", "t", "--group-id", "g"]
+    options += ["--group-protocol", protocol, "--verbose"]
+    if protocol == "classic":
+        options += ["--assignment-strategy", COOPERATIVE]
+    return Application(name, kafka_peer.tool_command("VerifiableConsumer", *options))
+
+
+def events(application, name):
+    lines = application.output().split("\n")[:-1]
+    return [one for one in (json.loads(x) for x in lines if x[:1] == "{") if one["name"] == name]
+
+
+def owned(application):
+    counts = [
+        sum(len(one["partitions"]) for one in events(application, name))
+        for name in ("partitions_assigned", "partitions_revoked")
+    ]
+    return counts[0] - counts[1]
+
+
+def test_a_group_migrates_both_ways_and_reads_each_record_once():
+    with (
+        new_broker(overrides={"group.initial.rebalance.delay.ms": 0}) as broker,
+        ExitStack() as stack,
+    ):
+        harness.create_topics(broker, "t", partitions=6)
+        everyone, written = [], []
+
+        def start(name, protocol):
+            everyone.append(stack.enter_context(consumer(broker, name, protocol)))
+            return everyone[-1]
+
+        def stop(application):
+            application.process.send_signal(signal.SIGTERM)
+            application.process.wait(harness.WAIT_S)
+
+        def values():
+            return Counter(one["value"] for app in everyone for one in events(app, "record_data"))
+
+        def expect(kind, *members):
+            def is_shared():
+                new = [str(len(written) + i) for i in range(20)]
+                harness.write(broker.bootstrap, "t", new)
+                written.extend(new)
+                return all(owned(member) == 6 // len(members) for member in members)
+
+            members[0].wait_for(f"an even {kind} group", is_shared)
+            members[0].wait_for("all records", lambda: set(values()) == set(written))
+            with Client(broker.port) as client:
+                assert [one["groupType"] for one in client.call("ListGroups", 5)["groups"]] == [
+                    kind
+                ]
+
+        old = start("old", "classic")
+        expect("classic", old)
+        new = start("new", "consumer")
+        expect("consumer", old, new)
+        stop(new)
+        expect("classic", old)
+        repeated = [value for value, count in values().items() if count > 1]
+        assert not repeated, repeated
+        return f"{len(written)} records"
+
+
+if __name__ == "__main__":
+    cases.main(harness.LAYER, globals())
