@@ -228,7 +228,7 @@ def librdkafka_on_cluster(suite, cluster, numbers, auto_create, authorizes):
     """Those of the suite's rows that want three brokers with these two properties."""
     tool = "%s %s" % (sys.executable, os.path.join(HERE, "..", "lib", "kafka_tool.py"))
     rows = [suite.control[test] for test in suite.wanted() if THREE in suite.control[test][4]]
-    if auto_create and not authorizes:
+    if auto_create and not authorizes and suite.name == "librdkafka-3node":
         run_share_rows(suite, cluster.bootstrap, numbers)
     for scenario in sorted({(spec_of(row[1]), "auto.create.topics.enable=false" in row[4],
                              row[4].startswith("full"), "SASL" in row[4]) for row in rows}):
