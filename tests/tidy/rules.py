@@ -280,13 +280,13 @@ def assertion_density(tree):
 
 
 def settings_that_count(tree):
-    """A key of the broker with a text is read somewhere, or stands behind a topic's that is."""
+    """A key of the broker with a text is read, or stands behind a topic's or group's that is."""
     keys = tree.get("broker/config/keys.tsv")
     if keys is None:
         return
     rows = [line.split("\t") for line in keys.text.splitlines()]
     code = "\n".join(source.code for source in product_files(tree))
-    named = set(re.findall(r"\b(?:TOPIC_)?CONFIG_[A-Z0-9_]+", code))
+    named = set(re.findall(r"\b(?:TOPIC_|GROUP_)?CONFIG_[A-Z0-9_]+", code))
     # The mechanisms stand below the key table, and look their keys up by name.
     quoted = {name for source in product_files(tree) if source.folder == "security"
               for name in re.findall(r'"(sasl\.[a-z.]+)"[,)]', source.text)}
@@ -294,7 +294,8 @@ def settings_that_count(tree):
     def is_read(prefix, name):
         return name in quoted or prefix + re.sub(r"[^A-Z0-9]", "_", name.upper()) in named
 
-    behind = {name for row in rows if row[0] == "topic" and is_read("TOPIC_CONFIG_", row[1])
+    behind = {name for row in rows if row[0] in ("topic", "group")
+              and is_read(row[0].upper() + "_CONFIG_", row[1])
               for name in re.split(r"[,*]", row[6])}
     for number, row in enumerate(rows, start=1):
         if row[0] == "broker" and row[9] != "-" and not row[9].startswith("Changes nothing") and \
