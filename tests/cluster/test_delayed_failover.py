@@ -123,7 +123,7 @@ def test_waiting_records_and_producers_move_with_the_partition():
         delayed.wait_value(cluster, "t", b"delivered")
         producer.send([(b"moved", after(2000))])
         reassign(cluster, [second])
-        assert glob.glob(folder + "/delay-schedule/*.log")
+        wait_for("the copy", lambda: glob.glob(folder + "/delay-schedule/*.log"), 60)
         cluster.kill(first)
         assert producer.repeat() == -1
         producer.send([(b"end", after(2000))])
