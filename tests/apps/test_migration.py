@@ -14,6 +14,8 @@ from harness import Application
 from ottla import new_broker
 
 COOPERATIVE = "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"
+# The client's own error for a commit between its JoinGroup and the SyncGroup response.
+UNSENT_COMMIT = "the consumer is undergoing a rebalance"
 OPTIONS = None
 
 
@@ -25,9 +27,22 @@ def consumer(broker, name, protocol):
     return Application(name, kafka_peer.tool_command("VerifiableConsumer", *options))
 
 
-def events(application, name):
+def events(application, *names):
     lines = application.output().split("\n")[:-1]
-    return [one for one in (json.loads(x) for x in lines if x[:1] == "{") if one["name"] == name]
+    return [one for one in (json.loads(x) for x in lines if x[:1] == "{") if one["name"] in names]
+
+
+def final_reads(application):
+    """The values read, without those whose commit the client did not send. A cooperative consumer
+    keeps polling during a rebalance, and a partition's next owner rightly reads these again."""
+    final, polled = [], []
+    for event in events(application, "record_data", "offsets_committed"):
+        if event["name"] == "record_data":
+            polled.append(event["value"])
+        else:
+            final += [] if UNSENT_COMMIT in event.get("error", "") else polled
+            polled = []
+    return final + polled
 
 
 def owned(application):
@@ -55,7 +70,7 @@ def test_a_group_migrates_both_ways_and_reads_each_record_once():
             application.process.wait(harness.WAIT_S)
 
         def values():
-            return Counter(one["value"] for app in everyone for one in events(app, "record_data"))
+            return {one["value"] for app in everyone for one in events(app, "record_data")}
 
         def expect(kind, *members):
             def is_shared():
@@ -65,7 +80,7 @@ def test_a_group_migrates_both_ways_and_reads_each_record_once():
                 return all(owned(member) == 6 // len(members) for member in members)
 
             members[0].wait_for(f"an even {kind} group", is_shared)
-            members[0].wait_for("all records", lambda: set(values()) == set(written))
+            members[0].wait_for("all records", lambda: values() == set(written))
             with Client(broker.port) as client:
                 assert [one["groupType"] for one in client.call("ListGroups", 5)["groups"]] == [
                     kind
@@ -77,7 +92,8 @@ def test_a_group_migrates_both_ways_and_reads_each_record_once():
         expect("consumer", old, new)
         stop(new)
         expect("classic", old)
-        repeated = [value for value, count in values().items() if count > 1]
+        reads = Counter(value for app in everyone for value in final_reads(app))
+        repeated = [value for value, count in reads.items() if count > 1]
         assert not repeated, repeated
         return f"{len(written)} records"
 
