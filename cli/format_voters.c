@@ -160,9 +160,10 @@ static bool check_feature(const char *text, const struct feature features[FEATUR
     }
     const struct feature *feature = features_find(features, name);
     int64_t fixed = feature == NULL ? 0 : feature->level;
-    if (level < fixed && view_is(name, "transaction.version")) { /* release 0.1.0 took level 0 */
+    /* Release 0.1.0 took level 0 for the features of transactions and groups. */
+    if (level < fixed && feature->lowest == 0 && !view_is(name, "kraft.version")) {
         fprintf(stderr, "ottla: --feature %s has no effect: the level is %d, and clients of the "
-                "older transaction protocol work with it\n", text, feature->level);
+                "older protocols work with it\n", text, feature->level);
         return true;
     }
     if (level != fixed) {

@@ -126,12 +126,14 @@ def test_options_that_are_refused():
         refused(1, "names no voters", "-I", "")
         refused(1, "only 4.4-IV2 is supported", "-N", "--release-version", "4.1")
         refused(1, "supported level is that of release 4.4-IV2", "-N", "-f", "metadata.version=20")
-        refused(1, "this feature is not supported", "-N", "-f", "share.version=1")
+        refused(1, "this feature is not supported", "-N", "-f", "no.such.version=1")
+        refused(1, "supported level is that of release 4.4-IV2", "-N", "-f", "share.version=3")
         refused(1, "takes name=level", "-N", "-f", "metadata.version")
         cluster[1].overrides["process.roles"] = "broker"
         refused(1, "--standalone is for controllers", "--standalone")
         format_node(cluster[1], "one", "-r", "4.4", "-f", "metadata.version=33",
-                    "-f", "kraft.version=1", "-f", "transaction.version=0")
+                    "-f", "kraft.version=1", "-f", "transaction.version=0", "-f", "group.version=0",
+                    "-f", "share.version=1", "-f", "streams.version=1")
     finally:
         cluster.close()
 
