@@ -89,8 +89,16 @@ def test_rejected_keys_cannot_be_altered():
             for name in ("", "1"):
                 assert alter(client, BROKER, name, key, value) == INVALID_REQUEST, key
         assert alter(client, TOPIC, "t", "remote.storage.enable", "true") == INVALID_CONFIG
-        assert alter(client, GROUP, "g", "consumer.session.timeout.ms", "50000") == INVALID_REQUEST
         assert alter(client, CLIENT_METRICS, "m", "interval.ms", "1000") == INVALID_REQUEST
+
+
+def test_an_ignored_group_key_is_logged():
+    with Broker() as broker, Client(broker.port) as client:
+        assert alter(client, GROUP, "g", "consumer.session.timeout.ms", "50000") == 0
+        assert alter(client, GROUP, "g", "streams.num.warmup.replicas", "1") == 0
+        broker.stop()
+        (line,) = lines(broker, "ignored key of group g")
+        assert line.strip().endswith("streams.num.warmup.replicas"), line
 
 
 def test_one_line_lists_the_ignored_keys():
