@@ -195,6 +195,7 @@ def test_open_transactions_hold_their_records_across_a_failover():
         committing.end(True)
         aborting.send([(b"end", after(0))])
         aborting.end(True)
+        delayed.wait_value(cluster, "t", b"committed-2")  # EndTxn returns before its markers
         records = delayed.wait_value(cluster, "t", b"end")
         assert_each_once(records, [b"before", b"committed-1", b"committed-2", b"end"])
         delayed.wait_waiting(cluster, "t", 0)

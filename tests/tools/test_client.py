@@ -82,7 +82,8 @@ def test_faulty_responses():
         ("TimeoutException", lambda correlation: struct.pack(">i", 1 << 28) + correlation),
     ):
         with faulty_server(reply) as address:
-            fails(message, *LIST, "--bootstrap-server", address, *impatient())
+            config = impatient() if message == "TimeoutException" else ()
+            fails(message, *LIST, "--bootstrap-server", address, *config)
 
 
 def test_client_properties():

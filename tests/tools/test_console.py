@@ -6,10 +6,11 @@ import signal
 import struct
 import subprocess
 
-from harness import BINARY, broker, fails, file_with, java, main, ours, server, succeeds
+from harness import BINARY, broker, connect, fails, file_with, java, main, ours, server, succeeds
 
 PRODUCER, CONSUMER = "kafka-console-producer", "kafka-console-consumer"
 SERIALIZATION = "org.apache.kafka.common.serialization."
+OFFSETS = "__consumer_offsets"
 
 
 def create(topic, partitions=1, *words):
@@ -28,6 +29,10 @@ def produce(topic, data, *words):
 
 def from_start(topic, count, *words):
     return *server(), "--topic", topic, "--from-beginning", "--max-messages", count, *words
+
+
+def read_to_end(topic):
+    return succeeds("consume", topic, *server(), "--from", "first", "-e")
 
 
 def both_read(topic, count, *words):
@@ -103,9 +108,15 @@ def test_a_group_continues_where_either_consumer_stopped():
     idle = ours(CONSUMER, *words, "--timeout-ms", 300)
     assert (idle.code, idle.out) == (0, "") and "total of 0 messages" in idle.err, idle
     formatter = "org.apache.kafka.tools.consumer.OffsetsMessageFormatter"
-    offsets = ("--topic", "__consumer_offsets", "--from-beginning", "--timeout-ms", 1000)
-    printed = succeeds(CONSUMER, *server(), *offsets, "--formatter", formatter).splitlines()
-    theirs = java(CONSUMER, *server(), *offsets, "--formatter", formatter).out
+    with connect() as client:
+        partitions = [one[1] for one in client.metadata([OFFSETS])[OFFSETS][1]]
+        ends = {partition: client.list_offset(OFFSETS, partition)[2] for partition in partitions}
+    printed, theirs = [], ""
+    for partition in (partition for partition, end in ends.items() if end > 0):
+        offsets = ("--topic", OFFSETS, "--partition", partition, "--offset", "earliest")
+        offsets += ("--max-messages", ends[partition], "--formatter", formatter)
+        printed += succeeds(CONSUMER, *server(), *offsets).splitlines()
+        theirs += java(CONSUMER, *server(), *offsets).out
     assert any('"group":"resume"' in line for line in printed)
     assert all(line in theirs for line in printed), (printed, theirs)
 
@@ -157,7 +168,7 @@ def test_bad_input_is_reported_and_the_rest_is_kept():
     fails("Line 2 is longer", PRODUCER, *topic, stdin=b"2\n" + b"x" * (2 << 20) + b"\n3\n")
     fails("UTF-16", PRODUCER, *topic, stdin="x\ny\n".encode("utf-16"))
     produce("bad", b"\xef\xbb\xbf4\r\n")
-    assert succeeds(CONSUMER, *topic, "--from-beginning", "--timeout-ms", 300) == "1\n2\n3\n4\n"
+    assert read_to_end("bad") == "1\n2\n3\n4\n"
     fails("expected 0 or 1 or all", PRODUCER, *topic, "--request-required-acks", 2)
     fails("InvalidTopicException", PRODUCER, *server(), "--topic", "a b", stdin=b"x\n")
 
@@ -167,8 +178,7 @@ def test_records_behind_a_rejected_batch_arrive_once_and_in_order():
     lines = [str(n) if n % 10 != 3 else "x" * 600 for n in range(40)]
     data = "".join(line + "\n" for line in lines).encode()
     fails("4 of 40 records", PRODUCER, *server(), "--topic", "gap", "--batch-size", 0, stdin=data)
-    read = succeeds(CONSUMER, *server(), "--topic", "gap", "--from-beginning", "--timeout-ms", 300)
-    assert read.split() == [line for line in lines if len(line) < 600]
+    assert read_to_end("gap").split() == [line for line in lines if len(line) < 600]
 
 
 if __name__ == "__main__":

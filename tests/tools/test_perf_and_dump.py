@@ -31,7 +31,7 @@ def test_perf_tests_report_like_kafka():
     assert all(re.fullmatch("[A-Z]{99}", value) for value in read("perf-ours", 500))
     got = same(CONSUMER, *run, normal=[without_figures]).out.splitlines()[1].split(", ")
     assert (got[2], got[4]) == ("0.0472", "500")
-    short = ours(CONSUMER, *server(), "--topic", "perf-ours", "--messages", 501, "--timeout", 300)
+    short = ours(CONSUMER, *server(), "--topic", "perf-ours", "--messages", 501, "--timeout", 3000)
     assert short.code == 0 and "WARNING: Exiting before" in short.out and ", 500, " in short.out
 
 

@@ -57,8 +57,18 @@ def plan(topic, *replicas, **more):
     )
 
 
+def placement(node):
+    return {
+        (topic["name"], one["partitionIndex"]): one["replicaNodes"]
+        for topic in cluster().metadata(node)["topics"]
+        for one in topic["partitions"]
+    }
+
+
 def wait_until_idle():
+    """--list asks the controller, but --verify also asks a broker, whose metadata may lag."""
     wait_for("no reassignment", lambda: "No partition" in succeeds(TOOL, *server(), "--list"))
+    wait_for("equal metadata", lambda: placement(1) == placement(2) == placement(3))
 
 
 def test_execute_verify_and_elect():
