@@ -662,13 +662,15 @@ def update(client, feature, level, kind=1, version=2):
 def test_features_are_told_and_stay_as_they_are():
     supported = {"metadata.version": (33, 33), "ottla.format.level": (1, FORMAT_LEVEL)}
     finalized = {"metadata.version": 33, "ottla.format.level": FORMAT_LEVEL,
-                 "transaction.version": 2}
+                 "transaction.version": 2, "group.version": 1, "share.version": 2,
+                 "streams.version": 1}
     cluster = growing_cluster(1)
     try:
         cluster.start_all()
         with cluster.connect(1) as client:
             assert features(client) == (
-                {**supported, "kraft.version": (0, 1), "transaction.version": (0, 2)},
+                {**supported, "kraft.version": (0, 1), "transaction.version": (0, 2),
+                 "group.version": (0, 1), "share.version": (0, 2), "streams.version": (0, 1)},
                 {**finalized, "kraft.version": 1})
             assert update(client, "kraft.version", 1)[0] == NONE
         cluster.stop(1)
