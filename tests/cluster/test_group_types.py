@@ -68,6 +68,13 @@ def test_a_partition_moves_only_after_its_owner_has_revoked_it():
         assert b.beat() == set() and b.response["heartbeatIntervalMs"] == 100
         assert a.send() == NONE and b.beat() == set(), "a has not reported the revocation"
         assert listed(client) == {"g": ("consumer", "Reconciling")}
+        held = [
+            partition
+            for member in describe(client, "Consumer")["members"]
+            for topic in member["assignment"]["topicPartitions"]
+            for partition in topic["partitions"]
+        ]
+        assert len(held) == len(ALL), "a owns its partitions until it reports the revocation"
         client = crash(broker, a, b)
         assert b.beat() == set()
         assert settle(a, b) == [3, 3] and listed(client) == {"g": ("consumer", "Stable")}

@@ -168,7 +168,7 @@ def streams_group(world):
     tasks = {**NO_TASKS, "activeTasks": [{"subtopologyId": "0", "partitions": [0, 1]}]}
     other = joining(STREAMS, group, OTHER, "empty")["topology"]
     steps = (
-        lambda: join(world, STREAMS, group, userEndpoint={"host": "h", "port": 1}),
+        lambda: join(world, STREAMS, group, userEndpoint={"host": "h", "port": 65000}),
         lambda: beat(world, STREAMS, group, **tasks),
         lambda: commit(world, group),
         lambda: commit(world, group, generationIdOrMemberEpoch=99),

@@ -149,6 +149,8 @@ KNOWN = [
            ("ShareFetch.errorCode", "-1", "42", "*: shareAcquireMode = *"),
            ("ShareFetch.*.errorCode", "-1", "0", "*: maxBytes = -*"),
            ("ShareFetch.responses.length", "*", "[[]]", "v* share_fetch: max[BR]* = -*")),
+    *group("A partition that is named twice has its lag in the first entry only.",
+           ("DescribeShareGroupOffsets.*.lag", "*", "-1", "v1 describe_share_offsets: * twice")),
     *group("Without a wait, Kafka responds before it has loaded the share partition.",
            *[("ShareFetch.responses.length", "[[]]", "*", "v* share_fetch: maxWaitMs = " + value)
              for value in ("-*", "0", "1", "default")]),

@@ -201,6 +201,25 @@ static bool describe_assignment(struct modern_call *call, const struct assignmen
     return true;
 }
 
+/* A member owns a partition until it reports the revocation. */
+static bool describe_owned(struct modern_call *call, const struct modern_member *member,
+                           struct consumer_group_describe_response_assignment *out)
+{
+    const struct assignment *parts[] = {&member->assigned, &member->revoking};
+    struct assignment owned = {0};
+    for (size_t p = 0; p < sizeof parts / sizeof parts[0]; p++) {
+        for (size_t i = 0; i < parts[p]->count; i++) {
+            const struct assigned *item = &parts[p]->items[i];
+            assigned_add(&owned, item->topic, item->partition, item->epoch);
+        }
+    }
+    assigned_sort(&owned);
+    assert(owned.count >= member->assigned.count);
+    bool is_allowed = describe_assignment(call, &owned, out);
+    assigned_free(&owned);
+    return is_allowed;
+}
+
 static bool describe_member(struct modern_call *call, const struct modern_member *member,
                             struct consumer_group_describe_response_member *out)
 {
@@ -216,7 +235,7 @@ static bool describe_member(struct modern_call *call, const struct modern_member
                           &out->subscribed_topic_names_count);
     out->subscribed_topic_regex = modern_copy(call, own->subscribed_topic_regex);
     out->member_type = modern_is_classic(member) ? MEMBER_TYPE_CLASSIC : MEMBER_TYPE_CONSUMER;
-    return describe_assignment(call, &member->assigned, &out->assignment) &&
+    return describe_owned(call, member, &out->assignment) &&
            describe_assignment(call, &member->target, &out->target_assignment);
 }
 

@@ -163,7 +163,9 @@ static struct modern_group *group_to_alter(struct modern_call *call, struct view
     }
     if (modern_find(call->all, id) == NULL &&
         coordinator_group(call->all->coordinator, id) == NULL) {
-        return migration_create(call->all, &share_group_type, id);
+        struct modern_group *created = migration_create(call->all, &share_group_type, id);
+        call->epoch = created->epoch; /* no leader has state of a new group to fence */
+        return created;
     }
     struct modern_group *group = modern_require(call, &share_group_type, id);
     return group != NULL && is_empty(call, group) ? group : NULL;

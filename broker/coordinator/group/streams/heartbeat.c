@@ -206,10 +206,21 @@ static void enter(struct heartbeat *heartbeat, const struct topology *given)
     }
 }
 
+static void note_shutdown(const struct heartbeat *heartbeat)
+{
+    const struct streams_group_heartbeat_request *request = heartbeat->call->request;
+    assert(heartbeat->group != NULL);
+    struct streams_group *streams = heartbeat->group->streams;
+    if (request->shutdown_application && streams->shutdown_by.data == NULL) {
+        streams->shutdown_by = coordinator_text_copy(heartbeat->member_id);
+    }
+}
+
 static void update(struct heartbeat *heartbeat, const struct topology *given)
 {
     const struct streams_group_heartbeat_request *request = heartbeat->call->request;
     enter(heartbeat, given);
+    note_shutdown(heartbeat);
     struct modern_group *group = heartbeat->group;
     struct modern_member *member = heartbeat->member;
     struct streams_group *streams = group->streams;
@@ -240,7 +251,6 @@ static void update(struct heartbeat *heartbeat, const struct topology *given)
 static void run(struct heartbeat *heartbeat, const struct topology *given)
 {
     struct modern_call *call = heartbeat->call;
-    const struct streams_group_heartbeat_request *request = call->request;
     struct streams_group_heartbeat_response *response = call->response;
     if (!heartbeat_find(heartbeat) || !fits_group(heartbeat, given)) {
         return;
@@ -249,14 +259,11 @@ static void run(struct heartbeat *heartbeat, const struct topology *given)
     if (!leaves && (!report_all(heartbeat) || !heartbeat_check_epoch(heartbeat))) {
         return;
     }
-    if (request->shutdown_application && heartbeat->group != NULL &&
-        heartbeat->group->streams->shutdown_by.data == NULL) {
-        heartbeat->group->streams->shutdown_by = coordinator_text_copy(heartbeat->member_id);
-    }
     response->member_id = heartbeat->member_id;
     response->member_epoch = heartbeat->epoch;
     response->status_count = 0;
     if (leaves) {
+        note_shutdown(heartbeat);
         heartbeat_leave(heartbeat);
     } else {
         update(heartbeat, given);
