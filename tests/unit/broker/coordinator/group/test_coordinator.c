@@ -292,8 +292,8 @@ START_TEST(only_the_group_apis_are_served)
     for (int key = 0; key < API_KEY_COUNT; key++) {
         count += coordinator_serves((enum api_key)key);
     }
-    ck_assert_int_eq(count, 11);
-    ck_assert(!coordinator_serves(API_CONSUMER_GROUP_HEARTBEAT));
+    ck_assert_int_eq(count, 20);
+    ck_assert(coordinator_serves(API_CONSUMER_GROUP_HEARTBEAT));
     ck_assert(!coordinator_serves(API_FIND_COORDINATOR));
 }
 END_TEST
