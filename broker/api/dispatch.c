@@ -175,7 +175,7 @@ static const struct service services[] = {
     {API_PEER_INSTALL, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_install_handle},
     {API_PEER_READ, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_read_handle},
     {API_PEER_CLEAN, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_clean_handle},
-    {API_PEER_FORWARD, ON_BOTH, CLUSTER(CLUSTER_ACTION), share_peer_forward_handle},
+    {API_PEER_FORWARD, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_forward_handle},
     {API_PEER_AUTO_CREATE, INSIDE, CLUSTER(CLUSTER_ACTION), peer_auto_create_handle},
     {API_PEER_MOVED, INSIDE, CLUSTER(CLUSTER_ACTION), peer_moved_handle},
     {API_PEER_TRANSFER, ON_BOTH | INSIDE, CLUSTER(CLUSTER_ACTION), peer_transfer_handle},

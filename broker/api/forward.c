@@ -150,7 +150,9 @@ void peer_forward_handle(struct request *request)
                             message->api_key == API_OFFSET_FETCH ||
                             message->api_key == API_LIST_OFFSETS ||
                             message->api_key == API_ADD_PARTITIONS_TO_TXN ||
-                            message->api_key == API_WRITE_TXN_MARKERS;
+                            message->api_key == API_WRITE_TXN_MARKERS ||
+                            (message->api_key >= API_INITIALIZE_SHARE_GROUP_STATE &&
+                             message->api_key <= API_READ_SHARE_GROUP_STATE_SUMMARY);
     if (!is_for_partition && !controller_is_here(request->home->broker)) {
         answer_not_controller(request);
     } else if (!request_run_inside(request->home, &inside)) {

@@ -19,8 +19,4 @@ void share_state_handle(struct request *request);
 /* Responds to one of those with the error in every partition. */
 void share_state_deny(struct request *request, int16_t error);
 
-/* PeerForward: runs a forwarded request of those APIs on this node, whichever node is the active
- * controller, and passes all others to peer_forward_handle. */
-void share_peer_forward_handle(struct request *request);
-
 #endif

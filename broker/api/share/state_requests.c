@@ -1,13 +1,11 @@
 /* The APIs 83 to 87: each partition of a request goes to the shard of its share coordinator. */
 #include <assert.h>
 
-#include "broker/api/handlers.h"
 #include "broker/api/share/handlers.h"
 #include "broker/api/share/shard_state.h"
 #include "broker/api/share/state_host.h"
 #include "broker/api/share/state_messages.h"
 #include "broker/request/fan_out.h"
-#include "messages/peer_controller.h"
 #include "protocol/api_table.h"
 
 enum { MAX_PARTITIONS = 100000 };
@@ -125,38 +123,4 @@ void share_state_handle(struct request *request)
                                           operation->partition));
     }
     fan_out_go(fan);
-}
-
-static void forward_result(struct request *request, int16_t error, struct view body)
-{
-    struct peer_forward_response response = peer_forward_response_default;
-    response.error_code = error;
-    response.body = body;
-    request_answer(request, request->home, &response);
-}
-
-static void forward_done(struct request *inside)
-{
-    forward_result(inside->asker, inside->silent ? KAFKA_UNKNOWN_SERVER_ERROR : KAFKA_NONE,
-                   request_answer_body(inside));
-    request_free(inside);
-}
-
-void share_peer_forward_handle(struct request *request)
-{
-    const struct peer_forward_request *message = request->message;
-    if (message->api_key < API_INITIALIZE_SHARE_GROUP_STATE ||
-        message->api_key > API_READ_SHARE_GROUP_STATE_SUMMARY) {
-        peer_forward_handle(request);
-        return;
-    }
-    assert(request->connection->peer != NULL);
-    const struct inside_request inside = {.api_key = message->api_key,
-                                          .api_version = message->api_version,
-                                          .body = message->body,
-                                          .came_home = forward_done,
-                                          .asker = request};
-    if (!request_run_inside(request->home, &inside)) {
-        forward_result(request, KAFKA_INVALID_REQUEST, VIEW_EMPTY);
-    }
 }
