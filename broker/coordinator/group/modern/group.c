@@ -252,6 +252,7 @@ void modern_loaded(struct modern_groups *groups)
 void modern_resign(struct modern_groups *groups)
 {
     while (groups->groups != NULL) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): freeing a group unlinks it */
         modern_fail_waiting(groups->groups, KAFKA_NOT_COORDINATOR);
         modern_group_free(groups->groups);
     }

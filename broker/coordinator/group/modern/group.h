@@ -72,8 +72,8 @@ struct modern_group {
     const struct modern_type *type;
     struct view id;
     int32_t epoch;
-    int64_t metadata_hash; /* of the inputs of the assignment, other than the members */
     int32_t assignment_epoch;
+    int64_t metadata_hash; /* of the inputs of the assignment, other than the members */
     int64_t assignment_ms; /* 0: the next assignment need not wait */
     int64_t changed_ms;    /* when an epoch last rose */
     bool is_logged_stable;

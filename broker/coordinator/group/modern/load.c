@@ -193,6 +193,7 @@ void modern_build_loaded(struct modern_groups *all)
 void modern_drop_loaded(struct modern_groups *all)
 {
     while (all->loading != NULL) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): drop unlinks the group */
         drop(all, all->loading);
     }
 }
