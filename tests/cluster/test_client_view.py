@@ -366,7 +366,8 @@ def test_acknowledged_is_what_as_many_replicas_have_as_the_topic_wants():
             assert read_produce(last.answer(ask_produce(last, "t", one, 300)))[0] == TIMED_OUT
             assert select.select([first.socket], [], [], 0)[0] == []
             cluster[slow].heal()
-            assert read_produce(first.answer(asked)) == (NONE, 1)
+            result = read_produce(first.answer(asked))
+            assert result == (NONE, 1), result
             assert last.produce("t", 0, batch([b"three"])) == (NONE, 3)
 
 

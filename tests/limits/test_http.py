@@ -158,7 +158,9 @@ def test_idle_connections_do_not_lock_out_a_probe():
         before = Scrape(broker).total("process_open_fds")
         socks = [stack.enter_context(connect(broker, b"GET /", 5)) for _ in range(100)]
         assert get(broker, "/health/live")[0] == 200
-        assert Scrape(broker).total("process_open_fds") <= before + MAX_CONNECTIONS + 1
+        most = before + MAX_CONNECTIONS + 1
+        # An evicted connection closes in a later turn of the loop, long before any idle timeout.
+        wait_for("the evictions", lambda: Scrape(broker).total("process_open_fds") <= most, 2)
         assert read_to_end(socks[0]) == b""
 
 

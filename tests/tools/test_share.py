@@ -84,8 +84,8 @@ def test_a_record_is_acknowledged_only_when_it_was_written():
         preexec_fn=on_leash(),
     ) as process:
         assert int(process.stdout.readline()) == int.from_bytes(b"87654321", "big")
-        process.send_signal(signal.SIGINT)
-        assert process.wait(TIMEOUT_S) == 128 + signal.SIGINT
+        process.terminate()
+        assert process.wait(TIMEOUT_S) == 128 + signal.SIGTERM
     await_lag("unwritten", 0)
     assert "Empty" in succeeds(GROUPS, *server(), "--describe", "--group", "unwritten", "--state")
 
