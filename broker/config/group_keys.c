@@ -128,7 +128,7 @@ static bool are_distinct_tags(const struct config_value *tags)
     return true;
 }
 
-/* What the value must be beyond its row of keys.tsv; null if it is that. */
+/* The rule beyond its row of keys.tsv that the value breaks, or null. */
 static const char *unmet_rule(enum config_key key, const struct config_value *value)
 {
     struct view text = value->text;

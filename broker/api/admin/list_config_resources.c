@@ -1,5 +1,5 @@
 /* ListConfigResources (KIP-1142; version 0 is ListClientMetricsResources of KIP-714): the names of
- * what has a configuration. Topics and brokers all have one. A group is listed when it has a value
+ * the config resources. Every topic and broker is listed. A group is listed when it has a value
  * of its own. There are no client metrics subscriptions. */
 #include <assert.h>
 

@@ -1,6 +1,6 @@
 /* A share partition on the leader of its partition: the pure machine, joined to the partition's
  * log, the share coordinator and the clock. It lives on the partition's shard, from the first
- * ShareFetch until the leadership ends, the coordinator fences it, or nobody uses it. */
+ * ShareFetch until the leadership ends, the coordinator fences it, or it is idle. */
 #ifndef OTTLA_BROKER_API_SHARE_LEADER_H
 #define OTTLA_BROKER_API_SHARE_LEADER_H
 

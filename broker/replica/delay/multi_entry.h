@@ -12,7 +12,7 @@ struct multi_change {
     struct view body;       /* as in an entry of that kind */
 };
 
-/* What an entry is built from, for each log. */
+/* The parts of an entry, for each log. */
 struct multi_entry {
     struct view batches[LOG_ROLES];   /* at most one for LOG_RECORDS */
     int64_t start_offsets[LOG_ROLES]; /* 0: unchanged */

@@ -685,7 +685,7 @@ static void compare_logs(const struct partition *a, const struct partition *b)
                   "%s-%d begins at %" PRId64 " and %" PRId64, topic_log_name(a->group), a->number,
                   partition_log_start(a->log), partition_log_start(b->log));
     if (log_role_of(a->number) != LOG_RECORDS) {
-        return; /* nobody asks for its epochs */
+        return; /* clients do not query its leader epochs */
     }
     if (a->group->log_settings.compact) {
         return; /* a copy of a compacted log lacks the batches with which some epochs began */
