@@ -1,0 +1,76 @@
+// Responses of the API that several pages use; /api/v1/openapi.json describes them.
+export interface Page<T> {
+  items: T[];
+  total: number;
+  next: string | null;
+}
+
+export interface Session {
+  user: string | null;
+  read_only: boolean;
+  version: string;
+}
+
+export interface Broker {
+  id: number;
+  host: string;
+  port: number;
+  rack: string | null;
+  state: "up" | "fenced" | "unreachable";
+  cordoned: boolean | null;
+  replicas: number;
+  leaders: number;
+  size_bytes: number | null;
+  free_bytes: number | null;
+}
+
+export interface Cluster {
+  id: string;
+  healthy: boolean;
+  topics: number;
+  partitions: number;
+  under_replicated: number;
+  offline: number;
+  brokers: Broker[];
+}
+
+export interface Quorum {
+  active_controller: number;
+  epoch: number;
+  nodes: { id: number; role: "leader" | "follower" | "observer"; lag: number | null }[];
+}
+
+export interface TopicSummary {
+  name: string;
+  internal: boolean;
+  partition_count: number;
+  replication_factor: number;
+  under_replicated: number;
+  offline: number;
+  /** Only in a list with details=true. */
+  records?: number | null;
+  size_bytes?: number | null;
+}
+
+export interface Partition {
+  partition: number;
+  leader: number | null;
+  replicas: number[];
+  isr: number[];
+  start_offset: number | null;
+  end_offset: number | null;
+  size_bytes: number | null;
+}
+
+export interface Topic extends TopicSummary {
+  id: string;
+  partitions: Partition[];
+}
+
+export interface ConfigEntry {
+  name: string;
+  value: string | null;
+  source: string;
+  sensitive: boolean;
+  read_only: boolean;
+}

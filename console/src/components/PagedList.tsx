@@ -1,0 +1,96 @@
+// A list that the API searches and pages. The search and the position are in the URL.
+import type { ComponentChildren } from "preact";
+import { useRef } from "preact/hooks";
+import type { Page } from "../api/types";
+import { formatCount, formatNumber } from "../lib/format";
+import { type Load, useApi } from "../lib/load";
+import type { Query } from "../lib/query";
+import { setQuery, useRoute } from "../lib/router";
+import { Button } from "./Button";
+import { Card } from "./Layout";
+import { Pager } from "./Pager";
+import { SearchBox } from "./SearchBox";
+import { Empty, Loaded } from "./States";
+import { Table, type TableProps } from "./Table";
+
+const PAGE_SIZE = 50;
+
+/** Loads the page that the URL names, for a `PagedList`. */
+export function usePagedList<T>(
+  path: string,
+  { query, pollMs }: { query?: Query; pollMs?: number } = {},
+): Load<Page<T>> {
+  const { search, after } = useRoute().query;
+  return useApi(path, {
+    query: { limit: PAGE_SIZE, search, after, ...query },
+    pollMs,
+    keepPrevious: true,
+  });
+}
+
+interface PagedListProps<T> extends Pick<TableProps<T>, "columns" | "rowKey"> {
+  list: Load<Page<T>>;
+  /** What a row is, such as "topic". */
+  noun: string;
+  plural?: string;
+  /** The ACL that the list takes. */
+  needs?: string;
+  /** Shown when there is nothing even without a search. */
+  empty: ComponentChildren;
+  /** Controls beside the search box. */
+  toolbar?: ComponentChildren;
+}
+
+export function PagedList<T>(props: PagedListProps<T>) {
+  const { list, noun, plural = `${noun}s` } = props;
+  const { search = "", after = "" } = useRoute().query;
+  // The API pages forward only, so the way back is remembered. A deep link has none.
+  const previousOf = useRef(new Map<string, string>()).current;
+  const previous = previousOf.get(`${search}\n${after}`);
+  const goForward = (next: string) => {
+    previousOf.set(`${search}\n${next}`, after);
+    setQuery({ after: next });
+  };
+  const noMatch = (
+    <Empty
+      icon="search"
+      title={`No matching ${plural}`}
+      action={<Button onClick={() => setQuery({ search: "", after: "" })}>Show all</Button>}
+    />
+  );
+  return (
+    <Card>
+      <div class="toolbar">
+        <SearchBox
+          label={`Search ${plural}`}
+          value={search}
+          onChange={(text) => setQuery({ search: text, after: "" }, { replace: true })}
+        />
+        {props.toolbar}
+      </div>
+      <Loaded load={list} what={`the ${plural}`} needs={props.needs}>
+        {({ items, total, next }) => (
+          <div aria-busy={list.loading}>
+            <Table
+              label={plural}
+              columns={props.columns}
+              rowKey={props.rowKey}
+              rows={items}
+              empty={search === "" && after === "" ? props.empty : noMatch}
+            />
+            {items.length > 0 && (
+              <Pager
+                previousLabel={after !== "" && previous === undefined ? "First" : "Previous"}
+                onPrevious={after === "" ? undefined : () => setQuery({ after: previous })}
+                onNext={next === null ? undefined : () => list.loading || goForward(next)}
+              >
+                {items.length < total && `${formatNumber(items.length)} of `}
+                {formatCount(total, noun, plural)}
+              </Pager>
+            )}
+          </div>
+        )}
+      </Loaded>
+    </Card>
+  );
+}

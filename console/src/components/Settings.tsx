@@ -1,0 +1,187 @@
+// The settings of a topic, a broker or a group, with their sources and a way to change them.
+import { useState } from "preact/hooks";
+import { api } from "../api/client";
+import type { ConfigEntry } from "../api/types";
+import { formatBytes, formatDuration } from "../lib/format";
+import { useApi } from "../lib/load";
+import { useQueryState } from "../lib/router";
+import { Badge } from "./Badge";
+import { Button } from "./Button";
+import { FormDialog } from "./Dialog";
+import { Checkbox, TextField } from "./Fields";
+import { Card, Name } from "./Layout";
+import { SearchBox } from "./SearchBox";
+import { Empty, Loaded } from "./States";
+import { type Column, Table } from "./Table";
+import { toast } from "./Toasts";
+
+const SOURCE_LABELS: Record<string, string> = {
+  DYNAMIC_TOPIC_CONFIG: "Topic",
+  DYNAMIC_GROUP_CONFIG: "Group",
+  DYNAMIC_BROKER_CONFIG: "Broker",
+  DYNAMIC_DEFAULT_BROKER_CONFIG: "Cluster default",
+  STATIC_BROKER_CONFIG: "Static broker config",
+  DEFAULT_CONFIG: "Default",
+};
+
+/** A duration or a size in a larger unit, such as "7 d" for retention.ms=604800000. */
+function inLargerUnit(name: string, value: string): string | undefined {
+  const number = /^\d+$/.test(value) ? Number(value) : NaN;
+  if (!Number.isSafeInteger(number)) {
+    return undefined;
+  }
+  if (name.endsWith(".ms") && number >= 1000) {
+    return formatDuration(number);
+  }
+  return name.endsWith(".bytes") && number >= 1024 ? formatBytes(number) : undefined;
+}
+
+function Value({ entry: { name, value, sensitive } }: { entry: ConfigEntry }) {
+  if (sensitive || !value) {
+    return <span class="muted">{sensitive ? "hidden" : value === null ? "not set" : "empty"}</span>;
+  }
+  return (
+    <span title={value}>
+      <code>{value}</code> <span class="muted setting-unit">{inLargerUnit(name, value)}</span>
+    </span>
+  );
+}
+
+interface ChangeProps {
+  entry: ConfigEntry;
+  /** Null removes the override. */
+  onSave: (value: string | null) => Promise<void>;
+  onClose: () => void;
+}
+
+function EditDialog({ entry, onSave, onClose }: ChangeProps) {
+  const [value, setValue] = useState(entry.value ?? "");
+  return (
+    <FormDialog
+      title={`Edit ${entry.name}`}
+      submitLabel="Save"
+      onSubmit={() => onSave(value)}
+      onClose={onClose}
+    >
+      <TextField
+        label="Value"
+        type={entry.sensitive ? "password" : "text"}
+        hint={inLargerUnit(entry.name, value)}
+        value={value}
+        onChange={setValue}
+      />
+    </FormDialog>
+  );
+}
+
+function ResetDialog({ entry, onSave, onClose }: ChangeProps) {
+  return (
+    <FormDialog
+      title={`Reset ${entry.name}`}
+      submitLabel="Reset"
+      onSubmit={() => onSave(null)}
+      onClose={onClose}
+    >
+      <p>This removes the override, so the inherited value applies again.</p>
+    </FormDialog>
+  );
+}
+
+interface SettingsProps {
+  /** The API path, such as /topics/orders/configs. */
+  path: string;
+  /** The source of the values that are set on this resource, such as DYNAMIC_TOPIC_CONFIG. */
+  ownSource: string;
+  /** The ACL that reading takes. */
+  needs?: string;
+}
+
+export function Settings({ path, ownSource, needs }: SettingsProps) {
+  const load = useApi<{ items: ConfigEntry[] }>(path);
+  const [search, setSearch] = useQueryState("search");
+  const [overrides, setOverrides] = useQueryState("overrides");
+  const [change, setChange] = useState<{ entry: ConfigEntry; Form: typeof EditDialog }>();
+
+  const isOwn = (entry: ConfigEntry) => entry.source === ownSource;
+  const select = (entries: ConfigEntry[]) =>
+    entries
+      .filter((entry) => entry.name.includes(search.toLowerCase()) && (!overrides || isOwn(entry)))
+      .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || a.name.localeCompare(b.name));
+  const save = async (name: string, value: string | null) => {
+    await api.patch(path, { configs: { [name]: value } });
+    toast(`${value === null ? "Reset" : "Saved"} ${name}.`);
+    load.reload();
+  };
+
+  const columns: Column<ConfigEntry>[] = [
+    { title: "Setting", kind: "wide", cell: (entry) => <Name text={entry.name} /> },
+    { title: "Value", kind: "wide", cell: (entry) => <Value entry={entry} /> },
+    {
+      title: "Source",
+      cell: (entry) => (
+        <Badge tone={isOwn(entry) ? "accent" : "neutral"} title={entry.source}>
+          {SOURCE_LABELS[entry.source] ?? entry.source}
+        </Badge>
+      ),
+    },
+    {
+      title: "Actions",
+      kind: "actions",
+      cell: (entry) => (
+        <>
+          {isOwn(entry) && (
+            <Button
+              kind="ghost"
+              small
+              writes
+              label={`Reset ${entry.name}`}
+              onClick={() => setChange({ entry, Form: ResetDialog })}
+            >
+              Reset
+            </Button>
+          )}
+          <Button
+            kind="ghost"
+            small
+            writes
+            icon={entry.read_only ? "lock" : "edit"}
+            label={`Edit ${entry.name}`}
+            disabled={entry.read_only && "This setting cannot change while the broker runs."}
+            onClick={() => setChange({ entry, Form: EditDialog })}
+          />
+        </>
+      ),
+    },
+  ];
+
+  return (
+    <Card>
+      <div class="toolbar">
+        <SearchBox label="Search settings" value={search} onChange={setSearch} />
+        <Checkbox
+          label="Only overrides"
+          value={overrides !== ""}
+          onChange={(isOn) => setOverrides(isOn ? "true" : "")}
+        />
+      </div>
+      <Loaded load={load} what="the settings" needs={needs}>
+        {({ items }) => (
+          <Table
+            label="Settings"
+            columns={columns}
+            rows={select(items)}
+            rowKey={(entry) => entry.name}
+            empty={<Empty icon="search" title="No matching settings" />}
+          />
+        )}
+      </Loaded>
+      {change && (
+        <change.Form
+          entry={change.entry}
+          onSave={(value) => save(change.entry.name, value)}
+          onClose={() => setChange(undefined)}
+        />
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,87 @@
+// Numbers, sizes and times as text. An unknown value is shown as a dash.
+type Maybe = number | null | undefined;
+
+export const UNKNOWN = "–";
+
+const whole = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
+const rounded = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 3 });
+const compact = new Intl.NumberFormat("en-US", {
+  notation: "compact",
+  maximumSignificantDigits: 3,
+});
+
+/** 1,234,567 */
+export function formatNumber(value: Maybe): string {
+  return value == null ? UNKNOWN : whole.format(value);
+}
+
+/** 1.23M */
+export function formatCompact(value: Maybe): string {
+  return value == null ? UNKNOWN : compact.format(value);
+}
+
+/** "1 topic", "2 topics" */
+export function formatCount(count: number, noun: string, plural = `${noun}s`): string {
+  return `${whole.format(count)} ${count === 1 ? noun : plural}`;
+}
+
+/** 1.5 MiB */
+export function formatBytes(bytes: Maybe): string {
+  if (bytes == null) {
+    return UNKNOWN;
+  }
+  const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
+  const scaled = bytes / 1024 ** power;
+  return `${(power === 0 || scaled >= 1000 ? whole : rounded).format(scaled)} ${units[power] ?? ""}`;
+}
+
+const TIME_UNITS = [
+  [86_400_000, "d"],
+  [3_600_000, "h"],
+  [60_000, "min"],
+  [1000, "s"],
+] as const;
+
+/** 250 ms, 1.5 s, 7 d */
+export function formatDuration(ms: Maybe): string {
+  if (ms == null) {
+    return UNKNOWN;
+  }
+  const [size, unit] = TIME_UNITS.find(([size]) => ms >= size) ?? [1, "ms"];
+  return `${rounded.format(ms / size)} ${unit}`;
+}
+
+/** "5 min ago", "in 2 h" */
+export function formatRelative(timeMs: Maybe, nowMs = Date.now()): string {
+  if (timeMs == null) {
+    return UNKNOWN;
+  }
+  const distance = Math.abs(nowMs - timeMs);
+  const found = TIME_UNITS.find(([size]) => distance >= size);
+  if (found === undefined) {
+    return "just now";
+  }
+  const span = `${whole.format(distance / found[0])} ${found[1]}`;
+  return timeMs < nowMs ? `${span} ago` : `in ${span}`;
+}
+
+/** 2026-03-01 14:05:09 in the browser's time zone. A number that is no date is shown as it is. */
+export function formatTime(timeMs: Maybe, { withMs = false } = {}): string {
+  if (timeMs == null || timeMs < 0) {
+    return UNKNOWN;
+  }
+  const local = new Date(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000);
+  if (!(local.getUTCFullYear() <= 9999)) {
+    return String(timeMs);
+  }
+  return local
+    .toISOString()
+    .slice(0, withMs ? 23 : 19)
+    .replace("T", " ");
+}
+
+/** Joins the class names that are set. */
+export function classes(...names: (string | false | undefined)[]): string {
+  return names.filter(Boolean).join(" ");
+}

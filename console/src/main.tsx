@@ -1,0 +1,16 @@
+// The console's entry point. Each page imports its own styles.
+import "uplot/dist/uPlot.min.css";
+import "./styles/tokens.css";
+import "./styles/base.css";
+import "./styles/controls.css";
+import "./styles/content.css";
+import "./styles/overlays.css";
+import "./styles/shell.css";
+
+import { render } from "preact";
+import { App } from "./shell/App";
+
+const root = document.getElementById("app");
+if (root !== null) {
+  render(<App />, root);
+}

@@ -1,0 +1,81 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { request } from "../api/client";
+import { basicAuthorization, signIn } from "../api/login";
+import { Button } from "../components/Button";
+import { Segmented, TextField } from "../components/Fields";
+import { ErrorNotice } from "../components/States";
+import { useAction } from "../lib/action";
+
+const METHODS = [
+  { value: "password", label: "User and password" },
+  { value: "token", label: "Bearer token" },
+] as const;
+
+export function LoginForm() {
+  const [method, setMethod] = useState<"password" | "token">("password");
+  const [user, setUser] = useState("");
+  const [password, setPassword] = useState("");
+  const [token, setToken] = useState("");
+  const form = useRef<HTMLFormElement>(null);
+
+  useEffect(() => {
+    document.title = "Sign in · Ottla";
+    form.current?.querySelector<HTMLElement>(".field input")?.focus();
+  }, []);
+
+  const submit = useAction(async () => {
+    if (method === "token" && !/^[!-~]+$/.test(token.trim())) {
+      throw new Error("A token has only ASCII characters and no spaces.");
+    }
+    const authorization =
+      method === "token" ? `Bearer ${token.trim()}` : basicAuthorization(user, password);
+    await request("GET", "/session", { authorization });
+    signIn(authorization);
+  });
+
+  return (
+    <main class="centered">
+      <form
+        ref={form}
+        class="card login"
+        onSubmit={(event) => {
+          event.preventDefault();
+          submit.run();
+        }}
+      >
+        <header>
+          <img src="console/icon.svg" alt="" width={44} height={44} />
+          <h1>Sign in to Ottla</h1>
+          <p class="muted">Use the same credentials as a Kafka client.</p>
+        </header>
+        <Segmented label="Method" options={METHODS} value={method} onChange={setMethod} />
+        {method === "password" ? (
+          <>
+            <TextField
+              label="User"
+              required
+              autocomplete="username"
+              value={user}
+              onChange={setUser}
+            />
+            <TextField
+              label="Password"
+              type="password"
+              required
+              autocomplete="current-password"
+              value={password}
+              onChange={setPassword}
+            />
+          </>
+        ) : (
+          <TextField label="Token" type="password" required value={token} onChange={setToken} />
+        )}
+        <ErrorNotice error={submit.error} />
+        <Button submit kind="primary" pending={submit.pending}>
+          Sign in
+        </Button>
+        <p class="field-hint">You stay signed in until you close this tab.</p>
+      </form>
+    </main>
+  );
+}

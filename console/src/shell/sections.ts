@@ -1,0 +1,17 @@
+// The route table: each section owns the URLs under its first path segment.
+import type { ComponentType } from "preact";
+import type { IconName } from "../components/Icon";
+
+export interface Section {
+  /** The first segment of the path. */
+  id: string;
+  label: string;
+  icon: IconName;
+  /** The key that opens the section after "g". */
+  key: string;
+  /** Gets the decoded segments after the first. */
+  Page: ComponentType<{ segments: string[] }>;
+}
+
+// In the order of the navigation: overview, topics, groups, transactions, security, cluster.
+export const sections: Section[] = [];
