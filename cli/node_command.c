@@ -1,4 +1,5 @@
 /* Command-line parsing and configuration loading for the node commands. */
+#include "cli/api/api.h"
 #include "cli/node_command.h"
 
 #include <assert.h>
@@ -248,7 +249,8 @@ static int run_configured(const struct arguments *arguments, struct container *c
     if (arguments->has['p']) {
         return settings_print(config);
     }
-    return container != NULL ? container_serve(container, config) : broker_run(config, NULL);
+    return container != NULL ? container_serve(container, config)
+                             : broker_run(config, NULL, &json_api);
 }
 
 /* Loads the configuration and runs server, format or recover. */

@@ -177,6 +177,7 @@ static const struct service services[] = {
     {API_PEER_CLEAN, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_clean_handle},
     {API_PEER_FORWARD, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_forward_handle},
     {API_PEER_AUTO_CREATE, INSIDE, CLUSTER(CLUSTER_ACTION), peer_auto_create_handle},
+    {API_PEER_ACT_AS, ON_BROKER, CLUSTER(CLUSTER_ACTION), peer_act_as_handle},
     {API_PEER_MOVED, INSIDE, CLUSTER(CLUSTER_ACTION), peer_moved_handle},
     {API_PEER_TRANSFER, ON_BOTH | INSIDE, CLUSTER(CLUSTER_ACTION), peer_transfer_handle},
 };
@@ -280,7 +281,7 @@ static void dispatch(struct request *request)
         return;
     }
     const struct api *api = request->api;
-    bool is_private = api_is_private(api->key);
+    bool is_private = api_is_private(api->key) && api->key != API_PEER_ACT_AS;
     if (is_private &&
         !peer_access_allows_listener(request->home->broker, request->connection->listener)) {
         request_refuse(request, "this API key is for nodes, which do not use this listener");

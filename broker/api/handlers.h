@@ -81,6 +81,7 @@ void peer_install_handle(struct request *request);
 void peer_read_handle(struct request *request);
 void peer_forward_handle(struct request *request);
 void peer_transfer_handle(struct request *request);
+void peer_act_as_handle(struct request *request);
 
 /* Likewise, but never from a client: see service_find_inside. */
 void allocate_producer_ids_handle(struct request *request);

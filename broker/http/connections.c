@@ -18,7 +18,7 @@
 #include "broker/http/security/tls_relay.h"
 
 enum {
-    MAX_UNPARSED_BYTES = 2 * HTTP_MAX_BODY_BYTES,
+    MAX_UNPARSED_BYTES = HTTP_MAX_BODY_BYTES + 4 * HTTP_MAX_HEADER_BYTES,
     MAX_SINGLE_WRITE_BYTES = 1024 * 1024,
     ALL_METHODS = 0xffff, /* the routes reject those that they do not take */
 };

@@ -15,7 +15,7 @@ enum {
     HTTP_ADDRESS_BYTES = 64,
     HTTP_MAX_CONNECTIONS = 64, /* one more closes the least recently used, so probes get in */
     HTTP_MAX_HEADER_BYTES = 16 * 1024,
-    HTTP_MAX_BODY_BYTES = 64 * 1024,
+    HTTP_MAX_BODY_BYTES = 1024 * 1024,
     HTTP_FIRST_REQUEST_S = 10, /* from the accept to the end of the first request */
     HTTP_NEXT_REQUEST_S = 30,  /* from one request to the end of the next */
 };

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <event2/buffer.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <pthread.h>
@@ -13,6 +14,8 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/http/api/exposure.h"
+#include "broker/http/api/gateway.h"
 #include "broker/http/connections.h"
 #include "broker/http/health.h"
 #include "broker/http/listen.h"
@@ -20,6 +23,7 @@
 #include "broker/http/response.h"
 #include "broker/http/security/gate.h"
 #include "broker/node.h"
+#include "broker/security/node_security.h"
 
 struct http_server {
     struct broker *broker;
@@ -27,6 +31,8 @@ struct http_server {
     struct http_connections *connections;
     struct http_gate *gate;
     struct scraper *scraper;
+    struct http_gateway *gateway;
+    char *api_obstacle; /* why the API and the console are off; null: they are on */
     int stop_fd;
     struct event *stop_event;
     pthread_t thread;
@@ -42,8 +48,12 @@ struct http_call {
 
 static void get_index(const struct http_call *call)
 {
+    const char *obstacle = call->server->api_obstacle;
+    evbuffer_add_printf(evhttp_request_get_output_buffer(call->request),
+                        "Ottla serves /metrics, /health/live and /health/ready.\n");
     http_respond_text(call->request, HTTP_OK,
-                      "Ottla serves /metrics, /health/live and /health/ready.");
+                      obstacle != NULL ? obstacle
+                                       : HTTP_API_PREFIX "/openapi.json describes its JSON API.");
 }
 
 static void get_live(const struct http_call *call)
@@ -66,7 +76,7 @@ static void get_metrics(const struct http_call *call)
     }
 }
 
-/* All routes take GET and HEAD, and change nothing. */
+/* The routes beside the API and the console. They take GET and HEAD, and change nothing. */
 static const struct route {
     const char *path;
     void (*handle)(const struct http_call *call);
@@ -92,16 +102,36 @@ static const struct route *route_of(struct evhttp_request *request)
 static void admitted(void *context, struct evhttp_request *request,
                      const struct principal *principal)
 {
+    struct http_server *server = context;
+    if (http_is_for_api(request)) {
+        assert(server->api_obstacle == NULL);
+        http_gateway_request(server->gateway, request, principal);
+        return;
+    }
     const struct route *route = route_of(request);
     assert(route != NULL && route->is_open == (principal == NULL));
-    route->handle(&(struct http_call){context, request, principal});
+    route->handle(&(struct http_call){server, request, principal});
+}
+
+static void dispatch_api(struct http_server *server, struct evhttp_request *request)
+{
+    const char *objection = server->api_obstacle;
+    objection = objection != NULL ? objection : exposure_check_host(server->broker, request);
+    objection = objection != NULL ? objection : exposure_check_origin(request);
+    if (objection != NULL) {
+        http_respond_error(request, HTTP_FORBIDDEN, objection);
+    } else {
+        http_gate_check(server->gate, request);
+    }
 }
 
 static void dispatch(void *context, struct evhttp_request *request)
 {
     struct http_server *server = context;
     const struct route *route = route_of(request);
-    if (route == NULL) {
+    if (http_is_for_api(request)) {
+        dispatch_api(server, request);
+    } else if (route == NULL) {
         http_respond_text(request, HTTP_NOTFOUND, "No such path; / lists them.");
     } else if ((evhttp_request_get_command(request) & (EVHTTP_REQ_GET | EVHTTP_REQ_HEAD)) == 0) {
         evhttp_add_header(evhttp_request_get_output_headers(request), "Allow", "GET, HEAD");
@@ -128,7 +158,7 @@ static void *thread_main(void *argument)
 }
 
 /* Takes over the socket. Returns an errno value. */
-static int start(struct http_server *server, int socket_fd)
+static int start(struct http_server *server, const struct http_api *api, int socket_fd)
 {
     server->stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     server->base = server->stop_fd >= 0 ? event_base_new() : NULL;
@@ -137,10 +167,11 @@ static int start(struct http_server *server, int socket_fd)
         return EMFILE;
     }
     assert(socket_fd >= 0 && !server->has_thread);
-    server->connections = http_connections_new(server->base, socket_fd, http_gate_tls(server->gate),
-                                               dispatch, server);
+    server->connections = http_connections_new(
+        server->base, socket_fd, http_gate_security(server->gate)->tls, dispatch, server);
     server->scraper = scraper_new(server->broker, server->base, server->connections);
-    if (server->scraper == NULL ||
+    server->gateway = http_gateway_new(server->broker, server->base, server->connections, api);
+    if (server->scraper == NULL || server->gateway == NULL ||
         !http_gate_start(server->gate, server->base, server->connections, admitted, server)) {
         return EMFILE;
     }
@@ -155,7 +186,8 @@ static int start(struct http_server *server, int socket_fd)
     return error;
 }
 
-enum status http_server_start(struct broker *broker, struct http_server **server)
+enum status http_server_start(struct broker *broker, const struct http_api *api,
+                              struct http_server **server)
 {
     int socket_fd = -1;
     *server = NULL;
@@ -165,7 +197,7 @@ enum status http_server_start(struct broker *broker, struct http_server **server
     struct http_gate *gate = NULL;
     enum status status = http_gate_open(broker, &gate);
     if (status == STATUS_OK) {
-        status = http_listen(broker->config, http_gate_tls(gate) != NULL, &socket_fd);
+        status = http_listen(broker->config, http_gate_security(gate)->tls != NULL, &socket_fd);
     }
     if (socket_fd < 0) {
         http_gate_free(gate);
@@ -175,7 +207,14 @@ enum status http_server_start(struct broker *broker, struct http_server **server
     *server = memory_new_zero(1, sizeof **server);
     (*server)->broker = broker;
     (*server)->gate = gate;
-    int error = start(*server, socket_fd);
+    const char *obstacle = exposure_obstacle(broker, http_gate_security(gate));
+    if (obstacle != NULL) {
+        struct view line =
+            arena_format(&broker->arena, "The API and the console are off: %s.", obstacle);
+        (*server)->api_obstacle = view_copy_text(line);
+        log_info("http", "%s", (*server)->api_obstacle);
+    }
+    int error = start(*server, api, socket_fd);
     if (error != 0) {
         log_error("http",
                   "Cannot start the HTTP listener: %s. Raise the limits on open files and "
@@ -195,6 +234,7 @@ void http_server_stop(struct http_server *server)
         pthread_join(server->thread, NULL);
         server->has_thread = false;
     }
+    http_gateway_stop(server->gateway);
     http_gate_free(server->gate);
     server->gate = NULL;
     http_connections_free(server->connections);
@@ -211,6 +251,8 @@ void http_server_free(struct http_server *server)
         event_free(server->stop_event);
     }
     scraper_free(server->scraper);
+    http_gateway_free(server->gateway);
+    free(server->api_obstacle);
     if (server->base != NULL) {
         event_base_free(server->base);
     }

@@ -1,16 +1,18 @@
-/* The HTTP listener (ottla.http.listener): health checks and metrics, on a thread of its own. */
+/* The HTTP listener (ottla.http.listener), on a thread of its own: health checks, metrics, the JSON API and the console. */
 #ifndef OTTLA_BROKER_HTTP_SERVER_H
 #define OTTLA_BROKER_HTTP_SERVER_H
 
 #include "base/status.h"
 
 struct broker;
+struct http_api;
 struct http_server;
 
 /* Binds the port and serves from now on; the broker must be configured, but not open.
  * *server is null if the listener is off or the default port is taken. An error is logged,
  * and is to fail the start. */
-MUST_USE enum status http_server_start(struct broker *broker, struct http_server **server);
+MUST_USE enum status http_server_start(struct broker *broker, const struct http_api *api,
+                                       struct http_server **server);
 
 /* Ends the thread and closes all sockets; before the broker is freed. Null is allowed. */
 void http_server_stop(struct http_server *server);

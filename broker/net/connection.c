@@ -171,7 +171,7 @@ static void drop_frame(struct connection *connection)
     *frame = (struct frame_reader){0};
 }
 
-static void uncount(struct connection *connection)
+void connection_uncount(struct connection *connection)
 {
     if (connection->counted) {
         connection->counted = false;
@@ -191,7 +191,7 @@ void connection_becomes_peer(struct connection *connection, struct liveness_node
 {
     assert(!connection->closed && node != NULL);
     assert(connection->peer == NULL);
-    uncount(connection);
+    connection_uncount(connection);
     connection->peer = node;
     connection->moves_to = home == connection->shard ? NULL : home;
     /* Connections from a vanished host must not count as the node's when it is back. */
@@ -251,7 +251,7 @@ void connection_close(struct connection *connection, const char *reason)
     drop_frame(connection);
     transport_close(connection->transport);
     connection->transport = NULL;
-    uncount(connection);
+    connection_uncount(connection);
     handler_of(connection)->closed(connection);
     /* The caller may be in the middle of this connection: it is freed at the end of the turn, or
      * after its last request. */

@@ -194,4 +194,7 @@ bool connections_drain(struct shard *shard, bool all);
 /* Closes all connections of the shard, at the end. */
 void connections_close_all(struct shard *shard);
 
+/* Takes the connection out of the limits on connections, for one that a node has opened. */
+void connection_uncount(struct connection *connection);
+
 #endif

@@ -78,14 +78,14 @@ static void harden(const struct config *config)
 }
 
 static int run_once(const struct config *config, const struct ready_listener *listener,
-                    const sigset_t *signals)
+                    const struct http_api *api, const sigset_t *signals)
 {
     struct broker *broker = broker_new(config, true);
     server_of(broker)->ready_listener = listener;
     struct http_server *http = NULL;
     enum status status = broker_configure(broker);
     if (status == STATUS_OK) {
-        status = http_server_start(broker, &http);
+        status = http_server_start(broker, api, &http);
     }
     if (status == STATUS_OK) {
         status = broker_open(broker);
@@ -111,7 +111,8 @@ static void *resize_for_libevent(void *old, size_t size)
     return memory_resize(old, size, 1);
 }
 
-int broker_run(const struct config *config, const struct ready_listener *listener)
+int broker_run(const struct config *config, const struct ready_listener *listener,
+               const struct http_api *api)
 {
     sigset_t signals;
     assert(config != NULL);
@@ -129,7 +130,7 @@ int broker_run(const struct config *config, const struct ready_listener *listene
     int code;
     /* Storage has recovered or the cluster has grown: restart from the state on disk. It happens
      * within the process, because the seccomp filter denies execve. */
-    while ((code = run_once(config, listener, &signals)) == BROKER_RUN_AGAIN) {
+    while ((code = run_once(config, listener, api, &signals)) == BROKER_RUN_AGAIN) {
         malloc_trim(0);
         log_set_level(level);
         log_info("server", "Starting Ottla " OTTLA_VERSION ".");

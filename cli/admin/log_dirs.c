@@ -2,6 +2,7 @@
 #include "cli/admin/log_dirs.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "messages/alter_replica_log_dirs.h"
 #include "messages/describe_log_dirs.h"
@@ -9,8 +10,21 @@
 bool admin_describe_log_dirs(struct client *client, struct arena *arena, int32_t broker,
                              struct log_dir_infos *dirs)
 {
-    const struct describe_log_dirs_request request = {NULL, -1};
+    return admin_describe_logs(client, arena, broker, NULL, dirs);
+}
+
+bool admin_describe_logs(struct client *client, struct arena *arena, int32_t broker,
+                         const struct topic_partitions *partitions, struct log_dir_infos *dirs)
+{
+    struct describe_log_dirs_request request = {NULL, partitions != NULL ? 0 : -1};
     struct describe_log_dirs_response response;
+    for (int32_t i = 0; partitions != NULL && i < partitions->count; i++) {
+        const struct topic_partition *key = &partitions->items[i];
+        if (i == 0 || strcmp(key[-1].topic, key->topic) != 0) {
+            ADMIN_PUSH(arena, request.topics)->topic = view_text(key->topic);
+        }
+        *ADMIN_PUSH(arena, request.topics[request.topics_count - 1].partitions) = key->partition;
+    }
     if (!client_request(client, TO_NODE(broker), API_DESCRIBE_LOG_DIRS, &request, arena,
                         &response) ||
         !client_check(client, response.error_code, VIEW_NULL)) {
@@ -19,7 +33,7 @@ bool admin_describe_log_dirs(struct client *client, struct arena *arena, int32_t
     *dirs = (struct log_dir_infos){0};
     EACH_FIELD(result, response.results) {
         struct log_dir_info dir = {text_of(arena, result->log_dir), result->error_code,
-                                   result->total_bytes, result->usable_bytes};
+                                   result->total_bytes, result->usable_bytes, result->is_cordoned};
         EACH_FIELD(topic, result->topics) {
             const char *name = text_of(arena, topic->name);
             EACH_FIELD(log, topic->partitions) {

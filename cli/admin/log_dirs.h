@@ -16,6 +16,7 @@ struct log_dir_info {
     int16_t error_code;
     int64_t total_bytes; /* -1: unknown */
     int64_t usable_bytes;
+    bool is_cordoned;
     struct {
         struct replica_log *items;
         int32_t count;
@@ -30,6 +31,11 @@ struct log_dir_infos {
 /* The directories of one broker with all their logs. */
 MUST_USE bool admin_describe_log_dirs(struct client *client, struct arena *arena, int32_t broker,
                                       struct log_dir_infos *dirs);
+
+/* The same with only the logs of these sorted partitions, unless that is null. */
+MUST_USE bool admin_describe_logs(struct client *client, struct arena *arena, int32_t broker,
+                                  const struct topic_partitions *partitions,
+                                  struct log_dir_infos *dirs);
 
 /* The directory with the partition's current or future log; null when there is none. */
 const char *admin_find_log_dir(struct log_dir_infos dirs, struct topic_partition key,

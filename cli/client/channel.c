@@ -12,6 +12,7 @@
 #include "cli/client/login.h"
 #include "io/clock.h"
 #include "messages/header.h"
+#include "messages/peer_controller.h"
 #include "protocol/codec.h"
 
 enum { LENGTH_BYTES = 4, READ_BYTES = 256 * 1024, API_VERSIONS_VERSION = 4 };
@@ -365,12 +366,48 @@ static bool negotiate(struct channel *channel, uint64_t deadline)
     return code == KAFKA_NONE || fail(channel, code, failure_default_message(code));
 }
 
+static bool act_as(struct channel *channel, uint64_t deadline)
+{
+    const struct client_proxy *proxy = channel->config->proxy;
+    const struct peer_act_as_request body = {proxy->user, proxy->address};
+    struct peer_act_as_response response;
+    if (!send_version(channel, &(struct channel_request){API_PEER_ACT_AS, &body}, 0) ||
+        !channel_receive(channel, deadline, &channel->arena, &response)) {
+        return channel->failure.code == KAFKA_NETWORK_EXCEPTION
+                   ? fail(channel, KAFKA_NETWORK_EXCEPTION,
+                          "it rejects PeerActAs; is it of an older release?")
+                   : fail(channel, channel->failure.code, "PeerActAs failed");
+    }
+    return response.error_code == KAFKA_NONE ||
+           fail(channel, FAILURE_PROTOCOL, "this node lacks ClusterAction there");
+}
+
+/* The position of the proxy's own broker among the addresses, or -1. */
+static int32_t find_self(const struct client_proxy *proxy, struct addresses addresses)
+{
+    for (int32_t i = 0; proxy != NULL && i < addresses.count; i++) {
+        if (addresses.items[i].port == proxy->self.port &&
+            strcmp(addresses.items[i].host, proxy->self.host) == 0) {
+            return i;
+        }
+    }
+    return -1;
+}
+
 bool channel_connect(struct channel *channel, struct addresses addresses, uint64_t deadline)
 {
+    const struct client_config *config = channel->config;
+    int32_t chosen = find_self(config->proxy, addresses);
+    bool is_local = chosen >= 0;
     assert(!channel_is_open(channel));
-    int32_t chosen = 0;
-    if (!client_socket_connect(&channel->socket, addresses, deadline, channel->config->interrupt_fd,
-                               &chosen, &channel->failure)) {
+    if (is_local) {
+        channel->socket.fd = config->proxy->connect_local(config->proxy->context);
+        if (!channel_is_open(channel)) {
+            return failure_set(&channel->failure, KAFKA_NETWORK_EXCEPTION,
+                               "The broker has no file descriptor left");
+        }
+    } else if (!client_socket_connect(&channel->socket, addresses, deadline, config->interrupt_fd,
+                                      &chosen, &channel->failure)) {
         return false;
     }
     /* The address may be this channel's own, so it is copied before the old arena is freed. */
@@ -381,9 +418,12 @@ bool channel_connect(struct channel *channel, struct addresses addresses, uint64
         (struct address){text_of(&channel->arena, view_text(address.host)), address.port};
     channel->versions = api_versions_response_default;
     arena_free(&previous);
-    const struct client_config *config = channel->config;
+    if (is_local) {
+        return negotiate(channel, deadline);
+    }
     return (config->tls == NULL ||
             client_socket_secure(&channel->socket, config->tls, &channel->address, deadline,
                                  config->interrupt_fd, &channel->failure)) &&
-           negotiate(channel, deadline) && (config->sasl == NULL || login_run(channel, deadline));
+           negotiate(channel, deadline) && (config->sasl == NULL || login_run(channel, deadline)) &&
+           (config->proxy == NULL || act_as(channel, deadline));
 }

@@ -41,9 +41,35 @@ void client_free(struct client *client)
         free(entry);
     }
     client_free_metadata(client);
-    tls_context_free(client->config.tls);
-    sasl_provider_free(client->config.sasl);
+    if (client->config.proxy == NULL) {
+        tls_context_free(client->config.tls);
+        sasl_provider_free(client->config.sasl);
+    }
     free(client);
+}
+
+void client_reset(struct client *client)
+{
+    for (struct client_channel *entry = client->channels; entry != NULL; entry = entry->next) {
+        struct channel *channel = &entry->channel;
+        struct pollfd input = {channel->socket.fd, POLLIN};
+        if (channel->in_flight > 0 || channel->login_due_ms != 0 || poll(&input, 1, 0) != 0) {
+            channel_close(channel);
+        }
+    }
+    client_free_metadata(client);
+    client->cluster = (struct cluster_info){0};
+    client->is_cluster_current = false;
+    client->needs_real_controller = false;
+    client->bootstrap_rotation = 0;
+    client->coordinator_key = NULL;
+    client->failure = (struct last_failure){0};
+    client->throttle_ms = 0;
+}
+
+int32_t client_throttle_ms(const struct client *client)
+{
+    return client->throttle_ms;
 }
 
 struct client_config *client_settings(struct client *client)
@@ -206,6 +232,17 @@ static int find_routing_error(enum target_kind kind, const struct message_struct
     return code;
 }
 
+static void note_throttle(struct client *client, const struct message_struct *shape,
+                          const uint8_t *message)
+{
+    for (int i = 0; i < shape->field_count; i++) {
+        if (strcmp(shape->fields[i].name, "throttleTimeMs") == 0) {
+            int32_t ms = *(const int32_t *)(message + shape->fields[i].offset);
+            client->throttle_ms = ms > client->throttle_ms ? ms : client->throttle_ms;
+        }
+    }
+}
+
 bool client_call_once(struct client *client, const struct call *call, uint64_t deadline)
 {
     assert(call->response != NULL && call->arena != NULL && !call->request.has_no_response);
@@ -221,8 +258,9 @@ bool client_call_once(struct client *client, const struct call *call, uint64_t d
         client_forget(client, call->target);
         return false;
     }
-    int code = find_routing_error(call->target.kind, api_find(call->request.api)->response->body,
-                                  call->response);
+    const struct message_struct *shape = api_find(call->request.api)->response->body;
+    note_throttle(client, shape, call->response);
+    int code = find_routing_error(call->target.kind, shape, call->response);
     if (code != KAFKA_NONE) {
         client->needs_real_controller |= code == KAFKA_NOT_CONTROLLER;
         client_forget(client, call->target);
@@ -232,7 +270,8 @@ bool client_call_once(struct client *client, const struct call *call, uint64_t d
 
 struct retry client_retry_start(const struct client *client)
 {
-    return (struct retry){earlier(UINT64_MAX, client->config.api_timeout_ms),
+    uint64_t end_ms = client->config.end_ms != 0 ? client->config.end_ms : UINT64_MAX;
+    return (struct retry){earlier(end_ms, client->config.api_timeout_ms),
                           client->config.backoff_ms};
 }
 
@@ -246,7 +285,8 @@ bool client_backoff(struct client *client, struct retry *retry)
     uint64_t now = clock_monotonic_ms();
     bool is_network =
         failure->code == KAFKA_NETWORK_EXCEPTION || failure->code == KAFKA_REQUEST_TIMED_OUT;
-    if (is_network && now >= client->next_warning_ms && now < retry->deadline) {
+    if (is_network && client->config.proxy == NULL && now >= client->next_warning_ms &&
+        now < retry->deadline) {
         fprintf(stderr, "WARN %s. Retrying for up to %llu s.\n", failure->message,
                 (unsigned long long)(retry->deadline - now + 999) / 1000);
         client->next_warning_ms = now + WARNING_INTERVAL_MS;

@@ -50,6 +50,13 @@ struct retry {
 struct client *client_new(const struct client_config *config);
 void client_free(struct client *client);
 
+/* Prepares the client for unrelated work: it keeps only its connections, except those that the
+ * broker has closed or whose login expires. */
+void client_reset(struct client *client);
+
+/* The longest throttle time of a response to a call, since client_new or client_reset. */
+int32_t client_throttle_ms(const struct client *client);
+
 /* The client's configuration. Changes apply to later calls. */
 struct client_config *client_settings(struct client *client);
 

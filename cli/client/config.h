@@ -15,6 +15,16 @@ struct addresses {
     int32_t count;
 };
 
+/* A client inside a broker, which acts for a client of the HTTP API. It prints nothing, and borrows
+ * `tls` and `sasl`, which are those of the node's own connections. */
+struct client_proxy {
+    struct address self;                       /* this broker */
+    int (*connect_local)(const void *context); /* a socket to it that needs no login; or -1 */
+    const void *context;
+    struct view user; /* for PeerActAs, to other brokers */
+    struct view address;
+};
+
 struct client_config {
     struct addresses bootstrap;
     bool bootstraps_controllers; /* bootstrap.controllers (KIP-919) */
@@ -29,6 +39,8 @@ struct client_config {
     struct sasl_provider *sasl; /* null: no login. The client frees it too */
     enum sasl_mechanism mechanism;
     int interrupt_fd; /* -1, or a descriptor (a signalfd) that ends every wait */
+    uint64_t end_ms;  /* no retry loop lasts beyond this monotonic time; 0: no bound */
+    const struct client_proxy *proxy; /* null in a tool */
 };
 
 /* Parses "host:port", "[v6]:port" or "PROTOCOL://host:port". */

@@ -14,6 +14,7 @@ struct client {
     struct channel *any;        /* the channel of TARGET_ANY; null before the first connection */
     int32_t bootstrap_rotation; /* the bootstrap address that is tried first */
     uint64_t next_warning_ms;
+    int32_t throttle_ms;
     struct arena cluster_arena;
     struct cluster_info cluster; /* the last known nodes */
     bool is_cluster_current;

@@ -1,5 +1,6 @@
 /* The broker's ready callback runs on a shard and must not block, so a thread creates the topics,
  * as a client. Without topics there is no thread. */
+#include "cli/api/api.h"
 #include "cli/image/startup.h"
 
 #include <assert.h>
@@ -201,7 +202,8 @@ int startup_run_broker(const struct config *config, int health_file)
     assert(status == STATUS_OK);
     startup.pending.timeout_ms = CREATE_TIMEOUT_MS;
     sem_init(&startup.stop, 0, 0);
-    int code = broker_run(config, &(struct ready_listener){on_ready, on_stopped, &startup});
+    int code =
+        broker_run(config, &(struct ready_listener){on_ready, on_stopped, &startup}, &json_api);
     sem_destroy(&startup.stop);
     arena_free(&startup.arena);
     return code;

@@ -6,7 +6,7 @@
 #include "cli/admin/cluster.h"
 #include "cli/admin/log_dirs.h"
 #include "cli/admin/replicas.h"
-#include "cli/people/health.h"
+#include "cli/admin/partition_counts.h"
 #include "cli/people/report.h"
 
 enum { WAIT_INTERVAL_MS = 500 };

@@ -8,7 +8,7 @@
 #include "cli/admin/configs.h"
 #include "cli/admin/offsets.h"
 #include "cli/admin/topics.h"
-#include "cli/people/health.h"
+#include "cli/admin/partition_counts.h"
 #include "cli/people/position.h"
 #include "cli/people/report.h"
 #include "io/clock.h"

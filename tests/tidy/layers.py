@@ -38,6 +38,7 @@ LAYERS = (
     "cli/admin/",
     "cli/command/",
     "cli/records/",
+    "cli/api/",
     "cli/",
     "cli/tools/",
     "cli/people/",

@@ -17,8 +17,6 @@
 #include "broker/security/node_security.h"
 #include "security/tls_stream.h"
 
-enum { HTTP_UNAUTHORIZED = 401, HTTP_FORBIDDEN = 403 };
-
 struct http_gate {
     struct broker *broker;
     struct listener_security security; /* all zero: open */
@@ -64,9 +62,9 @@ enum status http_gate_open(struct broker *broker, struct http_gate **gate)
     return STATUS_OK;
 }
 
-struct tls_context *http_gate_tls(const struct http_gate *gate)
+const struct listener_security *http_gate_security(const struct http_gate *gate)
 {
-    return gate->security.tls;
+    return &gate->security;
 }
 
 static void report(const char *address, const char *scheme, struct view user, const char *failure)
@@ -89,13 +87,16 @@ static void verified(void *context, const char *address, const char *scheme,
 static void challenge(const struct http_gate *gate, struct evhttp_request *request)
 {
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
-    if (http_takes_basic(gate->security.sasl)) {
+    /* The console has a login form, which a browser would cover with its own dialog. */
+    bool is_from_script =
+        evhttp_find_header(evhttp_request_get_input_headers(request), "X-Requested-With") != NULL;
+    if (http_takes_basic(gate->security.sasl) && !is_from_script) {
         evhttp_add_header(headers, "WWW-Authenticate", "Basic realm=\"Ottla\", charset=\"UTF-8\"");
     }
     if (http_takes_bearer(gate->security.sasl)) {
         evhttp_add_header(headers, "WWW-Authenticate", "Bearer realm=\"Ottla\"");
     }
-    http_respond_text(request, HTTP_UNAUTHORIZED, "This path needs a valid login.");
+    http_respond_error(request, HTTP_UNAUTHORIZED, "This path needs a valid login.");
 }
 
 static void admit(const struct http_gate *gate, struct evhttp_request *request, struct view user)
@@ -161,7 +162,7 @@ static void log_in_by_subject(const struct http_gate *gate, struct evhttp_reques
         admit(gate, request, name.length > 0 ? buffer_view(&name) : VIEW_EMPTY);
     } else {
         report(address, "SSL", subject, "no rule of ssl.principal.mapping.rules applies");
-        http_respond_text(request, HTTP_FORBIDDEN, "This certificate names no user.");
+        http_respond_error(request, HTTP_FORBIDDEN, "This certificate names no user.");
     }
     buffer_free(&name);
 }
@@ -172,10 +173,10 @@ void http_gate_check(struct http_gate *gate, struct evhttp_request *request)
     struct buffer subject = {0};
     bool has_certificate = origin.tls != NULL && tls_stream_peer_subject(origin.tls, &subject);
     if (gate->security.tls != NULL && origin.tls == NULL) {
-        http_respond_text(request, HTTP_BADREQUEST, "This path needs https.");
+        http_respond_error(request, HTTP_BADREQUEST, "This path needs https.");
     } else if (gate->security.requires_certificate && !has_certificate) {
         report(origin.address, "SSL", VIEW_NULL, "the client sent no certificate");
-        http_respond_text(request, HTTP_FORBIDDEN, "This path needs a client certificate.");
+        http_respond_error(request, HTTP_FORBIDDEN, "This path needs a client certificate.");
     } else if (gate->security.sasl != NULL) {
         log_in_by_header(gate, request, origin.address);
     } else if (has_certificate) {
@@ -203,7 +204,7 @@ bool http_gate_authorize(const struct http_gate *gate, struct evhttp_request *re
     record_table_unref(acls);
     if (!is_allowed) {
         audit_denial(principal, path, operation, ACL_CLUSTER, ACL_CLUSTER_NAME);
-        http_respond_text(request, HTTP_FORBIDDEN, "No ACL on the cluster allows this.");
+        http_respond_error(request, HTTP_FORBIDDEN, "No ACL on the cluster allows this.");
     }
     return is_allowed;
 }

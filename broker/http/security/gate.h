@@ -9,6 +9,7 @@
 
 struct broker;
 struct http_gate;
+struct listener_security;
 
 /* Gets a request that has passed. The principal is valid during the call. */
 typedef void http_admitted_handler(void *context, struct evhttp_request *request,
@@ -18,8 +19,8 @@ typedef void http_admitted_handler(void *context, struct evhttp_request *request
  * the key and the cause. The gate is to be freed in any case. */
 MUST_USE enum status http_gate_open(struct broker *broker, struct http_gate **gate);
 
-/* Null without TLS. */
-struct tls_context *http_gate_tls(const struct http_gate *gate);
+/* All zero without TLS and login. */
+const struct listener_security *http_gate_security(const struct http_gate *gate);
 
 /* False if the system has no thread or descriptor left. */
 MUST_USE bool http_gate_start(struct http_gate *gate, struct event_base *base,

@@ -56,7 +56,9 @@ static enum status open_batch(struct fetched *fetched, int64_t *position, int64_
         pass_batch(&header, position, end);
         return STATUS_OK;
     }
-    status = batch_unpack(batch, &header, FETCHED_MAX_BATCH_BYTES, &fetched->scratch, &records);
+    size_t max_bytes =
+        fetched->max_batch_bytes > 0 ? fetched->max_batch_bytes : FETCHED_MAX_BATCH_BYTES;
+    status = batch_unpack(batch, &header, max_bytes, &fetched->scratch, &records);
     if (status == STATUS_OK) {
         fetched->iterator = record_iterator_start(&header, records);
         fetched->is_in_batch = true;

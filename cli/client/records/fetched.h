@@ -16,6 +16,7 @@ struct fetched {
     struct record_iterator iterator; /* its header is that of the last record's batch */
     bool is_in_batch;
     struct buffer scratch;
+    size_t max_batch_bytes; /* decompressed; 0: FETCHED_MAX_BATCH_BYTES */
 };
 
 /* The response must stay alive while it is read; its aborted transactions are modified. */

@@ -1,5 +1,5 @@
 /* Any record survives the way to JSON and back. */
-#include "cli/people/record_json.h"
+#include "cli/records/record_json.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -89,9 +89,12 @@ static const char *take_headers(struct arena *arena, json_t *list, struct produc
     return list == NULL || json_is_array(list) ? NULL : "\"headers\" is not an array";
 }
 
-static const char *take_members(struct arena *arena, json_t *object, struct producer_record *record)
+const char *record_json_take(struct arena *arena, json_t *object, struct producer_record *record)
 {
     static const char *const others[] = {"topic", "partition", "offset", "timestamp", "headers"};
+    if (!json_is_object(object)) {
+        return "A JSON object is expected";
+    }
     const json_t *timestamp = json_object_get(object, "timestamp");
     if (timestamp != NULL && (!json_is_integer(timestamp) || json_integer_value(timestamp) < -1)) {
         return "\"timestamp\" is not a number of milliseconds";
@@ -120,8 +123,7 @@ const char *record_json_parse(struct arena *arena, struct view line, struct prod
     if (object == NULL) {
         return text_format(arena, "Invalid JSON (%s)", error.text);
     }
-    const char *problem =
-        json_is_object(object) ? take_members(arena, object, record) : "A JSON object is expected";
+    const char *problem = record_json_take(arena, object, record);
     json_decref(object);
     return problem;
 }

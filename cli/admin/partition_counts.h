@@ -1,6 +1,6 @@
 /* Counts of the partitions of topics by their state. */
-#ifndef OTTLA_CLI_PEOPLE_HEALTH_H
-#define OTTLA_CLI_PEOPLE_HEALTH_H
+#ifndef OTTLA_CLI_ADMIN_PARTITION_COUNTS_H
+#define OTTLA_CLI_ADMIN_PARTITION_COUNTS_H
 
 #include "cli/client/metadata.h"
 

@@ -4,8 +4,8 @@
  *    "headers":[{"key":"h","value":"v"}]}
  *
  * Bytes that are not UTF-8 are under "key_base64" or "value_base64" instead. */
-#ifndef OTTLA_CLI_PEOPLE_RECORD_JSON_H
-#define OTTLA_CLI_PEOPLE_RECORD_JSON_H
+#ifndef OTTLA_CLI_RECORDS_RECORD_JSON_H
+#define OTTLA_CLI_RECORDS_RECORD_JSON_H
 
 #include "cli/client/records/consumer.h"
 #include "cli/client/records/producer.h"
@@ -18,5 +18,8 @@ json_t *record_json_of(const struct consumed *consumed);
  * not a string stands for its JSON text. Returns what is wrong with the line, or null. */
 MUST_USE const char *record_json_parse(struct arena *arena, struct view line,
                                        struct producer_record *record);
+
+/* The same for a parsed value, whose members it removes. */
+MUST_USE const char *record_json_take(struct arena *arena, json_t *object, struct producer_record *record);
 
 #endif

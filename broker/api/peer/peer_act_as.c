@@ -1,0 +1,44 @@
+/* PeerActAs: another node serves an HTTP request on this connection. From now on, the connection has
+ * the rights, the quotas and the address of that request's client. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/api/handlers.h"
+#include "broker/node.h"
+#include "broker/request/authorize.h"
+#include "messages/errors.h"
+#include "messages/peer_controller.h"
+
+/* "IPv4:port" or "[IPv6]:port", as far as its characters go. */
+static bool is_address(struct view text)
+{
+    bool is_valid = text.length > 0 && text.length < CONNECTION_ADDRESS_BYTES &&
+                    memchr(text.data, ':', text.length) != NULL;
+    for (size_t i = 0; i < text.length && is_valid; i++) {
+        is_valid = text.data[i] != 0 && strchr("0123456789abcdef.:[]", text.data[i]) != NULL;
+    }
+    return is_valid;
+}
+
+void peer_act_as_handle(struct request *request)
+{
+    const struct peer_act_as_request *message = request->message;
+    struct connection *connection = request->connection;
+    assert(connection != NULL);
+    if (!request->home->broker->in_cluster || !connection->listener->is_inter_broker ||
+        connection->peer != NULL || connection->request_count != 1 ||
+        !is_address(message->address) ||
+        memchr(message->user.data, 0, message->user.length) != NULL) {
+        request_refuse(request,
+                       "PeerActAs is for a node's own connection to the inter-broker listener");
+        return;
+    }
+    connection_uncount(connection);
+    free(connection->principal);
+    connection->principal =
+        view_is(message->user, "ANONYMOUS") ? NULL : view_copy_text(message->user);
+    snprintf(connection->address, sizeof connection->address, "%.*s", VIEW_PRINT(message->address));
+    request_answer(request, request->home, &peer_act_as_response_default);
+}

@@ -1,0 +1,162 @@
+/* Compares the HTTP listener with the Kafka listeners, and a request's headers with this node. */
+#include "broker/http/api/exposure.h"
+
+#include <arpa/inet.h>
+#include <assert.h>
+#include <event2/http.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "broker/config/endpoint.h"
+#include "broker/config/listener_keys.h"
+#include "broker/node.h"
+#include "broker/security/node_security.h"
+
+enum { HOST_BYTES = 256 };
+
+static bool is_named(struct view host, struct view name)
+{
+    return host.length == name.length && name.length > 0 &&
+           strncasecmp((const char *)host.data, (const char *)name.data, name.length) == 0;
+}
+
+/* AF_INET, AF_INET6, or AF_UNSPEC for a name. */
+static int parse_address(struct view host, struct in6_addr *address)
+{
+    char text[INET6_ADDRSTRLEN];
+    if (host.length >= sizeof text) {
+        return AF_UNSPEC;
+    }
+    snprintf(text, sizeof text, "%.*s", VIEW_PRINT(host));
+    return inet_pton(AF_INET, text, address) == 1    ? AF_INET
+           : inet_pton(AF_INET6, text, address) == 1 ? AF_INET6
+                                                     : AF_UNSPEC;
+}
+
+static bool is_loopback(struct view host)
+{
+    struct in6_addr address;
+    int family = parse_address(host, &address);
+    return is_named(host, VIEW_LITERAL("localhost")) ||
+           (family == AF_INET && address.s6_addr[0] == IN_LOOPBACKNET) ||
+           (family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&address));
+}
+
+static struct view bound_host(const struct broker *broker)
+{
+    struct view host = VIEW_EMPTY;
+    uint16_t port;
+    (void)host_port_parse(config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER), &host, &port);
+    return host;
+}
+
+/* A SASL listener needs a certificate only by a key of its own. */
+static bool needs_certificate(const struct broker *broker, const struct listener *listener)
+{
+    struct listener_value auth =
+        listener_value(broker->config, listener->name, CONFIG_SSL_CLIENT_AUTH);
+    return is_named(auth.value, VIEW_LITERAL("required")) &&
+           (listener->protocol == SECURITY_SSL ||
+            (listener->protocol == SECURITY_SASL_SSL && auth.is_own));
+}
+
+static const char *weakness(const struct broker *broker, const struct listener *listener,
+                            const struct listener_security *http)
+{
+    bool has_sasl =
+        listener->protocol == SECURITY_SASL_SSL || listener->protocol == SECURITY_SASL_PLAINTEXT;
+    bool has_tls = listener->protocol == SECURITY_SASL_SSL || listener->protocol == SECURITY_SSL;
+    assert(!listener->is_controller);
+    if (needs_certificate(broker, listener) && !http->requires_certificate) {
+        return "a Kafka listener needs a client certificate, and the HTTP listener does not; set "
+               "ottla.http.listener.name to it";
+    }
+    if (has_sasl && http->sasl == NULL && !http->requires_certificate) {
+        return "a Kafka listener needs a login, and the HTTP listener does not; set "
+               "ottla.http.listener.name to it";
+    }
+    if (has_tls && http->tls == NULL && !is_loopback(bound_host(broker))) {
+        return "a Kafka listener uses TLS, and the HTTP listener does not; set "
+               "ottla.http.listener.name to it";
+    }
+    return NULL;
+}
+
+const char *exposure_obstacle(const struct broker *broker, const struct listener_security *http)
+{
+    struct view setting = config_text(broker->config, CONFIG_OTTLA_HTTP_API_ENABLE);
+    struct view host = bound_host(broker);
+    bool is_covered = is_loopback(host);
+    const char *obstacle = NULL;
+    if (view_is(setting, "false")) {
+        return "ottla.http.api.enable is false";
+    }
+    if (config_is_controller_only(broker->config)) {
+        return "this node is only a controller; ask a broker";
+    }
+    for (int i = 0; i < broker->listeners.count && obstacle == NULL; i++) {
+        const struct listener *listener = &broker->listeners.items[i];
+        if (!listener->is_controller) {
+            obstacle = weakness(broker, listener, http);
+            is_covered |= listener->host.length == 0 || host_is_wildcard(listener->host) ||
+                          is_named(host, listener->host);
+        }
+    }
+    if (obstacle == NULL && !is_covered) {
+        obstacle =
+            "the HTTP listener is bound more widely than the Kafka listeners; bind it to one "
+            "of their addresses, or set ottla.http.api.enable=true";
+    }
+    return view_is(setting, "true") ? NULL : obstacle;
+}
+
+static bool is_own_name(const struct broker *broker, struct view host)
+{
+    struct in6_addr address;
+    char own[HOST_BYTES] = "";
+    uint32_t count;
+    const struct view *allowed =
+        config_list(broker->config, CONFIG_OTTLA_HTTP_ALLOWED_HOSTS, &count);
+    (void)gethostname(own, sizeof own - 1);
+    bool is_own = parse_address(host, &address) != AF_UNSPEC || is_loopback(host) ||
+                  is_named(host, view_text(own)) || is_named(host, bound_host(broker));
+    for (int i = 0; i < broker->listeners.count; i++) {
+        is_own |= is_named(host, broker->listeners.items[i].advertised_host);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        is_own |= is_named(host, allowed[i]);
+    }
+    return is_own;
+}
+
+/* The host of "host", "host:port" or "[address]:port". */
+static struct view host_of(const char *authority)
+{
+    bool is_bracketed = authority[0] == '[';
+    const char *host = authority + is_bracketed;
+    return (struct view){(const uint8_t *)host, strcspn(host, is_bracketed ? "]" : ":")};
+}
+
+const char *exposure_check_host(const struct broker *broker, struct evhttp_request *request)
+{
+    const char *host = evhttp_find_header(evhttp_request_get_input_headers(request), "Host");
+    return host != NULL && is_own_name(broker, host_of(host))
+               ? NULL
+               : "The Host header names no host of this node; add it to ottla.http.allowed.hosts.";
+}
+
+const char *exposure_check_origin(struct evhttp_request *request)
+{
+    const struct evkeyvalq *headers = evhttp_request_get_input_headers(request);
+    const char *host = evhttp_find_header(headers, "Host");
+    const char *origin = evhttp_find_header(headers, "Origin");
+    const char *site = evhttp_find_header(headers, "Sec-Fetch-Site");
+    assert(host != NULL);
+    const char *authority = origin != NULL ? strstr(origin, "://") : NULL;
+    bool is_foreign =
+        (origin != NULL && (authority == NULL || strcasecmp(authority + 3, host) != 0)) ||
+        (site != NULL && strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0);
+    return is_foreign ? "Requests from other web pages are not allowed." : NULL;
+}

@@ -1,0 +1,384 @@
+/* A request waits for one of a few threads, which exist only while they have one. The thread reaches
+ * this node through a socket pair, whose other end is an ordinary client connection on a shard. So
+ * ACLs, quotas, limits and the audit log apply as to any client. */
+#include "broker/http/api/gateway.h"
+
+#include <assert.h>
+#include <event2/buffer.h>
+#include <event2/event.h>
+#include <event2/http.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+#include "broker/http/api/session_pool.h"
+#include "broker/net/connection.h"
+#include "broker/net/transport.h"
+#include "broker/node.h"
+#include "broker/security/node_security.h"
+
+enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 1024 * 1024 };
+enum { DELAY_MAX_MS = 10000 }; /* below the deadline of the HTTP connection */
+
+struct http_gateway {
+    struct broker *broker;
+    struct event_base *base;
+    struct http_connections *connections;
+    const struct http_api *api;
+    struct session_pool *sessions;
+    struct listener listener; /* of the socket pairs: one of the node's, without its security */
+    char *host;               /* null before the first request */
+    const struct dial_security *dial;
+    struct list waiting; /* struct job */
+    struct list started;
+    int running;
+    unsigned next_shard;
+    int done_fd;
+    int interrupt_fd;
+    struct event *done_event;
+};
+
+struct job {
+    struct http_api_call call;
+    struct list_link link;
+    struct http_gateway *gateway;
+    struct shard *shard;
+    struct arena arena;
+    pthread_t thread;
+    bool has_thread;
+    atomic_bool is_done;
+    struct event *delay; /* null: none */
+};
+
+/* A socket on its way to a shard. */
+struct local_socket {
+    struct mail mail;
+    const struct listener *listener;
+    int fd;
+    char *user; /* null: ANONYMOUS */
+    char address[CONNECTION_ADDRESS_BYTES];
+};
+
+static void socket_arrived(struct shard *shard, struct mail *mail)
+{
+    struct local_socket *local = container_of(mail, struct local_socket, mail);
+    if (atomic_load(&shard->broker->closing)) {
+        close(local->fd);
+        free(local->user);
+    } else {
+        struct connection *connection = connection_open(shard, transport_from_socket(local->fd),
+                                                        local->listener, local->address);
+        assert(local->listener->security == NULL && connection->principal == NULL);
+        connection->counted = false; /* the HTTP listener has limits of its own */
+        connection->principal = local->user;
+    }
+    free(local);
+}
+
+static int connect_local(const struct http_api_call *call)
+{
+    const struct job *job = (const struct job *)call;
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
+        return -1;
+    }
+    struct local_socket *local = memory_new_zero(1, sizeof *local);
+    local->mail.run = socket_arrived;
+    local->listener = &job->gateway->listener;
+    local->fd = ends[1];
+    if (!view_is(call->principal.user, "ANONYMOUS")) {
+        local->user = view_copy_text(call->principal.user);
+    }
+    snprintf(local->address, sizeof local->address, "%.*s", VIEW_PRINT(call->principal.address));
+    shard_post(job->shard, &local->mail);
+    return ends[0];
+}
+
+static void *run_job(void *argument)
+{
+    struct job *job = argument;
+    int done_fd = job->gateway->done_fd;
+    job->gateway->api->handle(&job->call);
+    atomic_store(&job->is_done, true);
+    eventfd_write(done_fd, 1);
+    return NULL;
+}
+
+static void free_job(struct job *job)
+{
+    assert(!job->has_thread);
+    list_remove(&job->link);
+    session_pool_put(job->gateway->sessions, &job->call.principal, job->call.session);
+    if (job->delay != NULL) {
+        event_free(job->delay);
+    }
+    buffer_free(&job->call.response);
+    free(job->call.next_cursor);
+    arena_free(&job->arena);
+    free(job);
+}
+
+static void respond(struct job *job)
+{
+    const struct http_api_call *call = &job->call;
+    struct evhttp_request *request = http_request_unpark(job->gateway->connections, job);
+    if (request != NULL && call->status == 0) {
+        http_respond_error(request, HTTP_SERVUNAVAIL, "The node cannot start another thread.");
+    } else if (request != NULL) {
+        struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
+        if (call->allow != NULL) {
+            evhttp_add_header(headers, "Allow", call->allow);
+        }
+        if (call->next_cursor != NULL) {
+            evhttp_add_header(headers, "Ottla-Next-Cursor", call->next_cursor);
+            evhttp_add_header(
+                headers, "Ottla-Remaining",
+                (const char *)arena_format(&job->arena, "%" PRId64, call->remaining).data);
+        }
+        evbuffer_add(evhttp_request_get_output_buffer(request), buffer_view(&call->response).data,
+                     call->response.length);
+        http_respond(request, call->status, call->content_type);
+    }
+    free_job(job);
+}
+
+static bool start_thread(struct job *job)
+{
+    pthread_attr_t attributes;
+    if (job->call.session == NULL) {
+        job->call.session = session_pool_take(job->gateway->sessions, &job->call.principal);
+    }
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
+    job->has_thread = pthread_create(&job->thread, &attributes, run_job, job) == 0;
+    pthread_attr_destroy(&attributes);
+    return job->has_thread;
+}
+
+/* Drops the waiting requests whose clients are gone, and starts others. */
+static void start_waiting(struct http_gateway *gateway)
+{
+    struct list_link *next;
+    for (struct list_link *at = list_first(&gateway->waiting); at != NULL; at = next) {
+        struct job *job = container_of(at, struct job, link);
+        next = list_next(&gateway->waiting, at);
+        if (!http_request_is_parked(gateway->connections, job)) {
+            free_job(job);
+        } else if (gateway->running < THREADS_MAX && start_thread(job)) {
+            list_remove(at);
+            list_push_back(&gateway->started, at);
+            gateway->running++;
+        } else if (gateway->running == 0) {
+            respond(job);
+        }
+    }
+}
+
+static void join(struct job *job)
+{
+    assert(job->has_thread && job->gateway->running > 0);
+    pthread_join(job->thread, NULL);
+    job->has_thread = false;
+    job->gateway->running--;
+}
+
+static void delay_over(evutil_socket_t fd, short what, void *job)
+{
+    (void)fd;
+    (void)what;
+    respond(job);
+}
+
+/* A Kafka client is muted for its throttle time. Here the response waits for it. */
+static void finish(struct job *job)
+{
+    int32_t delay_ms = job->call.delay_ms < DELAY_MAX_MS ? job->call.delay_ms : DELAY_MAX_MS;
+    join(job);
+    if (delay_ms <= 0 || !http_request_is_parked(job->gateway->connections, job)) {
+        respond(job);
+        return;
+    }
+    const struct timeval wait = {delay_ms / 1000, delay_ms % 1000 * 1000L};
+    job->delay = evtimer_new(job->gateway->base, delay_over, job);
+    evtimer_add(job->delay, &wait);
+}
+
+static void jobs_done(evutil_socket_t fd, short what, void *argument)
+{
+    struct http_gateway *gateway = argument;
+    eventfd_t count;
+    struct list_link *next;
+    (void)what;
+    eventfd_read(fd, &count);
+    for (struct list_link *at = list_first(&gateway->started); at != NULL; at = next) {
+        struct job *job = container_of(at, struct job, link);
+        next = list_next(&gateway->started, at);
+        if (job->has_thread && atomic_load(&job->is_done)) {
+            finish(job);
+        } else if (!job->has_thread && !http_request_is_parked(gateway->connections, job)) {
+            free_job(job);
+        }
+    }
+    start_waiting(gateway);
+}
+
+struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *base,
+                                      struct http_connections *connections,
+                                      const struct http_api *api)
+{
+    struct http_gateway *gateway = memory_new_zero(1, sizeof *gateway);
+    *gateway = (struct http_gateway){broker, base, connections, api, session_pool_new(base, api)};
+    list_init(&gateway->waiting);
+    list_init(&gateway->started);
+    gateway->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    gateway->interrupt_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (gateway->done_fd < 0 || gateway->interrupt_fd < 0) {
+        http_gateway_free(gateway);
+        return NULL;
+    }
+    gateway->done_event =
+        event_new(base, gateway->done_fd, EV_READ | EV_PERSIST, jobs_done, gateway);
+    event_add(gateway->done_event, NULL);
+    return gateway;
+}
+
+/* Other nodes are reached on the inter-broker listener. The ports are known once the node serves. */
+static bool choose_listener(struct http_gateway *gateway)
+{
+    const struct broker *broker = gateway->broker;
+    const struct listener *chosen = NULL;
+    for (int i = 0; i < broker->listeners.count; i++) {
+        const struct listener *at = &broker->listeners.items[i];
+        if (!at->is_controller && at->advertised_host.data != NULL &&
+            (chosen == NULL || at->is_inter_broker)) {
+            chosen = at;
+        }
+    }
+    if (chosen != NULL) {
+        gateway->listener = *chosen;
+        gateway->listener.security = NULL;
+        gateway->listener.is_inter_broker = false;
+        gateway->host = view_copy_text(chosen->advertised_host);
+        gateway->dial = broker->in_cluster
+                            ? node_security_dial(broker->security, chosen->name, chosen->protocol)
+                            : NULL;
+    }
+    return chosen != NULL;
+}
+
+static const char *method_of(struct evhttp_request *request)
+{
+    switch (evhttp_request_get_command(request)) {
+    case EVHTTP_REQ_GET:
+    case EVHTTP_REQ_HEAD:
+        return "GET";
+    case EVHTTP_REQ_POST:
+        return "POST";
+    case EVHTTP_REQ_PUT:
+        return "PUT";
+    case EVHTTP_REQ_PATCH:
+        return "PATCH";
+    case EVHTTP_REQ_DELETE:
+        return "DELETE";
+    default:
+        return "";
+    }
+}
+
+static void fill_call(struct job *job, struct evhttp_request *request,
+                      const struct principal *principal)
+{
+    const struct http_gateway *gateway = job->gateway;
+    const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
+    const char *query = evhttp_uri_get_query(uri);
+    struct evbuffer *input = evhttp_request_get_input_buffer(request);
+    size_t length = evbuffer_get_length(input);
+    uint8_t *body = arena_take(&job->arena, length + 1, 1);
+    assert(body != NULL && strlen(evhttp_uri_get_path(uri)) >= strlen(HTTP_API_PREFIX));
+    evbuffer_remove(input, body, length);
+    job->call = (struct http_api_call){
+        .method = method_of(request),
+        .path = (const char *)arena_format(&job->arena, "%s",
+                                           evhttp_uri_get_path(uri) + strlen(HTTP_API_PREFIX))
+                    .data,
+        .query = (const char *)arena_format(&job->arena, "%s", query != NULL ? query : "").data,
+        .body = {body, length},
+        .principal = {arena_copy(&job->arena, principal->user),
+                      arena_copy(&job->arena, principal->address)},
+        .is_read_only = config_bool(gateway->broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY),
+        .host = gateway->host,
+        .port = gateway->listener.advertised_port != 0 ? gateway->listener.advertised_port
+                                                       : gateway->listener.port,
+        .connect_local = connect_local,
+        .dial = gateway->dial,
+        .interrupt_fd = gateway->interrupt_fd};
+}
+
+void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *request,
+                          const struct principal *principal)
+{
+    struct broker *broker = gateway->broker;
+    if (!atomic_load(&broker->serving) || atomic_load(&broker->stopping)) {
+        http_respond_error(request, HTTP_SERVUNAVAIL, "The node is starting or stopping.");
+        return;
+    }
+    if (gateway->host == NULL && !choose_listener(gateway)) {
+        http_respond_error(request, HTTP_SERVUNAVAIL, "The node advertises no listener.");
+        return;
+    }
+    struct job *job = memory_new_zero(1, sizeof *job);
+    job->gateway = gateway;
+    job->shard = &broker->shards[gateway->next_shard++ % (unsigned)broker->shard_count];
+    arena_init(&job->arena, SIZE_MAX / 2);
+    fill_call(job, request, principal);
+    http_request_park(gateway->connections, request, job);
+    list_push_back(&gateway->waiting, &job->link);
+    start_waiting(gateway);
+}
+
+void http_gateway_stop(struct http_gateway *gateway)
+{
+    if (gateway == NULL) {
+        return;
+    }
+    eventfd_write(gateway->interrupt_fd, 1);
+    struct list *lists[] = {&gateway->waiting, &gateway->started};
+    for (size_t i = 0; i < 2; i++) {
+        struct list_link *next;
+        for (struct list_link *at = list_first(lists[i]); at != NULL; at = next) {
+            struct job *job = container_of(at, struct job, link);
+            next = list_next(lists[i], at);
+            if (job->has_thread) {
+                join(job);
+            }
+            free_job(job);
+        }
+    }
+    session_pool_free(gateway->sessions);
+    gateway->sessions = NULL;
+}
+
+void http_gateway_free(struct http_gateway *gateway)
+{
+    if (gateway == NULL) {
+        return;
+    }
+    assert(gateway->running == 0);
+    if (gateway->done_event != NULL) {
+        event_free(gateway->done_event);
+    }
+    const int fds[] = {gateway->done_fd, gateway->interrupt_fd};
+    for (size_t i = 0; i < 2; i++) {
+        if (fds[i] >= 0) {
+            close(fds[i]);
+        }
+    }
+    session_pool_free(gateway->sessions);
+    free(gateway->host);
+    free(gateway);
+}

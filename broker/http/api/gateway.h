@@ -1,0 +1,27 @@
+/* Runs API requests on threads of their own, and connects those to this node's request handlers.
+ * All functions but http_gateway_free run on the HTTP thread, or while there is none. */
+#ifndef OTTLA_BROKER_HTTP_API_GATEWAY_H
+#define OTTLA_BROKER_HTTP_API_GATEWAY_H
+
+#include "broker/http/api/call.h"
+#include "broker/http/connections.h"
+
+struct broker;
+struct http_gateway;
+
+/* Null if the system has no descriptor left. */
+struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *base,
+                                      struct http_connections *connections,
+                                      const struct http_api *api);
+
+/* Takes an authenticated request below HTTP_API_PREFIX, and responds later. */
+void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *request,
+                          const struct principal *principal);
+
+/* Interrupts the running requests and waits for their threads. Null is allowed. */
+void http_gateway_stop(struct http_gateway *gateway);
+
+/* After that, and after the broker is freed, whose connections refer to it. Null is allowed. */
+void http_gateway_free(struct http_gateway *gateway);
+
+#endif

@@ -1,0 +1,49 @@
+/* The API's description of itself and of the caller. */
+#include <assert.h>
+#include <string.h>
+
+#include "broker/version.h"
+#include "cli/admin/acls.h"
+#include "cli/api/handlers.h"
+#include "messages/describe_cluster.h"
+
+json_t *api_get_openapi(struct exchange *exchange)
+{
+    json_t *document = api_ready(exchange) ? json_loads(api_openapi_document, 0, NULL) : NULL;
+    assert(document != NULL || exchange->complaint != NULL);
+    return document;
+}
+
+/* A bit for each ACL operation. The broker reports none without Describe, and audits nothing. */
+static uint32_t cluster_operations(struct exchange *exchange)
+{
+    struct describe_cluster_request request = describe_cluster_request_default;
+    struct describe_cluster_response response;
+    request.include_cluster_authorized_operations = true;
+    bool is_known = client_request(exchange->client, TO_ANY, API_DESCRIBE_CLUSTER, &request,
+                                   exchange->arena, &response) &&
+                    response.cluster_authorized_operations > 0;
+    return is_known ? (uint32_t)response.cluster_authorized_operations : 0;
+}
+
+bool api_may_describe_cluster(struct exchange *exchange)
+{
+    return (cluster_operations(exchange) & 1U << ACL_DESCRIBE) != 0;
+}
+
+json_t *api_get_session(struct exchange *exchange)
+{
+    if (!api_ready(exchange)) {
+        return NULL;
+    }
+    uint32_t allowed = cluster_operations(exchange);
+    json_t *operations = json_array();
+    for (int i = 0; binding_operations[i] != NULL; i++) {
+        if ((allowed & 1U << i) != 0) {
+            json_array_append_new(operations, json_string(binding_operations[i]));
+        }
+    }
+    return json_pack("{sosbssso}", "user", json_of_text(exchange->call->principal.user),
+                     "read_only", exchange->call->is_read_only, "version", OTTLA_VERSION,
+                     "cluster_operations", operations);
+}

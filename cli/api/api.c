@@ -1,0 +1,217 @@
+/* The course of a request: its URL and body, its client, and the form of responses and errors. */
+#include "cli/api/api.h"
+
+#include <assert.h>
+#include <event2/http.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "broker/security/node_security.h"
+#include "cli/api/routes.h"
+#include "cli/util/text.h"
+#include "io/clock.h"
+
+enum { CONNECT_TIMEOUT_MS = 3000, BACKOFF_MS = 20, BACKOFF_MAX_MS = 200, REQUEST_MAX_MS = 18000 };
+
+/* Percent-decodes a part of the URL, and complains about a zero byte. */
+static const char *decode(struct exchange *exchange, const char *text, size_t length, bool is_query)
+{
+    size_t decoded_length;
+    const char *part = text_of(exchange->arena, (struct view){(const uint8_t *)text, length});
+    char *decoded = evhttp_uridecode(part, is_query, &decoded_length);
+    assert(decoded != NULL);
+    if (strlen(decoded) != decoded_length) {
+        api_complain(exchange, "The URL has a zero byte.");
+    }
+    const char *copy = text_of(exchange->arena, view_text(decoded));
+    free(decoded);
+    return copy;
+}
+
+static void read_query(struct exchange *exchange)
+{
+    for (const char *at = exchange->call->query; *at != 0; at += *at == '&') {
+        size_t length = strcspn(at, "&");
+        size_t key_length = strcspn(at, "&=");
+        size_t skipped = key_length + (key_length < length);
+        const char *key = decode(exchange, at, key_length, true);
+        int32_t count = exchange->query.count;
+        if (length > 0) {
+            props_set(exchange->arena, &exchange->query, key,
+                      decode(exchange, at + skipped, length - skipped, true));
+        }
+        if (length > 0 && exchange->query.count == count) {
+            api_complain(exchange, "The parameter \"%s\" is given twice.", key);
+        }
+        at += length;
+    }
+}
+
+static void read_body(struct exchange *exchange)
+{
+    struct view body = exchange->call->body;
+    json_error_t error;
+    exchange->body = body.length == 0 ? json_object()
+                                      : json_loadb((const char *)body.data, body.length,
+                                                   JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
+    if (exchange->body == NULL) {
+        api_complain(exchange, "The body is not valid JSON: %s, in line %d.", error.text,
+                     error.line);
+    } else if (!json_is_object(exchange->body)) {
+        api_complain(exchange, "The body must be a JSON object.");
+    }
+}
+
+static int status_of(int code)
+{
+    switch (code) {
+    case KAFKA_UNKNOWN_TOPIC_OR_PARTITION:
+    case KAFKA_GROUP_ID_NOT_FOUND:
+    case KAFKA_TRANSACTIONAL_ID_NOT_FOUND:
+    case KAFKA_RESOURCE_NOT_FOUND:
+    case KAFKA_DELEGATION_TOKEN_NOT_FOUND:
+        return HTTP_NOTFOUND;
+    case KAFKA_TOPIC_AUTHORIZATION_FAILED:
+    case KAFKA_GROUP_AUTHORIZATION_FAILED:
+    case KAFKA_CLUSTER_AUTHORIZATION_FAILED:
+    case KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
+    case KAFKA_DELEGATION_TOKEN_AUTHORIZATION_FAILED:
+    case KAFKA_DELEGATION_TOKEN_REQUEST_NOT_ALLOWED:
+    case KAFKA_DELEGATION_TOKEN_OWNER_MISMATCH:
+        return HTTP_FORBIDDEN;
+    case KAFKA_TOPIC_ALREADY_EXISTS:
+    case KAFKA_NON_EMPTY_GROUP:
+    case KAFKA_SECURITY_DISABLED:
+    case KAFKA_DELEGATION_TOKEN_AUTH_DISABLED:
+        return HTTP_CONFLICT;
+    case KAFKA_MESSAGE_TOO_LARGE:
+    case KAFKA_RECORD_LIST_TOO_LARGE:
+        return HTTP_ENTITYTOOLARGE;
+    case KAFKA_THROTTLING_QUOTA_EXCEEDED:
+        return HTTP_TOO_MANY_REQUESTS;
+    case FAILURE_ARGUMENT:
+        return HTTP_BADREQUEST;
+    case KAFKA_UNKNOWN_SERVER_ERROR:
+        return HTTP_INTERNAL;
+    default:
+        return code < 0 || kafka_error_is_retriable(code) ? HTTP_SERVUNAVAIL : HTTP_BADREQUEST;
+    }
+}
+
+static json_t *error_of(struct http_api_call *call, int status, const char *code,
+                        const char *message)
+{
+    assert(status >= HTTP_BADREQUEST);
+    call->status = status;
+    return json_pack("{s{ssso}}", "error", "code", code, "message", api_json_text(message));
+}
+
+static json_t *error_of_client(struct exchange *exchange)
+{
+    struct failure failure = client_failure(exchange->client);
+    assert(failure.code != KAFKA_NONE);
+    exchange->call->status = status_of(failure.code);
+    return json_pack("{so}", "error", api_json_failure(failure));
+}
+
+static json_t *run(struct exchange *exchange)
+{
+    struct http_api_call *call = exchange->call;
+    struct view name;
+    const struct route *route = route_find(call->path, &name);
+    if (route == NULL) {
+        return error_of(call, HTTP_NOTFOUND, "NOT_FOUND",
+                        "No such path; " HTTP_API_PREFIX "/openapi.json lists them.");
+    }
+    api_handler *handler = route_handler(route, exchange->arena, call->method);
+    if (handler == NULL) {
+        call->allow = route->allow;
+        return error_of(call, HTTP_BADMETHOD, "METHOD_NOT_ALLOWED",
+                        text_format(exchange->arena, "This path takes %s.", route->allow));
+    }
+    if (call->is_read_only && strcmp(call->method, "GET") != 0) {
+        return error_of(call, HTTP_FORBIDDEN, "READ_ONLY",
+                        "This node changes nothing over HTTP: ottla.http.api.read.only is set.");
+    }
+    exchange->name = decode(exchange, (const char *)name.data, name.length, false);
+    read_query(exchange);
+    read_body(exchange);
+    json_t *result = handler(exchange);
+    return result != NULL ? result : error_of_client(exchange);
+}
+
+static int append_bytes(const char *bytes, size_t length, void *buffer)
+{
+    buffer_append(buffer, bytes, length);
+    return 0;
+}
+
+static int connect_local(const void *call)
+{
+    return ((const struct http_api_call *)call)->connect_local(call);
+}
+
+/* A client, which later requests of the same user reuse for its connections. */
+struct session {
+    struct client *client;
+    struct client_proxy proxy; /* of the current request */
+};
+
+static struct client *open_client(struct http_api_call *call)
+{
+    struct session *session = call->session;
+    if (session == NULL) {
+        session = call->session = memory_new_zero(1, sizeof *session);
+        const struct dial_security *dial =
+            call->dial != NULL ? call->dial : &(struct dial_security){0};
+        session->client =
+            client_new(&(struct client_config){.bootstrap = {&session->proxy.self, 1},
+                                               .client_id = "ottla-http",
+                                               .request_timeout_ms = API_TIMEOUT_MS,
+                                               .api_timeout_ms = API_TIMEOUT_MS,
+                                               .connect_timeout_ms = CONNECT_TIMEOUT_MS,
+                                               .backoff_ms = BACKOFF_MS,
+                                               .backoff_max_ms = BACKOFF_MAX_MS,
+                                               .tls = dial->tls,
+                                               .sasl = dial->sasl,
+                                               .mechanism = dial->mechanism,
+                                               .interrupt_fd = call->interrupt_fd,
+                                               .proxy = &session->proxy});
+    }
+    session->proxy = (struct client_proxy){{call->host, call->port},
+                                           connect_local,
+                                           call,
+                                           call->principal.user,
+                                           call->principal.address};
+    client_reset(session->client);
+    client_settings(session->client)->end_ms = clock_monotonic_ms() + REQUEST_MAX_MS;
+    return session->client;
+}
+
+static void free_session(void *session)
+{
+    client_free(((struct session *)session)->client);
+    free(session);
+}
+
+static void handle(struct http_api_call *call)
+{
+    struct arena arena;
+    array_arena_init(&arena);
+    struct exchange exchange = {call, &arena, open_client(call), .taken = json_array()};
+    call->status = HTTP_OK;
+    json_t *result = run(&exchange);
+    if (call->content_type == NULL) {
+        call->content_type = "application/json";
+        json_dump_callback(result, append_bytes, &call->response, JSON_COMPACT);
+        buffer_append(&call->response, "\n", 1);
+    }
+    call->delay_ms = client_throttle_ms(exchange.client);
+    json_decref(result);
+    json_decref(exchange.body);
+    json_decref(exchange.taken);
+    arena_free(&arena);
+}
+
+const struct http_api json_api = {handle, free_session};

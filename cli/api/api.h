@@ -1,0 +1,10 @@
+/* The JSON API under /api/v1. It is a client of the cluster, on the library of the tools. */
+#ifndef OTTLA_CLI_API_API_H
+#define OTTLA_CLI_API_API_H
+
+#include "broker/http/api/call.h"
+
+/* For broker_run. */
+extern const struct http_api json_api;
+
+#endif

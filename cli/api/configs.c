@@ -1,0 +1,113 @@
+/* The settings of topics, brokers and groups. */
+#include "cli/admin/configs.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "cli/api/handlers.h"
+#include "cli/util/text.h"
+
+struct props api_settings(struct exchange *exchange, json_t *object, struct strings *deleted)
+{
+    struct props settings = {0};
+    for (void *at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
+        const char *key = json_object_iter_key(at);
+        const json_t *value = json_object_iter_value(at);
+        if (json_is_null(value) && deleted != NULL) {
+            strings_add(exchange->arena, deleted, key);
+            continue;
+        }
+        const char *text = json_is_integer(value)
+                               ? text_number(exchange->arena, json_integer_value(value))
+                           : json_is_boolean(value) ? (json_is_true(value) ? "true" : "false")
+                                                    : api_string(exchange, value, key);
+        *ARRAY_PUSH(exchange->arena, settings) =
+            (struct prop){key, text}; /* the keys are distinct */
+    }
+    return settings;
+}
+
+/* The resource's name in the protocol, or null. */
+static const char *resource_of(struct exchange *exchange, enum admin_resource type)
+{
+    struct cluster_info cluster;
+    int32_t id;
+    if (type != ADMIN_BROKER) {
+        return exchange->name;
+    }
+    if (strcmp(exchange->name, "default") == 0) {
+        return "";
+    }
+    if (!client_cluster(exchange->client, exchange->arena, &cluster)) {
+        return NULL;
+    }
+    if (!text_to_int32(exchange->name, &id) || client_find_node(cluster.nodes, id) == NULL) {
+        api_fail(exchange, KAFKA_RESOURCE_NOT_FOUND, "Broker %s is not available.", exchange->name);
+        return NULL;
+    }
+    return text_number(exchange->arena, id);
+}
+
+static json_t *get(struct exchange *exchange, enum admin_resource type)
+{
+    const char *name = api_ready(exchange) ? resource_of(exchange, type) : NULL;
+    struct resource_configs configs;
+    if (name == NULL ||
+        !admin_describe_configs(exchange->client, exchange->arena, type, (struct strings){&name, 1},
+                                false, &configs) ||
+        !api_check(exchange, configs.items->failure)) {
+        return NULL;
+    }
+    assert(configs.count == 1);
+    json_t *items = json_array();
+    EACH(entry, configs.items->entries) {
+        json_array_append_new(items,
+                              json_pack("{sososssbsb}", "name", api_json_text(entry->name), "value",
+                                        api_json_text(entry->value), "source",
+                                        admin_config_source_name(entry->source), "sensitive",
+                                        entry->is_sensitive, "read_only", entry->is_read_only));
+    }
+    return json_pack("{so}", "items", items);
+}
+
+static json_t *change(struct exchange *exchange, enum admin_resource type)
+{
+    struct strings deleted = {0};
+    struct props set = api_settings(
+        exchange, api_member(exchange, exchange->body, "configs", JSON_OBJECT, true), &deleted);
+    const char *name = api_ready(exchange) ? resource_of(exchange, type) : NULL;
+    return name != NULL &&
+                   admin_alter_config(exchange->client, exchange->arena, type, name, set, deleted)
+               ? json_object()
+               : NULL;
+}
+
+json_t *api_get_topic_configs(struct exchange *exchange)
+{
+    return get(exchange, ADMIN_TOPIC);
+}
+
+json_t *api_change_topic_configs(struct exchange *exchange)
+{
+    return change(exchange, ADMIN_TOPIC);
+}
+
+json_t *api_get_broker_configs(struct exchange *exchange)
+{
+    return get(exchange, ADMIN_BROKER);
+}
+
+json_t *api_change_broker_configs(struct exchange *exchange)
+{
+    return change(exchange, ADMIN_BROKER);
+}
+
+json_t *api_get_group_configs(struct exchange *exchange)
+{
+    return get(exchange, ADMIN_GROUP);
+}
+
+json_t *api_change_group_configs(struct exchange *exchange)
+{
+    return change(exchange, ADMIN_GROUP);
+}

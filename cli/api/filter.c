@@ -1,0 +1,91 @@
+/* Matches records against a search. */
+#include "cli/api/filter.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/util/text.h"
+
+/* A parsed value takes many times its size. */
+enum { JSON_VALUE_MAX_BYTES = 1024 * 1024 };
+
+struct filter filter_read(struct exchange *exchange)
+{
+    struct filter filter = {view_text(api_query(exchange, "key"))};
+    const char *field = api_query(exchange, "field");
+    filter.contains = view_text(api_query(exchange, "contains"));
+    filter.header = view_text(api_query(exchange, "header"));
+    filter.header_value = view_text(api_query(exchange, "header_value"));
+    filter.equals = api_query(exchange, "equals");
+    if (field != NULL) {
+        filter.field = text_split(exchange->arena, field, '.');
+    }
+    if (filter.equals != NULL && filter.field.count == 0) {
+        api_complain(exchange, "\"equals\" needs \"field\".");
+    }
+    if (filter.header_value.data != NULL && filter.header.data == NULL) {
+        api_complain(exchange, "\"header_value\" needs \"header\".");
+    }
+    return filter;
+}
+
+bool filter_is_set(const struct filter *filter)
+{
+    return filter->key.data != NULL || filter->contains.data != NULL ||
+           filter->header.data != NULL || filter->field.count > 0;
+}
+
+static bool has_text(struct view bytes, struct view text)
+{
+    assert(text.data != NULL);
+    return bytes.data != NULL && memmem(bytes.data, bytes.length, text.data, text.length) != NULL;
+}
+
+static bool has_field(const struct filter *filter, struct view value)
+{
+    json_t *root = value.data != NULL && value.length <= JSON_VALUE_MAX_BYTES
+                       ? json_loadb((const char *)value.data, value.length, JSON_ALLOW_NUL, NULL)
+                       : NULL;
+    const json_t *at = root;
+    EACH(step, filter->field) {
+        int32_t index;
+        at = json_is_array(at) && text_to_int32(*step, &index) ? json_array_get(at, (size_t)index)
+                                                               : json_object_get(at, *step);
+    }
+    bool is_found = at != NULL;
+    if (is_found && filter->equals != NULL) {
+        char *text = json_is_string(at) ? NULL : json_dumps(at, JSON_COMPACT | JSON_ENCODE_ANY);
+        is_found = view_is(text != NULL ? view_text(text)
+                                        : (struct view){(const uint8_t *)json_string_value(at),
+                                                        json_string_length(at)},
+                           filter->equals);
+        free(text);
+    }
+    json_decref(root);
+    return is_found;
+}
+
+bool filter_matches(const struct filter *filter, const struct record *record)
+{
+    if (filter->key.data != NULL && !view_equal(filter->key, record->key)) {
+        return false;
+    }
+    bool has_contained = filter->contains.data == NULL ||
+                         has_text(record->value, filter->contains) ||
+                         has_text(record->key, filter->contains);
+    bool has_header = filter->header.data == NULL;
+    struct view rest = record->headers;
+    struct record_header header;
+    for (int32_t i = 0; i < record->header_count && !(has_contained && has_header) &&
+                        record_next_header(&rest, &header) == STATUS_OK;
+         i++) {
+        has_contained = has_contained || has_text(header.value, filter->contains);
+        has_header =
+            has_header ||
+            (view_equal(header.key, filter->header) &&
+             (filter->header_value.data == NULL || view_equal(header.value, filter->header_value)));
+    }
+    return has_contained && has_header &&
+           (filter->field.count == 0 || has_field(filter, record->value));
+}

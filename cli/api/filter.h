@@ -1,0 +1,25 @@
+/* The search conditions of a read. */
+#ifndef OTTLA_CLI_API_FILTER_H
+#define OTTLA_CLI_API_FILTER_H
+
+#include "cli/api/exchange.h"
+#include "cli/client/records/fetcher.h"
+
+/* A record must meet all conditions that are not null. */
+struct filter {
+    struct view key;      /* equals the key */
+    struct view contains; /* is in the key, the value or a header's value */
+    struct view header;   /* the key of a header */
+    struct view header_value;
+    struct strings field; /* the path to a member of a JSON value; none: no condition */
+    const char *equals;   /* that member's text, or its JSON text if it is no string */
+};
+
+/* Reads the conditions from the query. */
+struct filter filter_read(struct exchange *exchange);
+
+/* Whether it has any, and whether a record meets them. */
+bool filter_is_set(const struct filter *filter);
+bool filter_matches(const struct filter *filter, const struct record *record);
+
+#endif

@@ -1,0 +1,143 @@
+/* Groups of every type: their members, their lag, and the reset of their offsets. */
+#include <assert.h>
+
+#include "cli/admin/any_group.h"
+#include "cli/admin/topics.h"
+#include "cli/api/handlers.h"
+#include "io/clock.h"
+
+/* Null for a group that cannot be described, or once the time for details is over. */
+static void add_details(struct exchange *exchange, const struct group_listing *group,
+                        uint64_t end_ms, json_t *item)
+{
+    struct group_status status;
+    struct arena arena;
+    array_arena_init(&arena);
+    bool is_known =
+        clock_monotonic_ms() < end_ms &&
+        admin_group_status(exchange->client, &arena, group->id, admin_group_type(group), &status);
+    json_object_set_new(item, "members",
+                        api_json_number(is_known ? status.group.members.count : -1));
+    json_object_set_new(item, "lag", api_json_number(is_known ? admin_total_lag(&status) : -1));
+    arena_free(&arena);
+}
+
+json_t *api_list_groups(struct exchange *exchange)
+{
+    struct page page = api_page(exchange);
+    bool has_details = api_page_details(exchange, &page);
+    struct group_listings groups;
+    if (!api_ready(exchange) ||
+        !admin_list_groups(exchange->client, exchange->arena, false, &groups)) {
+        return NULL;
+    }
+    uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
+    EACH(group, groups) {
+        if (page_takes(&page, group->id)) {
+            json_t *item =
+                json_pack("{sosssoso}", "id", api_json_text(group->id), "type",
+                          admin_group_type_name(admin_group_type(group)), "protocol",
+                          api_json_text(group->protocol), "state", api_json_text(group->state));
+            if (has_details) {
+                add_details(exchange, group, end_ms, item);
+            }
+            page_add(&page, item);
+        }
+    }
+    return page_finish(&page);
+}
+
+static json_t *members_of(const struct group_description *group)
+{
+    json_t *members = json_array();
+    EACH(member, group->members) {
+        json_t *partitions = json_array();
+        EACH(key, member->assignment) {
+            json_array_append_new(partitions, api_json_partition(*key));
+        }
+        bool is_static = member->instance_id != NULL && member->instance_id[0] != 0;
+        json_array_append_new(
+            members, json_pack("{sososososo}", "id", api_json_text(member->id), "instance_id",
+                               api_json_text(is_static ? member->instance_id : NULL), "client_id",
+                               api_json_text(member->client_id), "host",
+                               api_json_text(member->host), "partitions", partitions));
+    }
+    return members;
+}
+
+static void add_offset(json_t *list, struct topic_partition key, int64_t offset, int64_t lag)
+{
+    json_t *item = api_json_partition(key);
+    json_object_set_new(item, "offset", api_json_number(offset));
+    json_object_set_new(item, "lag", api_json_number(lag));
+    json_array_append_new(list, item);
+}
+
+json_t *api_get_group(struct exchange *exchange)
+{
+    struct group_status status;
+    if (!api_ready(exchange) || !admin_group_status(exchange->client, exchange->arena,
+                                                    exchange->name, GROUP_TYPE_CONSUMER, &status)) {
+        return NULL;
+    }
+    const struct group_description *group = &status.group;
+    json_t *offsets = json_array();
+    EACH(lag, status.lags) {
+        add_offset(offsets, lag->key, lag->committed, admin_partition_lag(lag));
+    }
+    EACH(offset, status.shared) {
+        add_offset(offsets, offset->key, offset->start, offset->lag);
+    }
+    return json_pack("{sosssososisososo}", "id", api_json_text(group->id), "type",
+                     admin_group_type_name(group->type), "state", api_json_text(group->state),
+                     "assignor", api_json_text(group->assignor), "coordinator",
+                     group->coordinator.id, "lag", api_json_number(admin_total_lag(&status)),
+                     "members", members_of(group), "offsets", offsets);
+}
+
+json_t *api_delete_group(struct exchange *exchange)
+{
+    return api_ready(exchange) &&
+                   admin_delete_group(exchange->client, exchange->arena, exchange->name)
+               ? json_object()
+               : NULL;
+}
+
+static void read_seek(struct exchange *exchange, struct group_seek *seek)
+{
+    static const char *const targets[] = {"earliest", "latest", "offset", "timestamp", NULL};
+    static const enum reset_kind kinds[] = {RESET_TO_EARLIEST, RESET_TO_LATEST, RESET_TO_OFFSETS,
+                                            RESET_TO_TIME};
+    json_t *body = exchange->body;
+    seek->kind =
+        kinds[api_choice(exchange, "to", api_text(exchange, body, "to", true), targets, 0)];
+    seek->value = api_number(exchange, body, "value", 0, INT64_MAX, -1);
+    seek->topics = api_texts(exchange, body, "topics");
+    seek->partition = (int32_t)api_number(exchange, body, "partition", 0, INT32_MAX, -1);
+    seek->is_share = api_flag(exchange, body, "share");
+    seek->is_dry_run = api_flag(exchange, body, "dry_run");
+    if ((seek->value >= 0) != (seek->kind == RESET_TO_OFFSETS || seek->kind == RESET_TO_TIME)) {
+        api_complain(exchange,
+                     "\"value\" goes with the targets offset and timestamp, and no other.");
+    }
+}
+
+json_t *api_reset_group(struct exchange *exchange)
+{
+    struct group_seek seek = {exchange->name};
+    struct reset_plan plan = {0};
+    read_seek(exchange, &seek);
+    if (!api_ready(exchange) ||
+        !admin_seek_group(exchange->client, exchange->arena, &seek, &plan)) {
+        return NULL;
+    }
+    json_t *items = json_array();
+    assert(plan.count > 0);
+    EACH(step, plan) {
+        json_t *item = api_json_partition(step->key);
+        json_object_set_new(item, "old_offset", api_json_number(step->committed));
+        json_object_set_new(item, "new_offset", api_json_number(step->offset));
+        json_array_append_new(items, item);
+    }
+    return json_pack("{so}", "items", items);
+}

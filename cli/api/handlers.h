@@ -1,0 +1,51 @@
+/* The handlers of the route table, by file. openapi.py describes each. */
+#ifndef OTTLA_CLI_API_HANDLERS_H
+#define OTTLA_CLI_API_HANDLERS_H
+
+#include "cli/api/exchange.h"
+
+/* about.c */
+api_handler api_get_openapi, api_get_session;
+
+/* cluster.c */
+api_handler api_get_cluster, api_get_quorum, api_list_reassignments, api_start_reassignments;
+
+/* configs.c */
+api_handler api_get_topic_configs, api_change_topic_configs, api_get_broker_configs,
+    api_change_broker_configs, api_get_group_configs, api_change_group_configs;
+
+/* topics.c */
+api_handler api_list_topics, api_create_topic, api_get_topic, api_delete_topic, api_add_partitions,
+    api_truncate_topic;
+
+/* read.c and produce.c */
+api_handler api_read_records, api_produce_records;
+
+/* groups.c */
+api_handler api_list_groups, api_get_group, api_delete_group, api_reset_group;
+
+/* transactions.c */
+api_handler api_list_transactions, api_get_transaction, api_abort_transaction;
+
+/* security.c and tokens.c */
+api_handler api_list_users, api_put_user, api_delete_user, api_list_acls, api_create_acl,
+    api_delete_acl, api_list_quotas, api_change_quota, api_list_tokens, api_create_token,
+    api_expire_token;
+
+/* about.c: asks first, so that an optional figure leaves no denial in the audit log. */
+bool api_may_describe_cluster(struct exchange *exchange);
+
+/* configs.c: reads an object of settings. Null values go to `deleted`, if that is not null. */
+struct props api_settings(struct exchange *exchange, json_t *object, struct strings *deleted);
+
+/* topics.c: the topic of the path, or null. */
+const struct topic_info *api_topic(struct exchange *exchange);
+
+/* The same, with the partitions of a list such as "0,3"; all of them for null. */
+MUST_USE bool api_topic_partitions(struct exchange *exchange, const char *list,
+                                   struct topic_partitions *partitions);
+
+/* The generated OpenAPI document. */
+extern const char api_openapi_document[];
+
+#endif

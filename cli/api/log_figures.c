@@ -1,0 +1,74 @@
+/* ListOffsets and DescribeLogDirs to each leader. A failure only leaves figures unknown. */
+#include "cli/api/log_figures.h"
+
+#include <assert.h>
+
+#include "cli/admin/log_dirs.h"
+#include "cli/api/handlers.h"
+
+/* The partitions that a broker leads; with -1, those that have any leader. */
+static struct topic_partitions led_by(struct arena *arena, struct topic_infos topics,
+                                      int32_t broker)
+{
+    struct topic_partitions led = {0};
+    EACH(topic, topics) {
+        EACH(partition, topic->partitions) {
+            if (partition->leader >= 0 && (broker < 0 || partition->leader == broker)) {
+                *ARRAY_PUSH(arena, led) = (struct topic_partition){topic->name, partition->index};
+            }
+        }
+    }
+    return led;
+}
+
+static void add_sizes(struct exchange *exchange, struct topic_infos topics, int32_t broker,
+                      struct partition_offsets *sizes)
+{
+    struct topic_partitions led = led_by(exchange->arena, topics, broker);
+    struct log_dir_infos dirs;
+    assert(broker >= 0);
+    if (led.count > 0 &&
+        admin_describe_logs(exchange->client, exchange->arena, broker, &led, &dirs)) {
+        EACH(dir, dirs) {
+            EACH(log, dir->logs) {
+                *ARRAY_PUSH(exchange->arena, *sizes) =
+                    (struct partition_offset){log->key, log->size_bytes};
+            }
+        }
+    }
+}
+
+struct log_figures log_figures_read(struct exchange *exchange, struct topic_infos topics)
+{
+    struct topic_partitions led = led_by(exchange->arena, topics, -1);
+    struct log_figures figures = {0};
+    struct cluster_info cluster;
+    api_limit_time(exchange, API_DETAILS_MS);
+    if (!admin_list_offsets(exchange->client, exchange->arena, led, ADMIN_EARLIEST,
+                            &figures.starts) ||
+        !admin_list_offsets(exchange->client, exchange->arena, led, ADMIN_LATEST, &figures.ends)) {
+        return (struct log_figures){0};
+    }
+    if (api_may_describe_cluster(exchange) &&
+        client_cluster(exchange->client, exchange->arena, &cluster)) {
+        EACH(node, cluster.nodes) {
+            add_sizes(exchange, topics, node->id, &figures.sizes);
+        }
+        ARRAY_SORT(figures.sizes, admin_compare_partitions);
+    }
+    return figures;
+}
+
+static int64_t number_in(struct partition_offsets offsets, struct topic_partition key)
+{
+    const struct partition_offset *found = ADMIN_FIND(offsets, key);
+    return found != NULL && found->failure.code == KAFKA_NONE ? found->offset : -1;
+}
+
+struct log_figure log_figure(const struct log_figures *figures, const char *topic,
+                             int32_t partition)
+{
+    const struct topic_partition key = {topic, partition};
+    return (struct log_figure){number_in(figures->starts, key), number_in(figures->ends, key),
+                               number_in(figures->sizes, key)};
+}

@@ -1,0 +1,396 @@
+"""Writes the OpenAPI document of the JSON API as a C string: openapi.py VERSION OUTPUT."""
+
+import json
+import pathlib
+import re
+import sys
+
+from openapi_terms import (
+    FLAG,
+    INT,
+    INT64_MAX,
+    PAGING,
+    TEXT,
+    Json,
+    about,
+    array,
+    as_json,
+    between,
+    body,
+    items,
+    mapping,
+    members,
+    nullable,
+    one_of,
+    operation,
+    page,
+)
+
+KNOWN_INT = nullable(INT)
+IDS = array(INT)
+OFFSET = between(0, INT64_MAX)
+PARTITION = {"topic": TEXT, "partition": INT}
+ERROR = members(code=about(TEXT, "Kafka's name of the error, or one of the API."), message=TEXT)
+DETAILS = about(FLAG, "Adds figures that cost further requests; `limit` is then at most 200.")
+SETTING: Json = {"type": ["string", "integer", "boolean"]}
+PARTITION_LIST = about(TEXT, "Only these partitions, such as `0,3`.")
+
+
+def configs(owner: str) -> Json:
+    """The operations on the settings of a topic, a broker or a group."""
+    entry = members(name=TEXT, value=nullable(TEXT), source=TEXT, sensitive=FLAG, read_only=FLAG)
+    changes = mapping({"type": [*SETTING["type"], "null"]})
+    return {
+        "get": operation(f"The settings of {owner}, with their sources.", items(entry)),
+        "patch": operation(
+            f"Changes settings of {owner}; null removes one.", takes=body(configs=changes)
+        ),
+    }
+
+
+def cluster_paths() -> Json:
+    """The cluster and its brokers."""
+    broker = members(
+        id=INT,
+        host=about(TEXT, "As advertised on the inter-broker listener."),
+        port=INT,
+        rack=nullable(TEXT),
+        replicas=INT,
+        leaders=INT,
+        state=one_of("up fenced unreachable"),
+        size_bytes=KNOWN_INT,
+        free_bytes=KNOWN_INT,
+        cordoned=nullable(FLAG),
+    )
+    cluster = members(
+        id=TEXT,
+        healthy=FLAG,
+        topics=INT,
+        partitions=INT,
+        under_replicated=INT,
+        offline=INT,
+        brokers=array(broker),
+    )
+    node = members(id=INT, role=one_of("leader follower observer"), lag=KNOWN_INT)
+    session = members(user=TEXT, read_only=FLAG, version=TEXT, cluster_operations=array(TEXT))
+    return {
+        "/openapi.json": {"get": operation("This document.", {"type": "object"})},
+        "/session": {"get": operation("The caller, and its rights on the cluster.", session)},
+        "/cluster": {
+            "get": operation("The brokers, and the topics that the caller may describe.", cluster)
+        },
+        "/quorum": {
+            "get": operation(
+                "The metadata quorum.", members(active_controller=INT, epoch=INT, nodes=array(node))
+            )
+        },
+        "/brokers/{broker}/configs": configs("a broker, or of all with the id `default`"),
+    }
+
+
+def reassignment_paths() -> Json:
+    """Moves of replicas."""
+    target = body(
+        topic=TEXT,
+        partition=between(0),
+        replicas=about(array(between(0)), "An empty list cancels the reassignment."),
+    )
+    moving = members(**PARTITION, replicas=IDS, adding=IDS, removing=IDS)
+    return {
+        "/reassignments": {
+            "get": operation("The reassignments in progress.", page(moving), query=PAGING),
+            "post": operation(
+                "Starts reassignments.", takes=body(partitions=array(target, minItems=1))
+            ),
+        },
+    }
+
+
+def topic_paths() -> Json:
+    """Topics."""
+    summary = {
+        "name": TEXT,
+        "internal": FLAG,
+        "partition_count": INT,
+        "replication_factor": INT,
+        "under_replicated": INT,
+        "offline": INT,
+        "records_": about(KNOWN_INT, "End offsets minus start offsets."),
+        "size_bytes_": about(KNOWN_INT, "Of one replica of each partition."),
+    }
+    partition = members(
+        partition=INT,
+        leader=KNOWN_INT,
+        replicas=IDS,
+        isr=IDS,
+        start_offset=KNOWN_INT,
+        end_offset=KNOWN_INT,
+        size_bytes=KNOWN_INT,
+    )
+    new_topic = body(
+        name=TEXT,
+        partitions_=between(1),
+        replication_factor_=between(1, 32767),
+        configs_=mapping(SETTING),
+    )
+    query = {**PAGING, "internal_": about(FLAG, "Also internal topics."), "details_": DETAILS}
+    return {
+        "/topics": {
+            "get": operation("The topics.", page(members(**summary)), query=query),
+            "post": operation(
+                "Creates a topic.", members(name=TEXT), takes=new_topic, statuses=(201,)
+            ),
+        },
+        "/topics/{topic}": {
+            "get": operation(
+                "A topic and its partitions.",
+                members(**summary, id=TEXT, partitions=array(partition)),
+            ),
+            "delete": operation("Deletes a topic."),
+        },
+        "/topics/{topic}/configs": configs("a topic"),
+        "/topics/{topic}/partitions": {
+            "post": operation("Raises the partition count.", takes=body(total=between(1)))
+        },
+    }
+
+
+def read_records() -> Json:
+    """The operation that browses, searches, tails and exports."""
+    pair = {
+        "key_": nullable(TEXT),
+        "key_base64_": TEXT,
+        "value_": nullable(TEXT),
+        "value_base64_": TEXT,
+    }
+    record = members(**PARTITION, offset=INT, timestamp=INT, **pair, headers=array(members(**pair)))
+    result = members(
+        items=array(record),
+        next=about(TEXT, "`cursor` for the next request."),
+        remaining=about(INT, "The offsets that are still to be read; 0 at the end."),
+        scanned_records=INT,
+        scanned_bytes=INT,
+    )
+    query = {
+        "partition_": PARTITION_LIST,
+        "cursor_": about(TEXT, "Continue at `next` of a response."),
+        "offset_": about(OFFSET, "Start at this offset of each partition."),
+        "timestamp_": about(OFFSET, "Start at this time, in milliseconds since 1970."),
+        "last_": about(OFFSET, "Start this many offsets before the end of each partition."),
+        "limit_": PAGING["limit_"],
+        "wait_ms_": about(between(0, 5000), "Wait this long if there is no record."),
+        "isolation_": {**one_of("read_committed read_uncommitted"), "default": "read_committed"},
+        "key_": about(TEXT, "The key is this."),
+        "contains_": about(TEXT, "The key, the value or a header's value contains this."),
+        "header_": about(TEXT, "A header has this name."),
+        "header_value_": about(TEXT, "That header has this value."),
+        "field_": about(TEXT, "The value is JSON and has this field, such as `items.0.sku`."),
+        "equals_": about(TEXT, "That field is this string, or has this JSON text."),
+        "format_": {**one_of("json jsonl csv"), "default": "json"},
+    }
+    described = operation("Reads or searches records, for up to a second.", result, query=query)
+    success = described["responses"]["200"]
+    success["content"] |= {"application/jsonl": {}, "text/csv": {}}
+    success["headers"] = {
+        "Ottla-Next-Cursor": {"description": "`next`, for jsonl and csv.", "schema": TEXT},
+        "Ottla-Remaining": {"description": "`remaining`, for jsonl and csv.", "schema": INT},
+    }
+    return described
+
+
+def record_paths() -> Json:
+    """The records of a topic."""
+    content: Json = {"description": "A string, null, or any JSON value for its JSON text."}
+    pair = {"key_": content, "key_base64_": TEXT, "value_": content, "value_base64_": TEXT}
+    ignored: Json = {"description": "Ignored, so that a record that was read can be written."}
+    record = members(
+        **pair,
+        partition_=nullable(between(0)),
+        timestamp_=between(-1, INT64_MAX),
+        headers_=array(members(**pair)),
+        topic_=ignored,
+        offset_=ignored,
+    )
+    before = about(between(-1, INT64_MAX), "An offset, or -1 for all records.")
+    return {
+        "/topics/{topic}/records": {
+            "get": read_records(),
+            "post": operation(
+                "Writes records with acks=all. Status 207 means that some of them failed.",
+                items(members(partition=INT, offset=KNOWN_INT, error_=ERROR)),
+                takes=body(records=array(record, minItems=1, maxItems=10000)),
+                statuses=(200, 207),
+            ),
+            "delete": operation(
+                "Deletes the records before an offset.",
+                items(members(partition=INT, start_offset=INT)),
+                query={"before": before, "partition_": PARTITION_LIST},
+            ),
+        },
+    }
+
+
+def group_paths() -> Json:
+    """Groups of every type."""
+    summary = {"id": TEXT, "type": one_of("classic consumer share streams"), "state": TEXT}
+    member = members(
+        id=TEXT,
+        instance_id=nullable(TEXT),
+        client_id=TEXT,
+        host=TEXT,
+        partitions=array(members(**PARTITION)),
+    )
+    group = members(
+        **summary,
+        assignor=nullable(TEXT),
+        coordinator=INT,
+        lag=KNOWN_INT,
+        members=array(member),
+        offsets=array(members(**PARTITION, offset=KNOWN_INT, lag=KNOWN_INT)),
+    )
+    reset = body(
+        to=one_of("earliest latest offset timestamp"),
+        value_=about(OFFSET, "The offset, or the time in milliseconds since 1970."),
+        topics_=about(array(TEXT), "The default is those with committed offsets."),
+        partition_=between(0),
+        share_=about(FLAG, "A group that does not exist yet becomes a share group."),
+        dry_run_=FLAG,
+    )
+    listed = members(**summary, protocol=TEXT, members_=KNOWN_INT, lag_=KNOWN_INT)
+    return {
+        "/groups": {
+            "get": operation("The groups.", page(listed), query={**PAGING, "details_": DETAILS})
+        },
+        "/groups/{group}": {
+            "get": operation("A group with its members, offsets and lag.", group),
+            "delete": operation("Deletes a group that has no members."),
+        },
+        "/groups/{group}/configs": configs("a group"),
+        "/groups/{group}/reset": {
+            "post": operation(
+                "Resets the offsets of a group that has no members.",
+                items(members(**PARTITION, old_offset=KNOWN_INT, new_offset=KNOWN_INT)),
+                takes=reset,
+            )
+        },
+    }
+
+
+def transaction_paths() -> Json:
+    """Transactions."""
+    summary = {"id": TEXT, "state": TEXT, "coordinator": INT, "producer_id": INT}
+    whole = members(
+        **summary, timeout_ms=INT, start_ms=KNOWN_INT, partitions=array(members(**PARTITION))
+    )
+    query = {**PAGING, "open_": about(FLAG, "Only those with an open transaction.")}
+    return {
+        "/transactions": {
+            "get": operation("The transactional ids.", page(members(**summary)), query=query)
+        },
+        "/transactions/{transaction}": {"get": operation("A transactional id.", whole)},
+        "/transactions/{transaction}/abort": {
+            "post": operation("Fences the producer, which aborts its open transaction.")
+        },
+    }
+
+
+def security_paths() -> Json:
+    """Users, delegation tokens, ACLs and quotas."""
+    credential = body(
+        mechanism=one_of("SCRAM-SHA-256 SCRAM-SHA-512"),
+        password={**TEXT, "minLength": 1},
+        iterations_=between(4096, 16384),
+    )
+    token = members(id=TEXT, hmac=TEXT, owner=TEXT, issued_ms=INT, expires_ms=INT, max_ms=INT)
+    new_token = body(owner_=about(TEXT, "A user's name."), max_lifetime_ms_=between(1, INT64_MAX))
+    acl = {
+        "resource_type": one_of("TOPIC GROUP CLUSTER TRANSACTIONAL_ID DELEGATION_TOKEN USER"),
+        "resource_name": TEXT,
+        "pattern_type_": {**one_of("LITERAL PREFIXED"), "default": "LITERAL"},
+        "principal": about(TEXT, "Such as `User:billing`."),
+        "host_": {**TEXT, "default": "*"},
+        "operation": one_of(
+            "ALL READ WRITE CREATE DELETE ALTER DESCRIBE CLUSTER_ACTION DESCRIBE_CONFIGS "
+            "ALTER_CONFIGS IDEMPOTENT_WRITE CREATE_TOKENS DESCRIBE_TOKENS TWO_PHASE_COMMIT"
+        ),
+        "permission_": {**one_of("ALLOW DENY"), "default": "ALLOW"},
+    }
+    name = about(TEXT, "The empty name stands for the default.")
+    entity = {"user_": name, "client_id_": name, "ip_": name}
+    number: Json = {"type": "number"}
+    user = members(name=TEXT, mechanisms=array(TEXT))
+    return {
+        "/users": {"get": operation("The SCRAM users.", page(user), query=PAGING)},
+        "/users/{user}": {
+            "put": operation("Creates a user, or sets its password.", takes=credential),
+            "delete": operation("Deletes a user."),
+        },
+        "/tokens": {
+            "get": operation("The delegation tokens.", page(token), query=PAGING),
+            "post": operation("Creates a token.", token, takes=new_token, statuses=(201,)),
+        },
+        "/tokens/{token}": {"delete": operation("Expires a token.")},
+        "/acls": {
+            "get": operation("The ACLs.", page(members(**acl)), query=PAGING),
+            "post": operation("Adds an ACL.", members(**acl), takes=body(**acl), statuses=(201,)),
+            "delete": operation("Removes an ACL.", query=acl),
+        },
+        "/quotas": {
+            "get": operation(
+                "The quotas.", page(members(**entity, values=mapping(number))), query=PAGING
+            ),
+            "patch": operation(
+                "Changes the quotas of an entity; null removes one.",
+                takes=body(**entity, values=mapping(nullable(number))),
+            ),
+        },
+    }
+
+
+def document(version: str) -> Json:
+    """The whole document."""
+    paths: Json = {}
+    for part in (
+        cluster_paths,
+        reassignment_paths,
+        topic_paths,
+        record_paths,
+        group_paths,
+        transaction_paths,
+        security_paths,
+    ):
+        for path, operations in part().items():
+            for method, described in operations.items():
+                described["tags"] = [part.__name__.removesuffix("_paths")]
+                described["operationId"] = "_".join([method, *re.findall("[a-z]+", path)])
+            names = re.findall("{(.*?)}", path)
+            parameters = [
+                {"name": name, "in": "path", "required": True, "schema": TEXT} for name in names
+            ]
+            paths[path] = {**operations, "parameters": parameters}
+    return {
+        "openapi": "3.1.0",
+        "info": {"title": "Ottla", "version": version},
+        "servers": [{"url": "/api/v1"}],
+        "security": [{}, {"basic": []}, {"bearer": []}],
+        "paths": paths,
+        "components": {
+            "responses": {
+                "Error": {"description": "An error.", "content": as_json(members(error=ERROR))}
+            },
+            "securitySchemes": {
+                scheme: {"type": "http", "scheme": scheme} for scheme in ("basic", "bearer")
+            },
+        },
+    }
+
+
+def main() -> None:
+    """Writes the C file."""
+    version, output = sys.argv[1:]
+    text = json.dumps(document(version), separators=(",", ":"))
+    pathlib.Path(output).write_text(f"const char api_openapi_document[] = {json.dumps(text)};\n")
+
+
+if __name__ == "__main__":
+    main()

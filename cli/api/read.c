@@ -1,0 +1,341 @@
+/* Reads and searches records. One request does a bounded amount of work, and returns a cursor with
+ * the next offset of each partition. A long search, an export and a live tail are sequences of such
+ * requests, so that the client sees their progress and ends them by asking no more. */
+#include <assert.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "cli/admin/offsets.h"
+#include "cli/api/export.h"
+#include "cli/api/filter.h"
+#include "cli/api/handlers.h"
+#include "cli/records/record_json.h"
+#include "cli/util/text.h"
+#include "io/clock.h"
+
+enum {
+    PARTITIONS_MAX = 500, /* so that the cursor fits a URL */
+    LIMIT_DEFAULT = 100,
+    LIMIT_MAX = 10000,
+    WAIT_MAX_MS = 5000,
+    WAIT_STEP_MS = 50,
+    SCAN_MS = 1000,
+    RESULT_MAX_BYTES = 4 * 1024 * 1024,
+    BATCH_MAX_BYTES = 32 * 1024 * 1024, /* decompressed */
+    BROWSE_FETCH_BYTES = 128 * 1024,
+    SEARCH_FETCH_BYTES = 2 * 1024 * 1024,
+    LAST_FETCH_WITH_NAMES = 12,
+    ITEM_OVERHEAD_BYTES = 64, /* counted for each header */
+};
+
+enum format { FORMAT_JSON, FORMAT_JSON_LINES, FORMAT_CSV };
+
+struct lane {
+    int64_t position;
+    int64_t end;
+    bool is_stuck; /* an open transaction or a quota holds the rest back */
+};
+
+struct reading {
+    struct exchange *exchange;
+    struct filter filter;
+    int64_t limit;
+    bool reads_committed;
+    struct topic_partitions partitions;
+    struct lane *lanes;
+    struct fetched fetched;
+    uint64_t end_ms;
+    json_t *items;
+    size_t result_bytes;
+    int64_t scanned_records;
+    int64_t scanned_bytes;
+};
+
+/* Where a read begins: at most one of these is given. */
+struct start {
+    const char *cursor;
+    int64_t offset;
+    int64_t timestamp;
+    int64_t last;
+};
+
+static struct start read_start(struct exchange *exchange)
+{
+    struct start start = {api_query(exchange, "cursor")};
+    start.offset = api_query_number(exchange, "offset", 0, INT64_MAX, -1);
+    start.timestamp = api_query_number(exchange, "timestamp", 0, INT64_MAX, -1);
+    start.last = api_query_number(exchange, "last", 0, INT64_MAX, -1);
+    if ((start.cursor != NULL) + (start.offset >= 0) + (start.timestamp >= 0) + (start.last >= 0) >
+        1) {
+        api_complain(exchange,
+                     "Give only one of \"cursor\", \"offset\", \"timestamp\" and \"last\".");
+    }
+    return start;
+}
+
+static bool list_offsets(struct reading *reading, int64_t timestamp, struct arena *arena,
+                         struct partition_offsets *offsets)
+{
+    struct client *client = reading->exchange->client;
+    return admin_list_offsets(client, arena, reading->partitions, timestamp, offsets) &&
+           admin_check_offsets(client, *offsets);
+}
+
+static bool read_ends(struct reading *reading)
+{
+    struct arena arena;
+    struct partition_offsets ends;
+    array_arena_init(&arena);
+    bool is_read = list_offsets(reading, ADMIN_LATEST, &arena, &ends);
+    for (int32_t i = 0; i < reading->partitions.count && is_read; i++) {
+        reading->lanes[i].end = ends.items[i].offset;
+        reading->lanes[i].is_stuck = false;
+    }
+    arena_free(&arena);
+    return is_read;
+}
+
+/* A partition that the cursor lacks, such as a new one, is read from its start. */
+static bool apply_cursor(struct reading *reading, const char *cursor)
+{
+    struct exchange *exchange = reading->exchange;
+    struct strings pairs = text_split(exchange->arena, cursor, ',');
+    EACH(pair, pairs) {
+        const char *index;
+        const char *offset;
+        struct topic_partition key = {exchange->name};
+        int64_t position;
+        if (!text_cut(exchange->arena, *pair, ':', &index, &offset) ||
+            !text_to_int32(index, &key.partition) ||
+            !text_to_int64(offset, 0, INT64_MAX, &position)) {
+            api_fail(exchange, KAFKA_INVALID_REQUEST,
+                     "\"cursor\" must be the \"next\" of a response.");
+            return false;
+        }
+        const struct topic_partition *found = ADMIN_FIND(reading->partitions, key);
+        if (found != NULL) {
+            reading->lanes[found - reading->partitions.items].position = position;
+        }
+    }
+    return true;
+}
+
+static bool seek(struct reading *reading, const struct start *start)
+{
+    struct arena *arena = reading->exchange->arena;
+    struct partition_offsets firsts;
+    struct partition_offsets timed = {0};
+    if (!list_offsets(reading, ADMIN_EARLIEST, arena, &firsts) || !read_ends(reading) ||
+        (start->timestamp >= 0 && !list_offsets(reading, start->timestamp, arena, &timed)) ||
+        (start->cursor != NULL && !apply_cursor(reading, start->cursor))) {
+        return false;
+    }
+    assert(firsts.count == reading->partitions.count);
+    for (int32_t i = 0; i < firsts.count; i++) {
+        struct lane *lane = &reading->lanes[i];
+        if (timed.count > 0) {
+            lane->position = timed.items[i].offset >= 0 ? timed.items[i].offset : lane->end;
+        } else if (start->last >= 0 || start->offset >= 0) {
+            lane->position = start->last >= 0 ? lane->end - start->last : start->offset;
+        }
+        lane->position =
+            lane->position > firsts.items[i].offset ? lane->position : firsts.items[i].offset;
+    }
+    return true;
+}
+
+static bool is_full(const struct reading *reading)
+{
+    return (int64_t)json_array_size(reading->items) >= reading->limit ||
+           reading->result_bytes >= RESULT_MAX_BYTES;
+}
+
+/* Takes up to `share` matching records of a response. */
+static bool scan(struct reading *reading, int32_t index, int64_t share)
+{
+    enum { CLOCK_EVERY = 256 };
+    struct lane *lane = &reading->lanes[index];
+    struct consumed one = {reading->exchange->name, reading->partitions.items[index].partition};
+    enum status status = STATUS_OK;
+    while (share > 0 && !is_full(reading) &&
+           (status = fetched_next(&reading->fetched, &lane->position, INT64_MAX, &one.record)) ==
+               STATUS_OK) {
+        reading->scanned_bytes += (int64_t)one.record.body.length;
+        if (filter_matches(&reading->filter, &one.record)) {
+            json_array_append_new(reading->items, record_json_of(&one));
+            reading->result_bytes +=
+                one.record.body.length + (size_t)one.record.header_count * ITEM_OVERHEAD_BYTES;
+            share--;
+        }
+        if (++reading->scanned_records % CLOCK_EVERY == 0 &&
+            clock_monotonic_ms() >= reading->end_ms) {
+            break;
+        }
+    }
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+        api_fail(reading->exchange, KAFKA_INVALID_RECORD,
+                 "The batch at offset %" PRId64 " of partition %d cannot be read: %s.",
+                 lane->position, one.partition,
+                 status == STATUS_LIMIT ? "it expands beyond 32 MiB" : status_text(status));
+    }
+    return status == STATUS_OK || status == STATUS_NOT_FOUND;
+}
+
+static bool read_partition(struct reading *reading, int32_t index, int64_t share,
+                           struct arena *arena)
+{
+    struct client *client = reading->exchange->client;
+    struct lane *lane = &reading->lanes[index];
+    struct topic_partition key = reading->partitions.items[index];
+    struct fetch_request_fetch_partition wanted = fetch_request_fetch_partition_default;
+    wanted.partition = key.partition;
+    wanted.fetch_offset = lane->position;
+    wanted.partition_max_bytes = filter_is_set(&reading->filter) || share > LIMIT_DEFAULT
+                                     ? SEARCH_FETCH_BYTES
+                                     : BROWSE_FETCH_BYTES;
+    struct fetch_request_fetch_topic topic = {
+        .topic = view_text(key.topic), .partitions = &wanted, .partitions_count = 1};
+    struct fetch_request request = fetch_request_default;
+    struct fetch_response response;
+    request.isolation_level = (int8_t)reading->reads_committed;
+    request.topics = &topic;
+    request.topics_count = 1;
+    const struct call call = {TO_LEADER(key.topic, key.partition),
+                              {API_FETCH, &request, 0, LAST_FETCH_WITH_NAMES},
+                              &response,
+                              arena};
+    if (!client_call(client, &call) || !client_check(client, response.error_code, VIEW_NULL)) {
+        return false;
+    }
+    if (response.responses_count != 1 || response.responses->partitions_count != 1) {
+        lane->is_stuck = true; /* a throttled response is empty */
+        return true;
+    }
+    if (!client_check(client, response.responses->partitions->error_code, VIEW_NULL)) {
+        return false;
+    }
+    fetched_start(&reading->fetched, response.responses->partitions, reading->reads_committed);
+    bool is_read = scan(reading, index, share);
+    lane->is_stuck = lane->position == wanted.fetch_offset;
+    return is_read;
+}
+
+static bool has_more(const struct lane *lane)
+{
+    return lane->position < lane->end && !lane->is_stuck;
+}
+
+static bool may_go_on(const struct reading *reading)
+{
+    return !is_full(reading) && clock_monotonic_ms() < reading->end_ms &&
+           client_throttle_ms(reading->exchange->client) == 0;
+}
+
+/* The partitions take turns, so that a page has records of each. The first turn is always taken. */
+static bool read_available(struct reading *reading)
+{
+    int32_t count = reading->partitions.count;
+    bool is_first = true;
+    reading->end_ms = clock_monotonic_ms() + SCAN_MS;
+    for (int32_t open = 1; open > 0 && (is_first || may_go_on(reading));) {
+        open = 0;
+        EACH_OF(lane, reading->lanes, count) {
+            open += has_more(lane);
+        }
+        int64_t share =
+            open > 0 ? (reading->limit - (int64_t)json_array_size(reading->items) + open - 1) / open
+                     : 0;
+        for (int32_t i = 0; i < count && (is_first || may_go_on(reading)); i++) {
+            if (!has_more(&reading->lanes[i])) {
+                continue;
+            }
+            struct arena arena;
+            array_arena_init(&arena);
+            bool is_read = read_partition(reading, i, share, &arena);
+            arena_free(&arena);
+            is_first = false;
+            if (!is_read) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static bool read_or_wait(struct reading *reading, int64_t wait_ms)
+{
+    struct client *client = reading->exchange->client;
+    uint64_t until_ms = clock_monotonic_ms() + (uint64_t)wait_ms;
+    while (read_available(reading)) {
+        if (json_array_size(reading->items) > 0 || client_throttle_ms(client) > 0 ||
+            clock_monotonic_ms() + WAIT_STEP_MS > until_ms) {
+            return true;
+        }
+        struct pollfd interrupt = {client_settings(client)->interrupt_fd, POLLIN};
+        if (poll(&interrupt, 1, WAIT_STEP_MS) > 0) {
+            return true;
+        }
+        if (!read_ends(reading)) {
+            break;
+        }
+    }
+    return false;
+}
+
+static json_t *finish(struct reading *reading, enum format format)
+{
+    struct exchange *exchange = reading->exchange;
+    struct http_api_call *call = exchange->call;
+    struct strings pairs = {0};
+    int64_t remaining = 0;
+    for (int32_t i = 0; i < reading->partitions.count; i++) {
+        const struct lane *lane = &reading->lanes[i];
+        strings_add(exchange->arena, &pairs,
+                    text_format(exchange->arena, "%d:%" PRId64,
+                                reading->partitions.items[i].partition, lane->position));
+        bool is_held = lane->is_stuck && client_throttle_ms(exchange->client) == 0;
+        remaining += lane->position < lane->end && !is_held ? lane->end - lane->position : 0;
+    }
+    const char *cursor = strings_join(exchange->arena, pairs, ",");
+    if (format != FORMAT_JSON) {
+        (format == FORMAT_CSV ? export_csv : export_json_lines)(reading->items, &call->response);
+        call->content_type = format == FORMAT_CSV ? "text/csv; charset=utf-8" : "application/jsonl";
+        call->next_cursor = memory_copy_text(cursor);
+        call->remaining = remaining;
+    }
+    return json_pack("{sOsssIsIsI}", "items", reading->items, "next", cursor, "remaining",
+                     (json_int_t)remaining, "scanned_records", (json_int_t)reading->scanned_records,
+                     "scanned_bytes", (json_int_t)reading->scanned_bytes);
+}
+
+json_t *api_read_records(struct exchange *exchange)
+{
+    static const char *const formats[] = {"json", "jsonl", "csv", NULL};
+    static const char *const isolations[] = {"read_uncommitted", "read_committed", NULL};
+    struct reading reading = {exchange, filter_read(exchange)};
+    const struct start start = read_start(exchange);
+    int64_t wait_ms = api_query_number(exchange, "wait_ms", 0, WAIT_MAX_MS, 0);
+    int format =
+        api_choice(exchange, "format", api_query(exchange, "format"), formats, FORMAT_JSON);
+    reading.limit = api_query_number(exchange, "limit", 1, LIMIT_MAX, LIMIT_DEFAULT);
+    reading.reads_committed =
+        api_choice(exchange, "isolation", api_query(exchange, "isolation"), isolations, 1) == 1;
+    if (!api_topic_partitions(exchange, api_query(exchange, "partition"), &reading.partitions)) {
+        return NULL;
+    }
+    if (reading.partitions.count > PARTITIONS_MAX) {
+        return api_fail(exchange, KAFKA_INVALID_REQUEST,
+                        "A request reads at most %d partitions; choose some with \"partition\".",
+                        PARTITIONS_MAX);
+    }
+    reading.lanes = ARRAY_NEW(exchange->arena, reading.partitions.count, struct lane);
+    reading.items = json_array();
+    reading.fetched.max_batch_bytes = BATCH_MAX_BYTES;
+    json_t *result = seek(&reading, &start) && read_or_wait(&reading, wait_ms)
+                         ? finish(&reading, (enum format)format)
+                         : NULL;
+    json_decref(reading.items);
+    buffer_free(&reading.fetched.scratch);
+    return result;
+}

@@ -1,0 +1,67 @@
+/* The route table. Only GET changes nothing, and so only GET is allowed in read-only mode. */
+#include "cli/api/routes.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "cli/api/handlers.h"
+#include "cli/util/text.h"
+
+static const struct route routes[] = {
+    {"/openapi.json", "GET", {api_get_openapi}},
+    {"/session", "GET", {api_get_session}},
+    {"/cluster", "GET", {api_get_cluster}},
+    {"/quorum", "GET", {api_get_quorum}},
+    {"/brokers/*/configs", "GET, PATCH", {api_get_broker_configs, api_change_broker_configs}},
+    {"/reassignments", "GET, POST", {api_list_reassignments, api_start_reassignments}},
+    {"/topics", "GET, POST", {api_list_topics, api_create_topic}},
+    {"/topics/*", "GET, DELETE", {api_get_topic, api_delete_topic}},
+    {"/topics/*/configs", "GET, PATCH", {api_get_topic_configs, api_change_topic_configs}},
+    {"/topics/*/partitions", "POST", {api_add_partitions}},
+    {"/topics/*/records",
+     "GET, POST, DELETE",
+     {api_read_records, api_produce_records, api_truncate_topic}},
+    {"/groups", "GET", {api_list_groups}},
+    {"/groups/*", "GET, DELETE", {api_get_group, api_delete_group}},
+    {"/groups/*/configs", "GET, PATCH", {api_get_group_configs, api_change_group_configs}},
+    {"/groups/*/reset", "POST", {api_reset_group}},
+    {"/transactions", "GET", {api_list_transactions}},
+    {"/transactions/*", "GET", {api_get_transaction}},
+    {"/transactions/*/abort", "POST", {api_abort_transaction}},
+    {"/users", "GET", {api_list_users}},
+    {"/users/*", "PUT, DELETE", {api_put_user, api_delete_user}},
+    {"/tokens", "GET, POST", {api_list_tokens, api_create_token}},
+    {"/tokens/*", "DELETE", {api_expire_token}},
+    {"/acls", "GET, POST, DELETE", {api_list_acls, api_create_acl, api_delete_acl}},
+    {"/quotas", "GET, PATCH", {api_list_quotas, api_change_quota}},
+};
+
+const struct route *route_find(const char *path, struct view *name)
+{
+    for (size_t i = 0; i < sizeof routes / sizeof *routes; i++) {
+        const char *pattern = routes[i].path;
+        size_t fixed = strcspn(pattern, "*");
+        if (strncmp(path, pattern, fixed) != 0) {
+            continue;
+        }
+        size_t variable = pattern[fixed] == '*' ? strcspn(path + fixed, "/") : 0;
+        if (strcmp(path + fixed + variable, pattern + fixed + (variable > 0)) == 0) {
+            *name = (struct view){(const uint8_t *)path + fixed, variable};
+            return &routes[i];
+        }
+    }
+    return NULL;
+}
+
+api_handler *route_handler(const struct route *route, struct arena *arena, const char *method)
+{
+    struct strings methods = text_split(arena, route->allow, ',');
+    assert(methods.count <= (int32_t)(sizeof route->handlers / sizeof *route->handlers));
+    for (int32_t i = 0; i < methods.count; i++) {
+        if (strcmp(methods.items[i], method) == 0) {
+            assert(route->handlers[i] != NULL);
+            return route->handlers[i];
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,19 @@
+/* The API's paths and their handlers. */
+#ifndef OTTLA_CLI_API_ROUTES_H
+#define OTTLA_CLI_API_ROUTES_H
+
+#include "cli/api/exchange.h"
+
+struct route {
+    const char *path; /* a `*` stands for one segment */
+    const char *allow;
+    api_handler *handlers[3]; /* in the order of `allow` */
+};
+
+/* The route of a path, or null. `name` gets the variable segment, which is not decoded. */
+const struct route *route_find(const char *path, struct view *name);
+
+/* Null if the route does not take the method. */
+api_handler *route_handler(const struct route *route, struct arena *arena, const char *method);
+
+#endif

@@ -1,0 +1,192 @@
+/* Topics and their partitions. */
+#include "cli/admin/topics.h"
+
+#include <assert.h>
+
+#include "cli/admin/offsets.h"
+#include "cli/admin/partition_counts.h"
+#include "cli/api/handlers.h"
+#include "cli/api/log_figures.h"
+#include "cli/util/text.h"
+
+static json_t *summary_of(const struct topic_info *topic)
+{
+    struct partition_counts counts = {0};
+    partition_counts_add(&counts, topic);
+    return json_pack("{sosbsisisisi}", "name", api_json_text(topic->name), "internal",
+                     topic->is_internal, "partition_count", counts.all, "replication_factor",
+                     counts.all > 0 ? topic->partitions.items->replicas.count : 0,
+                     "under_replicated", counts.under_replicated, "offline", counts.offline);
+}
+
+static void add_totals(json_t *item, const struct topic_info *topic, const struct log_figures *all)
+{
+    int64_t records = 0;
+    int64_t bytes = 0;
+    EACH(partition, topic->partitions) {
+        struct log_figure log = log_figure(all, topic->name, partition->index);
+        records = records >= 0 && log.start >= 0 && log.end >= log.start
+                      ? records + log.end - log.start
+                      : -1;
+        bytes = bytes >= 0 && log.size_bytes >= 0 ? bytes + log.size_bytes : -1;
+    }
+    json_object_set_new(item, "records", api_json_number(records));
+    json_object_set_new(item, "size_bytes", api_json_number(bytes));
+}
+
+json_t *api_list_topics(struct exchange *exchange)
+{
+    struct page page = api_page(exchange);
+    bool has_details = api_page_details(exchange, &page);
+    bool has_internal = api_query_flag(exchange, "internal");
+    struct topic_infos topics;
+    struct topic_infos listed = {0};
+    if (!api_ready(exchange) ||
+        !client_fetch_topics(exchange->client, NULL, exchange->arena, &topics)) {
+        return NULL;
+    }
+    EACH(topic, topics) {
+        if ((has_internal || !topic->is_internal) && page_takes(&page, topic->name)) {
+            page_add(&page, summary_of(topic));
+            *ARRAY_PUSH(exchange->arena, listed) = *topic;
+        }
+    }
+    if (has_details) {
+        struct log_figures figures = log_figures_read(exchange, listed);
+        assert(json_array_size(page.items) == (size_t)listed.count);
+        for (int32_t i = 0; i < listed.count; i++) {
+            add_totals(json_array_get(page.items, (size_t)i), &listed.items[i], &figures);
+        }
+    }
+    return page_finish(&page);
+}
+
+json_t *api_create_topic(struct exchange *exchange)
+{
+    json_t *body = exchange->body;
+    struct new_topic topic = {api_text(exchange, body, "name", true)};
+    topic.partitions = (int32_t)api_number(exchange, body, "partitions", 1, INT32_MAX, -1);
+    topic.replication_factor =
+        (int16_t)api_number(exchange, body, "replication_factor", 1, INT16_MAX, -1);
+    topic.configs =
+        api_settings(exchange, api_member(exchange, body, "configs", JSON_OBJECT, false), NULL);
+    if (!api_ready(exchange) || !admin_create_topic(exchange->client, exchange->arena, &topic)) {
+        return NULL;
+    }
+    exchange->call->status = HTTP_CREATED;
+    return json_pack("{so}", "name", api_json_text(topic.name));
+}
+
+const struct topic_info *api_topic(struct exchange *exchange)
+{
+    struct topic_infos topics;
+    if (!client_fetch_topics(exchange->client, &(struct strings){&exchange->name, 1},
+                             exchange->arena, &topics)) {
+        return NULL;
+    }
+    int code = topics.count == 1 ? topics.items->error_code : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    if (code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
+        api_fail(exchange, code, "Topic %s does not exist.", exchange->name);
+        return NULL;
+    }
+    return client_check(exchange->client, code, VIEW_NULL) ? topics.items : NULL;
+}
+
+bool api_topic_partitions(struct exchange *exchange, const char *list,
+                          struct topic_partitions *partitions)
+{
+    struct ints indexes = {0};
+    if (list != NULL &&
+        (!text_to_ints(exchange->arena, list, ',', &indexes) || indexes.count == 0)) {
+        api_complain(exchange, "\"partition\" must be a list of numbers, such as 0,3.");
+    }
+    const struct topic_info *topic = api_ready(exchange) ? api_topic(exchange) : NULL;
+    if (topic == NULL) {
+        return false;
+    }
+    *partitions = (struct topic_partitions){0};
+    for (int32_t i = 0; i < (list != NULL ? indexes.count : topic->partitions.count); i++) {
+        int32_t index = list != NULL ? indexes.items[i] : topic->partitions.items[i].index;
+        if (client_find_partition(topic, index) == NULL) {
+            api_fail(exchange, KAFKA_UNKNOWN_TOPIC_OR_PARTITION, "Topic %s has no partition %d.",
+                     topic->name, index);
+            return false;
+        }
+        *ARRAY_PUSH(exchange->arena, *partitions) = (struct topic_partition){topic->name, index};
+    }
+    admin_sort_unique(partitions);
+    return true;
+}
+
+json_t *api_get_topic(struct exchange *exchange)
+{
+    const struct topic_info *found = api_ready(exchange) ? api_topic(exchange) : NULL;
+    if (found == NULL) {
+        return NULL;
+    }
+    struct topic_info topic = *found;
+    struct log_figures figures = log_figures_read(exchange, (struct topic_infos){&topic, 1});
+    json_t *partitions = json_array();
+    EACH(partition, topic.partitions) {
+        struct log_figure log = log_figure(&figures, topic.name, partition->index);
+        json_array_append_new(
+            partitions,
+            json_pack("{sisosososososo}", "partition", partition->index, "leader",
+                      api_json_number(partition->leader), "replicas",
+                      api_json_ints(partition->replicas), "isr", api_json_ints(partition->isr),
+                      "start_offset", api_json_number(log.start), "end_offset",
+                      api_json_number(log.end), "size_bytes", api_json_number(log.size_bytes)));
+    }
+    json_t *out = summary_of(&topic);
+    add_totals(out, &topic, &figures);
+    json_object_set_new(out, "id", json_string(text_uuid(exchange->arena, topic.id)));
+    json_object_set_new(out, "partitions", partitions);
+    return out;
+}
+
+json_t *api_delete_topic(struct exchange *exchange)
+{
+    return api_ready(exchange) && admin_delete_topics(exchange->client, exchange->arena,
+                                                      (struct strings){&exchange->name, 1})
+               ? json_object()
+               : NULL;
+}
+
+json_t *api_add_partitions(struct exchange *exchange)
+{
+    int32_t total = (int32_t)api_number(exchange, exchange->body, "total", 1, INT32_MAX, -1);
+    if (total < 0) {
+        api_complain(exchange, "\"total\" is missing.");
+    }
+    return api_ready(exchange) && admin_create_partitions(exchange->client, exchange->arena,
+                                                          exchange->name, total, NULL)
+               ? json_object()
+               : NULL;
+}
+
+json_t *api_truncate_topic(struct exchange *exchange)
+{
+    int64_t before = api_query_number(exchange, "before", -1, INT64_MAX, INT64_MIN);
+    struct topic_partitions partitions;
+    struct partition_offsets offsets = {0};
+    if (before == INT64_MIN) {
+        api_complain(exchange, "\"before\" is missing: an offset, or -1 for all records.");
+    }
+    if (!api_topic_partitions(exchange, api_query(exchange, "partition"), &partitions)) {
+        return NULL;
+    }
+    EACH(key, partitions) {
+        *ARRAY_PUSH(exchange->arena, offsets) = (struct partition_offset){*key, before};
+    }
+    if (!admin_delete_records(exchange->client, exchange->arena, offsets) ||
+        !admin_check_offsets(exchange->client, offsets)) {
+        return NULL;
+    }
+    json_t *items = json_array();
+    assert(offsets.count == partitions.count);
+    EACH(offset, offsets) {
+        json_array_append_new(items, json_pack("{sisI}", "partition", offset->key.partition,
+                                               "start_offset", (json_int_t)offset->offset));
+    }
+    return json_pack("{so}", "items", items);
+}
