@@ -1,5 +1,4 @@
 /* Command-line parsing and configuration loading for the node commands. */
-#include "cli/api/api.h"
 #include "cli/node_command.h"
 
 #include <assert.h>
@@ -15,6 +14,7 @@
 #include "broker/config/config.h"
 #include "broker/server/broker.h"
 #include "broker/version.h"
+#include "cli/api/api.h"
 #include "cli/format.h"
 #include "cli/image/container.h"
 #include "cli/recover.h"

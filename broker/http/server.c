@@ -17,6 +17,7 @@
 #include "broker/http/api/exposure.h"
 #include "broker/http/api/gateway.h"
 #include "broker/http/connections.h"
+#include "broker/http/console.h"
 #include "broker/http/health.h"
 #include "broker/http/listen.h"
 #include "broker/http/metrics/scraper.h"
@@ -81,11 +82,12 @@ static const struct route {
     const char *path;
     void (*handle)(const struct http_call *call);
     bool is_open; /* it needs neither TLS nor a login */
+    bool takes_any_host;
 } routes[] = {
     {"/", get_index},
-    {"/health/live", get_live, .is_open = true},
-    {"/health/ready", get_ready, .is_open = true},
-    {"/metrics", get_metrics},
+    {"/health/live", get_live, .is_open = true, .takes_any_host = true},
+    {"/health/ready", get_ready, .is_open = true, .takes_any_host = true},
+    {"/metrics", get_metrics, .takes_any_host = true},
 };
 
 static const struct route *route_of(struct evhttp_request *request)
@@ -113,25 +115,32 @@ static void admitted(void *context, struct evhttp_request *request,
     route->handle(&(struct http_call){server, request, principal});
 }
 
-static void dispatch_api(struct http_server *server, struct evhttp_request *request)
+/* The console is not served without TLS beside it, because its form would send a password. */
+static bool serve_console(const struct http_server *server, struct evhttp_request *request)
 {
-    const char *objection = server->api_obstacle;
-    objection = objection != NULL ? objection : exposure_check_host(server->broker, request);
-    objection = objection != NULL ? objection : exposure_check_origin(request);
-    if (objection != NULL) {
-        http_respond_error(request, HTTP_FORBIDDEN, objection);
-    } else {
-        http_gate_check(server->gate, request);
-    }
+    return server->api_obstacle == NULL &&
+           (http_gate_security(server->gate)->tls == NULL ||
+            http_request_origin(server->connections, request).tls != NULL) &&
+           http_console_serve(request);
 }
 
-static void dispatch(void *context, struct evhttp_request *request)
+/* Null, or why the request is rejected before any login. */
+static const char *objection_to(const struct http_server *server, struct evhttp_request *request)
 {
-    struct http_server *server = context;
     const struct route *route = route_of(request);
-    if (http_is_for_api(request)) {
-        dispatch_api(server, request);
-    } else if (route == NULL) {
+    const char *objection = route != NULL && route->takes_any_host
+                                ? NULL
+                                : exposure_check_host(server->broker, request);
+    if (objection != NULL || !http_is_for_api(request)) {
+        return objection;
+    }
+    return server->api_obstacle != NULL ? server->api_obstacle : exposure_check_origin(request);
+}
+
+static void dispatch_to_route(struct http_server *server, struct evhttp_request *request)
+{
+    const struct route *route = route_of(request);
+    if (route == NULL) {
         http_respond_text(request, HTTP_NOTFOUND, "No such path; / lists them.");
     } else if ((evhttp_request_get_command(request) & (EVHTTP_REQ_GET | EVHTTP_REQ_HEAD)) == 0) {
         evhttp_add_header(evhttp_request_get_output_headers(request), "Allow", "GET, HEAD");
@@ -140,6 +149,19 @@ static void dispatch(void *context, struct evhttp_request *request)
         admitted(server, request, NULL);
     } else {
         http_gate_check(server->gate, request);
+    }
+}
+
+static void dispatch(void *context, struct evhttp_request *request)
+{
+    struct http_server *server = context;
+    const char *objection = objection_to(server, request);
+    if (objection != NULL) {
+        http_respond_error(request, HTTP_FORBIDDEN, objection);
+    } else if (http_is_for_api(request)) {
+        http_gate_check(server->gate, request);
+    } else if (!serve_console(server, request)) {
+        dispatch_to_route(server, request);
     }
 }
 

@@ -1,4 +1,5 @@
-/* The HTTP listener (ottla.http.listener), on a thread of its own: health checks, metrics, the JSON API and the console. */
+/* The HTTP listener (ottla.http.listener), on a thread of its own: health checks, metrics, the JSON
+ * API and the console. */
 #ifndef OTTLA_BROKER_HTTP_SERVER_H
 #define OTTLA_BROKER_HTTP_SERVER_H
 

@@ -1,7 +1,7 @@
 /* One API request in its handler: its parameters, its client and its result.
  *
- * A handler reads all its parameters, calls api_ready, and returns a new JSON value. It returns null
- * after a failure, which is that of the client unless api_fail has set one. */
+ * A handler reads all its parameters, calls api_ready, and returns a new JSON value. It returns
+ * null after a failure, which is that of the client unless api_fail has set one. */
 #ifndef OTTLA_CLI_API_EXCHANGE_H
 #define OTTLA_CLI_API_EXCHANGE_H
 

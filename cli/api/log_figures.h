@@ -21,6 +21,7 @@ struct log_figure {
 /* Asks for the partitions of the sorted topics. It limits the time of later calls too. */
 struct log_figures log_figures_read(struct exchange *exchange, struct topic_infos topics);
 
+/* The figures of one partition. */
 struct log_figure log_figure(const struct log_figures *figures, const char *topic,
                              int32_t partition);
 

@@ -1,6 +1,5 @@
 /* The broker's ready callback runs on a shard and must not block, so a thread creates the topics,
  * as a client. Without topics there is no thread. */
-#include "cli/api/api.h"
 #include "cli/image/startup.h"
 
 #include <assert.h>
@@ -13,6 +12,7 @@
 #include "broker/quorum/early_question.h"
 #include "broker/server/broker.h"
 #include "broker/security/node_security.h"
+#include "cli/api/api.h"
 #include "cli/image/health.h"
 #include "cli/image/topic_list.h"
 #include "cli/image/variables.h"

@@ -20,6 +20,7 @@ MUST_USE const char *record_json_parse(struct arena *arena, struct view line,
                                        struct producer_record *record);
 
 /* The same for a parsed value, whose members it removes. */
-MUST_USE const char *record_json_take(struct arena *arena, json_t *object, struct producer_record *record);
+MUST_USE const char *record_json_take(struct arena *arena, json_t *object,
+                                      struct producer_record *record);
 
 #endif

@@ -1,5 +1,5 @@
-/* PeerActAs: another node serves an HTTP request on this connection. From now on, the connection has
- * the rights, the quotas and the address of that request's client. */
+/* PeerActAs: another node serves an HTTP request on this connection. From now on, the connection
+ * has the rights, the quotas and the address of that request's client. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
-/* A request waits for one of a few threads, which exist only while they have one. The thread reaches
- * this node through a socket pair, whose other end is an ordinary client connection on a shard. So
- * ACLs, quotas, limits and the audit log apply as to any client. */
+/* A request waits for one of a few threads, which exist only while they have one. The thread
+ * reaches this node through a socket pair, whose other end is an ordinary client connection on a
+ * shard. So ACLs, quotas, limits and the audit log apply as to any client. */
 #include "broker/http/api/gateway.h"
 
 #include <assert.h>
@@ -247,7 +247,7 @@ struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *
     return gateway;
 }
 
-/* Other nodes are reached on the inter-broker listener. The ports are known once the node serves. */
+/* Other nodes are reached on the inter-broker listener. Ports are known once the node serves. */
 static bool choose_listener(struct http_gateway *gateway)
 {
     const struct broker *broker = gateway->broker;

@@ -8,6 +8,7 @@
 struct event_base;
 struct session_pool;
 
+/* An empty pool. */
 struct session_pool *session_pool_new(struct event_base *base, const struct http_api *api);
 
 /* Frees the sessions too. Null is allowed. */
