@@ -3,7 +3,7 @@ import { useSession } from "../api/session";
 import { classes } from "../lib/format";
 import { Icon, type IconName } from "./Icon";
 
-interface ButtonProps {
+export interface ButtonProps {
   kind?: "primary" | "danger" | "ghost";
   icon?: IconName;
   small?: boolean;
