@@ -1,8 +1,11 @@
 # The Ottla image. It takes the place of apache/kafka, confluentinc/cp-kafka, bitnami/kafka and
 # wurstmeister/kafka; docs/docker.md has its rules.
 #
-#   docker build -t ottla . && docker run -p 9092:9092 -v ottla:/data ottla
+#   docker build -t ottla . && docker run -p 9092:9092 -p 127.0.0.1:9404:9404 -v ottla:/data ottla
+#
+# Port 9404 has the web console; --build-arg OTTLA_CONSOLE=false leaves it out.
 FROM debian:12-slim AS build
+ARG OTTLA_CONSOLE=true
 WORKDIR /src
 COPY . .
 RUN OTTLA_BUILD=/build scripts/run --build-only

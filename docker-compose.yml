@@ -7,6 +7,9 @@
 #
 #   docker compose --profile cluster up --build --wait
 #
+# The web console is at http://localhost:9404/, and for the other two brokers at ports 9405 and 9406.
+# It needs no login here, so only this machine can reach it.
+#
 # .env names the default profile. The image has a health check of its own, so --wait returns once
 # the brokers serve clients, and a service can wait for one:
 #
@@ -29,6 +32,7 @@ services:
     profiles: [one]
     ports:
       - "9092:9092"
+      - "127.0.0.1:9404:9404"
     volumes:
       - ottla-data:/data
     environment:
@@ -43,6 +47,7 @@ services:
     hostname: ottla-1
     ports:
       - "19092:29092"
+      - "127.0.0.1:9404:9404"
     volumes:
       - ottla-1-data:/data
     environment:
@@ -56,6 +61,7 @@ services:
     hostname: ottla-2
     ports:
       - "29092:29092"
+      - "127.0.0.1:9405:9404"
     volumes:
       - ottla-2-data:/data
     environment:
@@ -69,6 +75,7 @@ services:
     hostname: ottla-3
     ports:
       - "39092:29092"
+      - "127.0.0.1:9406:9404"
     volumes:
       - ottla-3-data:/data
     environment:

@@ -56,7 +56,9 @@ foreach part : ['protocol', 'security', 'raft', 'storage', 'broker']
   subdir(part)
 endforeach
 subdir('cli')
-executable('ottla', cli_sources, version_header, dependencies: [cli_dep, broker_dep], install: true)
+subdir('console')
+executable('ottla', cli_sources, console_sources, version_header,
+  dependencies: [cli_dep, broker_dep], install: true)
 subdir('packaging')
 if get_option('tests')
   subdir('tests')

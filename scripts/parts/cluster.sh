@@ -52,12 +52,13 @@ stop_all() {
   done
 }
 
-# run_cluster NODES PORT [SERVER ARGUMENTS..]: starts them, waits, stops all on Ctrl-C.
+# run_cluster NODES PORT HTTP_PORT [SERVER ARGUMENTS..]: starts them, waits, stops all on Ctrl-C.
 run_cluster() {
   local nodes=$1 plan=data/cluster id voters="" bootstrap="" node port controller pids=() ports=() bound=()
+  local http=$3 http_ports=() settings own url consoles=""
   mkdir -p data
   [ -e "$plan" ] || write_plan "$nodes" "$2" "$plan"
-  shift 2
+  shift 3
   [ "$(grep -vc '^cluster' "$plan")" = "$nodes" ] ||
     die "$PWD/data holds a cluster of another size"
   id=$(sed -n 's/^cluster //p' "$plan")
@@ -68,12 +69,21 @@ run_cluster() {
   while read -r node port controller; do
     mkdir -p "data/$node"
     write_properties "$node" "$port" "$controller" "$id" "$voters"
-    setsid "$BUILD/ottla" server "$PWD/data/$node.properties" "$@" >>"data/$node/ottla.log" 2>&1 &
+    # No other node needs to know the HTTP port, so each start picks a free one.
+    if own=$(grep '^ottla\.http\.listener *=' "data/$node.properties"); then
+      http_ports+=("${own##*:}") settings=()
+    else
+      until port_is_free "$http" && ! grep -qw "$http" "$plan"; do http=$((http + 1)); done
+      http_ports+=("$http") settings=(--override "ottla.http.listener=127.0.0.1:$((http++))")
+    fi
+    setsid "$BUILD/ottla" server "$PWD/data/$node.properties" "${settings[@]}" "$@" \
+      >>"data/$node/ottla.log" 2>&1 &
     pids+=($!)
   done < <(grep -v '^cluster' "$plan")
   trap 'stop_all "${pids[@]}"; exit 0' INT TERM
   for ((node = 1; node <= nodes; node++)); do
-    if port=$(wait_listening "${pids[node - 1]}" "${ports[node - 1]}"); then
+    if port=$(wait_listening "${pids[node - 1]}" "${ports[node - 1]}" "${http_ports[node - 1]}")
+    then
       bootstrap+=${bootstrap:+,}127.0.0.1:$port
       bound+=("$port")
     else
@@ -84,10 +94,15 @@ run_cluster() {
   [ -n "$bootstrap" ] || die "no broker started"
   wait_brokers "${#bound[@]}" "${bound[@]}" ||
     say "not all brokers have joined the cluster yet: see $PWD/data/*/ottla.log"
+  for ((node = 0; node < nodes; node++)); do
+    url=$(console_url "${pids[node]}" "${http_ports[node]}")
+    consoles+=${url:+ $url}
+  done
   cat >&2 <<HELP
 
 $nodes brokers make cluster $id; data and logs in $PWD/data/1 to $nodes; Ctrl-C stops them.
-Any Kafka client or tool works with --bootstrap-server $bootstrap
+Any Kafka client or tool works with --bootstrap-server $bootstrap${consoles:+
+Each broker serves the web console:$consoles}
 For example, from another shell:
   echo hello | kcat -P -b $bootstrap -t greetings
   kcat -C -b $bootstrap -t greetings -o beginning -e

@@ -10,13 +10,12 @@ listening_ports() {
   done < <(grep -hs ' 0A ' "/proc/$1/net/tcp" "/proc/$1/net/tcp6")
 }
 
-# wait_listening PID PORT: prints PORT once the process listens on it; fails if the process ends
-# first. If its settings name other ports instead, prints the lowest of them after a second.
-# 9404 is the HTTP listener.
+# wait_listening PID PORT HTTP_PORT: prints PORT once the process listens on it; fails if the process
+# ends first. If its settings name other ports instead, prints the lowest of them after a second.
 wait_listening() {
   local ports others=0
   while [ -e "/proc/$1/exe" ]; do
-    ports=$(listening_ports "$1" | sort -n | awk -v own="$2" '$1 != 9404 || $1 == own')
+    ports=$(listening_ports "$1" | sort -n | awk -v own="$2" -v http="$3" '$1 != http || $1 == own')
     if grep -qx "$2" <<<"$ports"; then echo "$2"; return; fi
     if [ -n "$ports" ] && ((++others > 20)); then head -n 1 <<<"$ports"; return; fi
     sleep 0.05
@@ -46,4 +45,16 @@ wait_brokers() {
       sleep 0.05
     done
   done
+}
+
+# console_url PID PORT: prints the URL if this process serves the console on that port without TLS.
+console_url() {
+  local page
+  grep -qx "$2" <<<"$(listening_ports "$1")" || return 0
+  page=$(
+    exec 2>/dev/null 3<>"/dev/tcp/127.0.0.1/$2" || exit
+    printf 'HEAD / HTTP/1.0\r\nHost: localhost\r\nAccept: text/html\r\n\r\n' >&3
+    timeout --foreground 10 cat <&3
+  ) 2>/dev/null || true
+  if [[ $page = HTTP/1.?\ 200*text/html* ]]; then echo "http://localhost:$2/"; fi
 }

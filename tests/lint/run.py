@@ -2,6 +2,7 @@
 
 usage: run.py BUILD_DIR [WORD..]     only the files whose path contains one of the words
 """
+
 import os
 import subprocess
 import sys
@@ -24,8 +25,12 @@ LAYER = "lint"
 
 def generate_headers(build):
     """Builds the generated headers, which is all that clang-tidy needs of a build."""
-    targets = subprocess.run(["ninja", "-C", build, "-t", "targets", "all"], check=True,
-                             stdout=subprocess.PIPE, text=True).stdout.splitlines()
+    targets = subprocess.run(
+        ["ninja", "-C", build, "-t", "targets", "all"],
+        check=True,
+        stdout=subprocess.PIPE,
+        text=True,
+    ).stdout.splitlines()
     headers = [line.partition(":")[0] for line in targets if ".h: CUSTOM_COMMAND" in line]
     subprocess.run(["ninja", "--quiet", "-C", build, *headers], check=True)
 
@@ -33,7 +38,10 @@ def generate_headers(build):
 def lint(linter, name, build):
     test, start = f"{linter}:{name}", time.monotonic()
     try:
-        report = linters.check(linter, os.path.join(TOP, name), build)
+        if linter in linters.NPM_SCRIPTS:
+            report = linters.check_console(linter, build)
+        else:
+            report = linters.check(linter, os.path.join(TOP, name), build)
     except toolchains.Missing as why:
         add_unavailable(LAYER, test, why)
         return
@@ -49,15 +57,21 @@ def main(build, words):
         entries = exemptions.parse(file.read())
     problems = "; ".join(exemptions.problems(entries, files))
     add_row(LAYER, "exempt.txt", "FAIL" if problems else "PASS", 0, problems)
-    new = sorted(name for name in files - {present for _, present in entries}
-                 if not words or any(word in name for word in words))
+    new = sorted(
+        name
+        for name in files - {present for _, present in entries}
+        if not words or any(word in name for word in words)
+    )
     generate_headers(build)
     work = [(linter, name) for name in new for linter in linters.linters_for(name)]
+    if any(name.startswith("console/") for name in new):
+        work += [(linter, "console") for linter in linters.NPM_SCRIPTS]
+    # The runs of these share a directory, so they run one at a time.
+    serial = {"mypy", *linters.NPM_SCRIPTS}
     with ThreadPoolExecutor(tiers.jobs()) as pool:
-        # All mypy runs share one cache directory, so they run one at a time.
-        running = [pool.submit(lint, *item, build) for item in work if item[0] != "mypy"]
+        running = [pool.submit(lint, *item, build) for item in work if item[0] not in serial]
         for item in work:
-            if item[0] == "mypy":
+            if item[0] in serial:
                 lint(*item, build)
         for future in running:
             future.result()

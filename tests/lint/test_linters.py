@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Each linter accepts a correct file and reports a faulty one; the exemption list cannot grow."""
+
 import os
 import sys
 import tempfile
@@ -32,14 +33,24 @@ def expect(linter, name, correct, faulty):
 
 
 def test_clang_format():
-    expect("clang-format", "a.c", FUNCTION.format("return *p;"),
-           {"clang-format-violations": "int f(const int *p) {\n    return *p;\n}\n"})
+    expect(
+        "clang-format",
+        "a.c",
+        FUNCTION.format("return *p;"),
+        {"clang-format-violations": "int f(const int *p) {\n    return *p;\n}\n"},
+    )
 
 
 def test_clang_tidy():
-    expect("clang-tidy", "a.c", FUNCTION.format("return *p;"),
-           {"clang-analyzer-core.NullDereference": FUNCTION.format("return p ? 0 : *p;"),
-            "bugprone-sizeof-expression": FUNCTION.format("return sizeof(10) + *p;")})
+    expect(
+        "clang-tidy",
+        "a.c",
+        FUNCTION.format("return *p;"),
+        {
+            "clang-analyzer-core.NullDereference": FUNCTION.format("return p ? 0 : *p;"),
+            "bugprone-sizeof-expression": FUNCTION.format("return sizeof(10) + *p;"),
+        },
+    )
 
 
 def test_ruff():
@@ -47,12 +58,27 @@ def test_ruff():
 
 
 def test_mypy():
-    expect("mypy", "a.py", "def f() -> int:\n    return 1\n",
-           {"no-untyped-def": "def f():\n    return 1\n"})
+    expect(
+        "mypy",
+        "a.py",
+        "def f() -> int:\n    return 1\n",
+        {"no-untyped-def": "def f():\n    return 1\n"},
+    )
 
 
 def test_shellcheck():
     expect("shellcheck", "a.sh", '#!/bin/sh\nls "$1"\n', {"SC2086": "#!/bin/sh\nls $1\n"})
+
+
+def test_eslint():
+    found = linters.check_console("eslint", BUILD, {"src/faulty.ts": "export let a: any;\n"})
+    assert "faulty.ts" in found and "no-explicit-any" in found, found
+
+
+def test_tsc_is_strict():
+    faulty = {"src/faulty.ts": "export const a: string = null;\n"}
+    found = linters.check_console("tsc", BUILD, faulty)
+    assert "faulty.ts" in found and "TS2322" in found, found
 
 
 def test_files_get_the_linters_of_their_language():

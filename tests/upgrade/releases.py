@@ -5,6 +5,7 @@ A binary is built once and kept in OTTLA_CACHE. If it is not there and the histo
 
 usage: releases.py      builds them all
 """
+
 import functools
 import os
 import shutil
@@ -33,12 +34,24 @@ def build(commit, folder):
         except toolchains.Missing as why:
             raise toolchains.missing(
                 f"release {commit[:7]} is not in the git history: use a full clone, or run "
-                f"`git fetch --unshallow` ({str(why).strip()})") from why
+                f"`git fetch --unshallow` ({str(why).strip()})"
+            ) from why
+        subprocess.run(["tar", "xf", archive], cwd=source, check=True)
+        # Meson rejects an option that the release does not have.
+        no_console = ["-Dconsole=false"] if os.path.isdir(os.path.join(source, "console")) else []
         # A release that does not build is a failure, never a skip.
-        for command in (["tar", "xf", archive],
-                        ["meson", "setup", "--buildtype=release", "-Dtests=false", "-Dwerror=false",
-                         "build"],
-                        ["ninja", "--quiet", "-C", "build", "ottla"]):
+        for command in (
+            [
+                "meson",
+                "setup",
+                "--buildtype=release",
+                "-Dtests=false",
+                "-Dwerror=false",
+                *no_console,
+                "build",
+            ],
+            ["ninja", "--quiet", "-C", "build", "ottla"],
+        ):
             subprocess.run(command, cwd=source, check=True, stdin=subprocess.DEVNULL)
         shutil.copy(os.path.join(source, "build", "ottla"), folder)
 
@@ -59,8 +72,11 @@ def run_case(scenario, commit):
 
 def for_each(**scenarios):
     """Cases for cases.main: NAME_from_COMMIT calls the scenario with the release's binary."""
-    return {f"test_{name}_from_{commit[:7]}": functools.partial(run_case, scenario, commit)
-            for commit in commits() for name, scenario in scenarios.items()}
+    return {
+        f"test_{name}_from_{commit[:7]}": functools.partial(run_case, scenario, commit)
+        for commit in commits()
+        for name, scenario in scenarios.items()
+    }
 
 
 if __name__ == "__main__":

@@ -75,13 +75,15 @@ def prepare(tree):
         return [
             name
             for name in names
-            if name.startswith(".") or os.path.isdir(os.path.join(folder, name, "meson-info"))
+            if name.startswith(".")
+            or name == "node_modules"
+            or os.path.isdir(os.path.join(folder, name, "meson-info"))
         ] + (["build"] if Path(folder) == ROOT else [])
 
     shutil.copytree(ROOT, tree, ignore=skipped, copy_function=copy_if_changed, dirs_exist_ok=True)
     if not (tree / "build" / "build.ninja").exists():
-        setup = ["meson", "setup", "--buildtype=release", "-Dwerror=false", "build"]
-        subprocess.run(setup, cwd=tree, check=True, stdout=subprocess.DEVNULL)
+        setup = ["meson", "setup", "--buildtype=release", "-Dwerror=false", "-Dconsole=false"]
+        subprocess.run([*setup, "build"], cwd=tree, check=True, stdout=subprocess.DEVNULL)
 
 
 def failure(mutant, tree):
