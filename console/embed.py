@@ -56,11 +56,6 @@ def c_source(files: list[Path]) -> str:
     )
 
 
-def write_if_changed(path: Path, text: str) -> None:
-    if not path.exists() or path.read_text("utf-8") != text:
-        path.write_text(text, "utf-8")
-
-
 def main(work: Path, output: Path, notices: Path, depfile: Path) -> None:
     bundle = work.resolve() / "dist"
     workspace.prepare(work, with_checkers=False)
@@ -68,8 +63,8 @@ def main(work: Path, output: Path, notices: Path, depfile: Path) -> None:
     workspace.run(work, "node", "build.mjs", str(bundle))
     text = licenses(work)
     (bundle / "licenses.txt").write_text(text, "utf-8")
-    write_if_changed(notices, text)
-    write_if_changed(output, c_source(sorted(bundle.iterdir())))
+    notices.write_text(text, "utf-8")
+    output.write_text(c_source(sorted(bundle.iterdir())))
     # With the directories listed, ninja also notices an added file.
     inputs = (re.sub(r"([ #])", r"\\\1", str(path)) for path in workspace.sources())
     depfile.write_text(f"{output}: {' '.join(inputs).replace('$', '$$')}\n")

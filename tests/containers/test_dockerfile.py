@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The Dockerfile, built from source as a user builds it."""
+
 import engine  # puts tests/lib on the path
 from engine import Container, inspect
 
@@ -8,12 +9,19 @@ from kcat import kcat
 from ottla import TOP
 
 IMAGE = "localhost/ottla:source"
+# npm may reach its registry through a mirror whose certificate only this machine trusts.
+LOCAL_CAS = "/usr/local/share/ca-certificates"
 
 
 def test_it_serves_the_host():
     with Container("-p", "9092:9092", image=IMAGE).ready():
         kcat("localhost:9092", "-P", "-t", "t", lines=["a"])
         assert kcat("localhost:9092", "-C", "-t", "t", "-e", "-q") == ["a"]
+
+
+def test_it_serves_the_console():
+    with Container("-p", "9092:9092", "-p", "9404:9404", image=IMAGE).ready():
+        engine.check_console()
 
 
 def test_it_sets_no_kafka_variable():
@@ -28,5 +36,5 @@ def test_it_adds_at_most_25_mb():
 
 
 if __name__ == "__main__":
-    engine.start(lambda: engine.build(IMAGE, TOP))
+    engine.start(lambda: engine.build(IMAGE, TOP, "--volume", f"{LOCAL_CAS}:{LOCAL_CAS}:ro"))
     cases.main(engine.LAYER, globals())

@@ -3,6 +3,7 @@
 
 No client waits for the broker: each starts as soon as the banner is printed.
 """
+
 import contextlib
 import os
 import re
@@ -11,6 +12,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -21,6 +23,7 @@ from leash import on_leash
 from ottla import TOP, free_ports
 
 BANNER = re.compile(r"--bootstrap-server (\S+\d)")
+HAS_CONSOLE = os.environ.get("OTTLA_CONSOLE") != "false"
 TIMEOUT_S = 120  # scripts/run may have to build
 
 
@@ -29,12 +32,19 @@ class Run:
 
     def __init__(self, home, port, *words):
         require()
+        ports = {"OTTLA_PORT": str(port), "OTTLA_HTTP_PORT": str(free_ports(3, 1))}
         self.log = tempfile.NamedTemporaryFile("r", errors="replace")
         with open(self.log.name, "a") as output:
             self.process = subprocess.Popen(
-                [os.path.join(TOP, "scripts", "run"), *words], cwd=home, stdin=subprocess.DEVNULL,
-                stdout=output, stderr=output, env={**os.environ, "OTTLA_PORT": str(port)},
-                start_new_session=True, preexec_fn=on_leash(self.default_sigint))
+                [os.path.join(TOP, "scripts", "run"), *words],
+                cwd=home,
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                env={**os.environ, **ports},
+                start_new_session=True,
+                preexec_fn=on_leash(self.default_sigint),
+            )
 
     @staticmethod
     def default_sigint():
@@ -47,6 +57,7 @@ class Run:
 
     def banner(self):
         """Waits for the banner and returns its bootstrap servers, which must be ready by then."""
+
         def printed():
             assert self.process.poll() is None, self.output()
             return BANNER.search(self.output())
@@ -58,6 +69,15 @@ class Run:
                 brokers = client.call("Metadata", 1, topics=[])["brokers"]
             assert len(brokers) == len(servers), brokers
         return bootstrap
+
+    def consoles(self):
+        """The banner's URLs, each of which must serve the console."""
+        urls = re.findall(r"http://localhost:\d+/", self.output())
+        for url in urls:
+            request = urllib.request.Request(url, headers={"Accept": "text/html"})
+            with urllib.request.urlopen(request, timeout=30) as response:
+                assert b"console/app.js" in response.read(), url
+        return set(urls)
 
     def failure(self):
         """The output of a run that must fail without a banner."""
@@ -79,8 +99,10 @@ def readme_steps():
     """(commands, expected output) of the README's section "Try it"."""
     with open(os.path.join(TOP, "README.md")) as file:
         lines = re.search(r"## Try it\n.*?```\n(.*?)```", file.read(), re.S)[1].splitlines()
-    return ([line[2:] for line in lines if line.startswith("$ ")],
-            [line for line in lines if not line.startswith("$ ")])
+    return (
+        [line[2:] for line in lines if line.startswith("$ ")],
+        [line for line in lines if not line.startswith("$ ")],
+    )
 
 
 def has_ipv6():
@@ -97,9 +119,15 @@ def follow_readme(*words):
     port = free_ports(6, 2)
     script = "\n".join(commands).replace("9092", str(port))
     with tempfile.TemporaryDirectory() as home, Run(home, port, *words) as run:
-        run.banner()
-        done = subprocess.run(["bash", "-e", "-o", "pipefail", "-c", script], capture_output=True,
-                              text=True, stdin=subprocess.DEVNULL, timeout=60)
+        brokers = run.banner().count(",") + 1
+        assert len(run.consoles()) == (brokers if HAS_CONSOLE else 0), run.output()
+        done = subprocess.run(
+            ["bash", "-e", "-o", "pipefail", "-c", script],
+            capture_output=True,
+            text=True,
+            stdin=subprocess.DEVNULL,
+            timeout=60,
+        )
         assert (done.returncode, done.stdout.splitlines(), done.stderr) == (0, expected, ""), done
         if has_ipv6():  # localhost is ::1 too on most machines
             got = kcat(f"[::1]:{port}", "-C", "-t", "greetings", "-e", "-q", "-K:")
@@ -168,6 +196,14 @@ def test_the_banner_names_an_overridden_port():
     listeners = f"listeners=PLAINTEXT://127.0.0.1:{port + 1}"
     with tempfile.TemporaryDirectory() as home, Run(home, port, "--override", listeners) as run:
         assert run.banner().endswith(f":{port + 1}")
+
+
+def test_the_banner_names_no_console_that_is_off():
+    for setting in ("ottla.http.listener=", "ottla.http.api.enable=false"):
+        with tempfile.TemporaryDirectory() as home:
+            with Run(home, free_ports(1, 1), "--override", setting) as run:
+                run.banner()
+                assert not run.consoles(), setting
 
 
 if __name__ == "__main__":
