@@ -31,13 +31,20 @@ struct api {
 /* Indexed by key; keys that are gone have no name. */
 extern const struct api api_table[API_KEY_COUNT];
 
-/* What nodes say to each other, indexed by key - API_PRIVATE_FIRST; never advertised. */
+/* Ottla's own APIs, indexed by key - API_PRIVATE_FIRST; never advertised. */
 extern const struct api api_private_table[API_PRIVATE_COUNT];
 
-/* Whether the key is one of Ottla's own, for the nodes of a cluster alone. */
+/* Whether the key is one of Ottla's own. */
 static inline bool api_is_private(int32_t key)
 {
     return key >= API_PRIVATE_FIRST;
+}
+
+/* Whether it is a private key for the nodes of a cluster alone, and not one of the extensions that
+ * any client may send (schemas/extensions.schema). */
+static inline bool api_is_for_peers(int32_t key)
+{
+    return api_is_private(key) && key < API_EXTENSION_FIRST;
 }
 
 /* The API of a key that came from a client; null when there is none. */

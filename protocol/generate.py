@@ -412,8 +412,9 @@ def errors_table(folder):
                     '']
 
 
-# Keys from here on are Ottla's own, for what its nodes say to each other.
+# Keys from here on are Ottla's own: first those of its nodes, then its extensions for clients.
 PRIVATE_FIRST = 1000
+EXTENSION_FIRST = 1100
 
 
 def api_keys_header(apis):
@@ -423,7 +424,7 @@ def api_keys_header(apis):
     private_count = max(apis) + 1 - PRIVATE_FIRST
     body += ['};', '', '/* Keys below API_KEY_COUNT are Kafka\'s; private ones stand apart. */',
              f'enum {{ API_KEY_COUNT = {count}, API_PRIVATE_FIRST = {PRIVATE_FIRST}, '
-             f'API_PRIVATE_COUNT = {private_count} }};']
+             f'API_PRIVATE_COUNT = {private_count}, API_EXTENSION_FIRST = {EXTENSION_FIRST} }};']
     return header('the api lines', 'API_KEYS_H', [], body).replace('\n\n\n', '\n\n')
 
 
@@ -467,9 +468,10 @@ def private_table(apis):
     lines = ['const struct api api_private_table[API_PRIVATE_COUNT] = {']
     for key in sorted(key for key in apis if key >= PRIVATE_FIRST):
         request, response = apis[key]['request'], apis[key]['response']
+        flag = 'API_CLUSTER_ACTION' if key < EXTENSION_FIRST else 'API_ON_BROKER'
         lines.append(f'    [{key - PRIVATE_FIRST}] = {{"{apis[key]["name"]}", &{request.c}_type, '
                      f'&{response.c}_type, {key}, {request.first}, {request.last}, -1, -1, '
-                     'API_CLUSTER_ACTION},')
+                     f'{flag}}},')
     return lines + ['};', '']
 
 

@@ -46,7 +46,7 @@ bool access_check(const struct service *service, struct request *request)
     int16_t error = (int16_t)acl_denial_error(access->resource);
     if (service->deny != NULL) {
         service->deny(request, error);
-    } else if (api_is_private(request->api_key)) {
+    } else if (api_is_for_peers(request->api_key)) {
         request_refuse(request, "this API needs ClusterAction: add the node to super.users");
     } else if (service->refuse != NULL) {
         service->refuse(request, error);

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "broker/api/extensions/handlers.h"
 #include "broker/api/forward.h"
 #include "broker/api/groups/handlers.h"
 #include "broker/api/handlers.h"
@@ -180,6 +181,10 @@ static const struct service services[] = {
     {API_PEER_ACT_AS, ON_BROKER, CLUSTER(CLUSTER_ACTION), peer_act_as_handle},
     {API_PEER_MOVED, INSIDE, CLUSTER(CLUSTER_ACTION), peer_moved_handle},
     {API_PEER_TRANSFER, ON_BOTH | INSIDE, CLUSTER(CLUSTER_ACTION), peer_transfer_handle},
+    {API_DESCRIBE_LOAD, ON_BROKER, CLUSTER(DESCRIBE), describe_load_handle},
+    {API_LIST_DELAYED, ON_BROKER, EACH(DESCRIBE, TOPIC), list_delayed_handle},
+    {API_DESCRIBE_REBALANCE, ON_BROKER, NAMED(DESCRIBE, GROUP), describe_rebalance_handle},
+    {API_DESCRIBE_PLACEMENT, ON_BROKER, CLUSTER(DESCRIBE), describe_placement_handle},
 };
 
 enum { SERVICE_COUNT = sizeof services / sizeof services[0] };
@@ -281,7 +286,7 @@ static void dispatch(struct request *request)
         return;
     }
     const struct api *api = request->api;
-    bool is_private = api_is_private(api->key) && api->key != API_PEER_ACT_AS;
+    bool is_private = api_is_for_peers(api->key) && api->key != API_PEER_ACT_AS;
     if (is_private &&
         !peer_access_allows_listener(request->home->broker, request->connection->listener)) {
         request_refuse(request, "this API key is for nodes, which do not use this listener");

@@ -11,6 +11,13 @@
 
 enum { COUNTED_API_KEYS = 128 }; /* Kafka's API keys are below this, and the peers' are above */
 
+/* Of all topics, also the deleted ones. */
+struct client_traffic {
+    uint64_t records_in;
+    uint64_t bytes_in;
+    uint64_t bytes_out;
+};
+
 /* Plain counters: a scrape copies them on the shard. */
 struct shard_counters {
     struct histogram requests[COUNTED_API_KEYS]; /* from the complete frame to the response */
@@ -25,6 +32,7 @@ struct shard_counters {
     uint64_t transactions_timed_out;    /* these are among the aborted */
     uint64_t denials[ACL_RESOURCE_END]; /* by the authorizer */
     struct histogram delay_lateness;    /* of delivered records, from their due time */
+    struct client_traffic traffic;
 };
 
 /* Any thread may read these. */

@@ -26,7 +26,7 @@ static bool is_early(const struct request *request)
     bool is_login = request->api_key == API_SASL_AUTHENTICATE ||
                     (request->api_key == API_SASL_HANDSHAKE && connection != NULL &&
                      (request->client_id.data == NULL || connection->listener->is_controller));
-    return is_for_voters || is_login || api_is_private(request->api_key) ||
+    return is_for_voters || is_login || api_is_for_peers(request->api_key) ||
            request->api_key == API_API_VERSIONS;
 }
 

@@ -66,7 +66,7 @@ static bool charge_client(struct request *request, enum quota_type type, double 
 static bool is_handshake(int16_t key)
 {
     return key == API_SASL_HANDSHAKE || key == API_SASL_AUTHENTICATE || key == API_API_VERSIONS ||
-           api_is_private(key);
+           api_is_for_peers(key);
 }
 
 bool request_quota_begin(struct request *request)

@@ -60,6 +60,9 @@ int16_t channel_version(const struct channel *channel, const struct channel_requ
 {
     const struct api *api = api_find(request->api);
     assert(api != NULL);
+    if (api_is_private(api->key)) {
+        return api->first_version; /* not advertised: a node without it closes the connection */
+    }
     EACH_FIELD(range, channel->versions.api_keys) {
         if (range->api_key != api->key) {
             continue;

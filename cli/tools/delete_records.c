@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "cli/admin/offsets.h"
-#include "cli/admin/plan_files.h"
+#include "cli/admin/plans/plan_files.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"
 

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <strings.h>
 
-#include "cli/admin/plan_files.h"
+#include "cli/admin/plans/plan_files.h"
 #include "cli/admin/replicas.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"

@@ -242,7 +242,9 @@ static void count_traffic(const struct fetch *fetch)
         if (counters != NULL) {
             counters[TRAFFIC_FETCHES]++;
             counters[TRAFFIC_FAILED_FETCHES] += part->part.error != KAFKA_NONE ? 1 : 0;
-            counters[TRAFFIC_BYTES_OUT] += part->has_read ? part->read.total_bytes : 0;
+            uint64_t bytes = part->has_read ? part->read.total_bytes : 0;
+            counters[TRAFFIC_BYTES_OUT] += bytes;
+            fetch->request->home->counters.traffic.bytes_out += bytes;
         }
     }
 }

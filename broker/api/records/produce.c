@@ -244,8 +244,12 @@ static void count_traffic(struct request *request)
         if (part->part.error != KAFKA_NONE) {
             counters[TRAFFIC_FAILED_PRODUCES]++;
         } else {
-            counters[TRAFFIC_MESSAGES_IN] += (uint64_t)part->check->header.last_offset_delta + 1;
-            counters[TRAFFIC_BYTES_IN] += batch_size_bytes(&part->check->header);
+            uint64_t records = (uint64_t)part->check->header.last_offset_delta + 1;
+            uint64_t bytes = batch_size_bytes(&part->check->header);
+            counters[TRAFFIC_MESSAGES_IN] += records;
+            counters[TRAFFIC_BYTES_IN] += bytes;
+            request->home->counters.traffic.records_in += records;
+            request->home->counters.traffic.bytes_in += bytes;
         }
     }
 }

@@ -109,6 +109,7 @@ static void count_traffic(const struct share_part *part)
     uint64_t *counters = topic_traffic_get(part->fetch->request->home->replicas, part->topic->id);
     if (counters != NULL) {
         counters[TRAFFIC_BYTES_OUT] += part->record_bytes;
+        part->fetch->request->home->counters.traffic.bytes_out += part->record_bytes;
     }
 }
 

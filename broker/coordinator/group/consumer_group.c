@@ -118,6 +118,7 @@ void consumer_group_free(struct consumer_group *group)
     assert(group->support == NULL && list_is_empty(&group->members));
     consumer_group_forget_subscriptions(group);
     coordinator_text_free(&group->id);
+    coordinator_text_free(&group->last_rebalance.reason);
     coordinator_text_free(&group->protocol_type);
     coordinator_text_free(&group->protocol_name);
     free(group);

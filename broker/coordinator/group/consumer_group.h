@@ -12,6 +12,7 @@
 #include "base/list.h"
 #include "base/view.h"
 #include "broker/coordinator/common/timers.h"
+#include "broker/coordinator/group/last_rebalance.h"
 #include "messages/coordinator_group.h"
 #include "messages/errors.h"
 #include "messages/join_group.h"
@@ -105,6 +106,7 @@ struct consumer_group {
     int64_t initial_remaining_ms;
     struct coordinator_timer join;      /* TIMER_INITIAL_DELAY or TIMER_REBALANCE */
     struct coordinator_timer sync;
+    struct last_rebalance last_rebalance;
 };
 
 /* A new Empty group, generation 0. */

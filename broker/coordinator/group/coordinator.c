@@ -219,6 +219,8 @@ static request_handler *handler_of(enum api_key api)
         return coordinator_handle_list;
     case API_DESCRIBE_GROUPS:
         return coordinator_handle_describe;
+    case API_DESCRIBE_REBALANCE:
+        return coordinator_handle_describe_rebalance;
     case API_DELETE_GROUPS:
         return coordinator_handle_delete_groups;
     default:

@@ -126,8 +126,8 @@ void coordinator_resign(struct coordinator *coordinator);
 bool coordinator_is_active(const struct coordinator *coordinator);
 
 /* Whether this API is answered here: JoinGroup, SyncGroup, Heartbeat, LeaveGroup, OffsetCommit,
- * TxnOffsetCommit, OffsetFetch, OffsetDelete, ListGroups, DescribeGroups, DeleteGroups, and those
- * of modern_serves. */
+ * TxnOffsetCommit, OffsetFetch, OffsetDelete, ListGroups, DescribeGroups, DeleteGroups,
+ * DescribeRebalance, and those of modern_serves. */
 bool coordinator_serves(enum api_key api);
 
 /* One request; `request` is the decoded struct of `api` in context->version and is not needed

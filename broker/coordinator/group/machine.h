@@ -14,8 +14,6 @@
 #include "broker/coordinator/group/offset_store.h"
 #include "broker/coordinator/common/timers.h"
 
-enum { REBALANCE_REASON_BYTES = 400 }; /* of the reason in a log line */
-
 struct coordinator {
     struct coordinator_config config;
     struct coordinator_host host;
@@ -219,6 +217,8 @@ void coordinator_handle_fetch(const struct request_context *request, const void 
 void coordinator_handle_delete_offsets(const struct request_context *request, const void *message);
 void coordinator_handle_list(const struct request_context *request, const void *message);
 void coordinator_handle_describe(const struct request_context *request, const void *message);
+void coordinator_handle_describe_rebalance(const struct request_context *request,
+                                           const void *message);
 void coordinator_handle_delete_groups(const struct request_context *request, const void *message);
 
 #endif

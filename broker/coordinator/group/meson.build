@@ -1,8 +1,8 @@
 # The group coordinator of one __consumer_offsets partition: a pure step machine.
 coordinator_lib = static_library('coordinator',
   'admin.c', 'answers.c', 'batches.c', 'commit.c', 'consumer_group.c', 'coordinator.c',
-  'delete_offsets.c', 'dump.c', 'emit.c', 'fetch.c', 'join.c', 'live.c', 'membership.c',
-  'offset_store.c', 'outcomes.c', 'parked.c', 'rebalance.c', 'records.c', 'refuse.c',
+  'delete_offsets.c', 'dump.c', 'emit.c', 'fetch.c', 'join.c', 'last_rebalance.c', 'live.c',
+  'membership.c', 'offset_store.c', 'outcomes.c', 'parked.c', 'rebalance.c', 'records.c', 'refuse.c',
   'retention.c', 'subscriptions.c', 'sync.c', 'votes.c',
   'modern/assignment.c', 'modern/assignors.c', 'modern/classic_members.c', 'modern/consumer.c',
   'modern/consumer_requests.c', 'modern/group.c', 'modern/heartbeat.c', 'modern/load.c',

@@ -97,6 +97,7 @@ struct batch *coordinator_prepare(struct coordinator *coordinator, struct consum
     assert(group->state != GROUP_PREPARING_REBALANCE);
     log_event(LOG_EVENT_REBALANCE, "coordinator", "Rebalancing consumer group %.*s from generation "
               "%d: %s.", VIEW_PRINT(group->id), group->generation, reason);
+    last_rebalance_set(&group->last_rebalance, coordinator->now_ms, VIEW_NULL, reason);
     if (group->state == GROUP_COMPLETING_REBALANCE) {
         cancel_syncs(coordinator, group);
     }

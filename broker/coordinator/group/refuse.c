@@ -7,6 +7,7 @@
 #include "broker/coordinator/group/modern/modern.h"
 #include "messages/delete_groups.h"
 #include "messages/describe_groups.h"
+#include "messages/extensions.h"
 #include "messages/heartbeat.h"
 #include "messages/join_group.h"
 #include "messages/leave_group.h"
@@ -171,6 +172,10 @@ static void refuse_plain(enum api_key api, int16_t error, void *response)
     case API_OFFSET_DELETE:
         *(struct offset_delete_response *)response = offset_delete_response_default;
         ((struct offset_delete_response *)response)->error_code = error;
+        break;
+    case API_DESCRIBE_REBALANCE:
+        *(struct describe_rebalance_response *)response = describe_rebalance_response_default;
+        ((struct describe_rebalance_response *)response)->error_code = error;
         break;
     default:
         assert(api == API_LIST_GROUPS);

@@ -2,37 +2,13 @@
  * does not give is left out. */
 #include "broker/http/metrics/render.h"
 
-#include <assert.h>
 #include <dirent.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
 #include "broker/http/health.h"
 #include "broker/version.h"
-
-enum { PROC_LINE_BYTES = 256 };
-
-/* The number after the key in a file of "key: number" lines; -1 if there is none. */
-static double proc_number(const char *path, const char *key)
-{
-    char line[PROC_LINE_BYTES];
-    double number = -1;
-    assert(strlen(key) < sizeof line);
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        return number;
-    }
-    while (number < 0 && fgets(line, sizeof line, file) != NULL) {
-        if (strncmp(line, key, strlen(key)) == 0) {
-            number = strtod(line + strlen(key), NULL);
-        }
-    }
-    fclose(file);
-    return number;
-}
+#include "io/process.h"
 
 static double count_open_files(void)
 {
@@ -77,18 +53,18 @@ void render_process(struct exposition *out, const struct broker *broker, int64_t
     metric_counter(out, "process_cpu_seconds_total",
                    seconds_of(usage.ru_utime) + seconds_of(usage.ru_stime),
                    "User and system CPU time.");
-    known_gauge(out, "process_resident_memory_bytes",
-                proc_number("/proc/self/status", "VmRSS:") * 1024, "Resident memory.");
+    known_gauge(out, "process_resident_memory_bytes", (double)process_resident_bytes(),
+                "Resident memory.");
     known_gauge(out, "process_virtual_memory_bytes",
-                proc_number("/proc/self/status", "VmSize:") * 1024, "Virtual memory.");
+                (double)process_number("/proc/self/status", "VmSize:") * 1024, "Virtual memory.");
     known_gauge(out, "process_open_fds", count_open_files(), "Open file descriptors.");
     metric_gauge(out, "process_max_fds", (double)files.rlim_cur, "The limit on open files.");
     metric_gauge(out, "process_start_time_seconds", (double)started_wall_ms / 1000,
                  "The start of the process, in seconds since 1970.");
     known_gauge(out, "kafka_server_kafkaserver_linux_disk_read_bytes",
-                proc_number("/proc/self/io", "read_bytes:"),
+                (double)process_number("/proc/self/io", "read_bytes:"),
                 "Bytes read from disk since the start.");
     known_gauge(out, "kafka_server_kafkaserver_linux_disk_write_bytes",
-                proc_number("/proc/self/io", "write_bytes:"),
+                (double)process_number("/proc/self/io", "write_bytes:"),
                 "Bytes written to disk since the start.");
 }

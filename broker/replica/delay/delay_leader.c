@@ -302,11 +302,13 @@ static void run_queue(struct shard_task *task)
 void delay_queue_init(struct delay_queue *queue)
 {
     *queue = (struct delay_queue){.task = {.run = run_queue}, .retry = {.run = retry_due}};
+    list_init(&queue->leaders);
     list_init(&queue->ready);
 }
 
 void delay_queue_end(struct delay_queue *queue)
 {
+    assert(list_is_empty(&queue->leaders));
     assert(list_is_empty(&queue->ready) && queue->pending_bytes == 0);
     shard_timer_stop(&queue->retry);
     if (list_contains(&queue->task.link)) {
@@ -318,6 +320,7 @@ void delay_leader_start(struct delay_store *store)
 {
     assert(!store->leader.is_active && store->leader.pending_bytes == 0);
     store->leader = (struct delay_leader){.is_active = true, .timer = {.run = timer_due}};
+    list_push_back(&queue_of(store)->leaders, &store->leader.active);
     enqueue(store);
 }
 
@@ -325,6 +328,7 @@ void delay_leader_stop(struct delay_store *store)
 {
     assert(store->leader.is_active);
     struct delay_leader *leader = &store->leader;
+    list_remove(&leader->active);
     leader->is_active = false;
     leader->is_reading = false;
     discard_state(leader);

@@ -9,9 +9,10 @@
 
 struct delay_store;
 
-/* A shard's leaders that have a step to run. */
+/* A shard's leaders. */
 struct delay_queue {
-    struct list ready;
+    struct list leaders;
+    struct list ready; /* those that have a step to run */
     struct shard_task task;
     struct shard_timer retry;
     size_t pending_bytes;    /* of the steps in flight */
@@ -20,7 +21,8 @@ struct delay_queue {
 
 struct delay_leader {
     struct schedule_state state;
-    struct list_link link; /* in the queue */
+    struct list_link active; /* in delay_queue.leaders */
+    struct list_link link;   /* in delay_queue.ready */
     struct shard_timer timer;
     struct log_prefetch prefetch;
     struct proposal proposal;

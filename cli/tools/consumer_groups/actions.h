@@ -4,7 +4,7 @@
 #define OTTLA_CLI_TOOLS_CONSUMER_GROUPS_ACTIONS_H
 
 #include "cli/admin/group_offsets.h"
-#include "cli/admin/plan_files.h"
+#include "cli/admin/plans/plan_files.h"
 #include "cli/command/command.h"
 
 #define MISSING "-"

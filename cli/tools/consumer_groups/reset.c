@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cli/admin/group_offsets.h"
-#include "cli/admin/plan_files.h"
+#include "cli/admin/plans/plan_files.h"
 #include "cli/admin/topics.h"
 #include "cli/command/columns.h"
 #include "cli/tools/consumer_groups/actions.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cli/admin/configs.h"
-#include "cli/admin/placement.h"
+#include "cli/admin/plans/placement.h"
 #include "cli/tools/reassign/actions.h"
 #include "io/random.h"
 

@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/plan_files.h"
+#include "cli/admin/plans/plan_files.h"
 #include "cli/command/options.h"
 #include "cli/util/csv.h"
 #include "cli/util/moment.h"

@@ -56,7 +56,7 @@ START_TEST(private_apis_stand_apart)
         ck_assert_int_eq(api->response->id, key);
         ck_assert_int_eq(api->last_version, api->response->last_version);
         ck_assert_int_eq(api->last_advertised_version, -1);
-        ck_assert_int_eq(api->flags, API_CLUSTER_ACTION);
+        ck_assert_int_eq(api->flags, api_is_for_peers(key) ? API_CLUSTER_ACTION : API_ON_BROKER);
     }
 }
 END_TEST

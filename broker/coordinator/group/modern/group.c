@@ -164,6 +164,7 @@ void modern_group_free(struct modern_group *group)
     record_map_free(&group->in_flight);
     HASH_DEL(group->all->groups, group);
     coordinator_text_free(&group->id);
+    coordinator_text_free(&group->last_rebalance.reason);
     free(group);
 }
 
@@ -199,12 +200,11 @@ void modern_count(const struct modern_groups *groups, struct coordinator_counts 
 void modern_bump_epoch(struct modern_group *group, const char *reason, struct view member)
 {
     assert(!group->is_ending && reason != NULL);
+    last_rebalance_set(&group->last_rebalance, modern_now(group), member, reason);
     if (group->is_logged_stable) {
-        bool is_named = member.data != NULL;
         log_event(LOG_EVENT_REBALANCE, "coordinator",
-                  "Rebalancing %s group %.*s from epoch %d: %s%.*s%s%s.", group->type->name,
-                  VIEW_PRINT(group->id), group->epoch, is_named ? "member " : "",
-                  VIEW_PRINT(is_named ? member : VIEW_EMPTY), is_named ? " " : "", reason);
+                  "Rebalancing %s group %.*s from epoch %d: %.*s.", group->type->name,
+                  VIEW_PRINT(group->id), group->epoch, VIEW_PRINT(group->last_rebalance.reason));
     }
     group->is_logged_stable = false;
     group->epoch += group->epoch < INT32_MAX;

@@ -77,6 +77,7 @@ struct modern_group {
     int64_t assignment_ms; /* 0: the next assignment need not wait */
     int64_t changed_ms;    /* when an epoch last rose */
     bool is_logged_stable;
+    struct last_rebalance last_rebalance;
     struct modern_member *members;   /* by id, in order of arrival */
     struct modern_member *instances; /* by instance id */
     size_t classic_count;

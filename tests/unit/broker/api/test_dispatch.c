@@ -21,8 +21,8 @@ START_TEST(every_service_is_found_by_its_key)
         ck_assert_int_eq(services[i].access.kind == ACCESS_OPEN,
                          key == API_API_VERSIONS || key == API_SASL_HANDSHAKE ||
                              key == API_SASL_AUTHENTICATE);
-        ck_assert(!api_is_private(key) || (services[i].access.kind == ACCESS_WHOLE &&
-                                           services[i].access.operation == ACL_CLUSTER_ACTION));
+        ck_assert(!api_is_for_peers(key) || (services[i].access.kind == ACCESS_WHOLE &&
+                                             services[i].access.operation == ACL_CLUSTER_ACTION));
         ck_assert(i == 0 || services[i - 1].key < services[i].key);
     }
 }

@@ -1,6 +1,6 @@
 /* Greedy placement: the next replica goes to the rack with the fewest replicas of the partition,
  * and there to the broker with the least load from this topic. */
-#include "cli/admin/placement.h"
+#include "cli/admin/plans/placement.h"
 
 #include <assert.h>
 

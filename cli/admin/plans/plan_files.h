@@ -1,7 +1,7 @@
 /* The input files of Kafka's tools: JSON lists of partitions and topics, and CSV offsets.
  * The parsers return an error message, or null. */
-#ifndef OTTLA_CLI_ADMIN_PLAN_FILES_H
-#define OTTLA_CLI_ADMIN_PLAN_FILES_H
+#ifndef OTTLA_CLI_ADMIN_PLANS_PLAN_FILES_H
+#define OTTLA_CLI_ADMIN_PLANS_PLAN_FILES_H
 
 #include "cli/admin/partitions.h"
 

@@ -1,5 +1,5 @@
 /* Plan files: JSON through jansson, CSV through cli/util/csv.h. */
-#include "cli/admin/plan_files.h"
+#include "cli/admin/plans/plan_files.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* Proposes replica lists for a topic, without any request. */
-#ifndef OTTLA_CLI_ADMIN_PLACEMENT_H
-#define OTTLA_CLI_ADMIN_PLACEMENT_H
+#ifndef OTTLA_CLI_ADMIN_PLANS_PLACEMENT_H
+#define OTTLA_CLI_ADMIN_PLANS_PLACEMENT_H
 
 #include "cli/admin/topics.h"
 

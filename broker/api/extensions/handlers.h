@@ -1,0 +1,13 @@
+/* The handlers of protocol/schemas/extensions.schema, for the table of broker/api/dispatch.c. */
+#ifndef OTTLA_BROKER_API_EXTENSIONS_HANDLERS_H
+#define OTTLA_BROKER_API_EXTENSIONS_HANDLERS_H
+
+struct request;
+
+/* Each takes over a request of its API. */
+void describe_load_handle(struct request *request);
+void list_delayed_handle(struct request *request);
+void describe_rebalance_handle(struct request *request);
+void describe_placement_handle(struct request *request);
+
+#endif

@@ -1,0 +1,83 @@
+/* ListDelayed: the waiting records of the topics that the client may describe. It visits only the
+ * partitions that have a delay store and are led here. */
+#include <assert.h>
+
+#include "broker/api/extensions/handlers.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/node.h"
+#include "broker/replica/delay/delay_store.h"
+#include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
+#include "broker/request/fan_out.h"
+#include "messages/extensions.h"
+
+struct waiting {
+    struct uuid topic_id;
+    int64_t records;
+};
+
+struct delayed_part {
+    struct part part;
+    struct buffer found; /* struct waiting; the request's arena is for its home shard only */
+};
+
+static void sample(struct shard *shard, struct part *base)
+{
+    struct delayed_part *part = container_of(base, struct delayed_part, part);
+    const struct list *leaders = &shard->replicas->delay_queue.leaders;
+    for (struct list_link *at = list_first(leaders); at != NULL; at = list_next(leaders, at)) {
+        const struct delay_store *store = container_of(at, struct delay_store, leader.active);
+        const struct waiting waiting = {store->logs[LOG_RECORDS]->group->topic->id,
+                                        delay_leader_waiting(store)};
+        assert(store->leader.is_active);
+        if (waiting.records > 0) {
+            buffer_append(&part->found, &waiting, sizeof waiting);
+        }
+    }
+    part_done(shard, base);
+}
+
+static void add_topics(struct request *request, const struct buffer *found,
+                       struct list_delayed_response *response)
+{
+    const struct waiting *all = (const void *)found->data;
+    assert(found->length % sizeof *all == 0);
+    for (size_t i = 0; i < found->length / sizeof *all; i++) {
+        const struct topic_image *topic =
+            replicas_topic_by_id(request->home->replicas, all[i].topic_id);
+        if (topic != NULL &&
+            request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC, topic->name)) {
+            response->topics[response->topics_count++] =
+                (struct list_delayed_response_topic){topic->name, all[i].records};
+        }
+    }
+}
+
+static void respond(struct request *request)
+{
+    struct delayed_part *parts = request->state;
+    int count = request->home->broker->shard_count;
+    struct list_delayed_response response = list_delayed_response_default;
+    size_t total = 0;
+    for (int i = 0; i < count; i++) {
+        total += parts[i].found.length / sizeof(struct waiting);
+    }
+    response.topics = request_take(request, total + 1, sizeof *response.topics);
+    for (int i = 0; i < count; i++) {
+        add_topics(request, &parts[i].found, &response);
+        buffer_free(&parts[i].found);
+    }
+    request_answer(request, request->home, &response);
+}
+
+void list_delayed_handle(struct request *request)
+{
+    int count = request->home->broker->shard_count;
+    struct delayed_part *parts = request_take(request, (size_t)count, sizeof *parts);
+    struct fan_out *fan = fan_out_begin(request, sample, respond);
+    request->state = parts;
+    for (int i = 0; i < count; i++) {
+        fan_out_add_shard(fan, &parts[i].part, i);
+    }
+    fan_out_go(fan);
+}
