@@ -76,7 +76,9 @@ openapi_document = custom_target('openapi_document', output: 'openapi_document.c
   command: [python, '-B', '@INPUT@', meson.project_version(), '@OUTPUT@'])
 cli_sources = [openapi_document] + files(
   'api/about.c',
+  'api/activity.c',
   'api/api.c',
+  'api/balance.c',
   'api/cluster.c',
   'api/configs.c',
   'api/exchange.c',
@@ -86,6 +88,7 @@ cli_sources = [openapi_document] + files(
   'api/log_figures.c',
   'api/produce.c',
   'api/read.c',
+  'api/replay.c',
   'api/routes.c',
   'api/security.c',
   'api/tokens.c',

@@ -89,9 +89,6 @@ bool admin_describe_rebalance(struct client *client, struct arena *arena, const 
     struct retry retry = client_retry_start(client);
     *rebalance = (struct group_rebalance){-1, NULL};
     do {
-        if (client_connect(client, call.target, 0, retry.deadline) == NULL) {
-            continue;
-        }
         if (client_call_once(client, &call, retry.deadline)) {
             *rebalance =
                 (struct group_rebalance){response.time_ms, text_or_null(arena, response.reason)};

@@ -43,7 +43,8 @@ MUST_USE bool admin_describe_load(struct client *client, struct arena *arena,
 MUST_USE bool admin_list_delayed(struct client *client, struct arena *arena,
                                  struct delayed_topics *topics);
 
-/* The start of the group's last rebalance, as far as its coordinator knows it. */
+/* The start of the group's last rebalance, as far as its coordinator knows it. It is also
+ * unknown if the coordinator rejects or closes the connection. */
 MUST_USE bool admin_describe_rebalance(struct client *client, struct arena *arena,
                                        const char *group, struct group_rebalance *rebalance);
 

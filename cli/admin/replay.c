@@ -357,6 +357,8 @@ bool admin_replay(struct client *client, struct arena *arena, const struct repla
                                       group != NULL ? ":" : "", group != NULL ? group : "")};
     partition_reader_init(&replay.letters, client, LETTER_FETCH_BYTES);
     partition_reader_init(&replay.originals, client, ORIGINAL_FETCH_BYTES);
+    replay.letters.fetched.max_batch_bytes = request->max_batch_bytes;
+    replay.originals.fetched.max_batch_bytes = request->max_batch_bytes;
     bool is_fine = replay_all(&replay);
     result->is_complete = is_fine && !replay.is_stopped;
     if (replay.producer != NULL) {

@@ -7,6 +7,12 @@
 /* about.c */
 api_handler api_get_openapi, api_get_session;
 
+/* activity.c and replay.c */
+api_handler api_get_stats, api_list_delayed, api_get_rebalance, api_replay;
+
+/* balance.c */
+api_handler api_plan_reassignments, api_cancel_reassignments, api_elect_leaders;
+
 /* cluster.c */
 api_handler api_get_cluster, api_get_quorum, api_list_reassignments, api_start_reassignments;
 

@@ -73,6 +73,24 @@ def cluster_paths() -> Json:
     )
     node = members(id=INT, role=one_of("leader follower observer"), lag=KNOWN_INT)
     session = members(user=TEXT, read_only=FLAG, version=TEXT, cluster_operations=array(TEXT))
+    load = members(
+        id=INT,
+        time_ms=about(INT, "The broker's clock, in milliseconds since 1970."),
+        records_in=INT,
+        bytes_in=INT,
+        bytes_out=INT,
+        produce_latency=about(
+            array(INT), "The Produce requests in each bucket, and those above the last bound."
+        ),
+        connections=INT,
+        resident_bytes=KNOWN_INT,
+        disk_free_bytes=KNOWN_INT,
+        disk_size_bytes=KNOWN_INT,
+    )
+    stats = members(
+        bounds_ms=about(array({"type": "number"}), "The upper bounds of the latency buckets."),
+        brokers=array(load),
+    )
     return {
         "/openapi.json": {"get": operation("This document.", {"type": "object"})},
         "/session": {"get": operation("The caller, and its rights on the cluster.", session)},
@@ -83,6 +101,9 @@ def cluster_paths() -> Json:
             "get": operation(
                 "The metadata quorum.", members(active_controller=INT, epoch=INT, nodes=array(node))
             )
+        },
+        "/stats": {
+            "get": operation("The load of each reachable broker, counted since its start.", stats)
         },
         "/brokers/{broker}/configs": configs("a broker, or of all with the id `default`"),
     }
@@ -96,12 +117,35 @@ def reassignment_paths() -> Json:
         replicas=about(array(between(0)), "An empty list cancels the reassignment."),
     )
     moving = members(**PARTITION, replicas=IDS, adding=IDS, removing=IDS)
+    move = members(
+        **PARTITION,
+        current=about(IDS, "The replicas, or the target of a reassignment in progress."),
+        replicas=IDS,
+        size_bytes=about(KNOWN_INT, "Of one replica."),
+    )
+    plan = members(
+        items=array(move, maxItems=5000),
+        total=about(INT, "If it exceeds the items, run these and then ask for a new plan."),
+    )
+    drain = about(TEXT, "The brokers to empty, such as `3,4`. Without it, the plan rebalances.")
+    failed = about(INT, "Partitions whose preferred leader is unavailable or behind.")
     return {
         "/reassignments": {
             "get": operation("The reassignments in progress.", page(moving), query=PAGING),
             "post": operation(
                 "Starts reassignments.", takes=body(partitions=array(target, minItems=1))
             ),
+            "delete": operation("Cancels all reassignments.", members(cancelled=INT)),
+        },
+        "/reassignments/plan": {
+            "get": operation("Proposes reassignments; starts none.", plan, query={"drain_": drain})
+        },
+        "/elections": {
+            "post": operation(
+                "Elects the preferred leader of every partition.",
+                members(elected=INT, failed=failed),
+                takes=body(),
+            )
         },
     }
 
@@ -230,6 +274,37 @@ def record_paths() -> Json:
     }
 
 
+def queue_paths() -> Json:
+    """Dead letters and delayed records."""
+    replay = body(
+        group_=about(TEXT, "Only the dead letters of this share group."),
+        target_=about(TEXT, "Produce to this topic instead of each record's source topic."),
+        again_=about(FLAG, "Also those that earlier requests have replayed or skipped."),
+        dry_run_=about(FLAG, "Only count. It keeps no progress, so a repeat counts the same."),
+    )
+    replayed = members(
+        replayed=INT,
+        copies=about(INT, "Of these, the ones that lack the headers of their original."),
+        skipped=INT,
+        other_groups=INT,
+        complete=about(FLAG, "If false, repeat the request without `again`."),
+    )
+    delayed = members(
+        **page(members(topic=TEXT, waiting=INT))["properties"],
+        complete=about(FLAG, "False if a broker did not respond; its partitions are not counted."),
+    )
+    return {
+        "/topics/{topic}/replay": {
+            "post": operation(
+                "Replays a dead-letter topic, for about three seconds.", replayed, takes=replay
+            )
+        },
+        "/delayed": {
+            "get": operation("The topics with waiting delayed records.", delayed, query=PAGING)
+        },
+    }
+
+
 def group_paths() -> Json:
     """Groups of every type."""
     summary = {"id": TEXT, "type": one_of("classic consumer share streams"), "state": TEXT}
@@ -266,6 +341,12 @@ def group_paths() -> Json:
             "delete": operation("Deletes a group that has no members."),
         },
         "/groups/{group}/configs": configs("a group"),
+        "/groups/{group}/rebalance": {
+            "get": operation(
+                "The start of the last rebalance; null if the coordinator knows none.",
+                members(time_ms=KNOWN_INT, reason=nullable(TEXT)),
+            )
+        },
         "/groups/{group}/reset": {
             "post": operation(
                 "Resets the offsets of a group that has no members.",
@@ -355,6 +436,7 @@ def document(version: str) -> Json:
         reassignment_paths,
         topic_paths,
         record_paths,
+        queue_paths,
         group_paths,
         transaction_paths,
         security_paths,

@@ -158,7 +158,8 @@ bool pipeline_tolerates(struct pipeline *pipeline)
     struct failure failure = client_failure(pipeline->client);
     assert(failure.code != KAFKA_NONE);
     uint64_t now = clock_monotonic_ms();
-    if (failure.code == KAFKA_NETWORK_EXCEPTION && now >= pipeline->next_warning_ms) {
+    if (failure.code == KAFKA_NETWORK_EXCEPTION && now >= pipeline->next_warning_ms &&
+        client_settings(pipeline->client)->proxy == NULL) {
         fprintf(stderr, "WARN %s. Retrying.\n", failure.message);
         pipeline->next_warning_ms = now + WARNING_INTERVAL_MS;
     }
