@@ -23,6 +23,24 @@ void partition_reader_free(struct partition_reader *reader)
     buffer_free(&reader->fetched.scratch);
 }
 
+/* A throttled Fetch returns no partitions (KIP-219), and the broker delays the next request. */
+static bool call_past_throttling(struct client *client, const struct call *call)
+{
+    const struct fetch_response *response = call->response;
+    struct retry retry = client_retry_start(client);
+    do {
+        arena_free(call->arena);
+        if (!client_call(client, call) || !client_check(client, response->error_code, VIEW_NULL)) {
+            return false;
+        }
+        if (response->responses_count > 0 || response->throttle_time_ms == 0) {
+            return true;
+        }
+        client_check(client, KAFKA_THROTTLING_QUOTA_EXCEEDED, VIEW_NULL);
+    } while (client_backoff(client, &retry));
+    return false;
+}
+
 static enum status fetch(struct partition_reader *reader, const char *topic, int32_t partition,
                          int64_t offset)
 {
@@ -41,9 +59,7 @@ static enum status fetch(struct partition_reader *reader, const char *topic, int
                               &response,
                               &reader->arena};
     reader->topic = NULL;
-    arena_free(&reader->arena);
-    if (!client_call(reader->client, &call) ||
-        !client_check(reader->client, response.error_code, VIEW_NULL)) {
+    if (!call_past_throttling(reader->client, &call)) {
         return STATUS_IO;
     }
     if (response.responses_count != 1 || response.responses->partitions_count != 1) {
