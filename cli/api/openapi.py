@@ -359,15 +359,19 @@ def group_paths() -> Json:
 
 def transaction_paths() -> Json:
     """Transactions."""
-    summary = {"id": TEXT, "state": TEXT, "coordinator": INT, "producer_id": INT}
     whole = members(
-        **summary, timeout_ms=INT, start_ms=KNOWN_INT, partitions=array(members(**PARTITION))
+        id=TEXT,
+        state=TEXT,
+        coordinator=INT,
+        producer_id=INT,
+        timeout_ms_=INT,
+        start_ms_=KNOWN_INT,
+        partitions_=array(members(**PARTITION)),
     )
-    query = {**PAGING, "open_": about(FLAG, "Only those with an open transaction.")}
+    only_open = about(FLAG, "Only those with an open transaction.")
+    query = {**PAGING, "open_": only_open, "details_": DETAILS}
     return {
-        "/transactions": {
-            "get": operation("The transactional ids.", page(members(**summary)), query=query)
-        },
+        "/transactions": {"get": operation("The transactional ids.", page(whole), query=query)},
         "/transactions/{transaction}": {"get": operation("A transactional id.", whole)},
         "/transactions/{transaction}/abort": {
             "post": operation("Fences the producer, which aborts its open transaction.")

@@ -263,6 +263,7 @@ static bool read_available(struct reading *reading)
     return true;
 }
 
+/* A wait ends early when its thread is needed, so that live tails starve no other request. */
 static bool read_or_wait(struct reading *reading, int64_t wait_ms)
 {
     struct client *client = reading->exchange->client;
@@ -273,7 +274,8 @@ static bool read_or_wait(struct reading *reading, int64_t wait_ms)
             return true;
         }
         struct pollfd interrupt = {client_settings(client)->interrupt_fd, POLLIN};
-        if (poll(&interrupt, 1, WAIT_STEP_MS) > 0) {
+        if (poll(&interrupt, 1, WAIT_STEP_MS) > 0 ||
+            atomic_load(reading->exchange->call->is_crowded)) {
             return true;
         }
         if (!read_ends(reading)) {

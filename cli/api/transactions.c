@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/api/handlers.h"
+#include "io/clock.h"
 
 static json_t *summary_of(const struct transaction_info *transaction)
 {
@@ -12,9 +13,23 @@ static json_t *summary_of(const struct transaction_info *transaction)
                      "producer_id", (json_int_t)transaction->producer_id);
 }
 
+static json_t *description_of(const struct transaction_info *transaction)
+{
+    json_t *partitions = json_array();
+    EACH(key, transaction->partitions) {
+        json_array_append_new(partitions, api_json_partition(*key));
+    }
+    json_t *out = summary_of(transaction);
+    json_object_set_new(out, "timeout_ms", json_integer(transaction->timeout_ms));
+    json_object_set_new(out, "start_ms", api_json_number(transaction->start_ms));
+    json_object_set_new(out, "partitions", partitions);
+    return out;
+}
+
 json_t *api_list_transactions(struct exchange *exchange)
 {
     struct page page = api_page(exchange);
+    bool has_details = api_page_details(exchange, &page);
     bool only_open = api_query_flag(exchange, "open");
     const struct transaction_filter any = {.min_duration_ms = -1};
     struct transaction_infos all;
@@ -22,10 +37,15 @@ json_t *api_list_transactions(struct exchange *exchange)
         !admin_list_transactions(exchange->client, exchange->arena, &any, &all)) {
         return NULL;
     }
+    uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
     ARRAY_SORT(all, array_compare_names);
     EACH(one, all) {
         if ((!only_open || strcmp(one->state, "Ongoing") == 0) && page_takes(&page, one->id)) {
-            page_add(&page, summary_of(one));
+            struct transaction_info whole;
+            bool is_described =
+                has_details && clock_monotonic_ms() < end_ms &&
+                admin_describe_transaction(exchange->client, exchange->arena, one->id, &whole);
+            page_add(&page, is_described ? description_of(&whole) : summary_of(one));
         }
     }
     return page_finish(&page);
@@ -34,19 +54,10 @@ json_t *api_list_transactions(struct exchange *exchange)
 json_t *api_get_transaction(struct exchange *exchange)
 {
     struct transaction_info transaction;
-    if (!api_ready(exchange) || !admin_describe_transaction(exchange->client, exchange->arena,
-                                                            exchange->name, &transaction)) {
-        return NULL;
-    }
-    json_t *partitions = json_array();
-    EACH(key, transaction.partitions) {
-        json_array_append_new(partitions, api_json_partition(*key));
-    }
-    json_t *out = summary_of(&transaction);
-    json_object_set_new(out, "timeout_ms", json_integer(transaction.timeout_ms));
-    json_object_set_new(out, "start_ms", api_json_number(transaction.start_ms));
-    json_object_set_new(out, "partitions", partitions);
-    return out;
+    return api_ready(exchange) && admin_describe_transaction(exchange->client, exchange->arena,
+                                                             exchange->name, &transaction)
+               ? description_of(&transaction)
+               : NULL;
 }
 
 /* The description comes first, because fencing an unknown id would create it. */

@@ -374,15 +374,15 @@ static bool act_as(struct channel *channel, uint64_t deadline)
     const struct client_proxy *proxy = channel->config->proxy;
     const struct peer_act_as_request body = {proxy->user, proxy->address};
     struct peer_act_as_response response;
-    if (!send_version(channel, &(struct channel_request){API_PEER_ACT_AS, &body}, 0) ||
-        !channel_receive(channel, deadline, &channel->arena, &response)) {
-        return channel->failure.code == KAFKA_NETWORK_EXCEPTION
-                   ? fail(channel, KAFKA_NETWORK_EXCEPTION,
-                          "it rejects PeerActAs; is it of an older release?")
-                   : fail(channel, channel->failure.code, "PeerActAs failed");
+    if (send_version(channel, &(struct channel_request){API_PEER_ACT_AS, &body}, 0) &&
+        channel_receive(channel, deadline, &channel->arena, &response) &&
+        response.error_code == KAFKA_NONE) {
+        return true;
     }
-    return response.error_code == KAFKA_NONE ||
-           fail(channel, FAILURE_PROTOCOL, "this node lacks ClusterAction there");
+    /* The connection has the node's own rights, so it must not stay open. */
+    bool is_interrupted = channel->failure.code == FAILURE_INTERRUPTED;
+    return fail(channel, is_interrupted ? FAILURE_INTERRUPTED : KAFKA_NETWORK_EXCEPTION,
+                "PeerActAs failed; the broker may be of an older release");
 }
 
 /* The position of the proxy's own broker among the addresses, or -1. */

@@ -21,15 +21,24 @@ class Api:
     def __init__(self, broker, user=None, password=None, context=None):
         self.address = metrics.address(broker)
         self.context = context
+        self.source = "127.0.0.1"
         self.headers = {}
         if user is not None:
             pair = f"{user}:{password_of(user) if password is None else password}"
             self.headers["Authorization"] = "Basic " + base64.b64encode(pair.encode()).decode()
 
     def connect(self):
+        options = {"timeout": 60, "source_address": (self.source, 0)}
         if self.context is None:
-            return http.client.HTTPConnection(*self.address, timeout=60)
-        return http.client.HTTPSConnection(*self.address, timeout=60, context=self.context)
+            return http.client.HTTPConnection(*self.address, **options)
+        return http.client.HTTPSConnection(*self.address, context=self.context, **options)
+
+    def fetch(self, path):
+        """(status, text) of a path outside the API."""
+        with closing(self.connect()) as connection:
+            connection.request("GET", path, headers=self.headers)
+            response = connection.getresponse()
+            return response.status, response.read().decode()
 
     def send(self, method, path, body=None, headers=None, **query):
         """The response, whatever its status, with its body as `text`."""

@@ -3,6 +3,7 @@
 #ifndef OTTLA_BROKER_HTTP_API_CALL_H
 #define OTTLA_BROKER_HTTP_API_CALL_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,6 +20,7 @@ struct http_api_call {
     struct view body;
     struct principal principal;
     bool is_read_only;
+    const atomic_bool *is_crowded; /* other requests wait for a thread */
 
     /* The way into the cluster: the brokers' addresses on one listener. */
     const char *host; /* of this node */

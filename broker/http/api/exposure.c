@@ -11,8 +11,8 @@
 
 #include "broker/config/endpoint.h"
 #include "broker/config/listener_keys.h"
+#include "broker/http/security/verify.h"
 #include "broker/node.h"
-#include "broker/security/node_security.h"
 
 enum { HOST_BYTES = 256 };
 
@@ -52,6 +52,11 @@ static struct view bound_host(const struct broker *broker)
     return host;
 }
 
+static bool is_forced(const struct broker *broker)
+{
+    return view_is(config_text(broker->config, CONFIG_OTTLA_HTTP_API_ENABLE), "true");
+}
+
 /* A SASL listener needs a certificate only by a key of its own. */
 static bool needs_certificate(const struct broker *broker, const struct listener *listener)
 {
@@ -62,54 +67,90 @@ static bool needs_certificate(const struct broker *broker, const struct listener
             (listener->protocol == SECURITY_SASL_SSL && auth.is_own));
 }
 
+static bool has_sasl(const struct listener *listener)
+{
+    return listener->protocol == SECURITY_SASL_SSL || listener->protocol == SECURITY_SASL_PLAINTEXT;
+}
+
+/* Null, or how the HTTP listener lets in more than this Kafka listener. */
 static const char *weakness(const struct broker *broker, const struct listener *listener,
                             const struct listener_security *http)
 {
-    bool has_sasl =
-        listener->protocol == SECURITY_SASL_SSL || listener->protocol == SECURITY_SASL_PLAINTEXT;
+    struct view host = bound_host(broker);
     bool has_tls = listener->protocol == SECURITY_SASL_SSL || listener->protocol == SECURITY_SSL;
     assert(!listener->is_controller);
     if (needs_certificate(broker, listener) && !http->requires_certificate) {
         return "a Kafka listener needs a client certificate, and the HTTP listener does not; set "
                "ottla.http.listener.name to it";
     }
-    if (has_sasl && http->sasl == NULL && !http->requires_certificate) {
-        return "a Kafka listener needs a login, and the HTTP listener does not; set "
-               "ottla.http.listener.name to it";
-    }
-    if (has_tls && http->tls == NULL && !is_loopback(bound_host(broker))) {
+    if (has_tls && http->tls == NULL && !is_loopback(host)) {
         return "a Kafka listener uses TLS, and the HTTP listener does not; set "
                "ottla.http.listener.name to it";
+    }
+    if (!is_loopback(host) && listener->host.length > 0 && !host_is_wildcard(listener->host) &&
+        !is_named(host, listener->host)) {
+        return "the HTTP listener is bound more widely than a Kafka listener; bind it to the same "
+               "address, or set ottla.http.api.enable=true";
+    }
+    if (has_sasl(listener) && http->sasl == NULL && !http->requires_certificate) {
+        return "a Kafka listener needs a login that HTTP cannot do; set ottla.http.listener.name "
+               "to "
+               "one with PLAIN, SCRAM, OAUTHBEARER or client certificates";
     }
     return NULL;
 }
 
-const char *exposure_obstacle(const struct broker *broker, const struct listener_security *http)
+struct listener_security exposure_api_security(const struct broker *broker,
+                                               const struct listener_security *http)
 {
-    struct view setting = config_text(broker->config, CONFIG_OTTLA_HTTP_API_ENABLE);
-    struct view host = bound_host(broker);
-    bool is_covered = is_loopback(host);
-    const char *obstacle = NULL;
-    if (view_is(setting, "false")) {
+    struct listener_security best = *http;
+    int best_rank = 0;
+    for (int i = 0;
+         i < broker->listeners.count && http->sasl == NULL && !http->requires_certificate; i++) {
+        const struct listener *listener = &broker->listeners.items[i];
+        if (listener->is_controller || !has_sasl(listener)) {
+            continue;
+        }
+        struct listener_security with_login = *http;
+        with_login.sasl = listener->security->sasl;
+        assert(with_login.sasl != NULL);
+        bool fits = weakness(broker, listener, &with_login) == NULL;
+        int rank = 2 * fits + 1 + !listener->is_inter_broker;
+        if ((fits || is_forced(broker)) && rank > best_rank &&
+            (http_takes_basic(with_login.sasl) || http_takes_bearer(with_login.sasl))) {
+            best = with_login;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+const char *exposure_obstacle(const struct broker *broker, const struct listener_security *api)
+{
+    bool has_login = api->sasl != NULL || api->requires_certificate;
+    bool has_equal = is_forced(broker);
+    const char *obstacle = "this node is only a controller; ask a broker";
+    if (view_is(config_text(broker->config, CONFIG_OTTLA_HTTP_API_ENABLE), "false")) {
         return "ottla.http.api.enable is false";
     }
     if (config_is_controller_only(broker->config)) {
-        return "this node is only a controller; ask a broker";
+        return obstacle;
     }
-    for (int i = 0; i < broker->listeners.count && obstacle == NULL; i++) {
+    for (int i = 0; i < broker->listeners.count; i++) {
         const struct listener *listener = &broker->listeners.items[i];
-        if (!listener->is_controller) {
-            obstacle = weakness(broker, listener, http);
-            is_covered |= listener->host.length == 0 || host_is_wildcard(listener->host) ||
-                          is_named(host, listener->host);
+        if (listener->is_controller) {
+            continue;
         }
+        obstacle = weakness(broker, listener, api);
+        /* An open listener beside one with a login is often meant for a private network. */
+        if (!has_login && !is_forced(broker) &&
+            (has_sasl(listener) || needs_certificate(broker, listener))) {
+            assert(obstacle != NULL);
+            return obstacle;
+        }
+        has_equal = has_equal || obstacle == NULL;
     }
-    if (obstacle == NULL && !is_covered) {
-        obstacle =
-            "the HTTP listener is bound more widely than the Kafka listeners; bind it to one "
-            "of their addresses, or set ottla.http.api.enable=true";
-    }
-    return view_is(setting, "true") ? NULL : obstacle;
+    return has_equal ? NULL : obstacle;
 }
 
 static bool is_own_name(const struct broker *broker, struct view host)

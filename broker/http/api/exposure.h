@@ -2,15 +2,19 @@
 #ifndef OTTLA_BROKER_HTTP_API_EXPOSURE_H
 #define OTTLA_BROKER_HTTP_API_EXPOSURE_H
 
-#include <stdbool.h>
+#include "broker/security/node_security.h"
 
 struct broker;
 struct evhttp_request;
-struct listener_security;
 
-/* Null, or why the API is off. With ottla.http.api.enable=auto that is so if HTTP, which has this
- * security, would let in a client that the Kafka listeners keep out. */
-const char *exposure_obstacle(const struct broker *broker, const struct listener_security *http);
+/* The security of the API: that of the HTTP listener, and if that has no login, the login of a
+ * SASL listener. */
+struct listener_security exposure_api_security(const struct broker *broker,
+                                               const struct listener_security *http);
+
+/* Null, or why the API is off. With ottla.http.api.enable=auto it is on only if some Kafka listener
+ * lets in the same clients, and it has a login if any Kafka listener has one. */
+const char *exposure_obstacle(const struct broker *broker, const struct listener_security *api);
 
 /* Null, or the objection to a Host header that DNS rebinding could give. */
 const char *exposure_check_host(const struct broker *broker, struct evhttp_request *request);

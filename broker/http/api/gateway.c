@@ -37,6 +37,7 @@ struct http_gateway {
     struct list waiting; /* struct job */
     struct list started;
     int running;
+    atomic_bool is_crowded;
     unsigned next_shard;
     int done_fd;
     int interrupt_fd;
@@ -177,6 +178,7 @@ static void start_waiting(struct http_gateway *gateway)
             respond(job);
         }
     }
+    atomic_store(&gateway->is_crowded, list_first(&gateway->waiting) != NULL);
 }
 
 static void join(struct job *job)
@@ -311,6 +313,7 @@ static void fill_call(struct job *job, struct evhttp_request *request,
         .principal = {arena_copy(&job->arena, principal->user),
                       arena_copy(&job->arena, principal->address)},
         .is_read_only = config_bool(gateway->broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY),
+        .is_crowded = &gateway->is_crowded,
         .host = gateway->host,
         .port = gateway->listener.advertised_port != 0 ? gateway->listener.advertised_port
                                                        : gateway->listener.port,

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/authorizer/authorizer.h"
+#include "broker/http/api/exposure.h"
 #include "broker/http/response.h"
 #include "broker/http/security/login_queue.h"
 #include "broker/node.h"
@@ -20,20 +21,19 @@
 struct http_gate {
     struct broker *broker;
     struct listener_security security; /* all zero: open */
+    struct listener_security api;      /* the same, but it may have a login where that has none */
     struct http_connections *connections;
     struct login_queue *logins; /* null without SASL */
     http_admitted_handler *admitted;
     void *context;
 };
 
-enum status http_gate_open(struct broker *broker, struct http_gate **gate)
+static enum status read_security(struct broker *broker, struct http_gate *gate)
 {
     struct view name = config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER_NAME);
     struct listener listener = {0};
     struct view why = VIEW_NULL;
     assert(broker->security != NULL);
-    *gate = memory_new_zero(1, sizeof **gate);
-    (*gate)->broker = broker;
     if (name.length == 0) {
         return STATUS_OK;
     }
@@ -50,7 +50,7 @@ enum status http_gate_open(struct broker *broker, struct http_gate **gate)
     if (security == NULL) {
         return STATUS_INVALID;
     }
-    (*gate)->security = *security;
+    gate->security = *security;
     if (security->sasl != NULL && !http_takes_basic(security->sasl) &&
         !http_takes_bearer(security->sasl)) {
         log_error("config",
@@ -62,9 +62,18 @@ enum status http_gate_open(struct broker *broker, struct http_gate **gate)
     return STATUS_OK;
 }
 
+enum status http_gate_open(struct broker *broker, struct http_gate **gate)
+{
+    *gate = memory_new_zero(1, sizeof **gate);
+    (*gate)->broker = broker;
+    enum status status = read_security(broker, *gate);
+    (*gate)->api = exposure_api_security(broker, &(*gate)->security);
+    return status;
+}
+
 const struct listener_security *http_gate_security(const struct http_gate *gate)
 {
-    return &gate->security;
+    return &gate->api;
 }
 
 static void report(const char *address, const char *scheme, struct view user, const char *failure)
@@ -90,10 +99,10 @@ static void challenge(const struct http_gate *gate, struct evhttp_request *reque
     /* The console has a login form, which a browser would cover with its own dialog. */
     bool is_from_script =
         evhttp_find_header(evhttp_request_get_input_headers(request), "X-Requested-With") != NULL;
-    if (http_takes_basic(gate->security.sasl) && !is_from_script) {
+    if (http_takes_basic(gate->api.sasl) && !is_from_script) {
         evhttp_add_header(headers, "WWW-Authenticate", "Basic realm=\"Ottla\", charset=\"UTF-8\"");
     }
-    if (http_takes_bearer(gate->security.sasl)) {
+    if (http_takes_bearer(gate->api.sasl)) {
         evhttp_add_header(headers, "WWW-Authenticate", "Bearer realm=\"Ottla\"");
     }
     http_respond_error(request, HTTP_UNAUTHORIZED, "This path needs a valid login.");
@@ -125,11 +134,11 @@ bool http_gate_start(struct http_gate *gate, struct event_base *base,
     gate->connections = connections;
     gate->admitted = admitted;
     gate->context = context;
-    if (gate->security.sasl == NULL) {
+    if (gate->api.sasl == NULL) {
         return true;
     }
     gate->logins = login_queue_new(&(struct login_queue_settings){
-        base, connections, gate->security.sasl,
+        base, connections, gate->api.sasl,
         config_int(gate->broker->config, CONFIG_CONNECTION_FAILED_AUTHENTICATION_DELAY_MS),
         verified, login_done, gate});
     return gate->logins != NULL;
@@ -177,7 +186,7 @@ void http_gate_check(struct http_gate *gate, struct evhttp_request *request)
     } else if (gate->security.requires_certificate && !has_certificate) {
         report(origin.address, "SSL", VIEW_NULL, "the client sent no certificate");
         http_respond_error(request, HTTP_FORBIDDEN, "This path needs a client certificate.");
-    } else if (gate->security.sasl != NULL) {
+    } else if ((http_is_for_api(request) ? gate->api.sasl : gate->security.sasl) != NULL) {
         log_in_by_header(gate, request, origin.address);
     } else if (has_certificate) {
         log_in_by_subject(gate, request, origin.address,

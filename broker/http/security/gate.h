@@ -19,7 +19,7 @@ typedef void http_admitted_handler(void *context, struct evhttp_request *request
  * the key and the cause. The gate is to be freed in any case. */
 MUST_USE enum status http_gate_open(struct broker *broker, struct http_gate **gate);
 
-/* All zero without TLS and login. */
+/* The security of the API, whose TLS is that of all paths. All zero without TLS and login. */
 const struct listener_security *http_gate_security(const struct http_gate *gate);
 
 /* False if the system has no thread or descriptor left. */

@@ -1,0 +1,371 @@
+#!/usr/bin/env python3
+"""The JSON API on three nodes without a login: topics, records, groups and transactions."""
+
+import atexit
+import base64
+import csv
+import functools
+import gzip
+import io
+import json
+import os
+import random
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import metrics
+from client import NONE, Client, batch, record, wait_for
+from deployment import Deployment
+from http_api import Api, quoted
+from kcat import kcat
+from ottla import Broker
+from transactional import TransactionalProducer
+
+EARLIER_MS = int(time.time() - 3600) * 1000
+INVALID = (400, "INVALID_REQUEST")
+NO_TOPIC = (404, "UNKNOWN_TOPIC_OR_PARTITION")
+
+
+@functools.cache
+def shared():
+    cluster = Deployment()
+    atexit.register(cluster.close)
+    return cluster.start_all()
+
+
+def apis():
+    return [Api(broker) for broker in shared().nodes.values()]
+
+
+def spread_topic(name):
+    """A topic with a partition on each node, so that every request needs all of them."""
+    shared().create_on(name, [1], [2], [3])
+    return apis()[0]
+
+
+def values(records):
+    return [one["value"] for one in records]
+
+
+def alone():
+    return Broker(metrics.listener())
+
+
+def test_a_topic_is_managed_through_any_node():
+    first, second, third = apis()
+    settings = {"retention.ms": 86400000, "cleanup.policy": "delete"}
+    first.post("/topics", name="life", partitions=2, replication_factor=3, configs=settings)
+    assert second.error("POST", "/topics", {"name": "life"}) == (409, "TOPIC_ALREADY_EXISTS")
+    shared().wait_led("life", 2)
+    second.post("/topics/life/partitions", total=3)
+    shared().wait_led("life", 3)
+    wait_for("the partition", lambda: third.get("/topics/life")["partition_count"] == 3)
+    third.post("/topics/life/records", records=[{"partition": 2, "value": n} for n in range(5)])
+    assert third.delete("/topics/life/records", partition=2, before=2)["items"] == [
+        {"partition": 2, "start_offset": 2}
+    ]
+    topic = third.get("/topics/life")
+    last = topic["partitions"][2]
+    assert (topic["records"], last["start_offset"], last["end_offset"]) == (3, 2, 5), topic
+    assert sorted(last["replicas"]) == [1, 2, 3] and topic["size_bytes"] == last["size_bytes"] > 0
+    first.patch("/topics/life/configs", configs={"retention.ms": None, "segment.ms": 600000})
+
+    def sources():
+        return {one["name"]: one["source"] for one in third.items("/topics/life/configs")}
+
+    wait_for("the setting", lambda: sources()["segment.ms"] == "DYNAMIC_TOPIC_CONFIG")
+    assert sources()["retention.ms"] == "DEFAULT_CONFIG"
+    change = {"configs": {"retention.ms": "soon"}}
+    assert first.error("PATCH", "/topics/life/configs", change) == (400, "INVALID_CONFIG")
+    third.delete("/topics/life")
+    wait_for("the deletion", lambda: first.send("GET", "/topics/life").status == 404)
+
+
+def test_every_node_describes_the_whole_cluster():
+    for api in apis():
+        cluster = wait_for("health", lambda a=api: (one := a.get("/cluster"))["healthy"] and one)
+        assert cluster["id"] == shared().cluster_id
+        assert [(one["id"], one["state"]) for one in cluster["brokers"]] == [
+            (node, "up") for node in (1, 2, 3)
+        ]
+        assert all(one["free_bytes"] > 0 for one in cluster["brokers"])
+        assert sorted(one["id"] for one in api.get("/quorum")["nodes"]) == [1, 2, 3]
+        settings = {one["name"]: one["value"] for one in api.items("/brokers/2/configs")}
+        assert settings["node.id"] == "2"
+
+
+def test_pages_have_each_topic_once():
+    names = [f"page-{number:02}" for number in range(23)]
+    with alone() as broker, Client(broker.port) as client:
+        for name in ["other", *names]:
+            client.create_topic(name, 1)
+        api, found, query = Api(broker), [], {"search": "PAGE", "limit": 5, "details": True}
+        while query.get("after", "") is not None:
+            page = api.get("/topics", **query)
+            assert page["total"] == 23 and len(page["items"]) == (5 if page["next"] else 3)
+            found += [(one["name"], one["records"]) for one in page["items"]]
+            query["after"] = page["next"]
+        assert found == [(name, 0) for name in names]
+
+
+def random_bytes(chance):
+    pieces = (b"", b"\0", b'"\\', b"\xff", "é€😀".encode(), b"\xed\xa0\x80", chance.randbytes(9))
+    return None if chance.random() < 0.15 else b"".join(chance.choices(pieces, k=3))
+
+
+def encoded(name, data):
+    return {name: None} if data is None else {name + "_base64": base64.b64encode(data).decode()}
+
+
+def decoded(pair, name):
+    if name + "_base64" in pair:
+        return base64.b64decode(pair[name + "_base64"])
+    return None if pair[name] is None else pair[name].encode()
+
+
+def content(one):
+    headers = [(decoded(pair, "key"), decoded(pair, "value")) for pair in one["headers"]]
+    return decoded(one, "key"), decoded(one, "value"), headers, one["timestamp"]
+
+
+def test_any_bytes_survive_a_write_a_read_and_a_copy():
+    chance = random.Random(OPTIONS.seed)
+    api = spread_topic("bytes")
+    spread_topic("copy")
+
+    def pair(key):
+        return encoded("key", key) | encoded("value", random_bytes(chance))
+
+    records = [
+        pair(random_bytes(chance))
+        | {"timestamp": EARLIER_MS + n, "headers": [pair(b"h\xc3\xa9") for _ in range(n % 3)]}
+        for n in range(300)
+    ]
+    places = api.post("/topics/bytes/records", records=records)["items"]
+    read = api.read_all("bytes", limit=37)
+    by_place = {(one["partition"], one["offset"]): content(one) for one in read}
+    assert len(read) == 300
+    assert [by_place[at["partition"], at["offset"]] for at in places] == list(map(content, records))
+    lines = api.send("GET", "/topics/bytes/records", format="jsonl", limit=1000)
+    assert lines.getheader("Ottla-Remaining") == "0"
+    api.post("/topics/copy/records", records=list(map(json.loads, lines.text.split("\n")[:-1])))
+    assert {(o["partition"], o["offset"]): content(o) for o in api.read_all("copy")} == by_place
+
+
+def test_kcat_and_the_api_read_each_other_and_agree_on_partitions():
+    api = spread_topic("mixed")
+    lines = [f"key{n}:from kcat" for n in range(12)]
+    java = ("-X", "partitioner=murmur2_random")
+    kcat(shared().bootstrap, "-P", "-t", "mixed", "-K:", "-z", "zstd", *java, lines=lines)
+    theirs = {one["key"]: one["partition"] for one in api.read_all("mixed")}
+    assert len(theirs) == 12 and set(theirs.values()) == {0, 1, 2}
+    records = [{"key": key, "value": {"from": "api"}} for key in theirs]
+    ours = api.post("/topics/mixed/records", records=records)["items"]
+    assert [one["partition"] for one in ours] == list(theirs.values())
+    output = kcat(shared().bootstrap, "-C", "-t", "mixed", "-e", "-q")
+    assert str(output).count('{"from":"api"}') == 12, output
+
+
+def test_a_read_starts_anywhere_and_a_tail_waits():
+    api = spread_topic("start")
+    path = "/topics/start/records"
+    records = [{"partition": 1, "value": str(n), "timestamp": EARLIER_MS + n} for n in range(10)]
+    api.post(path, records=records)
+    assert values(api.items(path, last=2)) == ["8", "9"]
+    assert values(api.items(path, offset=3, limit=2)) == ["3", "4"]
+    assert values(api.items(path, timestamp=EARLIER_MS + 7)) == ["7", "8", "9"]
+    assert api.items(path, timestamp=EARLIER_MS + 10) == api.items(path, partition="0,2") == []
+    cursor = api.get(path, last=0)["next"]
+    with closing(api.connect()) as tail:
+        tail.request("GET", f"/api/v1{path}?wait_ms=5000&cursor={cursor}")
+        api.post(path, records=[{"partition": 2, "value": "late"}])
+        assert values(json.load(tail.getresponse())["items"]) == ["late"]
+
+
+def test_a_search_finds_keys_headers_text_and_json_fields():
+    api = spread_topic("search")
+    records = [
+        {
+            "key": f"k{n}",
+            "value": {"n": n, "items": [{"sku": f"s{n % 1000}"}]},
+            "headers": [{"key": "trace", "value": f"t-{n}-"}] if n % 500 == 7 else [],
+        }
+        for n in range(3000)
+    ]
+    api.post("/topics/search/records", records=[*records, {"value": '{"n": 5'}, {"value": None}])
+
+    def found(**query):
+        return sorted(json.loads(one)["n"] for one in values(api.read_all("search", **query)))
+
+    assert found(key="k12") == [12]
+    assert (
+        found(contains='"s999"') == found(field="items.0.sku", equals="s999") == [999, 1999, 2999]
+    )
+    assert found(field="n", equals="5") == [5]
+    assert found(header="trace", limit=2) == list(range(7, 3000, 500))
+    assert found(header="trace", header_value="t-507-") == found(contains="t-507-") == [507]
+    assert found(field="items.1") == found(key="k12", header="trace") == []
+
+
+def test_csv_has_no_formula():
+    api = spread_topic("csv")
+    texts = ["=1+1", "+1", "-1", "@a", "\t=1", "\r=1", " =1", 'a,"b"\n=c', "plain"]
+    api.post("/topics/csv/records", records=[{"key": t, "value": t, "partition": 0} for t in texts])
+    response = api.send("GET", "/topics/csv/records", format="csv")
+    rows = list(csv.DictReader(io.StringIO(response.text, newline="")))
+    wanted = ["'" + text for text in texts[:-2]] + texts[-2:]
+    assert [row["key"] for row in rows] == [row["value"] for row in rows] == wanted
+
+
+def test_a_groups_lag_is_shown_and_its_offsets_are_reset():
+    api = spread_topic("work")
+    name = "a/b ?#%<i>"
+    path = "/groups/" + quoted(name)
+    api.post("/topics/work/records", records=[{"partition": n % 3, "value": n} for n in range(9)])
+    assert api.error("GET", path) == (404, "GROUP_ID_NOT_FOUND")
+    assert api.error("POST", path + "/reset", {"to": "earliest"}) == INVALID
+    api.post(path + "/reset", to="offset", value=1, topics=["work"])
+    preview = api.post(path + "/reset", to="latest", partition=2, dry_run=True)["items"]
+    assert preview == [{"topic": "work", "partition": 2, "old_offset": 1, "new_offset": 3}]
+    for other in apis():
+        assert [(one["offset"], one["lag"]) for one in other.get(path)["offsets"]] == [(1, 2)] * 3
+        (listed,) = other.items("/groups", search="<i>", details=True)
+        assert (listed["id"], listed["members"], listed["lag"]) == (name, 0, 6)
+    with shared().connect(api.get(path)["coordinator"]) as client:
+        fields = {"groupId": name, "sessionTimeoutMs": 600000, "protocolType": "other"}
+        protocols = [{"name": "any", "metadata": b""}]
+        joined = client.call(
+            "JoinGroup", 3, **fields, rebalanceTimeoutMs=600000, protocols=protocols
+        )
+        assert [one["id"] for one in api.get(path)["members"]] == [joined["memberId"]]
+        assert api.error("POST", path + "/reset", {"to": "latest"}) == (409, "NON_EMPTY_GROUP")
+        assert api.error("DELETE", path) == (409, "NON_EMPTY_GROUP")
+        client.call("LeaveGroup", 1, groupId=name, memberId=joined["memberId"])
+    api.delete(path)
+    assert api.items("/groups", search="<i>") == []
+
+
+def test_an_open_transaction_is_listed_hidden_and_aborted():
+    with alone() as broker, Client(broker.port) as client:
+        api, path = Api(broker), "/topics/t/records"
+        client.create_topic("t", 1)
+        TransactionalProducer(client, "stuck").send("t", 0, [b"pending"])
+        api.post(path, records=[{"value": "behind"}])
+        assert api.items("/transactions", open=True, details=True) == [
+            api.get("/transactions/stuck")
+        ]
+        assert api.get("/transactions/stuck")["partitions"] == [{"topic": "t", "partition": 0}]
+        assert api.read_all("t") == []
+        assert values(api.read_all("t", isolation="read_uncommitted")) == ["pending", "behind"]
+        assert api.error("POST", "/transactions/none/abort") == (404, "TRANSACTIONAL_ID_NOT_FOUND")
+        api.post("/transactions/stuck/abort")
+        assert values(wait_for("the abort", lambda: api.read_all("t"))) == ["behind"]
+        assert api.items("/transactions", open=True) == []
+
+
+def test_bad_requests_get_one_error_shape_and_write_nothing():
+    api = spread_topic("bad")
+    path = "/topics/bad/records"
+    good = {"value": "v"}
+    for body, words in (
+        (b"{", "not valid JSON"),
+        (b"[]", "must be a JSON object"),
+        (b'{"records":[],"records":[]}', "duplicate"),
+        ({"records": []}, "1 to 10000"),
+        ({"records": [good] * 10001}, "1 to 10000"),
+        ({"records": [good, 7]}, "object is expected"),
+        ({"records": [good, {"vaule": 1}]}, "vaule"),
+        ({"records": [good, {"value_base64": "!"}]}, "base64"),
+        ({"records": [good], "acks": 0}, "acks"),
+    ):
+        assert api.error("POST", path, body) == INVALID and words in api.message, api.message
+    assert api.error("POST", path, {"records": [good, {"partition": 3}]}) == NO_TOPIC
+    for query in ({"limt": 1}, {"limit": 0}, {"cursor": "0:x"}, {"last": 1, "offset": 1}):
+        assert api.error("GET", path, **query) == INVALID, query
+    assert api.error("GET", path + "?key=%00") == api.error("GET", path + "?key=a&key=b") == INVALID
+    assert api.error("DELETE", path) == INVALID and "before" in api.message
+    assert api.error("POST", "/topics/none/records", {"records": [good]}) == NO_TOPIC
+    assert api.error("GET", "/nothing") == api.error("GET", "") == (404, "NOT_FOUND")
+    assert api.error("PUT", path) == (405, "METHOD_NOT_ALLOWED")
+    assert api.send("PUT", path).getheader("Allow") == "GET, POST, DELETE"
+    assert api.read_all("bad") == [] and api.items("/topics", search="none") == []
+
+
+def test_a_partly_failed_write_names_each_record():
+    with alone() as broker:
+        api = Api(broker)
+        api.post("/topics", name="t", partitions=2, configs={"max.message.bytes": 1000})
+        small, large = {"partition": 0, "value": "v"}, {"partition": 1, "value": "v" * 2000}
+        response = api.send("POST", "/topics/t/records", {"records": [small, large]})
+        written, failed = json.loads(response.text)["items"]
+        assert (response.status, written) == (207, {"partition": 0, "offset": 0})
+        assert (failed["offset"], failed["error"]["code"]) == (None, "MESSAGE_TOO_LARGE")
+        assert api.error("POST", "/topics/t/records", {"records": [large]})[0] == 413
+
+
+def test_a_response_and_a_batch_are_bounded():
+    with alone() as broker, Client(broker.port) as client:
+        api = Api(broker)
+        client.create_topic("t", 1)
+        for _ in range(12):
+            assert client.produce("t", 0, batch([b"v" * 500000]))[0] == NONE
+        page = api.get("/topics/t/records")
+        assert (len(page["items"]), page["remaining"]) == (9, 3)
+        bomb = gzip.compress(record(0, bytes(33 << 20)))
+        assert client.produce("t", 0, batch([b""], codec="gzip", records=bomb))[0] == NONE
+        assert api.error("GET", "/topics/t/records", last=1) == (400, "INVALID_RECORD")
+        assert "offset 12" in api.message and "32 MiB" in api.message
+
+
+def test_concurrent_writes_each_happen_once():
+    spread_topic("crowd")
+
+    def write(number):
+        records = [{"partition": number % 3, "value": str(number)}]
+        apis()[number % 2].post("/topics/crowd/records", records=records)
+
+    with ThreadPoolExecutor(30) as pool:
+        list(pool.map(write, range(300)))
+    assert sorted(map(int, values(apis()[2].read_all("crowd")))) == list(range(300))
+
+
+def test_requests_go_on_when_another_node_dies_and_returns():
+    with Deployment() as cluster:
+        cluster.create_on("t", [3, 1, 2], [3, 2, 1])
+        cluster.create_on("lonely", [3])
+        api = Api(cluster[1])
+        api.post("/topics/lonely/records", records=[{"value": "before"}])
+        cluster.kill(3)
+        cluster.wait_leader("t", 0, other_than=3)
+        api.post("/topics/t/records", records=[{"partition": 0, "value": "during"}])
+        state = api.get("/cluster")
+        assert not state["healthy"] and state["brokers"][2]["state"] != "up", state
+        assert api.items("/topics", search="lonely", details=True)[0]["records"] is None
+        cluster.start(3)
+        cluster.wait_led("lonely", 1)
+        api.post("/topics/lonely/records", records=[{"value": "after"}])
+        assert values(api.read_all("lonely")) == ["before", "after"]
+
+
+def test_a_node_stops_cleanly_with_requests_in_flight():
+    with alone() as broker:
+        api = Api(broker)
+        api.post("/topics", name="t")
+        tails = [api.connect() for _ in range(20)]
+        for tail in tails:
+            tail.request("GET", "/api/v1/topics/t/records?wait_ms=5000")
+        for tail in tails[::2]:
+            tail.close()
+        assert metrics.get(broker, "/health/ready")[0] == 200
+        broker.stop()
+        assert "Shutdown complete." in broker.log_tail()
+
+
+OPTIONS = None
+if __name__ == "__main__":
+    cases.main("cluster", globals())
