@@ -26,7 +26,7 @@ export default defineConfig(js.configs.recommended, {
       },
     ],
     "react-hooks/rules-of-hooks": "error",
-    "react-hooks/exhaustive-deps": ["error", { additionalHooks: "^useLoad$" }],
+    "react-hooks/exhaustive-deps": ["error", { additionalHooks: "^(useLoad|useJob)$" }],
     "@typescript-eslint/no-confusing-void-expression": ["error", { ignoreArrowShorthand: true }],
     "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
   },

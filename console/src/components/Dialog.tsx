@@ -59,15 +59,19 @@ interface FormDialogProps extends DialogProps {
   submitLabel: string;
   danger?: boolean;
   canSubmit?: boolean;
+  /** For a form that is followed by another step. */
+  staysOpen?: boolean;
   /** The dialog closes when this resolves, and shows the error when it rejects. */
   onSubmit: () => Promise<unknown>;
 }
 
 export function FormDialog(props: FormDialogProps) {
-  const { submitLabel, danger, canSubmit = true, onSubmit, children, ...modal } = props;
+  const { submitLabel, danger, canSubmit = true, staysOpen, onSubmit, children, ...modal } = props;
   const submit = useAction(async () => {
     await onSubmit();
-    modal.onClose();
+    if (!staysOpen) {
+      modal.onClose();
+    }
   });
   return (
     <Modal {...modal}>

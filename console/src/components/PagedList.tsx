@@ -1,11 +1,11 @@
 // A list that the API searches and pages. The search and the position are in the URL.
 import type { ComponentChildren } from "preact";
-import { useRef } from "preact/hooks";
 import type { Page } from "../api/types";
 import { formatCount, formatNumber } from "../lib/format";
 import { type Load, useApi } from "../lib/load";
 import type { Query } from "../lib/query";
 import { setQuery, useRoute } from "../lib/router";
+import { useTrail } from "../lib/trail";
 import { Button } from "./Button";
 import { Card } from "./Layout";
 import { Pager } from "./Pager";
@@ -44,13 +44,7 @@ interface PagedListProps<T> extends Pick<TableProps<T>, "columns" | "rowKey"> {
 export function PagedList<T>(props: PagedListProps<T>) {
   const { list, noun, plural = `${noun}s` } = props;
   const { search = "", after = "" } = useRoute().query;
-  // The API pages forward only, so the way back is remembered. A deep link has none.
-  const previousOf = useRef(new Map<string, string>()).current;
-  const previous = previousOf.get(`${search}\n${after}`);
-  const goForward = (next: string) => {
-    previousOf.set(`${search}\n${next}`, after);
-    setQuery({ after: next });
-  };
+  const trail = useTrail("after", search);
   const noMatch = (
     <Empty
       icon="search"
@@ -80,9 +74,9 @@ export function PagedList<T>(props: PagedListProps<T>) {
             />
             {items.length > 0 && (
               <Pager
-                previousLabel={after !== "" && previous === undefined ? "First" : "Previous"}
-                onPrevious={after === "" ? undefined : () => setQuery({ after: previous })}
-                onNext={next === null ? undefined : () => list.loading || goForward(next)}
+                previousLabel={trail.knowsPrevious ? "Previous" : "First"}
+                onPrevious={trail.back}
+                onNext={next === null ? undefined : () => trail.forward(next)}
               >
                 {items.length < total && `${formatNumber(items.length)} of `}
                 {formatCount(total, noun, plural)}

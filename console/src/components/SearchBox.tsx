@@ -6,11 +6,28 @@ const DEBOUNCE_MS = 150;
 interface SearchBoxProps {
   label: string;
   value: string;
-  /** Called when the user pauses. */
   onChange: (value: string) => void;
 }
 
-/** The shortcut "/" focuses the page's first search box. */
+/** The shortcut "/" focuses the page's first search input. */
+export function SearchInput({ label, value, onChange }: SearchBoxProps) {
+  return (
+    <div class="search-box">
+      <Icon name="search" />
+      <input
+        type="search"
+        aria-label={label}
+        placeholder={label}
+        spellcheck={false}
+        value={value}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+      <kbd aria-hidden="true">/</kbd>
+    </div>
+  );
+}
+
+/** A search input that calls `onChange` when the user pauses. */
 export function SearchBox({ label, value, onChange }: SearchBoxProps) {
   const [typed, setTyped] = useState<string>();
   const timer = useRef<number>();
@@ -23,18 +40,5 @@ export function SearchBox({ label, value, onChange }: SearchBoxProps) {
       setTyped(undefined);
     }, DEBOUNCE_MS);
   };
-  return (
-    <div class="search-box">
-      <Icon name="search" />
-      <input
-        type="search"
-        aria-label={label}
-        placeholder={label}
-        spellcheck={false}
-        value={typed ?? value}
-        onInput={(event) => type(event.currentTarget.value)}
-      />
-      <kbd aria-hidden="true">/</kbd>
-    </div>
-  );
+  return <SearchInput label={label} value={typed ?? value} onChange={type} />;
 }

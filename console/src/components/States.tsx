@@ -98,18 +98,21 @@ export function Failure({ error, what, needs, onRetry }: FailureProps) {
 
 interface LoadedProps<T> extends Pick<FailureProps, "what" | "needs"> {
   load: Load<T>;
+  /** Puts the loading and error states in a card, for content that is not inside one. */
+  framed?: boolean;
   children: (data: T) => ComponentChildren;
 }
 
 /** Shows the data of a load, or the reason that there is none. */
-export function Loaded<T>({ load, what, needs, children }: LoadedProps<T>) {
+export function Loaded<T>({ load, what, needs, framed, children }: LoadedProps<T>) {
   const { data, error, reload } = load;
   if (data === undefined) {
-    return error ? (
+    const state = error ? (
       <Failure error={error} what={what} needs={needs} onRetry={reload} />
     ) : (
       <Loading />
     );
+    return framed ? <div class="card">{state}</div> : state;
   }
   return (
     <>

@@ -81,6 +81,14 @@ export function formatTime(timeMs: Maybe, { withMs = false } = {}): string {
     .replace("T", " ");
 }
 
+/** The sum, or null if one of the values is unknown. */
+export function sumOf(values: Maybe[]): number | null {
+  return values.reduce<number | null>(
+    (sum, one) => (sum === null || one == null ? null : sum + one),
+    0,
+  );
+}
+
 /** Joins the class names that are set. */
 export function classes(...names: (string | false | undefined)[]): string {
   return names.filter(Boolean).join(" ");

@@ -27,8 +27,8 @@ export function ShortcutsDialog({ onClose }: { onClose: () => void }) {
   const shortcuts = [
     ...sections.map(({ label, key }) => [`Go to ${label}`, "g", key]),
     ["Search the page", "/"],
-    ["Next or previous message", "j", "k"],
-    ["Close a dialog", "Esc"],
+    ["Next or previous record", "j", "k"],
+    ["Close a dialog or a record", "Esc"],
     ["Show this list", "?"],
   ];
   return (

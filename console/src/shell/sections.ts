@@ -1,6 +1,8 @@
 // The route table: each section owns the URLs under its first path segment.
 import type { ComponentType } from "preact";
 import type { IconName } from "../components/Icon";
+import { OverviewPage } from "../pages/overview/OverviewPage";
+import { TopicsPage } from "../pages/topics/TopicsPage";
 
 export interface Section {
   /** The first segment of the path. */
@@ -14,4 +16,7 @@ export interface Section {
 }
 
 // In the order of the navigation: overview, topics, groups, transactions, security, cluster.
-export const sections: Section[] = [];
+export const sections: Section[] = [
+  { id: "overview", label: "Overview", icon: "overview", key: "o", Page: OverviewPage },
+  { id: "topics", label: "Topics", icon: "topics", key: "t", Page: TopicsPage },
+];

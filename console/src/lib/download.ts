@@ -1,0 +1,10 @@
+const REVOKE_AFTER_MS = 60_000;
+
+/** Lets the browser save a file. */
+export function download(name: string, parts: BlobPart[]): void {
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(new Blob(parts, { type: "application/octet-stream" }));
+  link.download = name;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), REVOKE_AFTER_MS);
+}

@@ -1,0 +1,152 @@
+// The controls that choose which records are shown.
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import type { Topic } from "../../api/types";
+import { Button } from "../../components/Button";
+import { Checkbox, Segmented, TextField } from "../../components/Fields";
+import { PartitionSelect } from "../../components/PartitionSelect";
+import { SearchInput } from "../../components/SearchBox";
+import { formatTime } from "../../lib/format";
+import type { Query } from "../../lib/query";
+import { setQuery } from "../../lib/router";
+import { CONDITIONS, type Conditions, type Selection, type Start } from "./selection";
+
+const HOUR_MS = 3_600_000;
+
+const STARTS: { value: Start; label: string }[] = [
+  { value: "newest", label: "Newest" },
+  { value: "oldest", label: "Oldest" },
+  { value: "offset", label: "Offset" },
+  { value: "time", label: "Time" },
+  { value: "live", label: "Live" },
+];
+
+/** Another selection starts at its first page. */
+function select(changes: Query): void {
+  setQuery({ ...changes, cursor: "", record: "" });
+}
+
+export function clearSearch(): void {
+  select(Object.fromEntries(CONDITIONS.map((name) => [name, ""])));
+}
+
+function chooseStart(start: Start): void {
+  const anHourAgo = Math.floor((Date.now() - HOUR_MS) / 1000) * 1000;
+  select({ from: start === "newest" ? "" : start, at: start === "time" ? anHourAgo : "" });
+}
+
+type Draft = Conditions & { at: string };
+
+function draftOf({ conditions, start, at }: Selection): Draft {
+  return { ...conditions, at: start === "time" ? formatTime(at).replace(" ", "T") : String(at) };
+}
+
+/** The typed texts. They follow the URL when that changes, as on Back. */
+function useDraft(selection: Selection): [Draft, (part: Partial<Draft>) => void] {
+  const applied = draftOf(selection);
+  const [state, setState] = useState({ selection, draft: applied });
+  const draft = state.selection === selection ? state.draft : applied;
+  return [draft, (part) => setState({ selection, draft: { ...draft, ...part } })];
+}
+
+interface FiltersProps {
+  topic: Topic;
+  selection: Selection;
+  /** The form was submitted; the selection may be the same as before. */
+  onSubmit: () => void;
+  actions: ComponentChildren;
+}
+
+export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
+  const { start, conditions, uncommitted } = selection;
+  const [draft, edit] = useDraft(selection);
+  const hasMore = uncommitted || CONDITIONS.some((name) => name !== "contains" && conditions[name]);
+  const [isExpanded, setIsExpanded] = useState<boolean>();
+  const showsMore = isExpanded ?? hasMore;
+  const hasPosition = start === "offset" || start === "time";
+
+  const typed = () => ({
+    ...draft,
+    at: start === "time" ? new Date(draft.at).getTime() : hasPosition ? draft.at : "",
+  });
+  const field = (name: keyof Draft) => ({
+    value: draft[name],
+    onChange: (text: string) => edit({ [name]: text }),
+  });
+
+  return (
+    <form
+      class="card filters"
+      role="search"
+      onSubmit={(event) => {
+        event.preventDefault();
+        select(typed());
+        onSubmit();
+      }}
+    >
+      <div class="row">
+        <Segmented label="Start" options={STARTS} value={start} onChange={chooseStart} />
+        {start === "offset" && (
+          <TextField
+            label="From offset"
+            hideLabel
+            type="number"
+            min={0}
+            required
+            {...field("at")}
+          />
+        )}
+        {start === "time" && (
+          <TextField
+            label="From time"
+            hideLabel
+            type="datetime-local"
+            step={1}
+            min="1970-01-02T00:00"
+            required
+            {...field("at")}
+          />
+        )}
+        <PartitionSelect
+          topic={topic}
+          anyLabel="All partitions"
+          hideLabel
+          value={selection.partition}
+          onChange={(partition) => select({ partition })}
+        />
+        <SearchInput label="Text in key, value or headers" {...field("contains")} />
+        <Button submit>{hasPosition ? "Apply" : "Search"}</Button>
+        <Button
+          icon="filter"
+          label="More filters"
+          pressed={showsMore || hasMore}
+          onClick={() => setIsExpanded(!showsMore)}
+        />
+        {actions}
+      </div>
+      {showsMore && (
+        <div class="more-filters">
+          <TextField label="Key equals" {...field("key")} />
+          <TextField
+            label="Header name"
+            required={draft.header_value !== ""}
+            {...field("header")}
+          />
+          <TextField label="Header value" placeholder="Any" {...field("header_value")} />
+          <TextField
+            label="JSON field"
+            placeholder="customer.id"
+            required={draft.equals !== ""}
+            {...field("field")}
+          />
+          <TextField label="Field value" placeholder="Any" {...field("equals")} />
+          <Checkbox
+            label="Include records of open and aborted transactions"
+            value={uncommitted}
+            onChange={(isOn) => select({ uncommitted: isOn || "" })}
+          />
+        </div>
+      )}
+    </form>
+  );
+}

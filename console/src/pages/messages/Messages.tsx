@@ -1,0 +1,79 @@
+// A topic's Messages tab.
+import "./messages.css";
+import { useMemo, useState } from "preact/hooks";
+import type { Topic } from "../../api/types";
+import { Button } from "../../components/Button";
+import { Notice } from "../../components/States";
+import { formatCount } from "../../lib/format";
+import { useRoute } from "../../lib/router";
+import { CopyAllDialog } from "./CopyDialogs";
+import { ExportDialog } from "./ExportDialog";
+import { Filters } from "./Filters";
+import { RecordPanel } from "./RecordPanel";
+import { LiveResults, PagedResults } from "./Results";
+import { type Selection, selectionOf } from "./selection";
+
+interface MessagesProps {
+  topic: Topic;
+  /** Changes whenever `onChanged` is called, here or on the topic's page. */
+  revision: number;
+  onChanged: () => void;
+}
+
+/** The result keeps its identity while other parts of the URL change, so that no read restarts. */
+function useSelection(topic: string): Selection {
+  const text = JSON.stringify(selectionOf(topic, useRoute().query));
+  return useMemo(() => JSON.parse(text) as Selection, [text]);
+}
+
+export function Messages({ topic, revision, onChanged }: MessagesProps) {
+  const selection = useSelection(topic.name);
+  const id = /^\d+:\d+$/.exec(useRoute().query.record ?? "")?.[0];
+  const [dialog, setDialog] = useState<"export" | "copy">();
+  const close = () => setDialog(undefined);
+  const Results = selection.start === "live" ? LiveResults : PagedResults;
+  return (
+    <>
+      <Filters
+        topic={topic}
+        selection={selection}
+        onSubmit={onChanged}
+        actions={
+          <div class="row filter-actions">
+            <Button
+              kind="ghost"
+              icon="refresh"
+              label="Refresh"
+              disabled={selection.start === "live"}
+              onClick={onChanged}
+            />
+            <Button kind="ghost" icon="download" onClick={() => setDialog("export")}>
+              Export
+            </Button>
+            <Button kind="ghost" icon="copy" writes onClick={() => setDialog("copy")}>
+              Copy all
+            </Button>
+          </div>
+        }
+      />
+      {topic.offline > 0 && (
+        <Notice tone="warn">
+          The records of {formatCount(topic.offline, "offline partition")} are left out.
+        </Notice>
+      )}
+      <div class="results">
+        <Results
+          selection={selection}
+          revision={revision}
+          panel={(listed) =>
+            id && (
+              <RecordPanel key={id} id={id} topic={topic} listed={listed} onChanged={onChanged} />
+            )
+          }
+        />
+      </div>
+      {dialog === "export" && <ExportDialog selection={selection} onClose={close} />}
+      {dialog === "copy" && <CopyAllDialog selection={selection} onClose={close} />}
+    </>
+  );
+}

@@ -1,0 +1,59 @@
+// Records as the API gives and takes them.
+import { api } from "../../api/client";
+import { fromBase64, utf8 } from "../../lib/bytes";
+import { path } from "../../lib/query";
+
+/** Bytes that are not UTF-8 are under the member that ends in _base64. */
+export interface KeyValue {
+  key?: string | null;
+  key_base64?: string;
+  value?: string | null;
+  value_base64?: string;
+}
+
+export interface NewRecord extends KeyValue {
+  partition?: number;
+  timestamp?: number;
+  headers?: KeyValue[];
+}
+
+export interface StoredRecord extends KeyValue {
+  partition: number;
+  offset: number;
+  timestamp: number;
+  headers: KeyValue[];
+}
+
+/** A key or a value: text, other bytes, or null. */
+export type Payload = string | Uint8Array | null;
+
+export function payloadOf(pair: KeyValue, part: "key" | "value"): Payload {
+  const encoded = pair[`${part}_base64`];
+  return encoded === undefined ? (pair[part] ?? null) : fromBase64(encoded);
+}
+
+export function bytesOf(payload: string | Uint8Array): Uint8Array<ArrayBuffer> {
+  return new Uint8Array(typeof payload === "string" ? utf8(payload) : payload);
+}
+
+/** Identifies a record within its topic, also in the URL. */
+export function idOf({ partition, offset }: Pick<StoredRecord, "partition" | "offset">): string {
+  return `${partition}:${offset}`;
+}
+
+export interface Receipt {
+  partition: number;
+  offset: number;
+  error?: { message: string };
+}
+
+/** Returns a receipt for each record. Some may carry an error; if all would, this throws. */
+export async function produce(topic: string, records: NewRecord[]): Promise<Receipt[]> {
+  const target = path`/topics/${topic}/records`;
+  return (await api.post<{ items: Receipt[] }>(target, { records })).items;
+}
+
+/** Says where a single record was written. */
+export function placeOf([receipt]: Receipt[]): string {
+  return receipt ? `partition ${receipt.partition} at offset ${receipt.offset}` : "";
+}

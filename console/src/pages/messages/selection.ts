@@ -1,0 +1,34 @@
+// Which records a view shows. All of it comes from the URL.
+import type { Route } from "../../lib/router";
+
+/** The search conditions, named as in the API. */
+export const CONDITIONS = ["contains", "key", "header", "header_value", "field", "equals"] as const;
+export type Conditions = Record<(typeof CONDITIONS)[number], string>;
+
+const STARTS = ["newest", "oldest", "offset", "time", "live"] as const;
+export type Start = (typeof STARTS)[number];
+
+export interface Selection {
+  topic: string;
+  /** Empty for all partitions. */
+  partition: string;
+  start: Start;
+  /** The offset or the timestamp to start at. */
+  at: number;
+  conditions: Conditions;
+  isSearch: boolean;
+  uncommitted: boolean;
+}
+
+export function selectionOf(topic: string, query: Route["query"]): Selection {
+  const entries = CONDITIONS.map((name) => [name, query[name] ?? ""] as const);
+  return {
+    topic,
+    partition: query.partition ?? "",
+    start: STARTS.find((start) => start === query.from) ?? "newest",
+    at: /^\d{1,15}$/.test(query.at ?? "") ? Number(query.at) : 0,
+    conditions: Object.fromEntries(entries) as Conditions,
+    isSearch: entries.some(([, text]) => text !== ""),
+    uncommitted: query.uncommitted === "true",
+  };
+}

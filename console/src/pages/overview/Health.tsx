@@ -1,0 +1,53 @@
+// The cluster's state in one glance.
+import type { Cluster } from "../../api/types";
+import { Icon } from "../../components/Icon";
+import { Stat, Stats } from "../../components/Layout";
+import { formatBytes, formatCount, formatNumber, sumOf } from "../../lib/format";
+
+function problemsOf({ brokers, offline, under_replicated }: Cluster): string[] {
+  const down = brokers.filter(({ state }) => state !== "up");
+  return [
+    down.length > 0 && `${formatCount(down.length, "broker is", "brokers are")} down.`,
+    offline > 0 && `${formatCount(offline, "partition has", "partitions have")} no leader.`,
+    under_replicated > 0 &&
+      `${formatCount(under_replicated, "partition is", "partitions are")} under-replicated.`,
+  ].filter((problem) => problem !== false);
+}
+
+export function Health({ cluster }: { cluster: Cluster }) {
+  const { brokers, offline, under_replicated } = cluster;
+  const problems = problemsOf(cluster);
+  const up = brokers.filter(({ state }) => state === "up");
+  const [tone, verdict] =
+    offline > 0
+      ? ["bad", "Partitions offline"]
+      : problems.length > 0
+        ? ["warn", "Degraded"]
+        : ["good", "Healthy"];
+  return (
+    <Stats>
+      <div class={`stat health ${tone}`} role="status" aria-label="Health">
+        <span class="health-icon">
+          <Icon name={problems.length === 0 ? "check" : "alert"} />
+        </span>
+        <div>
+          <h2>{verdict}</h2>
+          <p class="stat-hint">{problems.join(" ") || "All brokers are up and in sync."}</p>
+        </div>
+      </div>
+      <Stat
+        label="Brokers up"
+        value={`${up.length} of ${brokers.length}`}
+        tone={up.length < brokers.length ? "warn" : undefined}
+      />
+      <Stat label="Topics" value={formatNumber(cluster.topics)} />
+      <Stat label="Partitions" value={formatNumber(cluster.partitions)} />
+      <Stat
+        label="Under-replicated"
+        value={formatNumber(under_replicated)}
+        tone={under_replicated > 0 ? "warn" : undefined}
+      />
+      <Stat label="Log size" value={formatBytes(sumOf(up.map((one) => one.size_bytes)))} />
+    </Stats>
+  );
+}

@@ -1,0 +1,41 @@
+import "./overview.css";
+import type { Cluster, Quorum } from "../../api/types";
+import { PageHeader } from "../../components/Layout";
+import { Loaded } from "../../components/States";
+import { useApi } from "../../lib/load";
+import { Health } from "./Health";
+import { Brokers, MetadataQuorum } from "./Nodes";
+import { useTraffic } from "./traffic";
+import { TrafficCharts } from "./TrafficCharts";
+
+const POLL_MS = 5000;
+
+export function OverviewPage() {
+  const cluster = useApi<Cluster>("/cluster", { pollMs: POLL_MS });
+  const quorum = useApi<Quorum>("/quorum", { pollMs: POLL_MS });
+  const traffic = useTraffic();
+  return (
+    <>
+      <PageHeader
+        title="Overview"
+        actions={
+          cluster.data && (
+            <span class="muted cluster-id">
+              Cluster <code>{cluster.data.id}</code>
+            </span>
+          )
+        }
+      />
+      <Loaded load={cluster} what="the cluster" framed>
+        {(data) => <Health cluster={data} />}
+      </Loaded>
+      <Loaded load={traffic} what="the traffic" needs="Describe on the cluster" framed>
+        {(samples) => <TrafficCharts samples={samples} />}
+      </Loaded>
+      {cluster.data && (
+        <Brokers brokers={cluster.data.brokers} counters={traffic.data?.at(-1)?.brokers ?? []} />
+      )}
+      <MetadataQuorum quorum={quorum} />
+    </>
+  );
+}

@@ -1,0 +1,76 @@
+import type { TopicSummary } from "../../api/types";
+import { Badge } from "../../components/Badge";
+import { DialogButton } from "../../components/DialogButton";
+import { Checkbox } from "../../components/Fields";
+import { Name, PageHeader } from "../../components/Layout";
+import { PagedList, usePagedList } from "../../components/PagedList";
+import { Empty } from "../../components/States";
+import type { Column } from "../../components/Table";
+import { formatBytes, formatNumber } from "../../lib/format";
+import { path } from "../../lib/query";
+import { href, setQuery, useRoute } from "../../lib/router";
+import { CreateTopicDialog } from "./CreateTopicDialog";
+import { TopicHealth } from "./TopicHealth";
+
+const POLL_MS = 10_000;
+
+const COLUMNS: Column<TopicSummary>[] = [
+  {
+    title: "Name",
+    kind: "wide",
+    cell: ({ name, internal }) => (
+      <div class="topic-name">
+        <Name text={name} href={href(path`/topics/${name}`)} />
+        {internal && <Badge>Internal</Badge>}
+      </div>
+    ),
+  },
+  { title: "Partitions", kind: "number", cell: (topic) => formatNumber(topic.partition_count) },
+  { title: "Replicas", kind: "number", cell: (topic) => topic.replication_factor },
+  { title: "Records", kind: "number", cell: (topic) => formatNumber(topic.records) },
+  { title: "Size", kind: "number", cell: (topic) => formatBytes(topic.size_bytes) },
+  { title: "State", cell: (topic) => <TopicHealth topic={topic} /> },
+];
+
+export function TopicList() {
+  const internal = useRoute().query.internal === "true";
+  const list = usePagedList<TopicSummary>("/topics", {
+    query: { internal, details: true },
+    pollMs: POLL_MS,
+  });
+  return (
+    <>
+      <PageHeader
+        title="Topics"
+        actions={
+          <DialogButton
+            kind="primary"
+            icon="plus"
+            dialog={(close) => <CreateTopicDialog onClose={close} />}
+          >
+            Create topic
+          </DialogButton>
+        }
+      />
+      <PagedList
+        list={list}
+        noun="topic"
+        columns={COLUMNS}
+        rowKey={({ name }) => name}
+        toolbar={
+          <Checkbox
+            label="Show internal topics"
+            value={internal}
+            onChange={(isOn) => setQuery({ internal: isOn || "", after: "" }, { replace: true })}
+          />
+        }
+        empty={
+          <Empty icon="topics" title="No topics yet">
+            Create a topic to start. If ACLs apply, only the topics that you may describe are
+            listed.
+          </Empty>
+        }
+      />
+    </>
+  );
+}

@@ -1,0 +1,110 @@
+import { useState } from "preact/hooks";
+import type { Topic } from "../../api/types";
+import { Badge } from "../../components/Badge";
+import { DialogButton } from "../../components/DialogButton";
+import { PageHeader, Tabs } from "../../components/Layout";
+import { NotFound } from "../../components/NotFound";
+import { Settings } from "../../components/Settings";
+import { Loaded } from "../../components/States";
+import { formatBytes, formatCount, sumOf } from "../../lib/format";
+import { useApi } from "../../lib/load";
+import { path } from "../../lib/query";
+import { href } from "../../lib/router";
+import { Messages } from "../messages/Messages";
+import { ProduceDialog } from "../messages/ProduceDialog";
+import { Partitions, recordsOf } from "./Partitions";
+import { AddPartitionsDialog, DeleteTopicDialog, TruncateDialog } from "./TopicDialogs";
+import { TopicHealth } from "./TopicHealth";
+
+const POLL_MS = 5000;
+
+const TABS = [
+  { id: "messages", label: "Messages" },
+  { id: "partitions", label: "Partitions" },
+  { id: "settings", label: "Settings" },
+];
+
+const ACTIONS = [
+  { label: "Add partitions", Dialog: AddPartitionsDialog },
+  { label: "Truncate", Dialog: TruncateDialog },
+  { label: "Delete", Dialog: DeleteTopicDialog },
+  { label: "Produce", Dialog: ProduceDialog, kind: "primary", icon: "send" },
+] as const;
+
+function summaryOf({ partitions, replication_factor }: Topic): string {
+  const records = sumOf(partitions.map(recordsOf));
+  const bytes = sumOf(partitions.map((partition) => partition.size_bytes));
+  return [
+    formatCount(partitions.length, "partition"),
+    `replication factor ${replication_factor}`,
+    records !== null && formatCount(records, "record"),
+    bytes !== null && formatBytes(bytes),
+  ]
+    .filter(Boolean)
+    .join(" · ");
+}
+
+export function TopicPage({ name, tab }: { name: string; tab: string }) {
+  const base = path`/topics/${name}`;
+  const load = useApi<Topic>(base, { pollMs: POLL_MS });
+  const [revision, setRevision] = useState(0);
+  const onChanged = () => {
+    load.reload();
+    setRevision((count) => count + 1);
+  };
+  if (!TABS.some(({ id }) => id === tab)) {
+    return <NotFound />;
+  }
+  const { data } = load;
+  return (
+    <>
+      <PageHeader
+        title={name}
+        parent={{ label: "Topics", href: href("/topics") }}
+        badges={
+          data && (
+            <>
+              <TopicHealth topic={data} />
+              {data.internal && <Badge>Internal</Badge>}
+            </>
+          )
+        }
+        description={data && summaryOf(data)}
+        actions={
+          data &&
+          ACTIONS.map(({ label, Dialog, ...look }) => (
+            <DialogButton
+              key={label}
+              {...look}
+              dialog={(close) => <Dialog topic={data} onChanged={onChanged} onClose={close} />}
+            >
+              {label}
+            </DialogButton>
+          ))
+        }
+      />
+      <Loaded load={load} what="this topic" needs="Describe on the topic" framed>
+        {(topic) => (
+          <>
+            <Tabs
+              label="Topic"
+              current={tab}
+              tabs={TABS.map((one) => ({ ...one, href: href(`${base}/${one.id}`) }))}
+            />
+            {tab === "messages" && (
+              <Messages topic={topic} revision={revision} onChanged={onChanged} />
+            )}
+            {tab === "partitions" && <Partitions topic={topic} />}
+            {tab === "settings" && (
+              <Settings
+                path={`${base}/configs`}
+                ownSource="DYNAMIC_TOPIC_CONFIG"
+                needs="DescribeConfigs on the topic"
+              />
+            )}
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
