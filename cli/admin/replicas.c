@@ -42,7 +42,12 @@ bool admin_alter_reassignments(struct client *client, struct arena *arena,
         client_settings(client)->request_timeout_ms, allows_replication_factor_change};
     struct alter_partition_reassignments_response response;
     EACH(target, targets) {
-        assert(target == targets.items || admin_compare_partitions(target - 1, target) < 0);
+        assert(target == targets.items || admin_compare_partitions(target - 1, target) <= 0);
+        if (target != targets.items && admin_compare_partitions(target - 1, target) == 0) {
+            return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
+                               "Partition %s is given twice.",
+                               admin_partition_name(arena, target->key));
+        }
         struct alter_partition_reassignments_request_reassignable_topic *topic =
             REQUEST_TOPIC(arena, request.topics, name, target->key.topic);
         *ADMIN_PUSH(arena, topic->partitions) =

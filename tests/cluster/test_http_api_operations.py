@@ -355,6 +355,9 @@ def test_reassignments_are_cancelled_and_preferred_leaders_elected():
         )
         wait_equal("the leader", lambda: cluster.leader("t"), 2)
 
+        twice = {"partitions": [{"topic": "t", "partition": 0, "replicas": [1, 2]}] * 2}
+        assert api.error("POST", "/reassignments", twice) == INVALID and "t-0" in api.message
+
         cluster.kill(3)
         before = placement(cluster)
         start_plan(api, [{"topic": "t", "partition": p, "replicas": [1, 3]} for p in (0, 1)])
