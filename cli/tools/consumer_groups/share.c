@@ -121,20 +121,14 @@ static void print_state(struct command *command, const struct group_description 
     struct column columns[] = {
         {"GROUP", 15, true},
         {"COORDINATOR (ID)", 25, true},
+        {NULL}, /* the assignor */
         {"STATE", 15},
         {is_verbose ? "GROUP-EPOCH" : NULL, 12},
         {is_verbose ? "ASSIGNMENT-EPOCH" : NULL, 17},
         {"#MEMBERS"},
     };
     struct columns table = COLUMNS_OF(arena, columns);
-    const struct node_info *coordinator = &group->coordinator;
-    assert(coordinator->address.host != NULL);
-    COLUMNS_ADD(&table, group->id,
-                text_format(arena, "%s:%d  (%d)", coordinator->address.host,
-                            coordinator->address.port, coordinator->id),
-                group->state, text_number(arena, group->epoch),
-                text_number(arena, group->assignment_epoch),
-                text_number(arena, group->members.count));
+    typed_add_state(arena, &table, group, "  ");
     note_state(group);
     putchar('\n');
     columns_print(&table);
@@ -253,27 +247,13 @@ static const char *check_options(const struct command *command)
     if (options_count(options, "topic|all-topics|from-file") > 1) {
         return "--reset-offsets takes one of these options: --all-topics, --from-file, --topic";
     }
-    return typed_check_options(command, &tool);
+    return NULL;
 }
 
-static int run(struct command *command)
+static int act(struct command *command, struct strings groups)
 {
     const struct options *options = command->options;
-    const char *error = check_options(command);
-    if (error != NULL) {
-        return command_usage_error(command, "%s", error);
-    }
-    if (!groups_connect(command)) {
-        return 1;
-    }
-    if (options_has(options, "list")) {
-        return typed_list(command, &tool);
-    }
-    struct strings groups;
     struct group_listings listings;
-    if (!typed_select(command, &tool, &groups)) {
-        return fail(command, false);
-    }
     if (options_has(options, "delete")) {
         if (!typed_listings(command, &tool, &listings)) {
             return fail(command, false);
@@ -284,6 +264,11 @@ static int run(struct command *command)
     return options_has(options, "describe") ? describe(command, groups)
            : options_has(options, RESET)    ? reset_offsets(command, groups)
                                             : delete_offsets(command, groups.items[0]);
+}
+
+static int run(struct command *command)
+{
+    return typed_run(command, &tool, check_options(command), act);
 }
 
 int kafka_share_groups_main(int count, char **words)

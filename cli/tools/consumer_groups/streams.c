@@ -58,7 +58,7 @@ static int fail(const struct command *command, bool with_exception)
 
 static const struct typed_tool tool = {"streams",
                                        "Stable,Dead,Empty,Assigning,Reconciling,NotReady",
-                                       "members|offsets|state|topology", fail};
+                                       "members|offsets|state|topology", fail, true};
 
 /* A topology may name any topic as a changelog, so only those with a generated name are deleted. */
 static struct strings deletable_topics(struct arena *arena,
@@ -268,26 +268,12 @@ static const char *check_options(const struct command *command)
         !options_has(options, "execute")) {
         return "A reset deletes internal topics only with --execute";
     }
-    return typed_check_options(command, &tool);
+    return NULL;
 }
 
-static int run(struct command *command)
+static int act(struct command *command, struct strings groups)
 {
     const struct options *options = command->options;
-    const char *error = check_options(command);
-    if (error != NULL) {
-        return command_usage_error(command, "%s", error);
-    }
-    if (!groups_connect(command)) {
-        return 1;
-    }
-    if (options_has(options, "list")) {
-        return typed_list(command, &tool);
-    }
-    struct strings groups;
-    if (!typed_select(command, &tool, &groups)) {
-        return fail(command, true);
-    }
     if (!options_has(options, "describe")) {
         return options_has(options, "delete") ? delete_groups(command, groups)
                : options_has(options, RESET)  ? reset_offsets(command, groups)
@@ -300,6 +286,11 @@ static int run(struct command *command)
         }
     }
     return code;
+}
+
+static int run(struct command *command)
+{
+    return typed_run(command, &tool, check_options(command), act);
 }
 
 int kafka_streams_groups_main(int count, char **words)

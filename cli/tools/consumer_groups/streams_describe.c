@@ -128,14 +128,7 @@ static void print_state(struct command *command, const struct group_description 
         {"#MEMBERS"},
     };
     struct columns table = COLUMNS_OF(arena, columns);
-    const struct node_info *coordinator = &group->coordinator;
-    assert(coordinator->address.host != NULL);
-    COLUMNS_ADD(&table, group->id,
-                text_format(arena, "%s:%d (%d)", coordinator->address.host,
-                            coordinator->address.port, coordinator->id),
-                group->assignor, group->state, text_number(arena, group->epoch),
-                text_number(arena, group->assignment_epoch),
-                text_number(arena, group->members.count));
+    typed_add_state(arena, &table, group, " ");
     if (strcmp(group->state, "Dead") == 0) {
         printf("\nError: Streams group '%s' does not exist.\n", group->id);
     } else if (strcmp(group->state, "Empty") == 0) {

@@ -6,9 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cli/command/columns.h"
-
-const char *typed_check_options(const struct command *command, const struct typed_tool *tool)
+static const char *check_options(const struct command *command, const struct typed_tool *tool)
 {
     const struct options *options = command->options;
     if (options_count(options, "list|describe|delete|delete-offsets|" RESET) != 1) {
@@ -51,7 +49,7 @@ bool typed_listings(struct command *command, const struct typed_tool *tool,
     return true;
 }
 
-int typed_list(struct command *command, const struct typed_tool *tool)
+static int list(struct command *command, const struct typed_tool *tool)
 {
     assert(options_has(command->options, "list"));
     struct strings states;
@@ -77,7 +75,9 @@ int typed_list(struct command *command, const struct typed_tool *tool)
     return 0;
 }
 
-bool typed_select(struct command *command, const struct typed_tool *tool, struct strings *groups)
+/* The sorted groups of --group or --all-groups. */
+static bool select_groups(struct command *command, const struct typed_tool *tool,
+                          struct strings *groups)
 {
     assert(options_count(command->options, "group|all-groups") == 1);
     struct group_listings all = {0};
@@ -148,4 +148,35 @@ struct strings typed_delete(struct command *command, const struct typed_tool *to
                is_share ? "" : ".");
     }
     return deleted;
+}
+
+int typed_run(struct command *command, const struct typed_tool *tool, const char *error,
+              int (*act)(struct command *command, struct strings groups))
+{
+    error = error != NULL ? error : check_options(command, tool);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    if (!groups_connect(command)) {
+        return 1;
+    }
+    if (options_has(command->options, "list")) {
+        return list(command, tool);
+    }
+    struct strings groups;
+    return select_groups(command, tool, &groups) ? act(command, groups)
+                                                 : tool->fail(command, tool->names_exception);
+}
+
+void typed_add_state(struct arena *arena, struct columns *table,
+                     const struct group_description *group, const char *gap)
+{
+    const struct node_info *coordinator = &group->coordinator;
+    assert(coordinator->address.host != NULL);
+    COLUMNS_ADD(table, group->id,
+                text_format(arena, "%s:%d%s(%d)", coordinator->address.host,
+                            coordinator->address.port, gap, coordinator->id),
+                group->assignor, group->state, text_number(arena, group->epoch),
+                text_number(arena, group->assignment_epoch),
+                text_number(arena, group->members.count));
 }

@@ -4,6 +4,7 @@
 #define OTTLA_CLI_TOOLS_CONSUMER_GROUPS_TYPED_H
 
 #include "cli/admin/streams_groups.h"
+#include "cli/command/columns.h"
 #include "cli/tools/consumer_groups/actions.h"
 
 struct typed_tool {
@@ -12,21 +13,22 @@ struct typed_tool {
     const char *views;  /* the options of --describe that exclude each other: "members|state" */
     /* Prints the client's last failure, and returns the exit code. */
     int (*fail)(const struct command *command, bool with_exception);
+    bool names_exception; /* if the groups cannot be selected */
 };
 
-/* The usage errors that both tools have. Returns a message, or null. */
-const char *typed_check_options(const struct command *command, const struct typed_tool *tool);
+/* Runs the tool: reports `error` or a usage error that both tools have, connects, and serves --list.
+ * For any other action it calls `act` with the sorted groups. Returns the exit code. */
+int typed_run(struct command *command, const struct typed_tool *tool, const char *error,
+              int (*act)(struct command *command, struct strings groups));
 
-/* --list. Returns the exit code. */
-int typed_list(struct command *command, const struct typed_tool *tool);
+/* Adds the row of --state: group, coordinator, assignor, state, two epochs and member count. `gap`
+ * precedes the coordinator's id. */
+void typed_add_state(struct arena *arena, struct columns *table,
+                     const struct group_description *group, const char *gap);
 
 /* The groups of the tool's type. */
 MUST_USE bool typed_listings(struct command *command, const struct typed_tool *tool,
                              struct group_listings *groups);
-
-/* The sorted groups of --group or --all-groups. */
-MUST_USE bool typed_select(struct command *command, const struct typed_tool *tool,
-                           struct strings *groups);
 
 /* Deletes those of the groups that are among the listings and empty, and prints the outcome.
  * Returns the deleted ones. */
