@@ -1,100 +1,28 @@
 /* The answer to a Fetch: the response's fields from the structs, the batches spliced in behind them
  * from memory and files without being copied. */
 #include <assert.h>
-#include <inttypes.h>
 #include <string.h>
-#include <event2/buffer.h>
-#include <stdlib.h>
 
-#include "base/log.h"
-#include "base/memory.h"
 #include "broker/api/records/fetch_state.h"
+#include "broker/api/records/splice.h"
 #include "broker/replica/metrics/topic_traffic.h"
-#include "broker/replica/recovery/unread.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/request.h"
 #include "broker/request/request_quota.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/net/file_range.h"
-#include "io/file.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
 
-enum { COPY_BELOW_BYTES = 1024 };
 enum { FIRST_LEADER_VERSION = 12, FIRST_ENDPOINTS_VERSION = 16 };
-
-static void give_back_block(const void *data, size_t length, void *argument)
-{
-    (void)data;
-    (void)length;
-    block_unref(argument);
-}
-
-static void free_copy(const void *data, size_t length, void *copy)
-{
-    (void)data;
-    (void)length;
-    free(copy);
-}
-
-/* A file of a simulation has no descriptor. */
-static void add_file_bytes(struct evbuffer *out, const struct log_part *part)
-{
-    uint8_t *copy = memory_new_zero(part->length_bytes, 1);
-    size_t got = 0;
-    enum status status =
-        file_read(part->file, part->position, copy, part->length_bytes, &got);
-    assert(status != STATUS_OK || got == part->length_bytes);
-    (void)status; /* the reader finds a batch that is none, as with a file that shrinks */
-    evbuffer_add_reference(out, copy, part->length_bytes, free_copy, copy);
-}
-
-/* The tag is the partition group, which handles it like any other failed read. */
-static void range_unreadable(const struct file_range_error *failure)
-{
-    struct shard *shard = failure->connection->shard;
-    if (replicas_may_log(shard->replicas, REPLICAS_LOG_UNREAD)) {
-        log_error("net", "Cannot read %s at position %" PRIu64 " for the client at %s: %s. "
-                  "Dropping the connection; check the disk.", file_path(failure->file),
-                  failure->position, failure->connection->address,
-                  failure->error == 0 ? "unexpected end of file" : strerror(failure->error));
-    }
-    unread_tell(shard, failure->tag, failure->error == 0 ? STATUS_CORRUPT : STATUS_IO);
-}
-
-static void add_file_range(struct request *request, const struct log_part *part, uint64_t group)
-{
-    if (file_descriptor(part->file) < 0) {
-        add_file_bytes(request->connection->out, part);
-    } else {
-        file_range_add(request->connection, part->file, part->position, part->length_bytes,
-                       range_unreadable, group);
-    }
-}
-
-static void add_slice(struct evbuffer *out, const struct log_part *part)
-{
-    if (part->slice.length < COPY_BELOW_BYTES) {
-        evbuffer_add(out, part->slice.data, part->slice.length);
-        return;
-    }
-    evbuffer_add_reference(out, part->slice.data, part->slice.length, give_back_block,
-                           block_ref(part->slice.block));
-}
 
 static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
 {
     const struct fetch *fetch = request->state;
     assert(fetch->sent[gap] != NULL && fetch->sent[gap]->has_read);
     assert(out == request->connection->out);
-    const struct log_read *read = &fetch->sent[gap]->read;
-    for (size_t i = 0; i < read->part_count; i++) {
-        if (read->parts[i].slice.block != NULL) {
-            add_slice(out, &read->parts[i]);
-        } else {
-            add_file_range(request, &read->parts[i], fetch->sent[gap]->part.group_id);
-        }
-    }
+    const struct fetch_part *part = fetch->sent[gap];
+    splice_log_read(request->connection, &part->read, 0, part->read.total_bytes,
+                    part->part.group_id);
 }
 
 /* Each shard applied the response's limit, and exempted its own first batch from all limits. Only

@@ -1,67 +1,22 @@
 /* The responses of ShareFetch and ShareAcknowledge. Batches go out from the log's memory or file
  * without a copy. */
 #include <assert.h>
-#include <inttypes.h>
-#include <string.h>
 
-#include "base/log.h"
 #include "broker/api/node_endpoint.h"
+#include "broker/api/records/splice.h"
 #include "broker/api/share/fetch_state.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/net/file_range.h"
 #include "broker/replica/metrics/topic_traffic.h"
-#include "broker/replica/recovery/unread.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/request_quota.h"
-
-enum { COPY_BELOW_BYTES = 1024 };
-
-static void unref_block(const void *data, size_t length, void *block)
-{
-    (void)data;
-    (void)length;
-    block_unref(block);
-}
-
-static void range_unreadable(const struct file_range_error *failure)
-{
-    struct shard *shard = failure->connection->shard;
-    if (replicas_may_log(shard->replicas, REPLICAS_LOG_UNREAD)) {
-        log_error("share",
-                  "Cannot read %s at position %" PRIu64 " for the client at %s: %s. Dropping the "
-                  "connection; check the disk.",
-                  file_path(failure->file), failure->position, failure->connection->address,
-                  failure->error == 0 ? "unexpected end of file" : strerror(failure->error));
-    }
-    unread_tell(shard, failure->tag, failure->error == 0 ? STATUS_CORRUPT : STATUS_IO);
-}
 
 static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
 {
     assert(gap < request->gap_count && out == request->connection->out);
     const struct share_part *part = ((const struct share_fetch *)request->state)->sent[gap];
-    size_t skip = part->skipped_bytes;
-    size_t left = part->record_bytes;
-    for (const struct log_part *piece = part->read.parts; left > 0; piece++) {
-        assert(piece < part->read.parts + part->read.part_count);
-        if (skip >= piece->length_bytes) {
-            skip -= piece->length_bytes;
-            continue;
-        }
-        size_t length = piece->length_bytes - skip < left ? piece->length_bytes - skip : left;
-        if (piece->slice.block == NULL) {
-            file_range_add(request->connection, piece->file, piece->position + skip, length,
-                           range_unreadable, part->part.group_id);
-        } else if (length < COPY_BELOW_BYTES) {
-            evbuffer_add(out, piece->slice.data + skip, length);
-        } else {
-            evbuffer_add_reference(out, piece->slice.data + skip, length, unref_block,
-                                   block_ref(piece->slice.block));
-        }
-        skip = 0;
-        left -= length;
-    }
+    splice_log_read(request->connection, &part->read, part->skipped_bytes, part->record_bytes,
+                    part->part.group_id);
 }
 
 /* The hint of KIP-951, if the part has been sent elsewhere. */
