@@ -29,6 +29,7 @@ struct topic_run {
     int32_t *partitions;
     int32_t *epochs;
     int32_t count;
+    struct view name; /* only from modern_visible_runs */
 };
 
 /* Append partitions in any order; assigned_sort must follow. `run->epochs` may be null. */

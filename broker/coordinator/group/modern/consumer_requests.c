@@ -183,20 +183,15 @@ static bool describe_assignment(struct modern_call *call, const struct assignmen
                                 struct consumer_group_describe_response_assignment *out)
 {
     int32_t count;
-    const struct topic_run *runs = modern_runs(call, set, &count);
-    out->topic_partitions =
-        modern_list_of(call, count, NULL, sizeof *out->topic_partitions, &count);
-    for (int32_t i = 0; i < count; i++) {
-        struct coordinator_topic topic;
-        enum kafka_error error = modern_find_allowed(call, VIEW_NULL, runs[i].topic, &topic);
-        if (error == KAFKA_TOPIC_AUTHORIZATION_FAILED) {
-            return false;
-        }
-        if (error == KAFKA_NONE) {
-            out->topic_partitions[out->topic_partitions_count++] =
-                (struct consumer_group_describe_response_topic_partitions){
-                    topic.id, heartbeat_text(topic.name), runs[i].partitions, runs[i].count};
-        }
+    struct topic_run *runs;
+    if (!modern_visible_runs(call, set, &runs, &count)) {
+        return false;
+    }
+    out->topic_partitions = modern_list_of(call, count, NULL, sizeof *out->topic_partitions,
+                                           &out->topic_partitions_count);
+    for (int32_t i = 0; i < out->topic_partitions_count; i++) {
+        out->topic_partitions[i] = (struct consumer_group_describe_response_topic_partitions){
+            runs[i].topic, runs[i].name, runs[i].partitions, runs[i].count};
     }
     return true;
 }
@@ -241,11 +236,10 @@ static bool describe_member(struct modern_call *call, const struct modern_member
 
 static void describe_group(struct modern_call *call, struct view id, struct DESCRIBED_GROUP *out)
 {
-    const struct modern_group *group = modern_find(call->all, id);
+    const struct modern_group *group = modern_find_described(call, &consumer_group_type, id,
+                                                             &out->error_code, &out->error_message);
     out->group_id = id;
-    if (group == NULL || group->type != &consumer_group_type || group->is_ending) {
-        out->error_code = id.length == 0 ? KAFKA_INVALID_GROUP_ID : KAFKA_GROUP_ID_NOT_FOUND;
-        out->error_message = modern_not_found(call, &consumer_group_type, id);
+    if (group == NULL) {
         return;
     }
     out->group_state = view_text(modern_state_name(group));

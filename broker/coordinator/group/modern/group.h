@@ -288,9 +288,15 @@ void modern_run(struct modern_call *call);
 struct modern_group *modern_require(struct modern_call *call, const struct modern_type *type,
                                     struct view id);
 
-/* A message for a group that is missing or of another type. */
-struct view modern_not_found(struct modern_call *call, const struct modern_type *type,
-                             struct view id);
+/* The group that an entry of a describe response is about, or null after setting its error. */
+const struct modern_group *modern_find_described(struct modern_call *call,
+                                                 const struct modern_type *type, struct view id,
+                                                 int16_t *error, struct view *message);
+
+/* modern_runs with the names, and without deleted topics. False if the sender of the call may not
+ * describe one of the topics. */
+bool modern_visible_runs(struct modern_call *call, const struct assignment *set,
+                         struct topic_run **runs, int32_t *count);
 
 /* coordinator_host.find_topic for the sender of the call. */
 enum kafka_error modern_find_allowed(struct modern_call *call, struct view name, struct uuid id,

@@ -3,6 +3,7 @@
 
 #include "broker/coordinator/group/answers.h"
 #include "broker/coordinator/group/modern/consumer.h"
+#include "broker/coordinator/group/modern/heartbeat.h"
 #include "broker/coordinator/group/share/share.h"
 #include "broker/coordinator/group/streams/streams.h"
 #include "messages/delete_groups.h"
@@ -157,7 +158,8 @@ bool modern_request(const struct request_context *request, const void *message)
     return true;
 }
 
-struct view modern_not_found(struct modern_call *call, const struct modern_type *type,
+/* A message for a group that is missing or of another type. */
+static struct view not_found(struct modern_call *call, const struct modern_type *type,
                              struct view id)
 {
     bool exists =
@@ -177,7 +179,7 @@ struct modern_group *modern_require(struct modern_call *call, const struct moder
     if (group != NULL && group->type == type) {
         return group;
     }
-    struct view message = modern_not_found(call, type, id);
+    struct view message = not_found(call, type, id);
     modern_fail(call, KAFKA_GROUP_ID_NOT_FOUND, "%.*s", VIEW_PRINT(message));
     return NULL;
 }
@@ -188,6 +190,40 @@ enum kafka_error modern_find_allowed(struct modern_call *call, struct view name,
     const struct coordinator_host *host = &call->all->coordinator->host;
     *topic = (struct coordinator_topic){0};
     return host->find_topic(host->owner, call->context.token, call->api, name, id, topic);
+}
+
+const struct modern_group *modern_find_described(struct modern_call *call,
+                                                 const struct modern_type *type, struct view id,
+                                                 int16_t *error, struct view *message)
+{
+    const struct modern_group *group = modern_find(call->all, id);
+    if (group != NULL && group->type == type && !group->is_ending) {
+        return group;
+    }
+    *error = id.length == 0 ? KAFKA_INVALID_GROUP_ID : KAFKA_GROUP_ID_NOT_FOUND;
+    *message = not_found(call, type, id);
+    return NULL;
+}
+
+bool modern_visible_runs(struct modern_call *call, const struct assignment *set,
+                         struct topic_run **runs, int32_t *count)
+{
+    int32_t all;
+    *runs = modern_runs(call, set, &all);
+    *count = 0;
+    for (int32_t i = 0; i < all; i++) {
+        struct topic_run run = (*runs)[i];
+        struct coordinator_topic topic;
+        enum kafka_error error = modern_find_allowed(call, VIEW_NULL, run.topic, &topic);
+        if (error == KAFKA_TOPIC_AUTHORIZATION_FAILED) {
+            return false;
+        }
+        if (error == KAFKA_NONE) {
+            run.name = heartbeat_text(topic.name);
+            (*runs)[(*count)++] = run;
+        }
+    }
+    return true;
 }
 
 void modern_list(const struct modern_groups *groups, const struct list_groups_request *request,

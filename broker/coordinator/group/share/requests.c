@@ -133,31 +133,26 @@ static bool describe_member(struct modern_call *call, const struct modern_member
         modern_copy_texts(call, own->subscribed_topic_names, own->subscribed_topic_names_count,
                           &out->subscribed_topic_names_count);
     int32_t count;
-    const struct topic_run *runs = modern_runs(call, &member->assigned, &count);
+    struct topic_run *runs;
+    if (!modern_visible_runs(call, &member->assigned, &runs, &count)) {
+        return false;
+    }
     assignment->topic_partitions =
-        modern_list_of(call, count, NULL, sizeof *assignment->topic_partitions, &count);
-    for (int32_t i = 0; i < count; i++) {
-        struct coordinator_topic topic;
-        enum kafka_error error = modern_find_allowed(call, VIEW_NULL, runs[i].topic, &topic);
-        if (error == KAFKA_TOPIC_AUTHORIZATION_FAILED) {
-            return false;
-        }
-        if (error == KAFKA_NONE) {
-            assignment->topic_partitions[assignment->topic_partitions_count++] =
-                (struct share_group_describe_response_topic_partitions){
-                    topic.id, heartbeat_text(topic.name), runs[i].partitions, runs[i].count};
-        }
+        modern_list_of(call, count, NULL, sizeof *assignment->topic_partitions,
+                       &assignment->topic_partitions_count);
+    for (int32_t i = 0; i < assignment->topic_partitions_count; i++) {
+        assignment->topic_partitions[i] = (struct share_group_describe_response_topic_partitions){
+            runs[i].topic, runs[i].name, runs[i].partitions, runs[i].count};
     }
     return true;
 }
 
 static void describe_group(struct modern_call *call, struct view id, struct DESCRIBED_GROUP *out)
 {
-    const struct modern_group *group = modern_find(call->all, id);
+    const struct modern_group *group =
+        modern_find_described(call, &share_group_type, id, &out->error_code, &out->error_message);
     out->group_id = id;
-    if (group == NULL || group->type != &share_group_type || group->is_ending) {
-        out->error_code = id.length == 0 ? KAFKA_INVALID_GROUP_ID : KAFKA_GROUP_ID_NOT_FOUND;
-        out->error_message = modern_not_found(call, &share_group_type, id);
+    if (group == NULL) {
         return;
     }
     out->group_state = view_text(modern_state_name(group));

@@ -135,11 +135,10 @@ static void describe_topology(struct modern_call *call, const struct topology *t
 static void describe_group(struct modern_call *call, struct view id, struct DESCRIBED_GROUP *out)
 {
     const struct streams_group_describe_request *request = call->request;
-    const struct modern_group *group = modern_find(call->all, id);
+    const struct modern_group *group =
+        modern_find_described(call, &streams_group_type, id, &out->error_code, &out->error_message);
     out->group_id = id;
-    if (group == NULL || group->type != &streams_group_type || group->is_ending) {
-        out->error_code = id.length == 0 ? KAFKA_INVALID_GROUP_ID : KAFKA_GROUP_ID_NOT_FOUND;
-        out->error_message = modern_not_found(call, &streams_group_type, id);
+    if (group == NULL) {
         return;
     }
     struct topology *topology = &group->streams->topology;
