@@ -16,8 +16,8 @@ struct typed_tool {
     bool names_exception; /* if the groups cannot be selected */
 };
 
-/* Runs the tool: reports `error` or a usage error that both tools have, connects, and serves --list.
- * For any other action it calls `act` with the sorted groups. Returns the exit code. */
+/* Runs the tool: reports `error` or a usage error that both tools have, connects, and serves
+ * --list. For any other action it calls `act` with the sorted groups. Returns the exit code. */
 int typed_run(struct command *command, const struct typed_tool *tool, const char *error,
               int (*act)(struct command *command, struct strings groups));
 

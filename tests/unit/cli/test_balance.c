@@ -1,4 +1,5 @@
 /* The planner of drains and rebalances, on seeded random clusters and on small examples. */
+#include <assert.h>
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@ struct world {
 
 static int32_t below(struct world *world, int32_t limit)
 {
+    assert(limit > 0);
     return rand_r(&world->seed) % limit;
 }
 
