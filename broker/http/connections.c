@@ -188,10 +188,25 @@ static struct http_connection *find(struct http_connections *connections,
     return connection;
 }
 
+/* evhttp reads no body after HEAD, TRACE or an unknown method, and would take it for a request. */
+static bool has_unread_body(struct evhttp_request *request)
+{
+    const struct evkeyvalq *headers = evhttp_request_get_input_headers(request);
+    const char *length = evhttp_find_header(headers, "Content-Length");
+    int with_body =
+        EVHTTP_REQ_GET | EVHTTP_REQ_POST | EVHTTP_REQ_PUT | EVHTTP_REQ_PATCH | EVHTTP_REQ_DELETE;
+    return (evhttp_request_get_command(request) & with_body) == 0 &&
+           ((length != NULL && strcmp(length, "0") != 0) ||
+            evhttp_find_header(headers, "Transfer-Encoding") != NULL);
+}
+
 static void request_received(struct evhttp_request *request, void *argument)
 {
     struct http_connections *connections = argument;
     touch(find(connections, request), HTTP_NEXT_REQUEST_S);
+    if (has_unread_body(request)) {
+        evhttp_add_header(evhttp_request_get_output_headers(request), "Connection", "close");
+    }
     connections->handle(connections->context, request);
 }
 

@@ -2,7 +2,6 @@
 #include "cli/api/filter.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/util/text.h"
@@ -20,6 +19,14 @@ struct filter filter_read(struct exchange *exchange)
     filter.equals = api_query(exchange, "equals");
     if (field != NULL) {
         filter.field = text_split(exchange->arena, field, '.');
+    }
+    if (field != NULL && filter.field.count == 0) {
+        api_complain(exchange, "\"field\" is empty.");
+    }
+    if (filter.equals != NULL) {
+        json_t *parsed = json_loads(filter.equals, JSON_DECODE_ANY, NULL);
+        filter.parsed = parsed;
+        json_array_append_new(exchange->taken, parsed);
     }
     if (filter.equals != NULL && filter.field.count == 0) {
         api_complain(exchange, "\"equals\" needs \"field\".");
@@ -42,26 +49,40 @@ static bool has_text(struct view bytes, struct view text)
     return bytes.data != NULL && memmem(bytes.data, bytes.length, text.data, text.length) != NULL;
 }
 
+/* Parsing is slow. Without escapes, a match must have the field's first name and the wanted text,
+ * unless that is a value with several spellings. */
+static bool may_have_field(const struct filter *filter, struct view value)
+{
+    int32_t index;
+    const char *name = filter->field.items[0];
+    bool has_one_spelling = filter->equals != NULL && !json_is_real(filter->parsed) &&
+                            !json_is_array(filter->parsed) && !json_is_object(filter->parsed);
+    if (value.data == NULL || value.length > JSON_VALUE_MAX_BYTES) {
+        return false;
+    }
+    return ((!has_one_spelling || has_text(value, view_text(filter->equals))) &&
+            (text_to_int32(name, &index) || has_text(value, view_text(name)))) ||
+           memchr(value.data, '\\', value.length) != NULL;
+}
+
 static bool has_field(const struct filter *filter, struct view value)
 {
-    json_t *root = value.data != NULL && value.length <= JSON_VALUE_MAX_BYTES
-                       ? json_loadb((const char *)value.data, value.length, JSON_ALLOW_NUL, NULL)
-                       : NULL;
+    assert(filter->field.count > 0);
+    if (!may_have_field(filter, value)) {
+        return false;
+    }
+    json_t *root = json_loadb((const char *)value.data, value.length, JSON_ALLOW_NUL, NULL);
     const json_t *at = root;
     EACH(step, filter->field) {
         int32_t index;
         at = json_is_array(at) && text_to_int32(*step, &index) ? json_array_get(at, (size_t)index)
                                                                : json_object_get(at, *step);
     }
-    bool is_found = at != NULL;
-    if (is_found && filter->equals != NULL) {
-        char *text = json_is_string(at) ? NULL : json_dumps(at, JSON_COMPACT | JSON_ENCODE_ANY);
-        is_found = view_is(text != NULL ? view_text(text)
-                                        : (struct view){(const uint8_t *)json_string_value(at),
-                                                        json_string_length(at)},
-                           filter->equals);
-        free(text);
-    }
+    const struct view text = {(const uint8_t *)json_string_value(at), json_string_length(at)};
+    bool is_found =
+        at != NULL &&
+        (filter->equals == NULL ||
+         (json_is_string(at) ? view_is(text, filter->equals) : json_equal(at, filter->parsed)));
     json_decref(root);
     return is_found;
 }

@@ -13,6 +13,7 @@ struct filter {
     struct view header_value;
     struct strings field; /* the path to a member of a JSON value; none: no condition */
     const char *equals;   /* that member's text, or its JSON text if it is no string */
+    const json_t *parsed; /* `equals` as JSON; null if it is none */
 };
 
 /* Reads the conditions from the query. */

@@ -22,11 +22,12 @@ enum {
     WAIT_STEP_MS = 50,
     SCAN_MS = 1000,
     RESULT_MAX_BYTES = 4 * 1024 * 1024,
+    RECORD_MAX_BYTES = 8 * 1024 * 1024,
     BATCH_MAX_BYTES = 32 * 1024 * 1024, /* decompressed */
     BROWSE_FETCH_BYTES = 128 * 1024,
     SEARCH_FETCH_BYTES = 2 * 1024 * 1024,
     LAST_FETCH_WITH_NAMES = 12,
-    ITEM_OVERHEAD_BYTES = 64, /* counted for each header */
+    HEADER_BYTES = 256, /* counted for each header */
 };
 
 enum format { FORMAT_JSON, FORMAT_JSON_LINES, FORMAT_CSV };
@@ -151,26 +152,48 @@ static bool is_full(const struct reading *reading)
            reading->result_bytes >= RESULT_MAX_BYTES;
 }
 
+/* Adds a record to the result. One that is too large ends the page, and fails the next one. */
+static bool take(struct reading *reading, struct lane *lane, const struct consumed *one)
+{
+    const struct record *record = &one->record;
+    size_t bytes = record->body.length + (size_t)record->header_count * HEADER_BYTES;
+    if (bytes <= RECORD_MAX_BYTES) {
+        json_array_append_new(reading->items, record_json_of(one));
+    } else if (json_array_size(reading->items) > 0) {
+        lane->position = record->offset;
+    } else {
+        api_fail(reading->exchange, KAFKA_MESSAGE_TOO_LARGE,
+                 "The record at offset %" PRId64
+                 " of partition %d is larger than 8 MiB. Read it with a Kafka client.",
+                 record->offset, one->partition);
+        return false;
+    }
+    reading->result_bytes += bytes;
+    return true;
+}
+
 /* Takes up to `share` matching records of a response. */
 static bool scan(struct reading *reading, int32_t index, int64_t share)
 {
-    enum { CLOCK_EVERY = 256 };
+    enum { CLOCK_EVERY_BYTES = 64 * 1024 };
     struct lane *lane = &reading->lanes[index];
     struct consumed one = {reading->exchange->name, reading->partitions.items[index].partition};
     enum status status = STATUS_OK;
+    int64_t checked_bytes = reading->scanned_bytes;
     while (share > 0 && !is_full(reading) &&
            (status = fetched_next(&reading->fetched, &lane->position, INT64_MAX, &one.record)) ==
                STATUS_OK) {
+        reading->scanned_records++;
         reading->scanned_bytes += (int64_t)one.record.body.length;
         if (filter_matches(&reading->filter, &one.record)) {
-            json_array_append_new(reading->items, record_json_of(&one));
-            reading->result_bytes +=
-                one.record.body.length + (size_t)one.record.header_count * ITEM_OVERHEAD_BYTES;
+            if (!take(reading, lane, &one)) {
+                return false;
+            }
             share--;
         }
-        if (++reading->scanned_records % CLOCK_EVERY == 0 &&
-            clock_monotonic_ms() >= reading->end_ms) {
-            break;
+        if (reading->scanned_bytes - checked_bytes >= CLOCK_EVERY_BYTES) {
+            checked_bytes = reading->scanned_bytes;
+            share = clock_monotonic_ms() < reading->end_ms ? share : 0;
         }
     }
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
@@ -217,7 +240,7 @@ static bool read_partition(struct reading *reading, int32_t index, int64_t share
     }
     fetched_start(&reading->fetched, response.responses->partitions, reading->reads_committed);
     bool is_read = scan(reading, index, share);
-    lane->is_stuck = lane->position == wanted.fetch_offset;
+    lane->is_stuck = lane->position == wanted.fetch_offset && !is_full(reading);
     return is_read;
 }
 

@@ -192,12 +192,13 @@ def test_a_search_finds_keys_headers_text_and_json_fields():
     records = [
         {
             "key": f"k{n}",
-            "value": {"n": n, "items": [{"sku": f"s{n % 1000}"}]},
+            "value": {"n": n, "tenth": n / 10, "items": [{"sku": f"s{n % 1000}"}]},
             "headers": [{"key": "trace", "value": f"t-{n}-"}] if n % 500 == 7 else [],
         }
         for n in range(3000)
     ]
     api.post("/topics/search/records", records=[*records, {"value": '{"n": 5'}, {"value": None}])
+    api.post("/topics/search/records", records=[{"value": '{"n": -1, "n\\u0061me": "\\u00e9"}'}])
 
     def found(**query):
         return sorted(json.loads(one)["n"] for one in values(api.read_all("search", **query)))
@@ -206,7 +207,9 @@ def test_a_search_finds_keys_headers_text_and_json_fields():
     assert (
         found(contains='"s999"') == found(field="items.0.sku", equals="s999") == [999, 1999, 2999]
     )
-    assert found(field="n", equals="5") == [5]
+    assert found(field="n", equals="5") == found(field="tenth", equals="0.50") == [5]
+    assert found(field="tenth", equals="0.1") == [1]
+    assert found(field="name", equals="é") == [-1]
     assert found(header="trace", limit=2) == list(range(7, 3000, 500))
     assert found(header="trace", header_value="t-507-") == found(contains="t-507-") == [507]
     assert found(field="items.1") == found(key="k12", header="trace") == []
@@ -288,6 +291,8 @@ def test_bad_requests_get_one_error_shape_and_write_nothing():
     for query in ({"limt": 1}, {"limit": 0}, {"cursor": "0:x"}, {"last": 1, "offset": 1}):
         assert api.error("GET", path, **query) == INVALID, query
     assert api.error("GET", path + "?key=%00") == api.error("GET", path + "?key=a&key=b") == INVALID
+    twice = {"partitions": [{"topic": "bad", "partition": 0, "replicas": [2]}] * 2}
+    assert api.error("POST", "/reassignments", twice) == INVALID and "twice" in api.message
     assert api.error("DELETE", path) == INVALID and "before" in api.message
     assert api.error("POST", "/topics/none/records", {"records": [good]}) == NO_TOPIC
     assert api.error("GET", "/nothing") == api.error("GET", "") == (404, "NOT_FOUND")
@@ -320,6 +325,11 @@ def test_a_response_and_a_batch_are_bounded():
         assert client.produce("t", 0, batch([b""], codec="gzip", records=bomb))[0] == NONE
         assert api.error("GET", "/topics/t/records", last=1) == (400, "INVALID_RECORD")
         assert "offset 12" in api.message and "32 MiB" in api.message
+        large = gzip.compress(record(0, b"small") + record(1, bytes(9 << 20)))
+        assert client.produce("t", 0, batch([b"", b""], codec="gzip", records=large))[0] == NONE
+        page = api.get("/topics/t/records", offset=13)
+        assert (values(page["items"]), page["remaining"]) == (["small"], 1)
+        assert api.error("GET", "/topics/t/records", cursor=page["next"])[0] == 413
 
 
 def test_concurrent_writes_each_happen_once():

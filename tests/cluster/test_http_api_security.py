@@ -5,6 +5,7 @@ import atexit
 import functools
 import json
 import os
+import socket
 import ssl
 import sys
 from contextlib import closing
@@ -308,6 +309,19 @@ def test_other_origins_and_unknown_hosts_are_rejected():
         paths = ("/", "/console/app.js", "/metrics", "/health/live", "/health/ready")
         assert [api.fetch(path)[0] for path in paths] == [403, 403, 200, 200, 200]
         assert Api(broker).get("/topics")["total"] == 4
+
+
+def test_a_body_is_never_taken_for_a_request():
+    with Broker(metrics.listener()) as broker:
+        api = Api(broker)
+        api.post("/topics", name="t")
+        hidden = "DELETE /api/v1/topics/t HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
+        for method in ("HEAD", "TRACE", "QUERY"):
+            head = f"{method} /health/live HTTP/1.1\r\nContent-Length: {len(hidden)}\r\n\r\n"
+            with socket.create_connection(api.address, timeout=60) as connection:
+                connection.sendall((head + hidden).encode())
+                assert connection.makefile().read().count("HTTP/1.1 ") == 1, method
+        assert api.get("/topics")["total"] == 1
 
 
 def test_read_only_rejects_every_documented_change():

@@ -36,7 +36,6 @@ SETTINGS = acls.AUTHORIZER | {
     "offsets.topic.num.partitions": 1,
     "transaction.state.log.num.partitions": 1,
     "ottla.audit.log": "off",
-    "ottla.partitions.max": 200,
 }
 
 
@@ -56,6 +55,7 @@ def generate(config, *words):
         command += ["--seed", str(OPTIONS.seed), "--max-examples", str(OPTIONS.examples)]
         command += ["--suppress-health-check", "all", "--request-timeout", "60", *words]
         environment = os.environ | {"NO_PROXY": "*", "no_proxy": "*"}
+        environment["SCHEMATHESIS_HOOKS"] = os.path.join(HERE, "openapi_hooks.py")
         status = subprocess.run(command, cwd=broker.own_dir, env=environment, check=False)
         assert status.returncode == 0, "schemathesis found failures"
         assert api.get("/cluster")["healthy"]
