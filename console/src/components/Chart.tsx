@@ -7,7 +7,7 @@ import { effectiveTheme } from "../lib/theme";
 
 const HEIGHT = 150;
 const COLORS = 6;
-const MIN_SPAN_MS = 60_000;
+const MIN_SPAN_MS = 20_000;
 const BINARY_STEPS = Array.from({ length: 60 }, (_, power) => 2 ** power);
 
 export interface Series {

@@ -15,6 +15,8 @@ import { Empty, Loaded } from "./States";
 import { type Column, Table } from "./Table";
 import { toast } from "./Toasts";
 
+const POLL_MS = 5000;
+
 const SOURCE_LABELS: Record<string, string> = {
   DYNAMIC_TOPIC_CONFIG: "Topic",
   DYNAMIC_GROUP_CONFIG: "Group",
@@ -97,7 +99,7 @@ interface SettingsProps {
 }
 
 export function Settings({ path, ownSource, needs }: SettingsProps) {
-  const load = useApi<{ items: ConfigEntry[] }>(path);
+  const load = useApi<{ items: ConfigEntry[] }>(path, { pollMs: POLL_MS });
   const [search, setSearch] = useQueryState("search");
   const [overrides, setOverrides] = useQueryState("overrides");
   const [change, setChange] = useState<{ entry: ConfigEntry; Form: typeof EditDialog }>();

@@ -1,6 +1,9 @@
 import type { ComponentChildren } from "preact";
 import { classes } from "../lib/format";
 
+/** The share of the width that is left for each column that is not wide. */
+const OTHER_PERCENT = 9;
+
 export interface Column<T> {
   title: string;
   cell: (row: T) => ComponentChildren;
@@ -25,6 +28,7 @@ export function Table<T>({ label, columns, rows, rowKey, empty }: TableProps<T>)
     return <>{empty}</>;
   }
   const wideCount = columns.filter(({ kind }) => kind === "wide").length;
+  const widePercent = Math.max(100 - OTHER_PERCENT * (columns.length - wideCount), 30) / wideCount;
   return (
     <div class="table-scroll">
       <table class="table" aria-label={label}>
@@ -35,7 +39,7 @@ export function Table<T>({ label, columns, rows, rowKey, empty }: TableProps<T>)
                 key={title}
                 scope="col"
                 class={kind}
-                style={kind === "wide" ? { width: `${60 / wideCount}%` } : undefined}
+                style={kind === "wide" ? { width: `${widePercent}%` } : undefined}
               >
                 <span class={classes(kind === "actions" && "visually-hidden")}>{title}</span>
               </th>

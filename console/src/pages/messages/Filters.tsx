@@ -30,9 +30,9 @@ export function clearSearch(): void {
   select(Object.fromEntries(CONDITIONS.map((name) => [name, ""])));
 }
 
-function chooseStart(start: Start): void {
+function startQuery(start: Start): Query {
   const anHourAgo = Math.floor((Date.now() - HOUR_MS) / 1000) * 1000;
-  select({ from: start === "newest" ? "" : start, at: start === "time" ? anHourAgo : "" });
+  return { from: start === "newest" ? "" : start, at: start === "time" ? anHourAgo : "" };
 }
 
 type Draft = Conditions & { at: string };
@@ -65,10 +65,11 @@ export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
   const showsMore = isExpanded ?? hasMore;
   const hasPosition = start === "offset" || start === "time";
 
-  const typed = () => ({
-    ...draft,
-    at: start === "time" ? new Date(draft.at).getTime() : hasPosition ? draft.at : "",
-  });
+  // Every control also applies what has been typed so far.
+  const apply = (changes: Query = {}) => {
+    const at = start === "time" ? new Date(draft.at).getTime() || "" : draft.at;
+    select({ ...draft, at: hasPosition ? at : "", ...changes });
+  };
   const field = (name: keyof Draft) => ({
     value: draft[name],
     onChange: (text: string) => edit({ [name]: text }),
@@ -80,12 +81,17 @@ export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
       role="search"
       onSubmit={(event) => {
         event.preventDefault();
-        select(typed());
+        apply();
         onSubmit();
       }}
     >
       <div class="row">
-        <Segmented label="Start" options={STARTS} value={start} onChange={chooseStart} />
+        <Segmented
+          label="Start"
+          options={STARTS}
+          value={start}
+          onChange={(chosen) => apply(startQuery(chosen))}
+        />
         {start === "offset" && (
           <TextField
             label="From offset"
@@ -112,7 +118,7 @@ export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
           anyLabel="All partitions"
           hideLabel
           value={selection.partition}
-          onChange={(partition) => select({ partition })}
+          onChange={(partition) => apply({ partition })}
         />
         <SearchInput label="Text in key, value or headers" {...field("contains")} />
         <Button submit>{hasPosition ? "Apply" : "Search"}</Button>
@@ -143,7 +149,7 @@ export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
           <Checkbox
             label="Include records of open and aborted transactions"
             value={uncommitted}
-            onChange={(isOn) => select({ uncommitted: isOn || "" })}
+            onChange={(isOn) => apply({ uncommitted: isOn || "" })}
           />
         </div>
       )}

@@ -31,7 +31,8 @@ export function Messages({ topic, revision, onChanged }: MessagesProps) {
   const id = /^\d+:\d+$/.exec(useRoute().query.record ?? "")?.[0];
   const [dialog, setDialog] = useState<"export" | "copy">();
   const close = () => setDialog(undefined);
-  const Results = selection.start === "live" ? LiveResults : PagedResults;
+  const isLive = selection.start === "live";
+  const Results = isLive ? LiveResults : PagedResults;
   return (
     <>
       <Filters
@@ -44,7 +45,7 @@ export function Messages({ topic, revision, onChanged }: MessagesProps) {
               kind="ghost"
               icon="refresh"
               label="Refresh"
-              disabled={selection.start === "live"}
+              disabled={isLive}
               onClick={onChanged}
             />
             <Button kind="ghost" icon="download" onClick={() => setDialog("export")}>
@@ -64,7 +65,8 @@ export function Messages({ topic, revision, onChanged }: MessagesProps) {
       <div class="results">
         <Results
           selection={selection}
-          revision={revision}
+          // A tail sees new records by itself, but not new partitions.
+          revision={isLive ? topic.partition_count : revision}
           panel={(listed) =>
             id && (
               <RecordPanel key={id} id={id} topic={topic} listed={listed} onChanged={onChanged} />

@@ -20,7 +20,7 @@ import { follow, type Tail, TAIL_KEPT } from "./tail";
 
 interface ResultsProps {
   selection: Selection;
-  /** A page is read again when this changes. */
+  /** The reading starts again when this changes. */
   revision: number;
   /** Renders the panel of the open record. */
   panel: (listed: StoredRecord[]) => ComponentChildren;
@@ -128,8 +128,8 @@ export function PagedResults({ selection, revision, panel }: ResultsProps) {
   );
 }
 
-export function LiveResults({ selection, panel }: ResultsProps) {
-  const job = useJob((signal) => follow(selection, signal), [selection]);
+export function LiveResults({ selection, revision, panel }: ResultsProps) {
+  const job = useJob((signal) => follow(selection, signal), [selection], revision);
   // The tail goes on while the view is paused.
   const [paused, setPaused] = useState<{ selection: Selection; tail: Tail }>();
   const isPaused = paused?.selection === selection;
