@@ -3,7 +3,12 @@ import { createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { Session } from "./types";
 
-export const SessionContext = createContext<Session>({ user: null, read_only: false, version: "" });
+export const SessionContext = createContext<Session>({
+  user: null,
+  read_only: false,
+  version: "",
+  cluster_operations: [],
+});
 
 export function useSession(): Session {
   return useContext(SessionContext);

@@ -9,6 +9,8 @@ export interface Session {
   user: string | null;
   read_only: boolean;
   version: string;
+  /** Such as DESCRIBE; empty without Describe on the cluster. */
+  cluster_operations: string[];
 }
 
 export interface Broker {

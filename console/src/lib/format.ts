@@ -89,6 +89,12 @@ export function sumOf(values: Maybe[]): number | null {
   );
 }
 
+/** "Preparing rebalance" for PreparingRebalance. */
+export function formatWords(name: string): string {
+  const words = name.replace(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase();
+  return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
 /** Joins the class names that are set. */
 export function classes(...names: (string | false | undefined)[]): string {
   return names.filter(Boolean).join(" ");

@@ -1,8 +1,12 @@
 // The route table: each section owns the URLs under its first path segment.
 import type { ComponentType } from "preact";
 import type { IconName } from "../components/Icon";
+import { ClusterSection } from "../pages/cluster/ClusterSection";
+import { GroupsSection } from "../pages/groups/GroupsSection";
 import { OverviewPage } from "../pages/overview/OverviewPage";
+import { SecuritySection } from "../pages/security/SecuritySection";
 import { TopicsPage } from "../pages/topics/TopicsPage";
+import { TransactionsSection } from "../pages/transactions/TransactionsSection";
 
 export interface Section {
   /** The first segment of the path. */
@@ -19,4 +23,14 @@ export interface Section {
 export const sections: Section[] = [
   { id: "overview", label: "Overview", icon: "overview", key: "o", Page: OverviewPage },
   { id: "topics", label: "Topics", icon: "topics", key: "t", Page: TopicsPage },
+  { id: "groups", label: "Groups", icon: "groups", key: "g", Page: GroupsSection },
+  {
+    id: "transactions",
+    label: "Transactions",
+    icon: "transactions",
+    key: "x",
+    Page: TransactionsSection,
+  },
+  { id: "security", label: "Security", icon: "security", key: "s", Page: SecuritySection },
+  { id: "cluster", label: "Cluster", icon: "cluster", key: "c", Page: ClusterSection },
 ];

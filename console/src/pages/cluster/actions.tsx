@@ -1,0 +1,82 @@
+// The buttons that cordon and drain a broker, and that elect leaders.
+import { api } from "../../api/client";
+import type { Broker } from "../../api/types";
+import { Button } from "../../components/Button";
+import { FormDialog } from "../../components/Dialog";
+import { DialogButton } from "../../components/DialogButton";
+import { toast } from "../../components/Toasts";
+import { formatCount } from "../../lib/format";
+import { href, navigate } from "../../lib/router";
+import { cordon, uncordon } from "./cordon";
+
+interface BrokerActionsProps {
+  broker: Broker;
+  small?: boolean;
+  onChange: () => void;
+}
+
+export function BrokerActions({ broker: { id, cordoned }, small, onChange }: BrokerActionsProps) {
+  const verb = cordoned ? "Uncordon" : "Cordon";
+  const toggle = async () => {
+    await (cordoned ? uncordon(id) : cordon(id));
+    toast(`${verb}ed broker ${id}.`);
+    onChange();
+  };
+  return (
+    <>
+      <DialogButton
+        small={small}
+        dialog={(onClose) => (
+          <FormDialog
+            title={`${verb} broker ${id}`}
+            submitLabel={verb}
+            onSubmit={toggle}
+            onClose={onClose}
+          >
+            <p>
+              {cordoned
+                ? "The broker can get new replicas again. Rebalance the cluster to move some to it."
+                : "The broker keeps serving its replicas, but gets no new ones."}
+            </p>
+          </FormDialog>
+        )}
+      >
+        {verb}
+      </DialogButton>
+      <Button small={small} onClick={() => navigate(href("/cluster/drain", { brokers: id }))}>
+        Drain
+      </Button>
+    </>
+  );
+}
+
+export function ElectButton({ onDone }: { onDone: () => void }) {
+  const elect = async () => {
+    const { elected } = await api.post<{ elected: number }>("/elections");
+    toast(
+      elected === 0
+        ? "No leader had to change."
+        : `Changed the leader of ${formatCount(elected, "partition")}.`,
+    );
+    onDone();
+  };
+  return (
+    <DialogButton
+      dialog={(onClose) => (
+        <FormDialog
+          title="Elect preferred leaders"
+          submitLabel="Elect"
+          onSubmit={elect}
+          onClose={onClose}
+        >
+          <p>
+            The first replica of each partition becomes its leader, if it is in sync. No data moves,
+            and clients follow the new leaders by themselves.
+          </p>
+        </FormDialog>
+      )}
+    >
+      Elect preferred leaders
+    </DialogButton>
+  );
+}

@@ -1,0 +1,41 @@
+import { Name } from "../../components/Layout";
+import { PagedList, usePagedList } from "../../components/PagedList";
+import { Empty } from "../../components/States";
+import type { Column } from "../../components/Table";
+import { formatNumber } from "../../lib/format";
+import { path } from "../../lib/query";
+import { href } from "../../lib/router";
+import { StateBadge, TypeBadge } from "./badges";
+import type { GroupSummary } from "./types";
+
+const POLL_MS = 5000;
+
+const COLUMNS: Column<GroupSummary>[] = [
+  {
+    title: "Group",
+    kind: "wide",
+    cell: ({ id }) => <Name text={id} href={href(path`/groups/${id}`)} />,
+  },
+  { title: "Type", cell: ({ type }) => <TypeBadge type={type} /> },
+  { title: "State", cell: ({ state }) => <StateBadge state={state} /> },
+  { title: "Members", kind: "number", cell: ({ members }) => formatNumber(members) },
+  { title: "Lag", kind: "number", cell: ({ lag }) => formatNumber(lag) },
+];
+
+export function GroupList() {
+  const list = usePagedList<GroupSummary>("/groups", { query: { details: true }, pollMs: POLL_MS });
+  return (
+    <PagedList
+      list={list}
+      noun="group"
+      columns={COLUMNS}
+      rowKey={({ id }) => id}
+      empty={
+        <Empty icon="groups" title="No groups">
+          A group appears when a consumer joins it or commits an offset. With ACLs, you see the
+          groups that you may describe.
+        </Empty>
+      }
+    />
+  );
+}

@@ -1,0 +1,76 @@
+import { Stat, Stats } from "../../components/Layout";
+import {
+  formatCompact,
+  formatCount,
+  formatDuration,
+  formatNumber,
+  formatRelative,
+  formatTime,
+  UNKNOWN,
+} from "../../lib/format";
+import { useApi } from "../../lib/load";
+import { path } from "../../lib/query";
+import { type Sample, trendOf } from "./lagHistory";
+import { type Group, type Rebalance, topicsOf } from "./types";
+
+const POLL_MS = 5000;
+
+function describeTrend(lag: number | null, perSecond: number | undefined): string {
+  if (lag === null || lag === 0) {
+    return lag === null ? "No offsets yet" : "Caught up";
+  }
+  if (perSecond === undefined || perSecond === 0) {
+    return perSecond === undefined ? "Measuring the trend" : "Unchanged";
+  }
+  return perSecond > 0
+    ? `Growing by ${formatCompact(perSecond)}/s`
+    : `Catches up in ${formatDuration((1000 * lag) / -perSecond)} at this rate`;
+}
+
+function LastRebalance({ groupId }: { groupId: string }) {
+  const { data, error } = useApi<Rebalance>(path`/groups/${groupId}/rebalance`, {
+    pollMs: POLL_MS,
+  });
+  const timeMs = data?.time_ms;
+  return (
+    <div class="group-rebalance">
+      <Stat
+        label="Last rebalance"
+        value={
+          timeMs == null ? (
+            UNKNOWN
+          ) : (
+            <span title={formatTime(timeMs)}>{formatRelative(timeMs)}</span>
+          )
+        }
+        hint={
+          data ? (data.reason ?? "None since the coordinator loaded the group") : error?.message
+        }
+      />
+    </div>
+  );
+}
+
+export function GroupStats({ group, samples }: { group: Group; samples: Sample[] }) {
+  return (
+    <Stats>
+      <Stat
+        label="Total lag"
+        value={formatNumber(group.lag)}
+        hint={describeTrend(group.lag, trendOf(samples))}
+      />
+      <Stat
+        label="Members"
+        value={formatNumber(group.members.length)}
+        hint={group.members.length > 0 && group.assignor && `Assignor: ${group.assignor}`}
+      />
+      <Stat
+        label="Partitions"
+        value={formatNumber(group.offsets.length)}
+        hint={`In ${formatCount(topicsOf(group).length, "topic")}`}
+      />
+      <Stat label="Coordinator" value={`Broker ${group.coordinator}`} />
+      <LastRebalance groupId={group.id} />
+    </Stats>
+  );
+}

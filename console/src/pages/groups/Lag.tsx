@@ -1,0 +1,125 @@
+// A group's lag over time and by partition.
+import { Chart } from "../../components/Chart";
+import { Segmented } from "../../components/Fields";
+import { Card, Name } from "../../components/Layout";
+import { TopicLink } from "../../components/links";
+import { Meter } from "../../components/Meter";
+import { LongTable } from "../../components/Pager";
+import { SearchBox } from "../../components/SearchBox";
+import { Empty } from "../../components/States";
+import type { Column } from "../../components/Table";
+import { formatCompact, formatCount, formatNumber, UNKNOWN } from "../../lib/format";
+import { path } from "../../lib/query";
+import { href, useQueryState } from "../../lib/router";
+import { type Sample, seriesOf } from "./lagHistory";
+import { type Group, type GroupOffset, type Member, partitionKey } from "./types";
+
+const ORDERS = [
+  { value: "partition", label: "By partition" },
+  { value: "lag", label: "Highest lag first" },
+];
+
+function ownersOf(members: Member[]): Map<string, Member[]> {
+  const owners = new Map<string, Member[]>();
+  for (const member of members) {
+    for (const key of member.partitions.map(partitionKey)) {
+      owners.set(key, [...(owners.get(key) ?? []), member]);
+    }
+  }
+  return owners;
+}
+
+function Owners({ members: [first, ...others] }: { members: Member[] }) {
+  if (first === undefined) {
+    return <span class="muted">Unassigned</span>;
+  }
+  return (
+    <Name text={others.length > 0 ? formatCount(others.length + 1, "member") : first.client_id} />
+  );
+}
+
+/** Leads to the records that the group reads next. */
+function Position({ topic, partition, offset }: GroupOffset) {
+  if (offset === null) {
+    return <>{UNKNOWN}</>;
+  }
+  const target = href(path`/topics/${topic}/messages`, { partition, from: "offset", at: offset });
+  return (
+    <a href={target} title="Show the records from this offset">
+      {formatNumber(offset)}
+    </a>
+  );
+}
+
+function columnsOf({ type, members, offsets }: Group): Column<GroupOffset>[] {
+  const owners = ownersOf(members);
+  const maxLag = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 0);
+  return [
+    { title: "Topic", kind: "wide", cell: ({ topic }) => <TopicLink name={topic} /> },
+    { title: "Partition", kind: "number", cell: ({ partition }) => partition },
+    {
+      title: "Client",
+      kind: "wide",
+      cell: (row) => <Owners members={owners.get(partitionKey(row)) ?? []} />,
+    },
+    {
+      title: type === "share" ? "Start offset" : "Committed offset",
+      kind: "number",
+      cell: (row) => <Position {...row} />,
+    },
+    { title: "Lag", kind: "number", cell: ({ lag }) => <Meter value={lag} max={maxLag} /> },
+  ];
+}
+
+function Partitions({ group }: { group: Group }) {
+  const [search, setSearch] = useQueryState("search");
+  const [order, setOrder] = useQueryState("order", "partition");
+  const rows = group.offsets.filter(({ topic }) =>
+    topic.toLowerCase().includes(search.toLowerCase()),
+  );
+  if (order === "lag") {
+    rows.sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1));
+  }
+  return (
+    <Card>
+      <div class="toolbar">
+        <SearchBox label="Search topics" value={search} onChange={setSearch} />
+        <div class="push">
+          <Segmented label="Order" options={ORDERS} value={order} onChange={setOrder} />
+        </div>
+      </div>
+      <LongTable
+        label="Lag by partition"
+        columns={columnsOf(group)}
+        rows={rows}
+        rowKey={partitionKey}
+        empty={<Empty icon="search" title="No matching topics" />}
+      />
+    </Card>
+  );
+}
+
+export function Lag({ group, samples }: { group: Group; samples: Sample[] }) {
+  if (group.offsets.length === 0) {
+    return (
+      <Card>
+        <Empty title="No offsets">
+          Lag appears here when the group reads a topic that you may describe.
+        </Empty>
+      </Card>
+    );
+  }
+  return (
+    <>
+      <Card title="Lag over time" description="Sampled while this page is open." padded>
+        <Chart
+          label="Lag over time"
+          times={samples.map(({ timeMs }) => timeMs)}
+          series={seriesOf(samples)}
+          format={formatCompact}
+        />
+      </Card>
+      <Partitions group={group} />
+    </>
+  );
+}

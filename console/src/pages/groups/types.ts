@@ -1,0 +1,56 @@
+// The API's responses about groups.
+export type GroupType = "classic" | "consumer" | "share" | "streams";
+
+export interface TopicPartition {
+  topic: string;
+  partition: number;
+}
+
+export interface GroupSummary {
+  id: string;
+  type: GroupType;
+  protocol: string | null;
+  state: string;
+  members: number | null;
+  lag: number | null;
+}
+
+export interface Member {
+  id: string;
+  instance_id: string | null;
+  client_id: string;
+  host: string;
+  partitions: TopicPartition[];
+}
+
+export interface GroupOffset extends TopicPartition {
+  /** The committed offset, or a share group's start offset. */
+  offset: number | null;
+  lag: number | null;
+}
+
+export interface Group {
+  id: string;
+  type: GroupType;
+  state: string;
+  assignor: string | null;
+  coordinator: number;
+  lag: number | null;
+  members: Member[];
+  offsets: GroupOffset[];
+}
+
+export interface Rebalance {
+  time_ms: number | null;
+  reason: string | null;
+}
+
+export function partitionKey({ topic, partition }: TopicPartition): string {
+  return `${topic}-${partition}`;
+}
+
+/** The topics that the group has offsets or assignments in, sorted. */
+export function topicsOf({ offsets, members }: Group): string[] {
+  const partitions = [...offsets, ...members.flatMap((member) => member.partitions)];
+  return [...new Set(partitions.map(({ topic }) => topic))].sort();
+}
