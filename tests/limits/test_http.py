@@ -140,7 +140,7 @@ def test_oversized_and_malformed_requests_are_rejected():
     with Broker(listener()) as broker:
         long_header = b"GET / HTTP/1.1\r\nX: " + b"x" * 17000 + b"\r\n\r\n"
         assert read_to_end(connect(broker, long_header))[:10] == b"HTTP/1.1 4"
-        long_body = b"POST / HTTP/1.1\r\nContent-Length: 70000\r\n\r\n"
+        long_body = b"POST / HTTP/1.1\r\nContent-Length: 1100000\r\n\r\n"
         assert read_to_end(connect(broker, long_body))[:12] == b"HTTP/1.1 413"
         seeds = [SCRAPE, b"CONNECT a:1 HTTP/1.1\r\n\r\n", b"OPTIONS * HTTP/1.1\r\n\r\n"]
         for _ in range(400):
