@@ -51,7 +51,7 @@ static void read_query(struct exchange *exchange)
 static void read_body(struct exchange *exchange)
 {
     struct view body = exchange->call->body;
-    json_error_t error;
+    json_error_t error = {0};
     exchange->body = body.length == 0 ? json_object()
                                       : json_loadb((const char *)body.data, body.length,
                                                    JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);

@@ -16,7 +16,7 @@ def quoted(name):
 
 
 class Api:
-    """The API of one broker, as one user. Each call checks that it succeeds, and returns its JSON."""
+    """The API of one broker, as one user. A call must succeed, and returns its JSON."""
 
     def __init__(self, broker, user=None, password=None, context=None):
         self.address = metrics.address(broker)

@@ -165,6 +165,7 @@ static bool start_thread(struct job *job)
 static void start_waiting(struct http_gateway *gateway)
 {
     struct list_link *next;
+    bool is_crowded = false;
     for (struct list_link *at = list_first(&gateway->waiting); at != NULL; at = next) {
         struct job *job = container_of(at, struct job, link);
         next = list_next(&gateway->waiting, at);
@@ -176,9 +177,11 @@ static void start_waiting(struct http_gateway *gateway)
             gateway->running++;
         } else if (gateway->running == 0) {
             respond(job);
+        } else {
+            is_crowded = true;
         }
     }
-    atomic_store(&gateway->is_crowded, list_first(&gateway->waiting) != NULL);
+    atomic_store(&gateway->is_crowded, is_crowded);
 }
 
 static void join(struct job *job)

@@ -35,12 +35,13 @@ static struct view host_of(const struct principal *principal)
     return (struct view){principal->address.data, (size_t)(colon - principal->address.data)};
 }
 
-static void *remove_entry(struct entry *entry)
+/* Frees an entry that has left the list, and returns its session. */
+static void *unwrap(struct list_link *link)
 {
+    struct entry *entry = container_of(link, struct entry, link);
     void *session = entry->session;
-    assert(entry->pool->count > 0);
+    assert(entry->pool->count > 0 && !list_contains(link));
     entry->pool->count--;
-    list_remove(&entry->link);
     event_free(entry->expiry);
     free(entry->user);
     free(entry->host);
@@ -48,10 +49,10 @@ static void *remove_entry(struct entry *entry)
     return session;
 }
 
-static void drop_oldest(struct session_pool *pool)
+static void *remove_entry(struct entry *entry)
 {
-    pool->api->free_session(
-        remove_entry(container_of(list_first(&pool->entries), struct entry, link)));
+    list_remove(&entry->link);
+    return unwrap(&entry->link);
 }
 
 static void expired(evutil_socket_t fd, short what, void *argument)
@@ -75,8 +76,9 @@ struct session_pool *session_pool_new(struct event_base *base, const struct http
 
 void session_pool_free(struct session_pool *pool)
 {
-    while (pool != NULL && pool->count > 0) {
-        drop_oldest(pool);
+    struct list_link *link;
+    while (pool != NULL && (link = list_pop_front(&pool->entries)) != NULL) {
+        pool->api->free_session(unwrap(link));
     }
     free(pool);
 }
@@ -100,7 +102,7 @@ void session_pool_put(struct session_pool *pool, const struct principal *princip
         return;
     }
     if (pool->count == SESSIONS_MAX) {
-        drop_oldest(pool);
+        pool->api->free_session(unwrap(list_pop_front(&pool->entries)));
     }
     struct entry *entry = memory_new(sizeof *entry);
     *entry = (struct entry){.pool = pool,
