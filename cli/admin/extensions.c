@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "cli/admin/cluster.h"
 #include "io/clock.h"
 
 /* One attempt, which ends at `end` or after the broker's share of the time. */
@@ -59,14 +60,14 @@ bool admin_list_delayed(struct client *client, struct arena *arena, struct delay
     uint64_t end = clock_monotonic_ms() + ADMIN_BROKERS_WAIT_MS;
     struct cluster_info cluster;
     *topics = (struct delayed_topics){.is_complete = true};
-    if (!client_cluster(client, arena, &cluster)) {
+    if (!admin_describe_cluster(client, arena, true, &cluster)) {
         return false;
     }
     EACH(node, cluster.nodes) {
         struct list_delayed_response response;
         const struct call call = {
             TO_NODE(node->id), {API_LIST_DELAYED, &list_delayed_request_default}, &response, arena};
-        if (!call_broker(client, &call, end)) {
+        if (node->is_fenced || !call_broker(client, &call, end)) {
             topics->is_complete = false;
             continue;
         }

@@ -24,7 +24,7 @@ struct delayed_topic {
 struct delayed_topics {
     struct delayed_topic *items;
     int32_t count;
-    bool is_complete; /* every unfenced broker responded */
+    bool is_complete; /* every registered broker responded */
 };
 
 struct group_rebalance {

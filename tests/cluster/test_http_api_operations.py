@@ -93,9 +93,7 @@ def test_stats_count_the_traffic_of_each_broker():
         api.delete("/topics/t")
         wait_equal("the traffic of a deleted topic", traffic, expected)
         cluster.pause(3)
-        assert 3 not in loads(api)
-        cluster.kill(3)
-        wait_equal("the brokers", lambda: sorted(loads(api)), [1, 2])
+        wait_equal("the brokers that respond", lambda: sorted(loads(api)), [1, 2])
         assert api.error("GET", "/stats", broker=1) == INVALID
 
 
@@ -118,22 +116,23 @@ def waiting(api):
 def test_delayed_records_are_summed_over_leaders():
     with started() as (cluster, api):
         create_delaying(cluster, "a", "b", "due")
-        assert api.get("/delayed") == {"items": [], "total": 0, "next": None, "complete": True}
+        empty = {"items": [], "total": 0, "next": None, "complete": True}
+        wait_equal("an empty list", lambda: api.get("/delayed"), empty)
         for partition in range(3):
             delay(api, "a", partition, partition + 1)
         delay(api, "b", 0, 4)
         delay(api, "due", 0, 1, 1)
         wait_equal("the waiting records", lambda: waiting(api), {"a": 6, "b": 4})
-        page = api.get("/delayed", limit=1)
-        assert (page["items"], page["total"]) == ([{"topic": "a", "waiting": 6}], 2)
-        assert api.items("/delayed", after=page["next"]) == [{"topic": "b", "waiting": 4}]
+        first = {"items": [{"topic": "a", "waiting": 6}], "total": 2, "next": "a", "complete": True}
+        wait_equal("the first page", lambda: api.get("/delayed", limit=1), first)
+        rest = [{"topic": "b", "waiting": 4}]
+        wait_equal("the second page", lambda: api.items("/delayed", after="a"), rest)
         for partition in range(3):
             cluster.give_lead("a", partition, 2)
         api.delete("/topics/b")
         wait_equal("those of the new leader", lambda: waiting(api), {"a": 6})
-        cluster.pause(3)
-        page = api.get("/delayed")
-        assert not page["complete"] or 3 not in cluster.brokers(1), "unless it is fenced already"
+        cluster.kill(3)
+        assert not api.get("/delayed")["complete"]
 
 
 @contextmanager
@@ -230,8 +229,9 @@ def test_dead_letters_are_replayed_once():
         add_letters(api, [("jobs", 0, None, "g"), ("jobs", 1, "b", "h"), ("gone", 0, None, "g")])
         add_letters(api, [("jobs", 0, "copy", "g")], partition=1)
 
-        preview = api.post("/topics/dlq/replay", group="g", dry_run=True)
-        assert preview == {**counts(2, 1, 1, 1), "complete": True} or not preview["complete"]
+        preview = {**counts(2, 1, 1, 1), "complete": True}
+        body = {"group": "g", "dry_run": True}
+        wait_equal("the dry run", lambda: api.post("/topics/dlq/replay", **body), preview)
         assert values(api, "jobs") == ["a", "b"]
         assert replay(api, group="g")[0] == counts(2, 1, 1, 1)
         found = [(one["value"], one["headers"]) for one in api.read_all("jobs")]
@@ -313,15 +313,18 @@ def test_a_broker_is_drained_and_filled_again():
         cluster.create_topic("single", 6, 1)
         cluster.create_topic("shared", 12, 2, ottla_topic_partition_groups="6")
         for partition in range(12):
-            cluster.produce("shared", partition, batch([b"%d" % partition]))
+            cluster.produce("shared", partition, batch([b"%02d" % partition]))
         held = {key for key, replicas in placement(cluster).items() if 1 in replicas}
 
+        def planned_sizes():
+            moves = api.items("/reassignments/plan", drain="1")
+            return {one["size_bytes"] for one in moves if one["topic"] == "shared"}
+
+        wait_equal("the sizes", planned_sizes, {len(batch([b"00"]))})
         cordon(api, 1, "*")
         moves = run_plan(cluster, api, drain="1")
         assert set(moves) == held and (groups.OFFSETS, 0) in held
         assert all(1 not in replicas for replicas in placement(cluster).values())
-        sizes = {one["size_bytes"] for key, one in moves.items() if key[0] == "shared"}
-        assert sizes - {None} <= {len(batch([b"0"])), len(batch([b"10"]))} and sizes != {None}
         too_few = api.error("GET", "/reassignments/plan", drain="2")
         assert too_few == (400, "INVALID_REPLICATION_FACTOR") and "Too few brokers" in api.message
 
@@ -350,15 +353,20 @@ def test_reassignments_are_cancelled_and_preferred_leaders_elected():
         assert api.post("/elections") == {"elected": 0, "failed": 0}
         start_plan(api, [{"topic": "t", "partition": 0, "replicas": [2, 1]}])
         wait_equal("the order", lambda: placement(cluster)["t", 0], [2, 1])
-        wait_for(
-            "an election", lambda: api.post("/elections")["elected"] or cluster.leader("t") == 2
-        )
-        wait_equal("the leader", lambda: cluster.leader("t"), 2)
+        results = []
+
+        def elect():
+            results.append(api.post("/elections"))
+            return cluster.leader("t") == 2
+
+        wait_for("the preferred leader", elect, DEADLINE_S, 0.1)
+        assert any(one["elected"] + one["failed"] == 1 for one in results), results
 
         twice = {"partitions": [{"topic": "t", "partition": 0, "replicas": [1, 2]}] * 2}
         assert api.error("POST", "/reassignments", twice) == INVALID and "t-0" in api.message
 
         cluster.kill(3)
+        wait_for("an active controller", lambda: cluster.metadata_leader() in (1, 2), DEADLINE_S)
         before = placement(cluster)
         start_plan(api, [{"topic": "t", "partition": p, "replicas": [1, 3]} for p in (0, 1)])
         assert api.get("/reassignments")["total"] == 2
