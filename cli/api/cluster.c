@@ -165,12 +165,6 @@ json_t *api_start_reassignments(struct exchange *exchange)
         return NULL;
     }
     ARRAY_SORT(targets, admin_compare_partitions);
-    EACH(target, targets) {
-        if (target > targets.items && admin_compare_partitions(target - 1, target) == 0) {
-            return api_fail(exchange, KAFKA_INVALID_REQUEST, "Partition %s is given twice.",
-                            admin_partition_name(exchange->arena, target->key));
-        }
-    }
     if (!admin_alter_reassignments(exchange->client, exchange->arena, targets, true, &failed)) {
         return NULL;
     }

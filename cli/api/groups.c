@@ -1,5 +1,6 @@
 /* Groups of every type: their members, their lag, and the reset of their offsets. */
 #include <assert.h>
+#include <string.h>
 
 #include "cli/admin/any_group.h"
 #include "cli/admin/topics.h"
@@ -45,6 +46,56 @@ json_t *api_list_groups(struct exchange *exchange)
         }
     }
     return page_finish(&page);
+}
+
+/* Keeps the partitions of the topic, and returns whether there is one. */
+static bool keep_topic(struct group_status *status, const char *topic)
+{
+    const struct group_status all = *status;
+    status->lags.count = 0;
+    status->shared.count = 0;
+    EACH(lag, all.lags) {
+        if (strcmp(lag->key.topic, topic) == 0) {
+            status->lags.items[status->lags.count++] = *lag;
+        }
+    }
+    EACH(offset, all.shared) {
+        if (strcmp(offset->key.topic, topic) == 0) {
+            status->shared.items[status->shared.count++] = *offset;
+        }
+    }
+    return status->lags.count + status->shared.count > 0;
+}
+
+/* No request lists the groups of a topic, so each group is described. */
+json_t *api_list_topic_groups(struct exchange *exchange)
+{
+    struct group_listings groups;
+    if (!api_ready(exchange) || api_topic(exchange) == NULL ||
+        !admin_list_groups(exchange->client, exchange->arena, false, &groups)) {
+        return NULL;
+    }
+    uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
+    json_t *items = json_array();
+    bool is_complete = true;
+    EACH(group, groups) {
+        struct group_status status;
+        struct arena arena;
+        array_arena_init(&arena);
+        enum group_type type = admin_group_type(group);
+        bool is_known = clock_monotonic_ms() < end_ms &&
+                        admin_group_status(exchange->client, &arena, group->id, type, &status);
+        if (is_known && keep_topic(&status, exchange->name)) {
+            json_array_append_new(items, json_pack("{sosssosiso}", "id", api_json_text(group->id),
+                                                   "type", admin_group_type_name(type), "state",
+                                                   api_json_text(status.group.state), "members",
+                                                   status.group.members.count, "lag",
+                                                   api_json_number(admin_total_lag(&status))));
+        }
+        is_complete = is_complete && is_known;
+        arena_free(&arena);
+    }
+    return json_pack("{sosb}", "items", items, "complete", is_complete);
 }
 
 static json_t *members_of(const struct group_description *group)

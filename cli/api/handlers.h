@@ -28,7 +28,8 @@ api_handler api_list_topics, api_create_topic, api_get_topic, api_delete_topic, 
 api_handler api_read_records, api_produce_records;
 
 /* groups.c */
-api_handler api_list_groups, api_get_group, api_delete_group, api_reset_group;
+api_handler api_list_groups, api_list_topic_groups, api_get_group, api_delete_group,
+    api_reset_group;
 
 /* transactions.c */
 api_handler api_list_transactions, api_get_transaction, api_abort_transaction;

@@ -221,6 +221,7 @@ def read_records() -> Json:
         "offset_": about(OFFSET, "Start at this offset of each partition."),
         "timestamp_": about(OFFSET, "Start at this time, in milliseconds since 1970."),
         "last_": about(OFFSET, "Start this many offsets before the end of each partition."),
+        "until_": about(TEXT, "End before these offsets, in the form of `cursor`."),
         "limit_": PAGING["limit_"],
         "wait_ms_": about(between(0, 5000), "Wait this long if there is no record."),
         "isolation_": {**one_of("read_committed read_uncommitted"), "default": "read_committed"},
@@ -331,10 +332,17 @@ def group_paths() -> Json:
         share_=about(FLAG, "A group that does not exist yet becomes a share group."),
         dry_run_=FLAG,
     )
+    readers = members(
+        items=array(members(**summary, members=INT, lag=KNOWN_INT)),
+        complete=about(FLAG, "False if a group could not be checked within 3 s."),
+    )
     listed = members(**summary, protocol=TEXT, members_=KNOWN_INT, lag_=KNOWN_INT)
     return {
         "/groups": {
             "get": operation("The groups.", page(listed), query={**PAGING, "details_": DETAILS})
+        },
+        "/topics/{topic}/groups": {
+            "get": operation("The groups that read a topic, with their lag on it.", readers)
         },
         "/groups/{group}": {
             "get": operation("A group with its members, offsets and lag.", group),
@@ -387,7 +395,10 @@ def security_paths() -> Json:
         iterations_=between(4096, 16384),
     )
     token = members(id=TEXT, hmac=TEXT, owner=TEXT, issued_ms=INT, expires_ms=INT, max_ms=INT)
-    new_token = body(owner_=about(TEXT, "A user's name."), max_lifetime_ms_=between(1, INT64_MAX))
+    new_token = body(
+        owner_=about(TEXT, "A user's name. The caller is then a renewer."),
+        max_lifetime_ms_=between(1, INT64_MAX),
+    )
     acl = {
         "resource_type": one_of("TOPIC GROUP CLUSTER TRANSACTIONAL_ID DELEGATION_TOKEN USER"),
         "resource_name": TEXT,

@@ -34,7 +34,8 @@ enum format { FORMAT_JSON, FORMAT_JSON_LINES, FORMAT_CSV };
 
 struct lane {
     int64_t position;
-    int64_t end;
+    int64_t until; /* from the request */
+    int64_t end;   /* at most that */
     bool is_stuck; /* an open transaction or a quota holds the rest back */
 };
 
@@ -53,12 +54,13 @@ struct reading {
     int64_t scanned_bytes;
 };
 
-/* Where a read begins: at most one of these is given. */
+/* Where a read begins: at most one of the first four is given. */
 struct start {
     const char *cursor;
     int64_t offset;
     int64_t timestamp;
     int64_t last;
+    const char *until; /* where it ends */
 };
 
 static struct start read_start(struct exchange *exchange)
@@ -67,6 +69,7 @@ static struct start read_start(struct exchange *exchange)
     start.offset = api_query_number(exchange, "offset", 0, INT64_MAX, -1);
     start.timestamp = api_query_number(exchange, "timestamp", 0, INT64_MAX, -1);
     start.last = api_query_number(exchange, "last", 0, INT64_MAX, -1);
+    start.until = api_query(exchange, "until");
     if ((start.cursor != NULL) + (start.offset >= 0) + (start.timestamp >= 0) + (start.last >= 0) >
         1) {
         api_complain(exchange,
@@ -90,15 +93,16 @@ static bool read_ends(struct reading *reading)
     array_arena_init(&arena);
     bool is_read = list_offsets(reading, ADMIN_LATEST, &arena, &ends);
     for (int32_t i = 0; i < reading->partitions.count && is_read; i++) {
-        reading->lanes[i].end = ends.items[i].offset;
-        reading->lanes[i].is_stuck = false;
+        struct lane *lane = &reading->lanes[i];
+        lane->end = ends.items[i].offset < lane->until ? ends.items[i].offset : lane->until;
+        lane->is_stuck = false;
     }
     arena_free(&arena);
     return is_read;
 }
 
-/* A partition that the cursor lacks, such as a new one, is read from its start. */
-static bool apply_cursor(struct reading *reading, const char *cursor)
+/* A partition that the cursor lacks, such as a new one, is read from its start, or to its end. */
+static bool apply_cursor(struct reading *reading, const char *cursor, bool is_until)
 {
     struct exchange *exchange = reading->exchange;
     struct strings pairs = text_split(exchange->arena, cursor, ',');
@@ -111,12 +115,14 @@ static bool apply_cursor(struct reading *reading, const char *cursor)
             !text_to_int32(index, &key.partition) ||
             !text_to_int64(offset, 0, INT64_MAX, &position)) {
             api_fail(exchange, KAFKA_INVALID_REQUEST,
-                     "\"cursor\" must be the \"next\" of a response.");
+                     "\"%s\" must be like the \"next\" of a response.",
+                     is_until ? "until" : "cursor");
             return false;
         }
         const struct topic_partition *found = ADMIN_FIND(reading->partitions, key);
         if (found != NULL) {
-            reading->lanes[found - reading->partitions.items].position = position;
+            struct lane *lane = &reading->lanes[found - reading->partitions.items];
+            *(is_until ? &lane->until : &lane->position) = position;
         }
     }
     return true;
@@ -127,9 +133,13 @@ static bool seek(struct reading *reading, const struct start *start)
     struct arena *arena = reading->exchange->arena;
     struct partition_offsets firsts;
     struct partition_offsets timed = {0};
-    if (!list_offsets(reading, ADMIN_EARLIEST, arena, &firsts) || !read_ends(reading) ||
+    EACH_OF(lane, reading->lanes, reading->partitions.count) {
+        lane->until = INT64_MAX;
+    }
+    if ((start->until != NULL && !apply_cursor(reading, start->until, true)) ||
+        !list_offsets(reading, ADMIN_EARLIEST, arena, &firsts) || !read_ends(reading) ||
         (start->timestamp >= 0 && !list_offsets(reading, start->timestamp, arena, &timed)) ||
-        (start->cursor != NULL && !apply_cursor(reading, start->cursor))) {
+        (start->cursor != NULL && !apply_cursor(reading, start->cursor, false))) {
         return false;
     }
     assert(firsts.count == reading->partitions.count);
@@ -181,7 +191,7 @@ static bool scan(struct reading *reading, int32_t index, int64_t share)
     enum status status = STATUS_OK;
     int64_t checked_bytes = reading->scanned_bytes;
     while (share > 0 && !is_full(reading) &&
-           (status = fetched_next(&reading->fetched, &lane->position, INT64_MAX, &one.record)) ==
+           (status = fetched_next(&reading->fetched, &lane->position, lane->until, &one.record)) ==
                STATUS_OK) {
         reading->scanned_records++;
         reading->scanned_bytes += (int64_t)one.record.body.length;

@@ -26,6 +26,7 @@ static const struct route routes[] = {
     {"/topics/*/records",
      "GET, POST, DELETE",
      {api_read_records, api_produce_records, api_truncate_topic}},
+    {"/topics/*/groups", "GET", {api_list_topic_groups}},
     {"/topics/*/replay", "POST", {api_replay}},
     {"/delayed", "GET", {api_list_delayed}},
     {"/groups", "GET", {api_list_groups}},

@@ -63,7 +63,12 @@ json_t *api_list_tokens(struct exchange *exchange)
 json_t *api_create_token(struct exchange *exchange)
 {
     const char *owner = api_text(exchange, exchange->body, "owner", false);
+    /* Only the owner and the renewers may expire a token. */
+    struct create_delegation_token_request_creatable_renewers caller = {
+        VIEW_LITERAL("User"), exchange->call->principal.user};
     const struct create_delegation_token_request request = {
+        .renewers = &caller,
+        .renewers_count = owner != NULL,
         .owner_principal_type = owner != NULL ? VIEW_LITERAL("User") : VIEW_NULL,
         .owner_principal_name = view_text(owner),
         .max_lifetime_ms =

@@ -180,6 +180,8 @@ def test_a_read_starts_anywhere_and_a_tail_waits():
     assert values(api.items(path, offset=3, limit=2)) == ["3", "4"]
     assert values(api.items(path, timestamp=EARLIER_MS + 7)) == ["7", "8", "9"]
     assert api.items(path, timestamp=EARLIER_MS + 10) == api.items(path, partition="0,2") == []
+    window = api.get(path, last=2, until="1:5")
+    assert (values(window["items"]), window["remaining"]) == (["3", "4"], 0)
     cursor = api.get(path, last=0)["next"]
     with closing(api.connect()) as tail:
         tail.request("GET", f"/api/v1{path}?wait_ms=5000&cursor={cursor}")
@@ -239,6 +241,10 @@ def test_a_groups_lag_is_shown_and_its_offsets_are_reset():
         assert [(one["offset"], one["lag"]) for one in other.get(path)["offsets"]] == [(1, 2)] * 3
         (listed,) = other.items("/groups", search="<i>", details=True)
         assert (listed["id"], listed["members"], listed["lag"]) == (name, 0, 6)
+    spread_topic("idle")
+    api.post(path + "/reset", to="latest", topics=["idle"], partition=0)
+    for topic, lag in (("work", 6), ("idle", 0)):
+        assert [(o["id"], o["lag"]) for o in api.items(f"/topics/{topic}/groups")] == [(name, lag)]
     with shared().connect(api.get(path)["coordinator"]) as client:
         fields = {"groupId": name, "sessionTimeoutMs": 600000, "protocolType": "other"}
         protocols = [{"name": "any", "metadata": b""}]

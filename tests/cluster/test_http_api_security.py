@@ -143,6 +143,9 @@ def test_users_and_tokens_are_those_of_the_kafka_listeners():
     assert Api(cluster[2], token["id"], token["hmac"]).error("GET", "/session") == UNAUTHORIZED
     dave.delete("/tokens/" + token["id"])
     assert login_error(port, *login) and dave.items("/tokens") == []
+    given = admin.post("/tokens", owner="dave")
+    assert dave.items("/tokens") == [given]
+    admin.delete("/tokens/" + given["id"])
     admin.delete("/users/dave")
     assert dave.error("GET", "/session") == UNAUTHORIZED
     assert admin.error("DELETE", "/users/dave") == (404, "RESOURCE_NOT_FOUND")

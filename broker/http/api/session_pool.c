@@ -35,13 +35,14 @@ static struct view host_of(const struct principal *principal)
     return (struct view){principal->address.data, (size_t)(colon - principal->address.data)};
 }
 
-/* Frees an entry that has left the list, and returns its session. */
-static void *unwrap(struct list_link *link)
+/* Frees the entry, and returns its session. */
+static void *remove_entry(struct list_link *link)
 {
     struct entry *entry = container_of(link, struct entry, link);
     void *session = entry->session;
-    assert(entry->pool->count > 0 && !list_contains(link));
+    assert(entry->pool->count > 0);
     entry->pool->count--;
+    list_remove(link);
     event_free(entry->expiry);
     free(entry->user);
     free(entry->host);
@@ -49,18 +50,12 @@ static void *unwrap(struct list_link *link)
     return session;
 }
 
-static void *remove_entry(struct entry *entry)
-{
-    list_remove(&entry->link);
-    return unwrap(&entry->link);
-}
-
 static void expired(evutil_socket_t fd, short what, void *argument)
 {
     struct session_pool *pool = ((struct entry *)argument)->pool;
     (void)fd;
     (void)what;
-    pool->api->free_session(remove_entry(argument));
+    pool->api->free_session(remove_entry(&((struct entry *)argument)->link));
     if (pool->count == 0) {
         malloc_trim(0); /* the last page is closed */
     }
@@ -76,9 +71,13 @@ struct session_pool *session_pool_new(struct event_base *base, const struct http
 
 void session_pool_free(struct session_pool *pool)
 {
-    struct list_link *link;
-    while (pool != NULL && (link = list_pop_front(&pool->entries)) != NULL) {
-        pool->api->free_session(unwrap(link));
+    if (pool == NULL) {
+        return;
+    }
+    struct list_link *next;
+    for (struct list_link *at = list_first(&pool->entries); at != NULL; at = next) {
+        next = list_next(&pool->entries, at);
+        pool->api->free_session(remove_entry(at));
     }
     free(pool);
 }
@@ -93,16 +92,13 @@ void *session_pool_take(struct session_pool *pool, const struct principal *princ
             newest = entry;
         }
     }
-    return newest != NULL ? remove_entry(newest) : NULL;
+    return newest != NULL ? remove_entry(&newest->link) : NULL;
 }
 
 void session_pool_put(struct session_pool *pool, const struct principal *principal, void *session)
 {
     if (session == NULL) {
         return;
-    }
-    if (pool->count == SESSIONS_MAX) {
-        pool->api->free_session(unwrap(list_pop_front(&pool->entries)));
     }
     struct entry *entry = memory_new(sizeof *entry);
     *entry = (struct entry){.pool = pool,
@@ -112,5 +108,7 @@ void session_pool_put(struct session_pool *pool, const struct principal *princip
                             .expiry = evtimer_new(pool->base, expired, entry)};
     event_add(entry->expiry, &(struct timeval){IDLE_S, 0});
     list_push_back(&pool->entries, &entry->link);
-    pool->count++;
+    if (++pool->count > SESSIONS_MAX) {
+        pool->api->free_session(remove_entry(list_first(&pool->entries)));
+    }
 }
