@@ -1,4 +1,5 @@
 // The settings of a topic, a broker or a group, with their sources and a way to change them.
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { api } from "../api/client";
 import type { ConfigEntry } from "../api/types";
@@ -96,9 +97,13 @@ interface SettingsProps {
   ownSource: string;
   /** The ACL that reading takes. */
   needs?: string;
+  /** Buttons at the end of the toolbar. */
+  actions?: (reload: () => void) => ComponentChildren;
+  /** Shown for a resource without any settings. */
+  empty?: ComponentChildren;
 }
 
-export function Settings({ path, ownSource, needs }: SettingsProps) {
+export function Settings({ path, ownSource, needs, actions, empty }: SettingsProps) {
   const load = useApi<{ items: ConfigEntry[] }>(path, { pollMs: POLL_MS });
   const [search, setSearch] = useQueryState("search");
   const [overrides, setOverrides] = useQueryState("overrides");
@@ -165,6 +170,7 @@ export function Settings({ path, ownSource, needs }: SettingsProps) {
           value={overrides !== ""}
           onChange={(isOn) => setOverrides(isOn ? "true" : "")}
         />
+        {actions && <div class="push">{actions(load.reload)}</div>}
       </div>
       <Loaded load={load} what="the settings" needs={needs}>
         {({ items }) => (
@@ -173,7 +179,9 @@ export function Settings({ path, ownSource, needs }: SettingsProps) {
             columns={columns}
             rows={select(items)}
             rowKey={(entry) => entry.name}
-            empty={<Empty icon="search" title="No matching settings" />}
+            empty={
+              items.length === 0 ? empty : <Empty icon="search" title="No matching settings" />
+            }
           />
         )}
       </Loaded>

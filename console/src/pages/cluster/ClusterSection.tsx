@@ -5,13 +5,13 @@ import type { Cluster } from "../../api/types";
 import { Button } from "../../components/Button";
 import { PageHeader, Tabs } from "../../components/Layout";
 import { NotFound } from "../../components/NotFound";
-import { Settings } from "../../components/Settings";
 import { Loaded } from "../../components/States";
 import { useApi } from "../../lib/load";
 import { href, navigate } from "../../lib/router";
 import { ElectButton } from "./actions";
 import { BrokerPage } from "./BrokerPage";
 import { Brokers } from "./Brokers";
+import { DefaultSettings } from "./DefaultSettings";
 import { PlanPage } from "./PlanPage";
 import { Reassignments, useReassignmentCount } from "./Reassignments";
 
@@ -29,6 +29,7 @@ interface ViewProps {
 
 function ClusterTabs({ tab, cluster, onChange }: ViewProps & { tab: string }) {
   const remaining = useReassignmentCount();
+  const liveBroker = cluster.brokers.find(({ state }) => state === "up") ?? cluster.brokers[0];
   const tabs = Object.entries(TAB_LABELS).map(([id, label]) => ({
     id,
     label,
@@ -51,13 +52,7 @@ function ClusterTabs({ tab, cluster, onChange }: ViewProps & { tab: string }) {
       <Tabs label="Views" current={tab} tabs={tabs} />
       {tab === "brokers" && <Brokers cluster={cluster} onChange={onChange} />}
       {tab === "reassignments" && <Reassignments clusterId={cluster.id} remaining={remaining} />}
-      {tab === "settings" && (
-        <Settings
-          path="/brokers/default/configs"
-          ownSource="DYNAMIC_DEFAULT_BROKER_CONFIG"
-          needs="DescribeConfigs on the cluster"
-        />
-      )}
+      {tab === "settings" && liveBroker && <DefaultSettings brokerId={liveBroker.id} />}
     </>
   );
 }

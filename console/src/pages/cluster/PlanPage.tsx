@@ -9,7 +9,7 @@ import { Empty, Loaded, Notice } from "../../components/States";
 import { formatBytes, formatCount } from "../../lib/format";
 import { useLoad } from "../../lib/load";
 import { href, navigate, useQueryState } from "../../lib/router";
-import { effectOf, nameBrokers, type Plan, startPlan, without } from "./plan";
+import { effectOf, nameBrokers, type Plan, startPlan, toCordon, without } from "./plan";
 import { PlanPreview } from "./PlanPreview";
 import { useReassignmentCount } from "./Reassignments";
 
@@ -37,15 +37,16 @@ function BrokerChoice({ brokers, chosen, onChange }: BrokerChoiceProps) {
 }
 
 interface StartDialogProps {
-  clusterId: string;
+  cluster: Cluster;
   drained: number[];
   plan: Plan;
   onClose: () => void;
 }
 
-function StartDialog({ clusterId, drained, plan: { items }, onClose }: StartDialogProps) {
+function StartDialog({ cluster, drained, plan: { items }, onClose }: StartDialogProps) {
+  const cordoned = toCordon(cluster, drained);
   const start = async () => {
-    await startPlan(clusterId, drained, items);
+    await startPlan(cluster, drained, items);
     navigate(href("/cluster/reassignments"));
   };
   return (
@@ -56,7 +57,7 @@ function StartDialog({ clusterId, drained, plan: { items }, onClose }: StartDial
       onClose={onClose}
     >
       <p>
-        This {drained.length > 0 && `cordons ${nameBrokers(drained)}, `}
+        This {cordoned.length > 0 && `cordons ${nameBrokers(cordoned)}, `}
         reassigns {formatCount(items.length, "partition")} and copies about{" "}
         {formatBytes(effectOf(items).copiedBytes)}.
       </p>
@@ -114,12 +115,7 @@ export function PlanPage({ isDrain, cluster }: { isDrain: boolean; cluster: Clus
             disabled={!plan}
             dialog={(onClose) =>
               plan && (
-                <StartDialog
-                  clusterId={cluster.id}
-                  drained={drained}
-                  plan={plan}
-                  onClose={onClose}
-                />
+                <StartDialog cluster={cluster} drained={drained} plan={plan} onClose={onClose} />
               )
             }
           >

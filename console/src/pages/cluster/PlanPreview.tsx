@@ -1,5 +1,6 @@
 // What a plan does in all, to each broker and to each partition.
 import { useMemo } from "preact/hooks";
+import { partitionKey } from "../../api/partitions";
 import type { Broker } from "../../api/types";
 import { Card, Stat, Stats } from "../../components/Layout";
 import { TopicLink } from "../../components/links";
@@ -9,7 +10,7 @@ import { Notice } from "../../components/States";
 import { type Column, Table } from "../../components/Table";
 import { formatBytes, formatNumber } from "../../lib/format";
 import { effectOf, type Move, type Plan, without } from "./plan";
-import { ReplicaList } from "./ReplicaList";
+import { REPLICA_LEGEND, ReplicaList } from "./ReplicaList";
 
 const MOVE_COLUMNS: Column<Move>[] = [
   { title: "Topic", kind: "wide", cell: ({ topic }) => <TopicLink name={topic} /> },
@@ -93,13 +94,8 @@ export function PlanPreview({
         <Stat label="New preferred leaders" value={formatNumber(newLeaders)} />
       </Stats>
       <BrokerEffects moves={items} brokers={brokers} />
-      <Card title="Moves" description="The first replica is the preferred leader.">
-        <LongTable
-          label="Moves"
-          columns={MOVE_COLUMNS}
-          rows={items}
-          rowKey={({ topic, partition }) => `${topic}-${partition}`}
-        />
+      <Card title="Moves" description={`${REPLICA_LEGEND} The first is the preferred leader.`}>
+        <LongTable label="Moves" columns={MOVE_COLUMNS} rows={items} rowKey={partitionKey} />
       </Card>
     </>
   );

@@ -1,5 +1,6 @@
 // The running reassignments, whoever started them.
 import { api } from "../../api/client";
+import { partitionKey, type TopicPartition } from "../../api/partitions";
 import { useSession } from "../../api/session";
 import type { Page } from "../../api/types";
 import { TopicLink } from "../../components/links";
@@ -7,14 +8,12 @@ import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { useLoad } from "../../lib/load";
-import { ReplicaList } from "./ReplicaList";
+import { REPLICA_LEGEND, ReplicaList } from "./ReplicaList";
 import { RunProgress } from "./RunProgress";
 
 const POLL_MS = 1500;
 
-interface Reassignment {
-  topic: string;
-  partition: number;
+interface Reassignment extends TopicPartition {
   replicas: number[];
   adding: number[];
   removing: number[];
@@ -25,6 +24,7 @@ const COLUMNS: Column<Reassignment>[] = [
   { title: "Partition", kind: "number", cell: ({ partition }) => partition },
   {
     title: "Replicas",
+    kind: "wide",
     cell: ({ replicas, adding, removing }) => (
       <ReplicaList ids={replicas} adding={adding} removing={removing} />
     ),
@@ -58,7 +58,8 @@ export function Reassignments({ clusterId, remaining }: ReassignmentsProps) {
         noun="partition"
         needs="Describe on the cluster"
         columns={COLUMNS}
-        rowKey={({ topic, partition }) => `${topic}-${partition}`}
+        rowKey={partitionKey}
+        toolbar={<span class="muted push">{REPLICA_LEGEND}</span>}
         empty={
           <Empty icon="cluster" title="No reassignment is running">
             Drain a broker before you remove it, and rebalance after you add one.

@@ -1,5 +1,7 @@
 import { Badge } from "../../components/Badge";
 
+export const REPLICA_LEGEND = "Replicas are named by their broker: + is added, − is removed.";
+
 interface ReplicaListProps {
   ids: number[];
   adding?: number[];

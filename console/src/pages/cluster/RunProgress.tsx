@@ -64,7 +64,7 @@ function CancelButton({ onDone }: { onDone: () => void }) {
       dialog={(onClose) => (
         <ConfirmDialog
           title="Cancel all reassignments"
-          submitLabel="Cancel reassignments"
+          submitLabel="Roll back"
           onSubmit={cancel}
           onClose={onClose}
         >

@@ -15,7 +15,11 @@ interface BrokerActionsProps {
   onChange: () => void;
 }
 
-export function BrokerActions({ broker: { id, cordoned }, small, onChange }: BrokerActionsProps) {
+export function BrokerActions({
+  broker: { id, state, cordoned },
+  small,
+  onChange,
+}: BrokerActionsProps) {
   const verb = cordoned ? "Uncordon" : "Cordon";
   const toggle = async () => {
     await (cordoned ? uncordon(id) : cordon(id));
@@ -26,6 +30,7 @@ export function BrokerActions({ broker: { id, cordoned }, small, onChange }: Bro
     <>
       <DialogButton
         small={small}
+        disabled={state !== "up" && "The broker is not up."}
         dialog={(onClose) => (
           <FormDialog
             title={`${verb} broker ${id}`}

@@ -1,5 +1,7 @@
 // Plans of reassignments: their effect, their start, and the memory of the one that runs.
 import { api } from "../../api/client";
+import type { TopicPartition } from "../../api/partitions";
+import type { Cluster } from "../../api/types";
 import { readStored, writeStored } from "../../lib/storage";
 import { cordon } from "./cordon";
 
@@ -7,9 +9,7 @@ import { cordon } from "./cordon";
 const PARTITIONS_PER_REQUEST = 2500;
 const STORAGE_KEY = "reassignment";
 
-export interface Move {
-  topic: string;
-  partition: number;
+export interface Move extends TopicPartition {
   current: number[];
   replicas: number[];
   size_bytes: number | null;
@@ -61,12 +61,15 @@ export function forgetRun(): void {
   writeStored("localStorage", STORAGE_KEY, null);
 }
 
-export async function startPlan(
-  clusterId: string,
-  drained: number[],
-  moves: Move[],
-): Promise<void> {
-  for (const brokerId of drained) {
+/** A broker that is down cannot be configured, but it can be drained. */
+export function toCordon({ brokers }: Cluster, drained: number[]): number[] {
+  return brokers
+    .filter(({ id, state }) => drained.includes(id) && state === "up")
+    .map(({ id }) => id);
+}
+
+export async function startPlan(cluster: Cluster, drained: number[], moves: Move[]): Promise<void> {
+  for (const brokerId of toCordon(cluster, drained)) {
     await cordon(brokerId);
   }
   const targets = moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas }));
@@ -75,7 +78,7 @@ export async function startPlan(
       partitions: targets.slice(first, first + PARTITIONS_PER_REQUEST),
     });
   }
-  const run: Run = { clusterId, drained, total: moves.length, startMs: Date.now() };
+  const run: Run = { clusterId: cluster.id, drained, total: moves.length, startMs: Date.now() };
   writeStored("localStorage", STORAGE_KEY, JSON.stringify(run));
 }
 

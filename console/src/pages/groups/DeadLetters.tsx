@@ -48,7 +48,7 @@ const COLUMNS: Column<Letter>[] = [
     kind: "number",
     cell: (letter) => <Name text={header(letter, "delivery.count")} />,
   },
-  { title: "Reason", kind: "wide", cell: (letter) => <Name text={header(letter, "message")} /> },
+  { title: "Reason", cell: (letter) => <Name text={header(letter, "message")} /> },
   { title: "Value", kind: "wide", cell: (letter) => <Value letter={letter} /> },
 ];
 

@@ -1,4 +1,5 @@
 import { Name } from "../../components/Layout";
+import { Meter } from "../../components/Meter";
 import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
@@ -16,19 +17,30 @@ const COLUMNS: Column<GroupSummary>[] = [
     kind: "wide",
     cell: ({ id }) => <Name text={id} href={href(path`/groups/${id}`)} />,
   },
-  { title: "Type", cell: ({ type }) => <TypeBadge type={type} /> },
+  {
+    title: "Type",
+    cell: ({ type, protocol }) => (
+      <>
+        <TypeBadge type={type} />{" "}
+        {type === "classic" && protocol && protocol !== "consumer" && <Name text={protocol} />}
+      </>
+    ),
+  },
   { title: "State", cell: ({ state }) => <StateBadge state={state} /> },
   { title: "Members", kind: "number", cell: ({ members }) => formatNumber(members) },
-  { title: "Lag", kind: "number", cell: ({ lag }) => formatNumber(lag) },
 ];
 
 export function GroupList() {
   const list = usePagedList<GroupSummary>("/groups", { query: { details: true }, pollMs: POLL_MS });
+  const maxLag = Math.max(0, ...(list.data?.items.map(({ lag }) => lag ?? 0) ?? []));
   return (
     <PagedList
       list={list}
       noun="group"
-      columns={COLUMNS}
+      columns={[
+        ...COLUMNS,
+        { title: "Lag", kind: "number", cell: ({ lag }) => <Meter value={lag} max={maxLag} /> },
+      ]}
       rowKey={({ id }) => id}
       empty={
         <Empty icon="groups" title="No groups">

@@ -79,7 +79,7 @@ function Details({ group, tab }: { group: Group; tab: string }) {
       <GroupStats group={group} samples={samples} />
       <Tabs label="Views of the group" tabs={tabs} current={tab} />
       {tab === "lag" && <Lag group={group} samples={samples} />}
-      {tab === "members" && <Members members={group.members} />}
+      {tab === "members" && <Members group={group} />}
       {tab === "dead-letters" && <DeadLetters groupId={group.id} />}
       {tab === "settings" && (
         <Settings

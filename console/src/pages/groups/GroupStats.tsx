@@ -27,8 +27,19 @@ function describeTrend(lag: number | null, perSecond: number | undefined): strin
     : `Catches up in ${formatDuration((1000 * lag) / -perSecond)} at this rate`;
 }
 
-function LastRebalance({ groupId }: { groupId: string }) {
-  const { data, error } = useApi<Rebalance>(path`/groups/${groupId}/rebalance`, {
+/** A reason names a member by its id, which often says less than its client id. */
+function explain({ reason }: Rebalance, { members }: Group): string {
+  if (reason === null) {
+    return "None since the coordinator loaded the group";
+  }
+  const member = members.find(({ id }) => reason.includes(` ${id} `));
+  return member && !member.id.startsWith(member.client_id)
+    ? `${reason} (client ${member.client_id})`
+    : reason;
+}
+
+function LastRebalance({ group }: { group: Group }) {
+  const { data, error } = useApi<Rebalance>(path`/groups/${group.id}/rebalance`, {
     pollMs: POLL_MS,
   });
   const timeMs = data?.time_ms;
@@ -43,9 +54,7 @@ function LastRebalance({ groupId }: { groupId: string }) {
             <span title={formatTime(timeMs)}>{formatRelative(timeMs)}</span>
           )
         }
-        hint={
-          data ? (data.reason ?? "None since the coordinator loaded the group") : error?.message
-        }
+        hint={data ? explain(data, group) : error?.message}
       />
     </div>
   );
@@ -70,7 +79,7 @@ export function GroupStats({ group, samples }: { group: Group; samples: Sample[]
         hint={`In ${formatCount(topicsOf(group).length, "topic")}`}
       />
       <Stat label="Coordinator" value={`Broker ${group.coordinator}`} />
-      <LastRebalance groupId={group.id} />
+      <LastRebalance group={group} />
     </Stats>
   );
 }

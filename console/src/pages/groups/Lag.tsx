@@ -1,4 +1,5 @@
 // A group's lag over time and by partition.
+import { partitionKey } from "../../api/partitions";
 import { Chart } from "../../components/Chart";
 import { Segmented } from "../../components/Fields";
 import { Card, Name } from "../../components/Layout";
@@ -12,7 +13,7 @@ import { formatCompact, formatCount, formatNumber, UNKNOWN } from "../../lib/for
 import { path } from "../../lib/query";
 import { href, useQueryState } from "../../lib/router";
 import { type Sample, seriesOf } from "./lagHistory";
-import { type Group, type GroupOffset, type Member, partitionKey } from "./types";
+import { type Group, type GroupOffset, type Member } from "./types";
 
 const ORDERS = [
   { value: "partition", label: "By partition" },

@@ -1,17 +1,17 @@
+import { byTopic, partitionKey, type TopicPartition } from "../../api/partitions";
 import { Badge } from "../../components/Badge";
 import { Card, Name } from "../../components/Layout";
 import { LongTable } from "../../components/Pager";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
-import type { Member, TopicPartition } from "./types";
+import { formatNumber, sumOf } from "../../lib/format";
+import type { Group, Member } from "./types";
 
 /** "orders: 0, 1; payments: 4" */
 function describeAssignment(partitions: TopicPartition[]): string {
-  const byTopic = new Map<string, number[]>();
-  for (const { topic, partition } of partitions) {
-    byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
-  }
-  return Array.from(byTopic, ([topic, indexes]) => `${topic}: ${indexes.join(", ")}`).join("; ");
+  return byTopic(partitions)
+    .map(([topic, indexes]) => `${topic}: ${indexes.join(", ")}`)
+    .join("; ");
 }
 
 const COLUMNS: Column<Member>[] = [
@@ -46,12 +46,26 @@ const COLUMNS: Column<Member>[] = [
   },
 ];
 
-export function Members({ members }: { members: Member[] }) {
+function lagColumn({ offsets }: Group): Column<Member> {
+  const lags = new Map(offsets.map((offset) => [partitionKey(offset), offset.lag]));
+  return {
+    title: "Lag",
+    kind: "number",
+    cell: ({ partitions }) =>
+      formatNumber(sumOf(partitions.map((one) => lags.get(partitionKey(one))))),
+  };
+}
+
+export function Members({ group }: { group: Group }) {
+  const members = [...group.members].sort(
+    (a, b) => a.client_id.localeCompare(b.client_id) || a.id.localeCompare(b.id),
+  );
   return (
     <Card>
       <LongTable
         label="Members"
-        columns={COLUMNS}
+        // The members of a share group have no lag of their own.
+        columns={group.type === "share" ? COLUMNS : [...COLUMNS, lagColumn(group)]}
         rows={members}
         rowKey={({ id }) => id}
         empty={

@@ -1,6 +1,7 @@
 // Resets a group's offsets. The preview is a dry run of the same request.
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
+import { partitionKey, type TopicPartition } from "../../api/partitions";
 import { FormDialog } from "../../components/Dialog";
 import { Segmented, Select, TextField } from "../../components/Fields";
 import { Name } from "../../components/Layout";
@@ -10,7 +11,7 @@ import type { Column } from "../../components/Table";
 import { toast } from "../../components/Toasts";
 import { formatCount, formatNumber, formatTime, UNKNOWN } from "../../lib/format";
 import { path } from "../../lib/query";
-import { type Group, partitionKey, type TopicPartition, topicsOf } from "./types";
+import { type Group, topicsOf } from "./types";
 
 const HOUR_MS = 3_600_000;
 const TARGETS = [

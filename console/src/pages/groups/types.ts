@@ -1,10 +1,7 @@
 // The API's responses about groups.
-export type GroupType = "classic" | "consumer" | "share" | "streams";
+import type { TopicPartition } from "../../api/partitions";
 
-export interface TopicPartition {
-  topic: string;
-  partition: number;
-}
+export type GroupType = "classic" | "consumer" | "share" | "streams";
 
 export interface GroupSummary {
   id: string;
@@ -43,10 +40,6 @@ export interface Group {
 export interface Rebalance {
   time_ms: number | null;
   reason: string | null;
-}
-
-export function partitionKey({ topic, partition }: TopicPartition): string {
-  return `${topic}-${partition}`;
 }
 
 /** The topics that the group has offsets or assignments in, sorted. */

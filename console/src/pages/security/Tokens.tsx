@@ -1,6 +1,6 @@
 // Delegation tokens (KIP-48). The query parameter `token` names the one that is shown.
 import type { ComponentChildren } from "preact";
-import { api } from "../../api/client";
+import { api, ApiError } from "../../api/client";
 import { Button } from "../../components/Button";
 import { ConfirmDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
@@ -25,15 +25,20 @@ const REASONS_OFF: Record<string, ComponentChildren> = {
   ),
   DELEGATION_TOKEN_REQUEST_NOT_ALLOWED: (
     <Empty icon="lock" title="Tokens need a login">
-      Only a user who signed in, and not with a delegation token, can manage tokens. The console
-      asks for a login when <code>ottla.http.listener.name</code> names a listener with SASL.
+      Only a user who signed in, and not with a delegation token, can manage tokens. Tokens need a
+      listener with SASL, named in <code>ottla.http.listener.name</code>, and{" "}
+      <code>delegation.token.secret.key</code> on every node.
     </Empty>
   ),
 };
 
 function ExpireButton({ token, onDone }: { token: Token; onDone: () => void }) {
   const expire = async () => {
-    await api.delete(path`/tokens/${token.id}`);
+    await api.delete(path`/tokens/${token.id}`).catch((error: unknown) => {
+      const isForeign =
+        error instanceof ApiError && error.code === "DELEGATION_TOKEN_OWNER_MISMATCH";
+      throw isForeign ? new Error("Only the token's owner and its renewers can expire it.") : error;
+    });
     toast("Expired the token.");
     onDone();
   };

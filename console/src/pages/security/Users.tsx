@@ -61,6 +61,7 @@ export function Users() {
     { title: "User", kind: "wide", cell: ({ name }) => <Name text={name} /> },
     {
       title: "Mechanisms",
+      kind: "wide",
       cell: ({ mechanisms }) => (
         <span class="badges">
           {mechanisms.map((name) => (

@@ -1,4 +1,5 @@
-import { Card, PageHeader, Stat, Stats } from "../../components/Layout";
+import { byTopic } from "../../api/partitions";
+import { Card, Name, PageHeader, Stat, Stats } from "../../components/Layout";
 import { TopicLink } from "../../components/links";
 import { LongTable } from "../../components/Pager";
 import { Empty, Loaded } from "../../components/States";
@@ -12,9 +13,9 @@ import { isOpen, type Transaction } from "./types";
 
 const POLL_MS = 2000;
 
-const COLUMNS: Column<Transaction["partitions"][number]>[] = [
-  { title: "Topic", kind: "wide", cell: ({ topic }) => <TopicLink name={topic} /> },
-  { title: "Partition", kind: "number", cell: ({ partition }) => partition },
+const COLUMNS: Column<[topic: string, partitions: number[]]>[] = [
+  { title: "Topic", kind: "wide", cell: ([topic]) => <TopicLink name={topic} /> },
+  { title: "Partitions", kind: "wide", cell: ([, indexes]) => <Name text={indexes.join(", ")} /> },
 ];
 
 function Details({ transaction }: { transaction: Transaction }) {
@@ -35,12 +36,12 @@ function Details({ transaction }: { transaction: Transaction }) {
         <Stat label="Producer ID" value={transaction.producer_id} />
         <Stat label="Coordinator" value={`Broker ${transaction.coordinator}`} />
       </Stats>
-      <Card title="Partitions">
+      <Card title="Writes to">
         <LongTable
           label="Partitions"
           columns={COLUMNS}
-          rows={transaction.partitions}
-          rowKey={({ topic, partition }) => `${topic}-${partition}`}
+          rows={byTopic(transaction.partitions)}
+          rowKey={([topic]) => topic}
           empty={
             <Empty title="No partitions">Only an unfinished transaction has partitions.</Empty>
           }

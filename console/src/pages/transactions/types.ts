@@ -1,4 +1,6 @@
 // The API's response about a transactional id.
+import type { TopicPartition } from "../../api/partitions";
+
 export interface Transaction {
   id: string;
   state: string;
@@ -6,7 +8,7 @@ export interface Transaction {
   producer_id: number;
   timeout_ms: number;
   start_ms: number | null;
-  partitions: { topic: string; partition: number }[];
+  partitions: TopicPartition[];
 }
 
 export function isOpen({ state }: Transaction): boolean {

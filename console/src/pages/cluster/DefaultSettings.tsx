@@ -1,0 +1,75 @@
+// The dynamic defaults of all brokers. The API lists only those that are set.
+import { useState } from "preact/hooks";
+import { api } from "../../api/client";
+import type { ConfigEntry } from "../../api/types";
+import { FormDialog } from "../../components/Dialog";
+import { DialogButton } from "../../components/DialogButton";
+import { TextField } from "../../components/Fields";
+import { Settings } from "../../components/Settings";
+import { Empty } from "../../components/States";
+import { toast } from "../../components/Toasts";
+import { useApi } from "../../lib/load";
+import { path } from "../../lib/query";
+
+const DEFAULTS = "/brokers/default/configs";
+
+interface AddDialogProps {
+  /** The broker whose dynamic settings are offered. */
+  brokerId: number;
+  onDone: () => void;
+  onClose: () => void;
+}
+
+function AddDialog({ brokerId, onDone, onClose }: AddDialogProps) {
+  const { data } = useApi<{ items: ConfigEntry[] }>(path`/brokers/${brokerId}/configs`);
+  const dynamic = data?.items.filter((entry) => !entry.read_only) ?? [];
+  const [name, setName] = useState("");
+  const [value, setValue] = useState("");
+  const current = dynamic.find((entry) => entry.name === name)?.value;
+  const add = async () => {
+    await api.patch(DEFAULTS, { configs: { [name]: value } });
+    toast(`Saved ${name}.`);
+    onDone();
+  };
+  return (
+    <FormDialog title="Add default setting" submitLabel="Save" onSubmit={add} onClose={onClose}>
+      <TextField
+        label="Name"
+        required
+        suggestions={dynamic.map((entry) => entry.name)}
+        value={name}
+        onChange={setName}
+      />
+      <TextField
+        label="Value"
+        hint={current && `Now ${current} on broker ${brokerId}.`}
+        value={value}
+        onChange={setValue}
+      />
+    </FormDialog>
+  );
+}
+
+export function DefaultSettings({ brokerId }: { brokerId: number }) {
+  return (
+    <Settings
+      path={DEFAULTS}
+      ownSource="DYNAMIC_DEFAULT_BROKER_CONFIG"
+      needs="DescribeConfigs on the cluster"
+      actions={(reload) => (
+        <DialogButton
+          kind="primary"
+          icon="plus"
+          dialog={(onClose) => <AddDialog brokerId={brokerId} onDone={reload} onClose={onClose} />}
+        >
+          Add setting
+        </DialogButton>
+      )}
+      empty={
+        <Empty title="No default settings">
+          A default applies to all brokers without a restart, and overrides their properties files.
+        </Empty>
+      }
+    />
+  );
+}
