@@ -106,6 +106,30 @@ class Tab:
     def dialog(self):
         return self.page.get_by_role("dialog")
 
+    def show_tab(self, name):
+        """Follows the link of one of the page's tabs."""
+        self.page.locator(".tabs").get_by_role("link", name=name).click()
+
+    def stat(self, label):
+        """The value of one of the page's figures."""
+        return self.page.get_by_role("group", name=label, exact=True).locator(".stat-value")
+
+    def fill(self, values):
+        """Fills the fields of the open dialog, which are given by their labels."""
+        for label, value in values.items():
+            field = self.dialog.get_by_label(label, exact=True)
+            if isinstance(value, bool):
+                field.set_checked(value)
+            elif field.evaluate("(element) => element.tagName") == "SELECT":
+                field.select_option(label=value)
+            else:
+                field.fill(value)
+
+    def submit(self, name):
+        """Presses a button of the open dialog, and waits until the dialog has closed."""
+        self.button(name, self.dialog).click()
+        expect(self.dialog).to_have_count(0)
+
     def screenshot(self, name):
         """With --screenshots, saves NAME-light.png and NAME-dark.png."""
         for theme in ("dark", "light") if self.screenshots else ():

@@ -30,6 +30,16 @@ def fill(cluster, topic, *counts):
         produce(cluster, topic, [f"record {i}" for i in range(count)], partition=partition)
 
 
+def wait_records(cluster, topic, count):
+    """The values of a topic's committed records, once there are at least so many."""
+
+    def values():
+        items = cluster.api("GET", f"/topics/{topic}/records")["items"]
+        return len(items) >= count and [record["value"] for record in items]
+
+    return wait_for(f"{count} records in {topic}", values, TIMEOUT_S, 0.1)
+
+
 def consumer(cluster, group, settings=None):
     common = {"bootstrap.servers": cluster.bootstrap, "enable.auto.commit": False}
     return contextlib.closing(Consumer(common | {"group.id": group} | (settings or {})))
@@ -39,6 +49,8 @@ def commit(cluster, group, topic, *offsets):
     """Commits an offset for each partition of a group without members."""
     with consumer(cluster, group) as client:
         wanted = [TopicPartition(topic, index, offset) for index, offset in enumerate(offsets)]
+        # Unlike a commit, this waits until the coordinator has loaded.
+        client.committed([TopicPartition(topic, 0)], TIMEOUT_S)
         assert not any(one.error for one in client.commit(offsets=wanted, asynchronous=False))
 
 

@@ -17,6 +17,9 @@ ADMIN = "admin"  # a super user
 GUEST = "guest"  # has no rights but those that a case grants
 SETTINGS = {
     "group.initial.rebalance.delay.ms": 0,
+    "group.streams.initial.rebalance.delay.ms": 0,
+    "group.streams.session.timeout.ms": 600000,  # for members that stop their heartbeats
+    "group.streams.max.session.timeout.ms": 600000,
     "offsets.topic.num.partitions": 1,
     "transaction.state.log.num.partitions": 1,
     "share.coordinator.state.topic.num.partitions": 1,

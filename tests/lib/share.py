@@ -44,6 +44,10 @@ def configure(cluster, group, configs):
     """Sets group configurations, and waits until every running node has them."""
     configs = {key: str(value) for key, value in configs.items()}
     cluster.alter_configs(GROUP_RESOURCE, group, configs)
+    wait_configured(cluster, group, configs)
+
+
+def wait_configured(cluster, group, configs):
     wanted = {"resourceType": GROUP_RESOURCE, "resourceName": group}
     wanted["configurationKeys"] = list(configs)
     for node in cluster.running():
