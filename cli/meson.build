@@ -81,6 +81,7 @@ cli_sources = [openapi_document] + files(
   'api/balance.c',
   'api/cluster.c',
   'api/configs.c',
+  'api/delivery.c',
   'api/exchange.c',
   'api/export.c',
   'api/filter.c',

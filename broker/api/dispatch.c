@@ -178,7 +178,7 @@ static const struct service services[] = {
     {API_PEER_CLEAN, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_clean_handle},
     {API_PEER_FORWARD, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_forward_handle},
     {API_PEER_AUTO_CREATE, INSIDE, CLUSTER(CLUSTER_ACTION), peer_auto_create_handle},
-    {API_PEER_ACT_AS, ON_BROKER, CLUSTER(CLUSTER_ACTION), peer_act_as_handle},
+    {API_PEER_ACT_AS, ON_BROKER, CLUSTER(CLUSTER_ACTION), peer_act_as_handle, .changes = true},
     {API_PEER_MOVED, INSIDE, CLUSTER(CLUSTER_ACTION), peer_moved_handle},
     {API_PEER_TRANSFER, ON_BOTH | INSIDE, CLUSTER(CLUSTER_ACTION), peer_transfer_handle},
     {API_DESCRIBE_LOAD, ON_BROKER, CLUSTER(DESCRIBE), describe_load_handle},

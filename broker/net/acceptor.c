@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
+#include <event2/util.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -131,6 +132,21 @@ static uint32_t files_for_connections(void)
     rlim_t kept = files.rlim_cur / 2 < FILES_KEPT ? files.rlim_cur / 2 : FILES_KEPT;
     rlim_t left = files.rlim_cur - kept;
     return left < UINT32_MAX ? (uint32_t)left : UINT32_MAX;
+}
+
+bool acceptor_bans(struct broker *broker, const char *address)
+{
+    struct connection_register *reg = broker->connection_register;
+    struct sockaddr_storage peer;
+    int length = sizeof peer;
+    bool is_parsed = evutil_parse_sockaddr_port(address, (struct sockaddr *)&peer, &length) == 0;
+    pthread_mutex_lock(&reg->lock);
+    uint32_t limit = reg->limit_per_address;
+    if (is_parsed) {
+        connection_quota_override(broker->connection_quota, (struct sockaddr *)&peer, &limit);
+    }
+    pthread_mutex_unlock(&reg->lock);
+    return limit == 0;
 }
 
 /* Null when it may come in, else which bound it would pass; none holds where only nodes come in. */

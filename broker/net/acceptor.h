@@ -43,6 +43,9 @@ void acceptor_start(struct acceptor *acceptor);
 /* Stops listening. On shard 0 only. */
 void acceptor_close(struct acceptor *acceptor);
 
+/* Whether the address, "IPv4:port" or "[IPv6]:port", has a limit of 0 connections. Any thread. */
+bool acceptor_bans(struct broker *broker, const char *address);
+
 /* Starts with nobody connected; the bounds are max.connections and max.connections.per.ip. */
 void connection_register_init(struct connection_register *reg, uint32_t limit,
                               uint32_t limit_per_address);

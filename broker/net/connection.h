@@ -67,6 +67,7 @@ struct connection {
     bool has_unreadable;         /* a file range could not be read: the connection is to close */
     bool has_share_sessions;     /* it has opened one (broker/api/share/session.h) */
     char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
+    bool is_acting;              /* its principal is from PeerActAs, not from its login */
     bool is_delegated;           /* it logged in with a delegation token */
     struct sasl_login *login;    /* broker/api/security/sasl_login.h; null before a handshake */
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */

@@ -1,6 +1,7 @@
 /* Quotas on new connections: max.connection.creation.rate and connection_creation_rate (KIP-612),
- * and max.connections.per.ip.overrides. Used on shard 0 only, or before the shards run. All zero is
- * a valid state with no override. */
+ * and max.connections.per.ip.overrides. Used on shard 0, or before the shards run. The overrides
+ * change under the lock of the connection register, with which any thread may read them. All
+ * zero is a valid state with no override. */
 #ifndef OTTLA_BROKER_NET_CONNECTION_QUOTA_H
 #define OTTLA_BROKER_NET_CONNECTION_QUOTA_H
 

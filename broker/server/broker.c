@@ -174,8 +174,10 @@ static void update_connection_quota(struct broker *broker)
         rate < 0 || rate > INT32_MAX) {
         rate = config_int(broker->config, CONFIG_MAX_CONNECTION_CREATION_RATE);
     }
+    pthread_mutex_lock(&broker->connection_register->lock);
     connection_quota_update(broker->connection_quota, (uint32_t)rate,
                             dynamic_setting(broker, CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES));
+    pthread_mutex_unlock(&broker->connection_register->lock);
     connection_quota_set_address_rates(broker->connection_quota,
                                        broker->shards[0].replicas->cluster->security.quotas);
 }

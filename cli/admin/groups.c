@@ -14,6 +14,8 @@
 #include "messages/list_groups.h"
 #include "protocol/codec.h"
 
+enum { TOPIC_NAME_MAX_BYTES = 249, ASSIGNED_PARTITIONS_MAX = 100000 };
+
 static bool is_consumer_protocol(struct view protocol)
 {
     return protocol.length == 0 || view_is(protocol, "consumer");
@@ -120,8 +122,10 @@ static bool describe_consumer(struct client *client, struct arena *arena,
 }
 
 /* The group's leader wrote these bytes, and the broker does not check them. Every version starts
- * with the fields of version 0; a malformed assignment counts as empty. */
-static struct topic_partitions decode_assignment(struct arena *arena, struct view bytes)
+ * with the fields of version 0; a malformed assignment counts as empty. A topic is left out if
+ * its name is too long, or if its partitions exceed the group's `room`. */
+static struct topic_partitions decode_assignment(struct arena *arena, struct view bytes,
+                                                 int32_t *room)
 {
     struct topic_partitions partitions = {0};
     struct consumer_protocol_assignment assignment;
@@ -132,7 +136,10 @@ static struct topic_partitions decode_assignment(struct arena *arena, struct vie
     if (message_decode(&consumer_protocol_assignment_type, 0, &bytes, arena, &assignment) ==
         STATUS_OK) {
         EACH_FIELD(topic, assignment.assigned_partitions) {
-            admin_add_partitions(arena, topic->topic, INTS_OF(topic->partitions), &partitions);
+            if (topic->topic.length <= TOPIC_NAME_MAX_BYTES && topic->partitions_count <= *room) {
+                admin_add_partitions(arena, topic->topic, INTS_OF(topic->partitions), &partitions);
+                *room -= topic->partitions_count;
+            }
         }
     }
     admin_sort_unique(&partitions);
@@ -158,6 +165,7 @@ static bool describe_classic(struct client *client, struct arena *arena, bool on
                            "GroupId %s is not a consumer group (%.*s).", group->id,
                            VIEW_PRINT(response.groups->protocol_type));
     }
+    int32_t room = ASSIGNED_PARTITIONS_MAX;
     group->type = GROUP_TYPE_CLASSIC;
     group->state = text_of(arena, response.groups->group_state);
     group->assignor = text_of(arena, response.groups->protocol_data);
@@ -167,7 +175,7 @@ static bool describe_classic(struct client *client, struct arena *arena, bool on
             text_of(arena, member->group_instance_id),
             text_of(arena, member->client_id),
             text_of(arena, member->client_host),
-            decode_assignment(arena, consumes ? member->member_assignment : VIEW_EMPTY),
+            decode_assignment(arena, consumes ? member->member_assignment : VIEW_EMPTY, &room),
             .protocol = -1,
         };
     }

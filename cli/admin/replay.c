@@ -12,6 +12,7 @@
 #include "cli/client/records/producer.h"
 
 enum {
+    HEADERS_MAX = 32768,
     COMMIT_RECORDS = 1000,
     LETTER_FETCH_BYTES = 1024 * 1024,
     ORIGINAL_FETCH_BYTES = 64 * 1024,
@@ -208,6 +209,10 @@ static bool replay_letter(struct replay *replay, int32_t partition, const struct
         ARRAY_FIND(replay->topics, target != NULL ? target : origin.topic);
     if (!has_original && !is_copy(letter)) {
         skip(replay, partition, letter, "it has no copy, and the original is no longer readable");
+        return true;
+    }
+    if (has_original && original.header_count > HEADERS_MAX) {
+        skip(replay, partition, letter, "its original has more than 32,768 headers");
         return true;
     }
     if (destination == NULL || destination->is_internal) {

@@ -2,9 +2,11 @@
 #include "cli/api/exchange.h"
 
 #include <assert.h>
+#include <event2/http.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -232,7 +234,10 @@ json_t *api_json_partition(struct topic_partition key)
 struct page api_page(struct exchange *exchange)
 {
     struct page page = {.limit = api_query_number(exchange, "limit", 1, PAGE_MAX, PAGE_DEFAULT)};
-    page.after = api_query(exchange, "after");
+    const char *after = api_query(exchange, "after");
+    char *decoded = after != NULL ? evhttp_uridecode(after, false, NULL) : NULL;
+    page.after = text_or_null(exchange->arena, view_text(decoded));
+    free(decoded);
     page.search = api_query(exchange, "search");
     return page;
 }
@@ -267,16 +272,14 @@ void page_add(struct page *page, json_t *item)
     json_array_append_new(page->items, item);
 }
 
+/* `next` is percent-encoded, because a name need not be UTF-8. */
 json_t *page_finish(struct page *page)
 {
     assert(!page->has_more || page->last != NULL);
-    return json_pack("{sosIso}", "items", page->items != NULL ? page->items : json_array(), "total",
-                     (json_int_t)page->total, "next",
-                     api_json_text(page->has_more ? page->last : NULL));
-}
-
-void page_drop(struct page *page)
-{
-    json_decref(page->items);
-    page->items = NULL;
+    char *next = page->has_more ? evhttp_uriencode(page->last, -1, false) : NULL;
+    json_t *result =
+        json_pack("{sosIso}", "items", page->items != NULL ? page->items : json_array(), "total",
+                  (json_int_t)page->total, "next", api_json_text(next));
+    free(next);
+    return result;
 }

@@ -97,8 +97,7 @@ bool api_page_details(struct exchange *exchange, const struct page *page);
 bool page_takes(struct page *page, const char *name);
 void page_add(struct page *page, json_t *item);
 
-/* {"items", "total", "next"}. page_drop releases a page that is not used. */
+/* {"items", "total", "next"}. */
 json_t *page_finish(struct page *page);
-void page_drop(struct page *page);
 
 #endif

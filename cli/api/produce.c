@@ -1,23 +1,18 @@
-/* Writes records: one batch for each partition, with acks=all. A batch is sent again only when the
- * broker has certainly not taken it, so no record is written twice. */
-#include "messages/produce.h"
-
+/* Writes records: reads them from the body, and builds one batch for each partition. */
 #include <assert.h>
-#include <stdlib.h>
 
+#include "cli/api/delivery.h"
 #include "cli/api/handlers.h"
 #include "cli/client/records/partitioner.h"
 #include "cli/records/record_json.h"
 #include "io/clock.h"
 #include "io/random.h"
 
-enum { RECORDS_MAX = 10000, LAST_PRODUCE_WITH_NAMES = 12, ACKS_ALL = -1 };
+enum { RECORDS_MAX = 10000 };
 
-struct outgoing {
-    struct producer_record record;
-    bool is_sent;
-    int64_t offset;
-    struct failure failure;
+struct records {
+    struct producer_record *items;
+    int32_t count;
 };
 
 static void read_record(struct exchange *exchange, json_t *object, struct producer_record *record)
@@ -32,7 +27,7 @@ static void read_record(struct exchange *exchange, json_t *object, struct produc
 }
 
 /* Records without a key or a partition go to one partition, so that they keep their order. */
-static bool choose_partitions(struct exchange *exchange, struct outgoing *all, int32_t count)
+static bool choose_partitions(struct exchange *exchange, struct records records)
 {
     const struct topic_info *topic = api_topic(exchange);
     if (topic == NULL) {
@@ -41,8 +36,7 @@ static bool choose_partitions(struct exchange *exchange, struct outgoing *all, i
     int32_t partitions = topic->partitions.count;
     uint32_t any;
     random_fill(&any, sizeof any);
-    EACH_OF(one, all, count) {
-        struct producer_record *record = &one->record;
+    EACH(record, records) {
         if (partitions == 0 || record->partition >= partitions) {
             api_fail(exchange, KAFKA_UNKNOWN_TOPIC_OR_PARTITION, "Topic %s has no partition %d.",
                      topic->name, record->partition);
@@ -56,114 +50,73 @@ static bool choose_partitions(struct exchange *exchange, struct outgoing *all, i
     return true;
 }
 
-static bool was_not_taken(int code)
+static struct partition_batches build_batches(struct arena *arena, struct records records)
 {
-    return code == KAFKA_NOT_LEADER_OR_FOLLOWER || code == KAFKA_LEADER_NOT_AVAILABLE ||
-           code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    struct ints partitions = {0};
+    struct partition_batches batches = {0};
+    EACH(record, records) {
+        assert(record->partition >= 0);
+        ints_add(arena, &partitions, record->partition);
+    }
+    ints_sort_unique(&partitions);
+    EACH(partition, partitions) {
+        struct batch_builder builder;
+        struct buffer bytes = {0};
+        batch_builder_start(&builder);
+        EACH(record, records) {
+            if (record->partition == *partition) {
+                batch_builder_add(&builder, record->timestamp_ms, record->key, record->value,
+                                  record->headers, record->header_count);
+            }
+        }
+        batch_builder_finish(&builder, 0, &bytes);
+        *ARRAY_PUSH(arena, batches) =
+            (struct partition_batch){*partition, arena_copy(arena, buffer_view(&bytes))};
+        buffer_free(&bytes);
+    }
+    return batches;
 }
 
-static bool send_batch(struct exchange *exchange, int32_t partition, struct view batch,
-                       int64_t *offset)
+static json_t *results_of(struct exchange *exchange, struct records records,
+                          struct partition_batches batches)
 {
-    struct client *client = exchange->client;
-    struct produce_request_partition_produce_data data = {.index = partition};
-    struct produce_request_topic_produce_data topic = {
-        .name = view_text(exchange->name), .partition_data = &data, .partition_data_count = 1};
-    const struct produce_request request = {.acks = ACKS_ALL,
-                                            .timeout_ms = API_TIMEOUT_MS / 2,
-                                            .topic_data = &topic,
-                                            .topic_data_count = 1};
-    struct produce_response response;
-    const struct call call = {TO_LEADER(exchange->name, partition),
-                              {API_PRODUCE, &request, 0, LAST_PRODUCE_WITH_NAMES},
-                              &response,
-                              exchange->arena};
-    struct retry retry = client_retry_start(client);
-    data.records.bytes = batch;
-    for (bool is_done = false; !is_done;) {
-        bool is_connected = client_connect(client, call.target, 0, retry.deadline) != NULL;
-        is_done = is_connected && client_call_once(client, &call, retry.deadline);
-        if (!is_done && ((is_connected && !was_not_taken(client_failure(client).code)) ||
-                         !client_backoff(client, &retry))) {
-            return false;
+    int32_t failed = 0;
+    EACH(batch, batches) {
+        failed += batch->failure.code != KAFKA_NONE;
+    }
+    if (failed == batches.count) {
+        return api_fail(exchange, batches.items->failure.code, "%s",
+                        batches.items->failure.message);
+    }
+    json_t *items = json_array();
+    EACH(record, records) {
+        struct partition_batch *batch = delivery_find(batches, record->partition);
+        json_t *item = json_pack("{siso}", "partition", record->partition, "offset",
+                                 api_json_number(batch->base_offset));
+        if (batch->failure.code != KAFKA_NONE) {
+            json_object_set_new(item, "error", api_json_failure(batch->failure));
         }
+        json_array_append_new(items, item);
+        batch->base_offset += batch->base_offset >= 0;
     }
-    if (response.responses_count != 1 || response.responses->partition_responses_count != 1) {
-        return failure_set(client_last_failure(client), FAILURE_PROTOCOL,
-                           "The response has no result.");
-    }
-    const struct produce_response_partition_produce_response *result =
-        response.responses->partition_responses;
-    *offset = result->base_offset;
-    return client_check(client, result->error_code,
-                        result->record_errors_count > 0
-                            ? result->record_errors->batch_index_error_message
-                            : result->error_message);
-}
-
-/* Sends the records of the first one's partition. */
-static void send_partition(struct exchange *exchange, struct outgoing *first, int32_t count)
-{
-    int32_t partition = first->record.partition;
-    struct batch_builder builder;
-    struct buffer batch = {0};
-    assert(!first->is_sent && partition >= 0);
-    batch_builder_start(&builder);
-    EACH_OF(one, first, count) {
-        const struct producer_record *record = &one->record;
-        if (record->partition == partition) {
-            batch_builder_add(&builder, record->timestamp_ms, record->key, record->value,
-                              record->headers, record->header_count);
-        }
-    }
-    batch_builder_finish(&builder, 0, &batch);
-    int64_t offset = -1;
-    struct failure failure = {0};
-    if (!send_batch(exchange, partition, buffer_view(&batch), &offset)) {
-        failure = client_failure(exchange->client);
-        failure = failure_of(exchange->arena, failure.code, view_text(failure.message));
-    }
-    buffer_free(&batch);
-    EACH_OF(one, first, count) {
-        if (one->record.partition == partition) {
-            *one = (struct outgoing){one->record, true, failure.code == 0 ? offset : -1, failure};
-            offset += offset >= 0;
-        }
-    }
+    exchange->call->status = failed > 0 ? HTTP_MULTI_STATUS : exchange->call->status;
+    return json_pack("{so}", "items", items);
 }
 
 json_t *api_produce_records(struct exchange *exchange)
 {
     const json_t *list = api_member(exchange, exchange->body, "records", JSON_ARRAY, true);
-    int32_t count = json_array_size(list) <= RECORDS_MAX ? (int32_t)json_array_size(list) : 0;
-    struct outgoing *all = ARRAY_NEW(exchange->arena, count, struct outgoing);
-    if (count == 0) {
+    struct records records = {0};
+    for (size_t i = 0; i < json_array_size(list) && json_array_size(list) <= RECORDS_MAX; i++) {
+        read_record(exchange, json_array_get(list, i), ARRAY_PUSH(exchange->arena, records));
+    }
+    if (records.count == 0) {
         api_complain(exchange, "\"records\" must have 1 to %d records.", RECORDS_MAX);
     }
-    for (int32_t i = 0; i < count; i++) {
-        read_record(exchange, json_array_get(list, (size_t)i), &all[i].record);
-    }
-    if (!api_ready(exchange) || !choose_partitions(exchange, all, count)) {
+    if (!api_ready(exchange) || !choose_partitions(exchange, records)) {
         return NULL;
     }
-    json_t *items = json_array();
-    int32_t failed = 0;
-    for (int32_t i = 0; i < count; i++) {
-        if (!all[i].is_sent) {
-            send_partition(exchange, &all[i], count - i);
-        }
-        json_t *item = json_pack("{siso}", "partition", all[i].record.partition, "offset",
-                                 api_json_number(all[i].offset));
-        if (all[i].failure.code != KAFKA_NONE) {
-            json_object_set_new(item, "error", api_json_failure(all[i].failure));
-            failed++;
-        }
-        json_array_append_new(items, item);
-    }
-    if (failed == count) {
-        json_decref(items);
-        return api_fail(exchange, all->failure.code, "%s", all->failure.message);
-    }
-    exchange->call->status = failed > 0 ? HTTP_MULTI_STATUS : exchange->call->status;
-    return json_pack("{so}", "items", items);
+    struct partition_batches batches = build_batches(exchange->arena, records);
+    delivery_send(exchange, batches);
+    return results_of(exchange, records, batches);
 }

@@ -162,11 +162,22 @@ static bool is_full(const struct reading *reading)
            reading->result_bytes >= RESULT_MAX_BYTES;
 }
 
+/* The record's cost in a response. JSON takes six bytes for a control character. */
+static size_t estimate_bytes(const struct record *record)
+{
+    size_t bytes = record->body.length + (size_t)record->header_count * HEADER_BYTES;
+    for (size_t i = 0; i < record->body.length; i++) {
+        uint8_t byte = record->body.data[i];
+        bytes += byte < ' ' && byte != '\n' ? strlen("u0000") : 0;
+    }
+    return bytes;
+}
+
 /* Adds a record to the result. One that is too large ends the page, and fails the next one. */
 static bool take(struct reading *reading, struct lane *lane, const struct consumed *one)
 {
     const struct record *record = &one->record;
-    size_t bytes = record->body.length + (size_t)record->header_count * HEADER_BYTES;
+    size_t bytes = estimate_bytes(record);
     if (bytes <= RECORD_MAX_BYTES) {
         json_array_append_new(reading->items, record_json_of(one));
     } else if (json_array_size(reading->items) > 0) {
@@ -174,7 +185,7 @@ static bool take(struct reading *reading, struct lane *lane, const struct consum
     } else {
         api_fail(reading->exchange, KAFKA_MESSAGE_TOO_LARGE,
                  "The record at offset %" PRId64
-                 " of partition %d is larger than 8 MiB. Read it with a Kafka client.",
+                 " of partition %d takes more than 8 MiB as JSON. Read it with a Kafka client.",
                  record->offset, one->partition);
         return false;
     }

@@ -149,13 +149,23 @@ static bool send_version(struct channel *channel, const struct channel_request *
     return write_output(channel);
 }
 
+/* After PeerActAs a connection has another principal, so it cannot log in again. */
+static bool renew_login(struct channel *channel)
+{
+    uint64_t deadline = clock_monotonic_ms() + (uint64_t)channel->config->request_timeout_ms;
+    if (channel->config->proxy == NULL) {
+        return login_run(channel, deadline);
+    }
+    channel_close(channel);
+    return channel_connect(channel, (struct addresses){&channel->address, 1}, deadline);
+}
+
 bool channel_send(struct channel *channel, const struct channel_request *request)
 {
     if (!channel_is_open(channel)) {
         return false;
     }
-    if (channel->in_flight == 0 && login_is_due(channel) &&
-        !login_run(channel, clock_monotonic_ms() + (uint64_t)channel->config->request_timeout_ms)) {
+    if (channel->in_flight == 0 && login_is_due(channel) && !renew_login(channel)) {
         return false;
     }
     int16_t version = channel_version(channel, request);

@@ -2,6 +2,7 @@
 #include "cli/records/record_json.h"
 
 #include <assert.h>
+#include <float.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,6 +49,23 @@ static struct view view_of(const json_t *string)
     return (struct view){(const uint8_t *)json_string_value(string), json_string_length(string)};
 }
 
+/* With all 17 digits, 19.99 would become 19.989999999999998. */
+static char *shortest_text(const json_t *value)
+{
+    for (size_t digits = DBL_DIG;; digits++) {
+        char *text =
+            json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(digits));
+        assert(text != NULL);
+        json_t *parsed = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+        bool is_exact = digits == DBL_DECIMAL_DIG || json_equal(parsed, value);
+        json_decref(parsed);
+        if (is_exact) {
+            return text;
+        }
+        free(text);
+    }
+}
+
 /* Reads the member, or its base64 form, and removes it. False if the base64 is invalid. */
 static bool take_bytes(struct arena *arena, json_t *object, const char *key, struct view *bytes)
 {
@@ -59,7 +77,7 @@ static bool take_bytes(struct arena *arena, json_t *object, const char *key, str
     if (json_is_string(plain) || json_is_null(plain)) {
         *bytes = arena_copy(arena, view_of(plain));
     } else if (plain != NULL) {
-        char *text = json_dumps(plain, JSON_COMPACT | JSON_ENCODE_ANY);
+        char *text = shortest_text(plain);
         *bytes = arena_copy(arena, view_text(text));
         free(text);
     }

@@ -10,10 +10,11 @@ import io
 import json
 import os
 import random
+import struct
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import ExitStack, closing
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -171,6 +172,13 @@ def test_kcat_and_the_api_read_each_other_and_agree_on_partitions():
     assert str(output).count('{"from":"api"}') == 12, output
 
 
+def test_numbers_in_a_json_value_keep_their_digits():
+    api = spread_topic("numbers")
+    texts = ['{"price":19.99,"x":0.1,"id":9007199254740993}', "[0.30000000000000004]"]
+    api.post("/topics/numbers/records", records=[{"value": json.loads(one)} for one in texts])
+    assert values(api.read_all("numbers")) == texts
+
+
 def test_a_read_starts_anywhere_and_a_tail_waits():
     api = spread_topic("start")
     path = "/topics/start/records"
@@ -246,17 +254,46 @@ def test_a_groups_lag_is_shown_and_its_offsets_are_reset():
     for topic, lag in (("work", 6), ("idle", 0)):
         assert [(o["id"], o["lag"]) for o in api.items(f"/topics/{topic}/groups")] == [(name, lag)]
     with shared().connect(api.get(path)["coordinator"]) as client:
-        fields = {"groupId": name, "sessionTimeoutMs": 600000, "protocolType": "other"}
-        protocols = [{"name": "any", "metadata": b""}]
-        joined = client.call(
-            "JoinGroup", 3, **fields, rebalanceTimeoutMs=600000, protocols=protocols
-        )
+        joined = join(client, name)
         assert [one["id"] for one in api.get(path)["members"]] == [joined["memberId"]]
         assert api.error("POST", path + "/reset", {"to": "latest"}) == (409, "NON_EMPTY_GROUP")
         assert api.error("DELETE", path) == (409, "NON_EMPTY_GROUP")
         client.call("LeaveGroup", 1, groupId=name, memberId=joined["memberId"])
     api.delete(path)
     assert api.items("/groups", search="<i>") == []
+
+
+def join(client, group):
+    """Joins as a consumer that only waits; returns the JoinGroup response."""
+    fields = {"groupId": group, "sessionTimeoutMs": 600000, "rebalanceTimeoutMs": 600000}
+    protocols = [{"name": "any", "metadata": b""}]
+    return client.call("JoinGroup", 3, **fields, protocolType="consumer", protocols=protocols)
+
+
+def test_a_hostile_assignment_is_left_out_and_odd_group_ids_are_paged():
+    def topic(name, count):
+        numbers = struct.pack(f">{count + 1}i", count, *range(count))
+        return struct.pack(">h", len(name)) + name + numbers
+
+    topics = (topic(b"n" * 250, 2), topic(b"many", 100001), topic(b"t", 1))
+    assignment = struct.pack(">hi", 0, len(topics)) + b"".join(topics) + struct.pack(">i", -1)
+    with alone() as broker, Client(broker.port) as client:
+        api = Api(broker)
+        api.post("/topics", name="t")
+        for name in ("%FEa", "%FEb", "%25FE"):
+            api.post(f"/groups/{name}/reset", to="latest", topics=["t"])
+        wait_for("the coordinator", lambda: api.send("GET", "/groups/g").status == 404)
+        joined = join(client, "g")
+        member = {"memberId": joined["memberId"]}
+        fields = {"groupId": "g", "generationId": joined["generationId"], **member}
+        client.call("SyncGroup", 1, **fields, assignments=[{**member, "assignment": assignment}])
+        assert api.get("/groups/g")["members"][0]["partitions"] == [{"topic": "t", "partition": 0}]
+        found, query = [], {"limit": 1}
+        while query.get("after", "") is not None and len(found) < 9:
+            page = api.get("/groups", **query)
+            found.append(page["items"][0]["id"])
+            query["after"] = page["next"]
+        assert found == ["%FE", "g", "\ufffda", "\ufffdb"]
 
 
 def test_an_open_transaction_is_listed_hidden_and_aborted():
@@ -331,11 +368,26 @@ def test_a_response_and_a_batch_are_bounded():
         assert client.produce("t", 0, batch([b""], codec="gzip", records=bomb))[0] == NONE
         assert api.error("GET", "/topics/t/records", last=1) == (400, "INVALID_RECORD")
         assert "offset 12" in api.message and "32 MiB" in api.message
-        large = gzip.compress(record(0, b"small") + record(1, bytes(9 << 20)))
+        large = gzip.compress(record(0, b"small") + record(1, bytes(2 << 20)))
         assert client.produce("t", 0, batch([b"", b""], codec="gzip", records=large))[0] == NONE
         page = api.get("/topics/t/records", offset=13)
         assert (values(page["items"]), page["remaining"]) == (["small"], 1)
         assert api.error("GET", "/topics/t/records", cursor=page["next"])[0] == 413
+
+
+def test_responses_that_are_not_read_are_bounded():
+    with alone() as broker, Client(broker.port) as client, ExitStack() as idle:
+        api = Api(broker)
+        client.create_topic("t", 1)
+        for size in (600000, 1000000):
+            assert client.produce("t", 0, batch([bytes(size)]))[0] == NONE
+        statuses = []
+        while 503 not in statuses and len(statuses) < 20:
+            connection = idle.enter_context(closing(api.connect()))
+            connection.request("GET", "/api/v1/topics/t/records")
+            statuses.append(connection.getresponse().status)
+        assert statuses[:7] == [200] * 7 and statuses[-1] == 503, statuses
+        assert api.get("/topics")["total"] == 1
 
 
 def test_concurrent_writes_each_happen_once():

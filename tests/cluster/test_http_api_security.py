@@ -8,7 +8,6 @@ import os
 import socket
 import ssl
 import sys
-from contextlib import closing
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -21,7 +20,15 @@ from cluster import Cluster
 from deployment import ADMIN, GUEST, Deployment
 from http_api import Api
 from ottla import Broker, free_port
-from sasl import PLAIN_MODULE, login_error, password_of, plain_users, sasl_broker
+from sasl import (
+    ILLEGAL_STATE,
+    PLAIN_MODULE,
+    login_error,
+    password_of,
+    plain_users,
+    sasl_broker,
+    session,
+)
 
 FORBIDDEN = (403, "FORBIDDEN")
 UNAUTHORIZED = (401, "UNAUTHORIZED")
@@ -174,24 +181,72 @@ def test_a_users_quota_throttles_its_requests():
     assert admin.items("/quotas") == []
 
 
+def test_a_throttled_write_is_whole_and_later_requests_get_429():
+    with Broker(metrics.listener()) as broker:
+        api = Api(broker)
+        api.post("/topics", name="t", partitions=4)
+        api.patch("/quotas", client_id="ottla-http", values={"producer_byte_rate": 100})
+        api.post(
+            "/topics/t/records", records=[{"partition": n, "value": "v" * 30000} for n in range(4)]
+        )
+        assert api.error("POST", "/topics/t/records", RECORDS) == (429, "THROTTLING_QUOTA_EXCEEDED")
+
+
+def test_an_address_without_connections_is_kept_out():
+    limits = {"max.connections.per.ip": 0, "max.connections.per.ip.overrides": "127.0.0.1:100"}
+    with Broker(metrics.listener() | limits) as broker:
+        api = Api(broker)
+        api.post("/topics", name="t")
+        api.source = "127.0.0.7"
+        assert api.error("GET", "/topics") == FORBIDDEN
+
+
+def act_as(client, user):
+    """The error code of PeerActAs as bytes; none if the connection was closed."""
+    body = b"".join(len(text).to_bytes(2, "big") + text for text in (user, b"127.0.0.9:1"))
+    frame = b"\x03\xfe\0\0\0\0\0\x01\xff\xff" + body
+    client.socket.sendall(len(frame).to_bytes(4, "big") + frame)
+    return client.socket.recv(100)[8:]
+
+
 def test_only_a_node_may_act_as_another_user():
     with acls.users() as users:
-        cluster = Cluster(3)
+        cluster = with_audit_logs(Cluster(3))
         for broker in cluster.nodes.values():
             users.secure(broker).overrides |= {"inter.broker.listener.name": "SSL"}
             broker.overrides["super.users"] = "User:ANONYMOUS;User:broker"
         with cluster:
-            body = b"".join(len(t).to_bytes(2, "big") + t for t in (b"broker", b"127.0.0.1:1"))
-            frame = b"\x03\xfe\0\0\0\0\0\x01\xff\xff" + body
+            for user, result in (("broker", b"\0\0"), ("guest", b"")):
+                with users.connect(cluster[1], user) as client:
+                    assert act_as(client, b"admin") == result
+            with Client(cluster[1].port) as client:
+                assert act_as(client, b"admin") == b""
+            (line,) = wait_for("the audit", lambda: audited(cluster[1], "change", "PeerActAs"))
+            assert line["user"] == "broker" and line["address"].startswith("127.0.0.1:"), line
+            assert line["request"]["user"] == "admin", line
 
-            def act_as(client):
-                with closing(client):
-                    client.socket.sendall(len(frame).to_bytes(4, "big") + frame)
-                    return client.socket.recv(100)[8:]
 
-            assert act_as(users.connect(cluster[1], "broker")) == b"\0\0"
-            assert act_as(users.connect(cluster[1], "guest")) == b""
-            assert act_as(Client(cluster[1].port)) == b""
+def test_an_expiring_login_between_nodes_is_replaced():
+    own = f'username="node" password="{password_of("node")}"'
+    users = plain_users("node", GUEST).replace(PLAIN_MODULE, f"{PLAIN_MODULE} {own}")
+    settings = {
+        "inter.broker.listener.name": "SASL_PLAINTEXT",
+        "sasl.enabled.mechanisms": "PLAIN",
+        "sasl.mechanism.inter.broker.protocol": "PLAIN",
+        "listener.name.sasl_plaintext.plain.sasl.jaas.config": users,
+        "connections.max.reauth.ms": 4000,
+    }
+    cluster = Cluster(3, settings)
+    for broker in cluster.nodes.values():
+        broker.sasl_port = free_port()
+        broker.overrides |= metrics.listener()
+        broker.overrides["listeners"] += f",SASL_PLAINTEXT://127.0.0.1:{broker.sasl_port}"
+    with cluster:
+        cluster.create_on("t", [2])
+        assert Api(cluster[1], GUEST).items("/topics/t/records", wait_ms=5000) == []
+        with session(cluster[2].sasl_port, GUEST) as client:
+            assert act_as(client, b"ANONYMOUS") == b"\0\0"
+            assert client.call("SaslHandshake", 1, mechanism="PLAIN")["errorCode"] == ILLEGAL_STATE
 
 
 def test_nodes_reach_each_other_with_their_own_tls_and_login():

@@ -28,14 +28,17 @@ void peer_act_as_handle(struct request *request)
     struct connection *connection = request->connection;
     assert(connection != NULL);
     if (!request->home->broker->in_cluster || !connection->listener->is_inter_broker ||
-        connection->peer != NULL || connection->request_count != 1 ||
+        connection->peer != NULL || connection->is_acting || connection->request_count != 1 ||
         !is_address(message->address) ||
         memchr(message->user.data, 0, message->user.length) != NULL) {
         request_refuse(request,
                        "PeerActAs is for a node's own connection to the inter-broker listener");
         return;
     }
+    /* The audit log names the sender. */
+    request->sender.principal.address = arena_copy(&request->arena, view_text(connection->address));
     connection_uncount(connection);
+    connection->is_acting = true;
     free(connection->principal);
     connection->principal =
         view_is(message->user, "ANONYMOUS") ? NULL : view_copy_text(message->user);

@@ -139,7 +139,7 @@ static bool may_begin(const struct request *request)
 {
     const struct connection *connection = request->connection;
     const struct sasl_login *login = connection->login;
-    if (sasl_of(connection) == NULL || connection->peer != NULL) {
+    if (sasl_of(connection) == NULL || connection->peer != NULL || connection->is_acting) {
         return false;
     }
     return login == NULL || (!is_first_login(connection) && login->exchange == NULL &&

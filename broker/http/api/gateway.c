@@ -17,12 +17,14 @@
 
 #include "base/memory.h"
 #include "broker/http/api/session_pool.h"
+#include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
 #include "broker/security/node_security.h"
 
 enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 1024 * 1024 };
+enum { UNSENT_MAX_BYTES = 64 * 1024 * 1024, SMALL_RESPONSE_BYTES = 64 * 1024 };
 enum { DELAY_MAX_MS = 10000 }; /* below the deadline of the HTTP connection */
 
 struct http_gateway {
@@ -38,6 +40,7 @@ struct http_gateway {
     struct list started;
     int running;
     atomic_bool is_crowded;
+    size_t unsent_bytes; /* of responses */
     unsigned next_shard;
     int done_fd;
     int interrupt_fd;
@@ -124,26 +127,50 @@ static void free_job(struct job *job)
     free(job);
 }
 
+static void body_sent(const void *bytes, size_t length, void *argument)
+{
+    struct http_gateway *gateway = argument;
+    assert(gateway->unsent_bytes >= length);
+    gateway->unsent_bytes -= length;
+    free((void *)(uintptr_t)bytes); // NOLINT(performance-no-int-to-ptr): evbuffer adds the const
+}
+
+static void send_result(struct job *job, struct evhttp_request *request)
+{
+    struct http_api_call *call = &job->call;
+    struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
+    if (call->allow != NULL) {
+        evhttp_add_header(headers, "Allow", call->allow);
+    }
+    if (call->next_cursor != NULL) {
+        evhttp_add_header(headers, "Ottla-Next-Cursor", call->next_cursor);
+        evhttp_add_header(
+            headers, "Ottla-Remaining",
+            (const char *)arena_format(&job->arena, "%" PRId64, call->remaining).data);
+    }
+    if (call->response.length > 0) {
+        job->gateway->unsent_bytes += call->response.length;
+        evbuffer_add_reference(evhttp_request_get_output_buffer(request), call->response.data,
+                               call->response.length, body_sent, job->gateway);
+        call->response = (struct buffer){0};
+    }
+    http_respond(request, call->status, call->content_type);
+}
+
 static void respond(struct job *job)
 {
     const struct http_api_call *call = &job->call;
     struct evhttp_request *request = http_request_unpark(job->gateway->connections, job);
+    bool has_room = job->gateway->unsent_bytes < UNSENT_MAX_BYTES ||
+                    call->response.length < SMALL_RESPONSE_BYTES ||
+                    strcmp(call->method, "GET") != 0;
     if (request != NULL && call->status == 0) {
         http_respond_error(request, HTTP_SERVUNAVAIL, "The node cannot start another thread.");
+    } else if (request != NULL && !has_room) {
+        http_respond_error(request, HTTP_SERVUNAVAIL,
+                           "Other clients have not read their responses yet.");
     } else if (request != NULL) {
-        struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
-        if (call->allow != NULL) {
-            evhttp_add_header(headers, "Allow", call->allow);
-        }
-        if (call->next_cursor != NULL) {
-            evhttp_add_header(headers, "Ottla-Next-Cursor", call->next_cursor);
-            evhttp_add_header(
-                headers, "Ottla-Remaining",
-                (const char *)arena_format(&job->arena, "%" PRId64, call->remaining).data);
-        }
-        evbuffer_add(evhttp_request_get_output_buffer(request), buffer_view(&call->response).data,
-                     call->response.length);
-        http_respond(request, call->status, call->content_type);
+        send_result(job, request);
     }
     free_job(job);
 }
@@ -331,6 +358,11 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
     struct broker *broker = gateway->broker;
     if (!atomic_load(&broker->serving) || atomic_load(&broker->stopping)) {
         http_respond_error(request, HTTP_SERVUNAVAIL, "The node is starting or stopping.");
+        return;
+    }
+    if (acceptor_bans(broker, http_request_origin(gateway->connections, request).address)) {
+        http_respond_error(request, HTTP_FORBIDDEN,
+                           "max.connections.per.ip is 0 for this address.");
         return;
     }
     if (gateway->host == NULL && !choose_listener(gateway)) {
