@@ -5,7 +5,6 @@ It builds the image there while the package mirror is reachable, and then moves 
 namespace that reaches nothing else. The base image is made by debootstrap; it and the layers are
 kept in OTTLA_CACHE. The image gets the binary of OTTLA_BIN, unless a test builds it from source.
 """
-
 import atexit
 import ctypes
 import fcntl
@@ -57,27 +56,16 @@ graphroot = "{STORE}/storage"
 runroot = "/run/containers/storage"
 """
 # As in Debian's slim images.
-DPKG_EXCLUDES = "".join(
-    f"path-exclude /usr/share/{name}/*\n" for name in ("doc", "info", "locale", "man")
-)
-APT_NO_CACHE = (
-    'Dir::Cache::pkgcache ""; Dir::Cache::srcpkgcache "";\n'
-    'DPkg::Post-Invoke { "rm -f /var/cache/apt/archives/*.deb"; };\n'
-)
+DPKG_EXCLUDES = "".join(f"path-exclude /usr/share/{name}/*\n"
+                        for name in ("doc", "info", "locale", "man"))
+APT_NO_CACHE = ('Dir::Cache::pkgcache ""; Dir::Cache::srcpkgcache "";\n'
+                'DPkg::Post-Invoke { "rm -f /var/cache/apt/archives/*.deb"; };\n')
 
 
 def run(*words, check=True, timeout_s=120, stdin="", **options):
     """The finished process, with standard error in `stdout`."""
-    done = subprocess.run(
-        words,
-        input=stdin,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        errors="replace",
-        timeout=timeout_s,
-        **options,
-    )
+    done = subprocess.run(words, input=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True, errors="replace", timeout=timeout_s, **options)
     assert done.returncode == 0 or not check, f"{' '.join(words)}: {done.stdout[-3000:]}"
     return done
 
@@ -112,19 +100,8 @@ def compose_program():
         return "docker-compose"
     with toolchains.cached("docker-compose-" + COMPOSE_VERSION, []) as (folder, new):
         if new:
-            toolchains.run(
-                [
-                    "micromamba",
-                    "create",
-                    "-q",
-                    "-y",
-                    "-p",
-                    folder + "/env",
-                    "-c",
-                    "conda-forge",
-                    "docker-compose=" + COMPOSE_VERSION,
-                ]
-            )
+            toolchains.run(["micromamba", "create", "-q", "-y", "-p", folder + "/env", "-c",
+                            "conda-forge", "docker-compose=" + COMPOSE_VERSION])
     return folder + "/env/bin/docker-compose"
 
 
@@ -134,54 +111,29 @@ def import_base():
     with tempfile.TemporaryDirectory() as folder:
         root = folder + "/base"
         toolchains.run(["debootstrap", "--variant=minbase", "bookworm", root])
-        acquire = [
-            line
-            for line in run("apt-config", "dump", "Acquire").stdout.splitlines(True)
-            if "Proxy" in line or "::Check-" in line
-        ]
+        acquire = [line for line in run("apt-config", "dump", "Acquire").stdout.splitlines(True)
+                   if "Proxy" in line or "::Check-" in line]
         write(root + "/etc/apt/apt.conf.d/90test", "".join(acquire) + APT_NO_CACHE)
         write(root + "/etc/dpkg/dpkg.cfg.d/slim", DPKG_EXCLUDES)
-        run(
-            "sh",
-            "-c",
-            "rm -rf var/cache/apt/archives/*.deb var/cache/apt/*.bin "
+        run("sh", "-c", "rm -rf var/cache/apt/archives/*.deb var/cache/apt/*.bin "
             "var/lib/apt/lists/* dev/* usr/share/doc/* usr/share/info/* usr/share/locale/* "
-            "usr/share/man/* && tar -cf ../base.tar .",
-            cwd=root,
-        )
-        podman(
-            "import",
-            "--change",
-            "ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-            folder + "/base.tar",
-            BASE,
-        )
+            "usr/share/man/* && tar -cf ../base.tar .", cwd=root)
+        podman("import", "--change", "ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:"
+               "/sbin:/bin", folder + "/base.tar", BASE)
 
 
 def build(tag, context, *words):
     """Builds an image; only before start() has left the machine's network."""
-    podman(
-        "build",
-        "--pull-never",
-        "--network=host",
-        "--format=docker",
-        "--layers",
-        "-t",
-        tag,
-        *words,
-        context,
-        timeout_s=850,
-    )
+    podman("build", "--pull-never", "--network=host", "--format=docker", "--layers", "-t", tag,
+           *words, context, timeout_s=850)
 
 
 def build_with_binary(tag=IMAGE, context=TOP, binary=None):
     """Builds the Dockerfile with its build stage replaced by a finished binary."""
     with tempfile.TemporaryDirectory() as stage:
         os.mkdir(stage + "/build")
-        shutil.copy(
-            binary or os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"),
-            stage + "/build/ottla",
-        )
+        shutil.copy(binary or os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"),
+                    stage + "/build/ottla")
         build(tag, context, "--build-context", "build=" + stage)
 
 
@@ -204,9 +156,8 @@ def enter_namespaces():
         raise toolchains.missing("the container tests need root and podman")
     toolchains.run([*words, "true"])
     os.environ[INSIDE] = "yes"
-    os.execvp(
-        words[0], [*words, "bash", "-c", '"$@"; exit', "init", sys.executable, "-B", *sys.argv]
-    )
+    os.execvp(words[0], [*words, "bash", "-c", '"$@"; exit', "init", sys.executable, "-B",
+                         *sys.argv])
 
 
 def configure():
@@ -218,13 +169,9 @@ def configure():
     write("/run/containers.conf", CONTAINERS_CONF)
     write("/run/docker/config.json", "{}")
     write("/run/storage.conf", STORAGE_CONF)
-    os.environ.update(
-        CONTAINERS_CONF="/run/containers.conf",
-        DOCKER_HOST="unix://" + SOCKET,
-        CONTAINERS_STORAGE_CONF="/run/storage.conf",
-        DOCKER_CONFIG="/run/docker",
-        DISABLE_HC_SYSTEMD="true",
-    )
+    os.environ.update(CONTAINERS_CONF="/run/containers.conf", DOCKER_HOST="unix://" + SOCKET,
+                      CONTAINERS_STORAGE_CONF="/run/storage.conf", DOCKER_CONFIG="/run/docker",
+                      DISABLE_HC_SYSTEMD="true")
 
 
 def start(prepare=lambda: None):
@@ -250,12 +197,8 @@ def start(prepare=lambda: None):
     run("ip", "link", "set", "lo", "up")
     write("/run/resolv.conf", "nameserver 127.0.0.1\n")
     run("mount", "--bind", "/run/resolv.conf", "/etc/resolv.conf")
-    subprocess.Popen(
-        ["podman", "system", "service", "--time=0", "unix://" + SOCKET],
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.DEVNULL,
-    )
+    subprocess.Popen(["podman", "system", "service", "--time=0", "unix://" + SOCKET],
+                     stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     wait_for("the engine's socket", lambda: os.path.exists(SOCKET))
     atexit.register(remove_everything)
     return True
@@ -286,7 +229,6 @@ class Container:
 
     def ready(self):
         """Waits for the ready line, and then requires the image's own health check to pass."""
-
         def is_ready():
             running = inspect(self.id)["State"]["Running"]
             log = self.log()

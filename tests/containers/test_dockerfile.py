@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """The Dockerfile, built from source as a user builds it."""
-
 import engine  # puts tests/lib on the path
 from engine import Container, inspect
 

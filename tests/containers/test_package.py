@@ -3,7 +3,6 @@
 
 The clone is gone before anything runs. The package is installed in a container.
 """
-
 import os
 import re
 import shutil
@@ -49,15 +48,8 @@ def prepare():
 def follow_readme():
     commands, expected = readme_steps()
     wait_for("the broker", lambda: answers(9092))
-    output = run(
-        "bash",
-        "-e",
-        "-o",
-        "pipefail",
-        "-c",
-        "\n".join(commands),
-        env={**os.environ, "PATH": PREFIX + "/bin:" + os.environ["PATH"]},
-    ).stdout
+    output = run("bash", "-e", "-o", "pipefail", "-c", "\n".join(commands),
+                 env={**os.environ, "PATH": PREFIX + "/bin:" + os.environ["PATH"]}).stdout
     assert expected and output.splitlines() == expected, output
 
 
@@ -71,9 +63,8 @@ def in_package_image(script):
 
 def test_the_package_runs_the_readme():
     unit = in_package_image("cat /usr/lib/systemd/system/ottla.service")
-    with Container(
-        "--network=host", "--user=ottla", image=IMAGE, command=unit_command(unit).split()
-    ) as container:
+    with Container("--network=host", "--user=ottla", image=IMAGE,
+                   command=unit_command(unit).split()) as container:
         follow_readme()
         engine.check_console()
         topics = container.shell("kafka-topics.sh --bootstrap-server localhost:9092 --list")

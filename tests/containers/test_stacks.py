@@ -5,7 +5,6 @@ The key x-test of each names the bootstrap servers for a client inside and one o
 of brokers, and the topics that the stack creates. A stack without a volume must say so; it then
 runs again with one at the path of `add-volume`, and its records must survive `down` and `up`.
 """
-
 import glob
 import json
 import os
@@ -40,9 +39,8 @@ class Stack:
         states = {name: one["State"] for name, one in self.containers().items()}
         init = states.pop("init", {"Running": False, "ExitCode": 0})
         assert init["ExitCode"] == 0 and all(one["Running"] for one in states.values()), states
-        return not init["Running"] and all(
-            one["Health"]["Status"] == "healthy" for one in states.values()
-        )
+        return not init["Running"] and all(one["Health"]["Status"] == "healthy"
+                                           for one in states.values())
 
     def metadata(self):
         return json.loads("".join(kcat(self.expected["outside"], "-L", "-J")))
@@ -52,57 +50,32 @@ class Stack:
             self.compose("up", "-d", "--no-build")
             wait_for("healthy brokers and a finished init", self.has_settled, 60, 0.2)
         # A stack that advertises only its service name needs that name on the host.
-        engine.write(
-            "/run/hosts",
-            "127.0.0.1 localhost\n"
-            + "".join(
-                f"{network['IPAddress']} {name}\n"
-                for name, one in self.containers().items()
-                for network in one["NetworkSettings"]["Networks"].values()
-                if network["IPAddress"]
-            ),
-        )
-        wait_for(
-            "all brokers",
-            lambda: len(self.metadata()["brokers"]) == self.expected.get("brokers", 1),
-        )
+        engine.write("/run/hosts", "127.0.0.1 localhost\n" + "".join(
+            f"{network['IPAddress']} {name}\n" for name, one in self.containers().items()
+            for network in one["NetworkSettings"]["Networks"].values() if network["IPAddress"]))
+        wait_for("all brokers",
+                 lambda: len(self.metadata()["brokers"]) == self.expected.get("brokers", 1))
 
     def inside(self, tool, *words, stdin=""):
         """Runs a tool in another container, or in the broker's if it advertises only localhost."""
         server = self.expected["inside"]
         broker = next(one for name, one in self.containers().items() if name != "init")
         (network,) = broker["NetworkSettings"]["Networks"]
-        place = (
-            ["exec", "-i", broker["Id"]]
-            if server.startswith("localhost:")
-            else ["run", "-i", "--rm", "--network", network, engine.IMAGE]
-        )
+        place = (["exec", "-i", broker["Id"]] if server.startswith("localhost:") else
+                 ["run", "-i", "--rm", "--network", network, engine.IMAGE])
         return podman(*place, tool, "--bootstrap-server", server, *words, stdin=stdin).splitlines()
 
     def records(self):
         return sorted(kcat(self.expected["outside"], "-C", "-t", "check", "-e", "-q"))
 
     def exchange_records(self):
-        wait_for(
-            "the stack's topics",
-            lambda: (
-                set(self.expected.get("topics", ()))
-                <= {one["topic"] for one in self.metadata()["topics"]}
-            ),
-        )
+        wait_for("the stack's topics", lambda: set(self.expected.get("topics", ())) <=
+                 {one["topic"] for one in self.metadata()["topics"]})
         self.inside("kafka-console-producer.sh", "--topic", "check", stdin="inside\n")
         kcat(self.expected["outside"], "-P", "-t", "check", lines=["outside"])
         assert self.records() == ["inside", "outside"]
-        lines = self.inside(
-            "kafka-console-consumer",
-            "--topic",
-            "check",
-            "--from-beginning",
-            "--max-messages",
-            "2",
-            "--timeout-ms",
-            "30000",
-        )
+        lines = self.inside("kafka-console-consumer", "--topic", "check", "--from-beginning",
+                            "--max-messages", "2", "--timeout-ms", "30000")
         assert {"inside", "outside"} <= set(lines), lines
 
     def check_persistence(self):
@@ -137,14 +110,9 @@ def check_stack(path):
             stack.exchange_records()
             assert "No volume is mounted" in stack.compose("logs")
         names = [name for name in content["services"] if name != "init"]
-        options = with_override(
-            {
-                "services": {
-                    name: {"volumes": [f"{name}:{expected['add-volume']}"]} for name in names
-                },
-                "volumes": {name: {} for name in names},
-            }
-        )
+        options = with_override({
+            "services": {name: {"volumes": [f"{name}:{expected['add-volume']}"]} for name in names},
+            "volumes": {name: {} for name in names}})
     with Stack(path, expected, *options) as stack:
         stack.up()
         stack.check_persistence()
@@ -167,9 +135,8 @@ def test_own_file_with_one_broker():
 
 
 def test_own_file_with_three_brokers():
-    check_own_file(
-        "cluster", {"inside": "ottla-1:9092", "outside": "localhost:19092", "brokers": 3}
-    )
+    check_own_file("cluster", {"inside": "ottla-1:9092", "outside": "localhost:19092",
+                               "brokers": 3})
 
 
 for found in sorted(glob.glob(os.path.join(engine.HERE, "stacks", "*.yml"))):

@@ -4,7 +4,6 @@ clang-format, clang-tidy and shellcheck are Debian 12's; ruff and mypy are pinne
 requirements.txt. Their settings are in the top directory, where editors find them too. ESLint and
 tsc check console/ as a whole, and are pinned and configured there.
 """
-
 import json
 import os
 import re
@@ -25,7 +24,7 @@ NPM_SCRIPTS = {"eslint": "lint", "tsc": "typecheck"}
 
 
 def language(path):
-    """ "c", "python", "shell" or None, by the suffix or else by the #! line."""
+    """"c", "python", "shell" or None, by the suffix or else by the #! line."""
     suffix = os.path.splitext(path)[1]
     if suffix:
         return SUFFIXES.get(suffix)
@@ -50,79 +49,37 @@ def python_tool(name):
 def compiler_arguments(path, build):
     """The build's flags for the file; common ones for headers and files that it does not build."""
     with open(os.path.join(build, "compile_commands.json")) as file:
-        built = {
-            os.path.realpath(os.path.join(entry["directory"], entry["file"]))
-            for entry in json.load(file)
-        }
+        built = {os.path.realpath(os.path.join(entry["directory"], entry["file"]))
+                 for entry in json.load(file)}
     if os.path.realpath(path) in built:
         # Compiler warnings are the build's job, and its flags are gcc's.
         return ["-p", build, "--extra-arg=-w"]
-    return [
-        "--",
-        "-xc",
-        "-std=gnu17",
-        "-D_GNU_SOURCE",
-        "-w",
-        "-I",
-        TOP,
-        "-I",
-        build,
-        "-I",
-        os.path.join(build, "protocol"),
-    ]
+    return ["--", "-xc", "-std=gnu17", "-D_GNU_SOURCE", "-w", "-I", TOP, "-I", build,
+            "-I", os.path.join(build, "protocol")]
 
 
 def command(linter, path, build):
     if linter == "clang-format":
-        return [
-            "clang-format-14",
-            f"--style=file:{TOP}/.clang-format",
-            "--dry-run",
-            "--Werror",
-            path,
-        ]
+        return ["clang-format-14", f"--style=file:{TOP}/.clang-format", "--dry-run", "--Werror",
+                path]
     if linter == "clang-tidy":
-        return [
-            "clang-tidy-14",
-            f"--config-file={TOP}/.clang-tidy",
-            "--quiet",
-            path,
-            *compiler_arguments(path, build),
-        ]
+        return ["clang-tidy-14", f"--config-file={TOP}/.clang-tidy", "--quiet", path,
+                *compiler_arguments(path, build)]
     if linter == "ruff":
-        return [
-            python_tool("ruff"),
-            "check",
-            f"--config={TOP}/ruff.toml",
-            "--no-cache",
-            "--quiet",
-            "--output-format=concise",
-            path,
-        ]
+        return [python_tool("ruff"), "check", f"--config={TOP}/ruff.toml", "--no-cache", "--quiet",
+                "--output-format=concise", path]
     if linter == "mypy":
-        return [
-            python_tool("mypy"),
-            f"--config-file={TOP}/mypy.ini",
-            "--no-error-summary",
-            f"--cache-dir={build}/mypy-cache",
-            path,
-        ]
+        return [python_tool("mypy"), f"--config-file={TOP}/mypy.ini", "--no-error-summary",
+                f"--cache-dir={build}/mypy-cache", path]
     return ["shellcheck", "--format=gcc", path]
 
 
 def check(linter, path, build):
     """The linter's report; empty if the file passes. Raises Missing without the linter."""
     try:
-        done = subprocess.run(
-            command(linter, path, build),
-            cwd=TOP,
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            errors="replace",
-            timeout=TIMEOUT_S,
-        )
+        done = subprocess.run(command(linter, path, build), cwd=TOP, stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              errors="replace", timeout=TIMEOUT_S)
     except FileNotFoundError as error:
         raise toolchains.missing(str(error)) from error
     if done.returncode == 0:

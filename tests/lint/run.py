@@ -2,7 +2,6 @@
 
 usage: run.py BUILD_DIR [WORD..]     only the files whose path contains one of the words
 """
-
 import os
 import subprocess
 import sys
@@ -25,12 +24,8 @@ LAYER = "lint"
 
 def generate_headers(build):
     """Builds the generated headers, which is all that clang-tidy needs of a build."""
-    targets = subprocess.run(
-        ["ninja", "-C", build, "-t", "targets", "all"],
-        check=True,
-        stdout=subprocess.PIPE,
-        text=True,
-    ).stdout.splitlines()
+    targets = subprocess.run(["ninja", "-C", build, "-t", "targets", "all"], check=True,
+                             stdout=subprocess.PIPE, text=True).stdout.splitlines()
     headers = [line.partition(":")[0] for line in targets if ".h: CUSTOM_COMMAND" in line]
     subprocess.run(["ninja", "--quiet", "-C", build, *headers], check=True)
 
@@ -57,11 +52,8 @@ def main(build, words):
         entries = exemptions.parse(file.read())
     problems = "; ".join(exemptions.problems(entries, files))
     add_row(LAYER, "exempt.txt", "FAIL" if problems else "PASS", 0, problems)
-    new = sorted(
-        name
-        for name in files - {present for _, present in entries}
-        if not words or any(word in name for word in words)
-    )
+    new = sorted(name for name in files - {present for _, present in entries}
+                 if not words or any(word in name for word in words))
     generate_headers(build)
     work = [(linter, name) for name in new for linter in linters.linters_for(name)]
     if any(name.startswith("console/") for name in new):

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Each linter accepts a correct file and reports a faulty one; the exemption list cannot grow."""
-
 import os
 import sys
 import tempfile
@@ -33,24 +32,14 @@ def expect(linter, name, correct, faulty):
 
 
 def test_clang_format():
-    expect(
-        "clang-format",
-        "a.c",
-        FUNCTION.format("return *p;"),
-        {"clang-format-violations": "int f(const int *p) {\n    return *p;\n}\n"},
-    )
+    expect("clang-format", "a.c", FUNCTION.format("return *p;"),
+           {"clang-format-violations": "int f(const int *p) {\n    return *p;\n}\n"})
 
 
 def test_clang_tidy():
-    expect(
-        "clang-tidy",
-        "a.c",
-        FUNCTION.format("return *p;"),
-        {
-            "clang-analyzer-core.NullDereference": FUNCTION.format("return p ? 0 : *p;"),
-            "bugprone-sizeof-expression": FUNCTION.format("return sizeof(10) + *p;"),
-        },
-    )
+    expect("clang-tidy", "a.c", FUNCTION.format("return *p;"),
+           {"clang-analyzer-core.NullDereference": FUNCTION.format("return p ? 0 : *p;"),
+            "bugprone-sizeof-expression": FUNCTION.format("return sizeof(10) + *p;")})
 
 
 def test_ruff():
@@ -58,12 +47,8 @@ def test_ruff():
 
 
 def test_mypy():
-    expect(
-        "mypy",
-        "a.py",
-        "def f() -> int:\n    return 1\n",
-        {"no-untyped-def": "def f():\n    return 1\n"},
-    )
+    expect("mypy", "a.py", "def f() -> int:\n    return 1\n",
+           {"no-untyped-def": "def f():\n    return 1\n"})
 
 
 def test_shellcheck():

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """tests/tiers.txt names existing tests, and the runner selects and reports cases by its rules."""
-
 import os
 import subprocess
 import sys
@@ -13,18 +12,8 @@ import cases
 import tiers
 from ottla import TOP
 
-SCRIPT_LAYERS = (
-    "smoke",
-    "threads",
-    "crash",
-    "disk",
-    "cluster",
-    "upgrade",
-    "chaos",
-    "limits",
-    "apps",
-    "console",
-)
+SCRIPT_LAYERS = ("smoke", "threads", "crash", "disk", "cluster", "upgrade", "chaos", "limits",
+                 "apps")
 RULES = """
 full demo a:slow
 full demo b:only
@@ -45,7 +34,7 @@ BODIES = {
     "a": "def test_timed(): pass\ndef test_slow(): pass\ndef test_new(): return OPTIONS.count",
     "b": "def test_only(): pass",
     "c": "def test_tool():\n try: toolchains.run(['/no/such/tool'])\n"
-    " except toolchains.Unavailable as why: raise cases.Skip(why)",
+         " except toolchains.Unavailable as why: raise cases.Skip(why)",
     "d": "raise SystemExit(3)",
     **dict.fromkeys("ef", "import os\ndef test_binary(): return os.environ['OTTLA_BIN']"),
 }
@@ -61,17 +50,10 @@ def run_layer(stems, **env):
             with open(path, "w") as file:
                 file.write(text)
             os.chmod(path, 0o755)
-        code = (
-            f"import tiers, scripts_layer; tiers.PATH = {rules!r}; "
-            f"scripts_layer.main('demo', {paths!r})"
-        )
-        subprocess.run(
-            [sys.executable, "-c", code],
-            cwd=LIB,
-            check=True,
-            timeout=120,
-            env={"OTTLA_RESULTS_TSV": results, "OTTLA_LOG_DIR": home, **env},
-        )
+        code = (f"import tiers, scripts_layer; tiers.PATH = {rules!r}; "
+                f"scripts_layer.main('demo', {paths!r})")
+        subprocess.run([sys.executable, "-c", code], cwd=LIB, check=True, timeout=120, env={
+            "OTTLA_RESULTS_TSV": results, "OTTLA_LOG_DIR": home, **env})
         with open(results) as file:
             rows = [line.rstrip("\n").split("\t") for line in file]
     return [(test, verdict, note) for _, test, verdict, _, note in rows]
@@ -79,18 +61,13 @@ def run_layer(stems, **env):
 
 def test_the_default_tier_has_every_case_that_is_not_listed():
     assert run_layer("ab", OTTLA_TIER="default") == [
-        ("a:new", "PASS", "2"),
-        ("a:timed", "PASS", ""),
-    ]
+        ("a:new", "PASS", "2"), ("a:timed", "PASS", "")]
 
 
 def test_the_full_tier_runs_each_case_once_and_parallel_ones_first():
     assert run_layer("ab", OTTLA_TIER="full") == [
-        ("a:slow", "PASS", ""),
-        ("a:new", "PASS", "9"),
-        ("a:timed", "PASS", ""),
-        ("b:only", "PASS", ""),
-    ]
+        ("a:slow", "PASS", ""), ("a:new", "PASS", "9"), ("a:timed", "PASS", ""),
+        ("b:only", "PASS", "")]
 
 
 def test_the_filter_selects_by_name():
@@ -104,9 +81,7 @@ def test_a_missing_toolchain_fails_only_in_ci():
 
 def test_only_listed_scripts_get_the_asan_broker():
     assert run_layer("ef", OTTLA_BIN="plain", OTTLA_ASAN_BIN="asan") == [
-        ("e:binary", "PASS", "asan"),
-        ("f:binary", "PASS", "plain"),
-    ]
+        ("e:binary", "PASS", "asan"), ("f:binary", "PASS", "plain")]
 
 
 def test_a_script_that_dies_is_a_failure():

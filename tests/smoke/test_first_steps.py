@@ -3,7 +3,6 @@
 
 No client waits for the broker: each starts as soon as the banner is printed.
 """
-
 import contextlib
 import os
 import re
@@ -57,7 +56,6 @@ class Run:
 
     def banner(self):
         """Waits for the banner and returns its bootstrap servers, which must be ready by then."""
-
         def printed():
             assert self.process.poll() is None, self.output()
             return BANNER.search(self.output())
@@ -99,10 +97,8 @@ def readme_steps():
     """(commands, expected output) of the README's section "Try it"."""
     with open(os.path.join(TOP, "README.md")) as file:
         lines = re.search(r"## Try it\n.*?```\n(.*?)```", file.read(), re.S)[1].splitlines()
-    return (
-        [line[2:] for line in lines if line.startswith("$ ")],
-        [line for line in lines if not line.startswith("$ ")],
-    )
+    return ([line[2:] for line in lines if line.startswith("$ ")],
+            [line for line in lines if not line.startswith("$ ")])
 
 
 def has_ipv6():

@@ -5,7 +5,6 @@ A binary is built once and kept in OTTLA_CACHE. If it is not there and the histo
 
 usage: releases.py      builds them all
 """
-
 import functools
 import os
 import shutil
@@ -72,11 +71,8 @@ def run_case(scenario, commit):
 
 def for_each(**scenarios):
     """Cases for cases.main: NAME_from_COMMIT calls the scenario with the release's binary."""
-    return {
-        f"test_{name}_from_{commit[:7]}": functools.partial(run_case, scenario, commit)
-        for commit in commits()
-        for name, scenario in scenarios.items()
-    }
+    return {f"test_{name}_from_{commit[:7]}": functools.partial(run_case, scenario, commit)
+            for commit in commits() for name, scenario in scenarios.items()}
 
 
 if __name__ == "__main__":
