@@ -92,6 +92,7 @@ export function Chart({ label, times, series, format, binary }: ChartProps) {
   const [pointed, setPointed] = useState<number>();
   const theme = useStore(effectiveTheme);
   const seriesCount = series.length;
+  const hasData = series.some(({ values }) => values.some((value) => value !== null));
 
   useLayoutEffect(() => {
     const element = host.current;
@@ -131,6 +132,7 @@ export function Chart({ label, times, series, format, binary }: ChartProps) {
         {pointed !== undefined && <time>{formatTime(times[pointed]).slice(11)}</time>}
       </figcaption>
       <div ref={host} class="chart-plot" />
+      {!hasData && <p class="chart-empty muted">No data yet</p>}
     </figure>
   );
 }

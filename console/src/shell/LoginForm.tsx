@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { request } from "../api/client";
+import { ApiError, request } from "../api/client";
 import { basicAuthorization, signIn } from "../api/login";
 import { Button } from "../components/Button";
 import { Segmented, TextField } from "../components/Fields";
@@ -10,6 +10,11 @@ const METHODS = [
   { value: "password", label: "User and password" },
   { value: "token", label: "Bearer token" },
 ] as const;
+
+const REJECTIONS = {
+  password: "The user or the password is wrong.",
+  token: "The token is not valid, or has expired.",
+};
 
 export function LoginForm() {
   const [method, setMethod] = useState<"password" | "token">("password");
@@ -29,7 +34,13 @@ export function LoginForm() {
     }
     const authorization =
       method === "token" ? `Bearer ${token.trim()}` : basicAuthorization(user, password);
-    await request("GET", "/session", { authorization });
+    try {
+      await request("GET", "/session", { authorization });
+    } catch (error) {
+      throw error instanceof ApiError && error.status === 401
+        ? new Error(REJECTIONS[method])
+        : error;
+    }
     signIn(authorization);
   });
 

@@ -38,10 +38,10 @@ function SearchStatus({ job: { status, progress, cancel } }: { job: Job<RecordPa
     <div class="toolbar read-status">
       <span role="status">
         <strong>
-          {isRunning ? "Searching" : status === "done" ? "Searched" : "Stopped after"}
+          {isRunning ? "Searching:" : status === "done" ? "Searched" : "Stopped after"}
         </strong>{" "}
         {formatCount(progress?.scannedRecords ?? 0, "record")}{" "}
-        <span class="muted">({formatBytes(progress?.scannedBytes ?? 0)})</span>
+        <span class="muted">({formatBytes(progress?.scannedBytes ?? 0)} read)</span>
       </span>
       {isRunning && <Progress label="Search" fraction={progress?.fraction} />}
       <div class="push">

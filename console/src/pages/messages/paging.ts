@@ -13,6 +13,7 @@ export interface RecordPage {
   next: string | undefined;
   /** How much of the partitions has been searched, from 0 to 1. */
   fraction: number;
+  /** Counted by offsets, because the reads of neighboring windows overlap. */
   scannedRecords: number;
   scannedBytes: number;
 }
@@ -65,13 +66,13 @@ export async function* readPage(
   const lanes = lanesOf(await rangesOf(selection, signal), selection, cursor);
   const unread = () => lanes.reduce((sum, lane) => sum + lane.unread, 0);
   const total = unread();
-  let scannedRecords = 0;
   let scannedBytes = 0;
   for (;;) {
     const { records, heads } = merge(lanes, selection.start === "newest");
     const hasMore = heads.some(({ lane, shown }) => shown < lane.found.length || lane.unread > 0);
     const next = heads.map(({ lane, shown }) => `${lane.partition}:${lane.positionAfter(shown)}`);
-    const fraction = total === 0 ? 1 : 1 - unread() / total;
+    const scannedRecords = total - unread();
+    const fraction = total === 0 ? 1 : scannedRecords / total;
     yield {
       records,
       next: hasMore ? next.join() : undefined,
@@ -94,7 +95,6 @@ export async function* readPage(
     for (const lane of open) {
       lane.accept(result.items.filter(({ partition }) => partition === lane.partition));
     }
-    scannedRecords += result.scanned_records;
     scannedBytes += result.scanned_bytes;
   }
 }

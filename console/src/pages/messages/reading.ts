@@ -20,7 +20,6 @@ export interface ReadResult {
   next: string;
   /** 0 when nothing more can be read now; an open transaction may hold back the rest. */
   remaining: number;
-  scanned_records: number;
   scanned_bytes: number;
 }
 

@@ -32,7 +32,11 @@ export function Health({ cluster }: { cluster: Cluster }) {
         </span>
         <div>
           <h2>{verdict}</h2>
-          <p class="stat-hint">{problems.join(" ") || "All brokers are up and in sync."}</p>
+          {(problems.length > 0 ? problems : ["All brokers are up and in sync."]).map((line) => (
+            <p key={line} class="stat-hint">
+              {line}
+            </p>
+          ))}
         </div>
       </div>
       <Stat
