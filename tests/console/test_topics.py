@@ -2,7 +2,7 @@
 """The Topics pages: list, creation, partitions, settings, truncation and deletion."""
 
 from harness import GUEST, LOGIN, MARKUP, OPEN, expect, flow, main
-from workload import fill, produce
+from workload import commit, fill, produce
 
 import acls
 from client import wait_for
@@ -51,6 +51,7 @@ def test_a_topic_is_created_extended_and_deleted(tab):
     dialog.get_by_label("New total").fill("4")
     tab.button("Add").click()
     expect(tab.row("Broker")).to_have_count(4)
+    cluster.wait_led("orders", 4)
     expect(cells(tab, "Partition 3").nth(1)).to_have_text(f"Broker {cluster.leader('orders', 3)}")
     expect(cells(tab, "Partition 3").nth(2).locator(".badge")).to_have_count(3)
     tab.screenshot("topic-partitions")
@@ -143,6 +144,20 @@ def test_a_topic_is_truncated(tab):
     confirm(tab, "cut", "Delete records")
     expect(page.get_by_text("No records")).to_be_visible()
     assert start_offsets(tab.cluster, "cut") == [5, 3]
+
+
+@flow(OPEN)
+def test_the_consumers_of_a_topic_lead_to_their_groups(tab):
+    fill(tab.cluster, "consumed", 5, 4)
+    fill(tab.cluster, "unrelated", 9)
+    commit(tab.cluster, MARKUP, "consumed", 2, 1)
+    commit(tab.cluster, MARKUP, "unrelated", 0)
+    commit(tab.cluster, "elsewhere", "unrelated", 0)
+    page = tab.open("/topics/consumed/consumers")
+    expect(cells(tab)).to_have_text([MARKUP, "Classic", "Empty", "0", "6"])
+    tab.screenshot("topic-consumers")
+    tab.row().get_by_role("link").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text(MARKUP)
 
 
 @flow(LOGIN)

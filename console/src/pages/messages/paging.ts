@@ -13,7 +13,7 @@ export interface RecordPage {
   next: string | undefined;
   /** How much of the partitions has been searched, from 0 to 1. */
   fraction: number;
-  /** Counted by offsets, because the reads of neighboring windows overlap. */
+  /** Counted by offsets, so it includes gaps such as those of compaction. */
   scannedRecords: number;
   scannedBytes: number;
 }

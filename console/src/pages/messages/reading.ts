@@ -50,6 +50,7 @@ export function queryOf(selection: Selection, ranges: Range[]): Query {
     isolation: selection.uncommitted ? "read_uncommitted" : undefined,
     partition: ranges.map(({ partition }) => partition).join(),
     cursor: ranges.map(({ partition, from }) => `${partition}:${from}`).join(),
+    until: ranges.map(({ partition, until }) => `${partition}:${until}`).join(),
   };
 }
 
@@ -65,18 +66,13 @@ export function advance(
   }
 }
 
-/** The API reads on past the end of a range; such records are dropped. */
-export async function read(
+export function read(
   selection: Selection,
   ranges: Range[],
   limit: number,
   signal: AbortSignal,
 ): Promise<ReadResult> {
-  const query = { ...queryOf(selection, ranges), limit };
-  const result = await api.get<ReadResult>(recordsPath(selection.topic), query, signal);
-  const ends = new Map(ranges.map(({ partition, until }) => [partition, until]));
-  const items = result.items.filter(({ partition, offset }) => offset < (ends.get(partition) ?? 0));
-  return { ...result, items };
+  return api.get(recordsPath(selection.topic), { ...queryOf(selection, ranges), limit }, signal);
 }
 
 async function seekTime(topic: string, ranges: Range[], timestamp: number, signal: AbortSignal) {

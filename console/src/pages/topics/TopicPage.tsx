@@ -12,6 +12,7 @@ import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { Messages } from "../messages/Messages";
 import { ProduceDialog } from "../messages/ProduceDialog";
+import { Consumers } from "./Consumers";
 import { Partitions, recordsOf } from "./Partitions";
 import { AddPartitionsDialog, DeleteTopicDialog, TruncateDialog } from "./TopicDialogs";
 import { TopicHealth } from "./TopicHealth";
@@ -21,6 +22,7 @@ const POLL_MS = 5000;
 const TABS = [
   { id: "messages", label: "Messages" },
   { id: "partitions", label: "Partitions" },
+  { id: "consumers", label: "Consumers" },
   { id: "settings", label: "Settings" },
 ];
 
@@ -95,6 +97,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
               <Messages topic={topic} revision={revision} onChanged={onChanged} />
             )}
             {tab === "partitions" && <Partitions topic={topic} />}
+            {tab === "consumers" && <Consumers topic={name} />}
             {tab === "settings" && (
               <Settings
                 path={`${base}/configs`}
