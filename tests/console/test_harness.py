@@ -19,7 +19,9 @@ def assert_noticed(tab, problem):
 @flow(SINGLE)
 def test_forbidden_events_fail_a_case(tab):
     page = tab.page
-    page.goto(tab.origin + "/health/live")
+    # The broker's own pages have a policy that would block these events.
+    page.route("**/blank", lambda route: route.fulfill(content_type="text/html", body="<p>"))
+    page.goto(tab.origin + "/blank")
     tab.check()
     with page.expect_event("pageerror"):
         page.evaluate("setTimeout(() => { throw new Error('thrown'); })")
