@@ -95,6 +95,8 @@ def test_a_token_is_added_viewed_and_expired(tab):
     tab.button("Add", tab.dialog).click()
     expect(tab.dialog).to_contain_text("User:" + MARKUP)
     tab.submit("Done")
+    tab.button("Expire", tab.row(MARKUP)).click()
+    tab.submit("Expire")
     tab.cluster.api("POST", "/tokens", {}, user=GUEST)
     page.reload()
     tab.button("Expire", tab.row("User:" + GUEST)).click()

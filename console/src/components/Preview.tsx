@@ -1,7 +1,7 @@
 // The dry run of a request, shown in its dialog while the user fills it in.
 import type { ComponentChildren } from "preact";
 import { api } from "../api/client";
-import { formatNumber } from "../lib/format";
+import { formatCount } from "../lib/format";
 import { type Load, useLoad } from "../lib/load";
 import { sleep } from "../lib/timing";
 import { ErrorNotice, Loading, Notice } from "./States";
@@ -45,15 +45,14 @@ export function Preview<T>({ load: { data, error, loading }, children }: Preview
   );
 }
 
-export function PreviewTable<T>({ rows, ...table }: TableProps<T>) {
+export function PreviewTable<T>({ rows, noun, ...table }: TableProps<T> & { noun: string }) {
   return (
     <>
       <Table {...table} rows={rows.slice(0, ROWS_MAX)} />
-      {rows.length > ROWS_MAX && (
-        <p class="field-hint">
-          The first {ROWS_MAX} of {formatNumber(rows.length)} rows.
-        </p>
-      )}
+      <p class="field-hint">
+        {rows.length > ROWS_MAX && `The first ${ROWS_MAX} of `}
+        {formatCount(rows.length, noun)}
+      </p>
     </>
   );
 }

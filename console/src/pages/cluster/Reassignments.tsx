@@ -59,7 +59,7 @@ export function Reassignments({ clusterId, remaining }: ReassignmentsProps) {
         needs="Describe on the cluster"
         columns={COLUMNS}
         rowKey={partitionKey}
-        toolbar={<span class="muted push">{REPLICA_LEGEND}</span>}
+        toolbar={<span class="field-hint push">{REPLICA_LEGEND}</span>}
         empty={
           <Empty icon="cluster" title="No reassignment is running">
             Drain a broker before you remove it, and rebalance after you add one.

@@ -193,7 +193,13 @@ export function ResetDialog({ group, onDone, onClose }: ResetDialogProps) {
       />
       <Preview load={preview}>
         {({ items }) => (
-          <PreviewTable label="New offsets" columns={COLUMNS} rows={items} rowKey={partitionKey} />
+          <PreviewTable
+            label="New offsets"
+            noun="partition"
+            columns={COLUMNS}
+            rows={items}
+            rowKey={partitionKey}
+          />
         )}
       </Preview>
     </FormDialog>

@@ -15,7 +15,13 @@ const POLL_MS = 2000;
 
 const COLUMNS: Column<[topic: string, partitions: number[]]>[] = [
   { title: "Topic", kind: "wide", cell: ([topic]) => <TopicLink name={topic} /> },
-  { title: "Partitions", kind: "wide", cell: ([, indexes]) => <Name text={indexes.join(", ")} /> },
+  {
+    title: "Partitions",
+    kind: "wide",
+    cell: ([, indexes]) => (
+      <Name text={`${indexes.length === 1 ? "Partition" : "Partitions"} ${indexes.join(", ")}`} />
+    ),
+  },
 ];
 
 function Details({ transaction }: { transaction: Transaction }) {
