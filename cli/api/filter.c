@@ -9,6 +9,25 @@
 /* A parsed value takes many times its size. */
 enum { JSON_VALUE_MAX_BYTES = 1024 * 1024 };
 
+/* The text if JSON can spell it only as itself or with \u and \/; else the empty view. */
+static struct view if_plain(const char *text)
+{
+    return text != NULL && text[strcspn(text, "\"\\\b\f\n\r\t")] == 0 ? view_text(text)
+                                                                      : VIEW_EMPTY;
+}
+
+static void choose_hints(struct filter *filter)
+{
+    int32_t index;
+    const char *name = filter->field.items[filter->field.count - 1];
+    bool has_spellings =
+        json_is_real(filter->parsed) || json_is_array(filter->parsed) ||
+        json_is_object(filter->parsed) ||
+        (json_is_integer(filter->parsed) && json_integer_value(filter->parsed) == 0);
+    filter->plain_name = if_plain(text_to_int32(name, &index) ? NULL : name);
+    filter->plain_text = if_plain(has_spellings ? NULL : filter->equals);
+}
+
 struct filter filter_read(struct exchange *exchange)
 {
     struct filter filter = {view_text(api_query(exchange, "key"))};
@@ -34,6 +53,9 @@ struct filter filter_read(struct exchange *exchange)
     if (filter.header_value.data != NULL && filter.header.data == NULL) {
         api_complain(exchange, "\"header_value\" needs \"header\".");
     }
+    if (filter.field.count > 0) {
+        choose_hints(&filter);
+    }
     return filter;
 }
 
@@ -49,20 +71,44 @@ static bool has_text(struct view bytes, struct view text)
     return bytes.data != NULL && memmem(bytes.data, bytes.length, text.data, text.length) != NULL;
 }
 
-/* Parsing is slow. Without escapes, a match must have the field's first name and the wanted text,
- * unless that is a value with several spellings. */
+static const uint8_t *skip(const uint8_t *at, const uint8_t *end, const char *characters)
+{
+    while (at < end && *at != 0 && strchr(characters, *at) != NULL) {
+        at++;
+    }
+    return at;
+}
+
+/* Whether the value has `name":`, and then the text with or without a quote. */
+static bool has_pair(struct view value, struct view name, struct view text)
+{
+    const uint8_t *end = value.data + value.length;
+    assert(name.length > 0);
+    for (const uint8_t *at = value.data;
+         (at = memmem(at, (size_t)(end - at), name.data, name.length)) != NULL; at++) {
+        const uint8_t *colon = skip(at + name.length, end, "\" \t\r\n");
+        if (colon == end || *colon != ':') {
+            continue;
+        }
+        const uint8_t *member = skip(colon + 1, end, " \t\r\n");
+        member += member < end && *member == '"';
+        if ((size_t)(end - member) >= text.length && memcmp(member, text.data, text.length) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Parsing is slow, so the bytes are searched first, as far as a match has only one spelling. */
 static bool may_have_field(const struct filter *filter, struct view value)
 {
-    int32_t index;
-    const char *name = filter->field.items[0];
-    bool has_one_spelling = filter->equals != NULL && !json_is_real(filter->parsed) &&
-                            !json_is_array(filter->parsed) && !json_is_object(filter->parsed);
     if (value.data == NULL || value.length > JSON_VALUE_MAX_BYTES) {
         return false;
     }
-    return ((!has_one_spelling || has_text(value, view_text(filter->equals))) &&
-            (text_to_int32(name, &index) || has_text(value, view_text(name)))) ||
-           memchr(value.data, '\\', value.length) != NULL;
+    return filter->plain_name.length == 0 ||
+           has_pair(value, filter->plain_name, filter->plain_text) ||
+           (memchr(value.data, '\\', value.length) != NULL &&
+            (has_text(value, VIEW_LITERAL("\\u")) || has_text(value, VIEW_LITERAL("\\/"))));
 }
 
 static bool has_field(const struct filter *filter, struct view value)

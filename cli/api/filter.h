@@ -11,9 +11,11 @@ struct filter {
     struct view contains; /* is in the key, the value or a header's value */
     struct view header;   /* the key of a header */
     struct view header_value;
-    struct strings field; /* the path to a member of a JSON value; none: no condition */
-    const char *equals;   /* that member's text, or its JSON text if it is no string */
-    const json_t *parsed; /* `equals` as JSON; null if it is none */
+    struct strings field;   /* the path to a member of a JSON value; none: no condition */
+    const char *equals;     /* that member's text, or its JSON text if it is no string */
+    const json_t *parsed;   /* `equals` as JSON; null if it is none */
+    struct view plain_name; /* hints: the bytes of the last name and of `equals`; may be empty */
+    struct view plain_text;
 };
 
 /* Reads the conditions from the query. */

@@ -225,6 +225,37 @@ def test_a_search_finds_keys_headers_text_and_json_fields():
     assert found(field="items.1") == found(key="k12", header="trace") == []
 
 
+def test_a_field_search_agrees_with_a_json_parser():
+    chance = random.Random(OPTIONS.seed)
+    names = ["a", "aa", "é", 'q"', "s/", "a:"]
+    leaves = [0, 5, 55, True, None, 0.5, "5", "", "a", " a", "é", 'q"', "s/", "l\n", ["a"]]
+    api = spread_topic("fields")
+
+    def pairs(make):
+        return {name: make() for name in chance.sample(names, 3)}
+
+    documents = [pairs(lambda: pairs(lambda: chance.choice(leaves))) for _ in range(300)]
+    texts = [
+        json.dumps(one, ensure_ascii=n % 2 == 0, separators=(",", chance.choice([":", " :\n\t"])))
+        for n, one in enumerate(documents)
+    ]
+    texts = [one.replace("/", "\\/") if n % 3 == 0 else one for n, one in enumerate(texts)]
+    api.post("/topics/fields/records", records=[{"value": one} for one in texts])
+
+    def spelled(leaf):
+        return leaf if isinstance(leaf, str) else json.dumps(leaf)
+
+    for _ in range(60):
+        outer, inner = chance.choices(names, k=2)
+        wanted = spelled(chance.choice(leaves))
+        found = values(api.read_all("fields", field=f"{outer}.{inner}", equals=wanted))
+        assert found == [
+            text
+            for text, one in zip(texts, documents, strict=True)
+            if inner in one.get(outer, {}) and spelled(one[outer][inner]) == wanted
+        ], (outer, inner, wanted)
+
+
 def test_csv_has_no_formula():
     api = spread_topic("csv")
     texts = ["=1+1", "+1", "-1", "@a", "\t=1", "\r=1", " =1", 'a,"b"\n=c', "plain"]
