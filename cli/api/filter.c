@@ -20,10 +20,10 @@ static void choose_hints(struct filter *filter)
 {
     int32_t index;
     const char *name = filter->field.items[filter->field.count - 1];
-    bool has_spellings =
-        json_is_real(filter->parsed) || json_is_array(filter->parsed) ||
-        json_is_object(filter->parsed) ||
-        (json_is_integer(filter->parsed) && json_integer_value(filter->parsed) == 0);
+    const json_t *parsed = filter->parsed;
+    bool has_spellings = json_is_real(parsed) || json_is_array(parsed) || json_is_object(parsed) ||
+                         (json_is_integer(parsed) && json_integer_value(parsed) == 0) ||
+                         (parsed != NULL && strchr(filter->equals, ' ') != NULL);
     filter->plain_name = if_plain(text_to_int32(name, &index) ? NULL : name);
     filter->plain_text = if_plain(has_spellings ? NULL : filter->equals);
 }

@@ -120,6 +120,13 @@ def tokens_seeds():
     yield b'abab/host@R'
 
 
+def search_seeds():
+    value = b'{"a": {"b" : [0, 5, -0.5e1, "x\\n"], "c": "s\\/t", "\\u0064": true, "e": 5}}'
+    for field, equals in ((b'a.b.1', b'5'), (b'a.c', b's/t'), (b'a.d', b'true'), (b'a.e', b'5')):
+        yield b'\0'.join((field, equals, value))
+    yield from (b'n\0-5\0{"n":-5}', b'n\0 5\0{"n":5}', b'n\x000\0{"n":-0}')
+
+
 def http_seeds():
     yield from (b'Basic YWxpY2U6cDp3', b' bearer\ta.b.c ', b'alice:secret')
 
@@ -137,7 +144,7 @@ def delay_seeds():
 
 
 def main():
-    makers = {'http': http_seeds, 'delay': delay_seeds,
+    makers = {'http': http_seeds, 'search': search_seeds, 'delay': delay_seeds,
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
