@@ -69,13 +69,13 @@ static void send_round(struct exchange *exchange, struct partition_batches batch
                        uint64_t deadline)
 {
     const struct topic_info *found = client_topic(exchange->client, exchange->name, deadline);
-    struct ints leaders = {0};
+    int32_t *leaders = ARRAY_NEW(exchange->arena, batches.count, int32_t);
     struct ints distinct = {0};
     EACH(batch, batches) {
         const struct partition_info *partition =
             found != NULL && !batch->is_settled ? client_find_partition(found, batch->partition)
                                                 : NULL;
-        ints_add(exchange->arena, &leaders, partition != NULL ? partition->leader : -1);
+        leaders[batch - batches.items] = partition != NULL ? partition->leader : -1;
         if (partition != NULL && partition->leader >= 0) {
             ints_add(exchange->arena, &distinct, partition->leader);
         }
@@ -84,7 +84,7 @@ static void send_round(struct exchange *exchange, struct partition_batches batch
     EACH(leader, distinct) {
         struct produce_request_topic_produce_data topic = {.name = view_text(exchange->name)};
         for (int32_t i = 0; i < batches.count; i++) {
-            if (leaders.items[i] == *leader) {
+            if (leaders[i] == *leader) {
                 *ADMIN_PUSH(exchange->arena,
                             topic.partition_data) = (struct produce_request_partition_produce_data){
                     .index = batches.items[i].partition, .records.bytes = batches.items[i].bytes};

@@ -81,6 +81,7 @@ static json_t *results_of(struct exchange *exchange, struct records records,
                           struct partition_batches batches)
 {
     int32_t failed = 0;
+    assert(batches.count > 0);
     EACH(batch, batches) {
         failed += batch->failure.code != KAFKA_NONE;
     }

@@ -383,7 +383,7 @@ static bool act_as(struct channel *channel, uint64_t deadline)
 {
     const struct client_proxy *proxy = channel->config->proxy;
     const struct peer_act_as_request body = {proxy->user, proxy->address};
-    struct peer_act_as_response response;
+    struct peer_act_as_response response = {KAFKA_UNKNOWN_SERVER_ERROR};
     if (send_version(channel, &(struct channel_request){API_PEER_ACT_AS, &body}, 0) &&
         channel_receive(channel, deadline, &channel->arena, &response) &&
         response.error_code == KAFKA_NONE) {
