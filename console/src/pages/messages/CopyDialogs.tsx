@@ -106,6 +106,9 @@ export function CopyAllDialog({ selection, onClose }: CopyAllDialogProps) {
     >
       <p>This copies {scopeOf(selection)}. Keep the dialog open until it is done.</p>
       <CopyFields options={options} onChange={setOptions} />
+      {options.target === selection.topic && (
+        <Notice tone="warn">This is the same topic, so it will have these records twice.</Notice>
+      )}
     </FormDialog>
   );
 }

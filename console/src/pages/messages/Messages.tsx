@@ -29,8 +29,8 @@ function useSelection(topic: string): Selection {
 export function Messages({ topic, revision, onChanged }: MessagesProps) {
   const selection = useSelection(topic.name);
   const id = /^\d+:\d+$/.exec(useRoute().query.record ?? "")?.[0];
-  const [dialog, setDialog] = useState<"export" | "copy">();
-  const close = () => setDialog(undefined);
+  // A dialog keeps its selection, or the browser's Back would start a copy of other records.
+  const [dialog, setDialog] = useState<{ Form: typeof ExportDialog; selection: Selection }>();
   const isLive = selection.start === "live";
   const Results = isLive ? LiveResults : PagedResults;
   return (
@@ -48,10 +48,19 @@ export function Messages({ topic, revision, onChanged }: MessagesProps) {
               disabled={isLive}
               onClick={onChanged}
             />
-            <Button kind="ghost" icon="download" onClick={() => setDialog("export")}>
+            <Button
+              kind="ghost"
+              icon="download"
+              onClick={() => setDialog({ Form: ExportDialog, selection })}
+            >
               Export
             </Button>
-            <Button kind="ghost" icon="copy" writes onClick={() => setDialog("copy")}>
+            <Button
+              kind="ghost"
+              icon="copy"
+              writes
+              onClick={() => setDialog({ Form: CopyAllDialog, selection })}
+            >
               Copy all
             </Button>
           </div>
@@ -74,8 +83,7 @@ export function Messages({ topic, revision, onChanged }: MessagesProps) {
           }
         />
       </div>
-      {dialog === "export" && <ExportDialog selection={selection} onClose={close} />}
-      {dialog === "copy" && <CopyAllDialog selection={selection} onClose={close} />}
+      {dialog && <dialog.Form selection={dialog.selection} onClose={() => setDialog(undefined)} />}
     </>
   );
 }

@@ -32,6 +32,15 @@ function ReadFailure({ job: { error, restart } }: { job: Job<unknown> }) {
   ) : null;
 }
 
+function LeftOut({ messages = [] }: { messages: string[] | undefined }) {
+  return messages.length === 0 ? null : (
+    <Notice tone="warn">
+      <strong>{formatCount(messages.length, "record is", "records are")} left out.</strong>{" "}
+      {messages.at(-1)}
+    </Notice>
+  );
+}
+
 function SearchStatus({ job: { status, progress, cancel } }: { job: Job<RecordPage> }) {
   const isRunning = status === "running";
   return (
@@ -95,6 +104,7 @@ export function PagedResults({ selection, revision, panel }: ResultsProps) {
     <>
       <Card>
         {selection.isSearch && <SearchStatus job={job} />}
+        <LeftOut messages={page?.tooLarge} />
         {records.length > 0 && (
           <div aria-busy={isStale}>
             <RecordTable records={records} />
@@ -163,6 +173,7 @@ export function LiveResults({ selection, revision, panel }: ResultsProps) {
           </div>
         )}
         {tail?.error && <Notice tone="warn">{tail.error.message} Trying again.</Notice>}
+        <LeftOut messages={tail?.tooLarge} />
         <ReadFailure job={job} />
         {records.length > 0 && <RecordTable records={records} />}
         {records.length === 0 && tail && !job.error && (

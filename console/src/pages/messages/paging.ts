@@ -1,6 +1,13 @@
 // Collects one page of records from several partitions, merged by timestamp.
 import { BackwardLane, ForwardLane, type Lane, PAGE_SIZE } from "./lane";
-import { advance, parseCursor, PARTITIONS_PER_READ, type Range, rangesOf, read } from "./reading";
+import {
+  advance,
+  parseCursor,
+  PARTITIONS_PER_READ,
+  type Range,
+  rangesOf,
+  readOrSkip,
+} from "./reading";
 import type { StoredRecord } from "./record";
 import type { Selection } from "./selection";
 
@@ -16,6 +23,8 @@ export interface RecordPage {
   /** Counted by offsets, so it includes gaps such as those of compaction. */
   scannedRecords: number;
   scannedBytes: number;
+  /** The API's messages about the records that are left out. */
+  tooLarge: string[];
 }
 
 interface Head {
@@ -67,6 +76,7 @@ export async function* readPage(
   const unread = () => lanes.reduce((sum, lane) => sum + lane.unread, 0);
   const total = unread();
   let scannedBytes = 0;
+  const tooLarge = new Set<string>();
   for (;;) {
     const { records, heads } = merge(lanes, selection.start === "newest");
     const hasMore = heads.some(({ lane, shown }) => shown < lane.found.length || lane.unread > 0);
@@ -79,6 +89,7 @@ export async function* readPage(
       fraction,
       scannedRecords,
       scannedBytes,
+      tooLarge: [...tooLarge],
     };
 
     // A lane whose matches are all on the page may have more that belong there.
@@ -90,11 +101,14 @@ export async function* readPage(
       return;
     }
     const windows = open.map((lane) => lane.window);
-    const result = await read(selection, windows, READ_LIMIT, signal);
+    const result = await readOrSkip(selection, windows, READ_LIMIT, signal);
     advance(windows, result);
     for (const lane of open) {
       lane.accept(result.items.filter(({ partition }) => partition === lane.partition));
     }
     scannedBytes += result.scanned_bytes;
+    if (result.tooLarge !== undefined) {
+      tooLarge.add(result.tooLarge);
+    }
   }
 }

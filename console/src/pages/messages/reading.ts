@@ -1,12 +1,14 @@
 // Single reads of the records API, which paging, the live tail, export and copy are loops of.
-import { api } from "../../api/client";
+import { api, ApiError } from "../../api/client";
 import type { Topic } from "../../api/types";
 import { path, type Query } from "../../lib/query";
+import { sleep } from "../../lib/timing";
 import type { StoredRecord } from "./record";
 import type { Selection } from "./selection";
 
 /** Keeps the URL of a request within the broker's limit. */
 export const PARTITIONS_PER_READ = 100;
+const THROTTLED_PAUSE_MS = 1000;
 
 /** The offsets of a partition from `from` up to, but without, `until`. */
 export interface Range {
@@ -66,13 +68,47 @@ export function advance(
   }
 }
 
+/** Repeats a request while a quota rejects it. Such a request has had no effect. */
+export async function withinQuota<T>(send: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  for (;;) {
+    try {
+      return await send();
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status === 429)) {
+        throw error;
+      }
+    }
+    await sleep(THROTTLED_PAUSE_MS, signal);
+    signal.throwIfAborted();
+  }
+}
+
 export function read(
   selection: Selection,
   ranges: Range[],
   limit: number,
   signal: AbortSignal,
 ): Promise<ReadResult> {
-  return api.get(recordsPath(selection.topic), { ...queryOf(selection, ranges), limit }, signal);
+  const query = { ...queryOf(selection, ranges), limit };
+  return withinQuota(() => api.get(recordsPath(selection.topic), query, signal), signal);
+}
+
+/** A read for display. It steps over a record that is too large for the API, and names it. */
+export async function readOrSkip(
+  ...parameters: Parameters<typeof read>
+): Promise<ReadResult & { tooLarge?: string }> {
+  try {
+    return await read(...parameters);
+  } catch (error) {
+    const message = error instanceof ApiError && error.status === 413 ? error.message : "";
+    const place = /offset (\d+) of partition (\d+)/.exec(message);
+    if (place === null) {
+      throw error;
+    }
+    // A read fails like this only if it has found nothing before the record.
+    const next = `${Number(place[2])}:${Number(place[1]) + 1}`;
+    return { items: [], next, remaining: 1, scanned_bytes: 0, tooLarge: message };
+  }
 }
 
 async function seekTime(topic: string, ranges: Range[], timestamp: number, signal: AbortSignal) {

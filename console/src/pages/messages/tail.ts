@@ -1,7 +1,7 @@
 // Follows the ends of a topic's partitions.
 import { ApiError } from "../../api/client";
 import { sleep, whenVisible } from "../../lib/timing";
-import { inChunks, parseCursor, type Range, rangesOf, read } from "./reading";
+import { inChunks, parseCursor, type Range, rangesOf, readOrSkip } from "./reading";
 import type { StoredRecord } from "./record";
 import type { Selection } from "./selection";
 
@@ -16,13 +16,20 @@ export interface Tail {
   records: StoredRecord[];
   received: number;
   skipped: number;
+  /** The API's messages about the records that are left out. */
+  tooLarge: string[];
   /** The last read failed, and is being repeated. */
   error?: Error;
 }
 
 /** Adds what has arrived in the ranges. Returns whether the tail is still behind. */
 async function catchUp(tail: Tail, selection: Selection, ranges: Range[], signal: AbortSignal) {
-  const { items, next, remaining } = await read(selection, ranges, TAIL_KEPT, signal);
+  const { items, next, remaining, tooLarge } = await readOrSkip(
+    selection,
+    ranges,
+    TAIL_KEPT,
+    signal,
+  );
   const positions = parseCursor(next);
   for (const range of ranges) {
     range.from = positions.get(range.partition) ?? range.from;
@@ -30,6 +37,7 @@ async function catchUp(tail: Tail, selection: Selection, ranges: Range[], signal
   const arrived = items.sort((a, b) => a.timestamp - b.timestamp).reverse();
   tail.records = [...arrived, ...tail.records].slice(0, TAIL_KEPT);
   tail.received += items.length;
+  tail.tooLarge = tail.tooLarge.concat(tooLarge ?? []);
   if (
     items.length > 0 &&
     remaining > BEHIND_MAX &&
@@ -53,7 +61,7 @@ export async function* follow(selection: Selection, signal: AbortSignal): AsyncG
     from: until,
     until: Number.MAX_SAFE_INTEGER,
   }));
-  const tail: Tail = { records: [], received: 0, skipped: 0 };
+  const tail: Tail = { records: [], received: 0, skipped: 0, tooLarge: [] };
   yield { ...tail };
   while (!signal.aborted) {
     let isBehind = false;

@@ -2,7 +2,7 @@
 import { request } from "../../api/client";
 import { utf8 } from "../../lib/bytes";
 import { formatBytes, formatCount } from "../../lib/format";
-import { queryOf, rangesOf, read, recordsPath, sweep } from "./reading";
+import { queryOf, rangesOf, read, recordsPath, sweep, withinQuota } from "./reading";
 import { type NewRecord, produce, type StoredRecord } from "./record";
 import type { Selection } from "./selection";
 
@@ -39,7 +39,10 @@ export async function* exportRecords(
   let bytes = 0;
   const steps = sweep(await rangesOf(selection, signal), async (ranges) => {
     const query = { ...queryOf(selection, ranges), format, limit: EXPORT_LIMIT };
-    const response = await request("GET", recordsPath(selection.topic), { query, signal });
+    const response = await withinQuota(
+      () => request("GET", recordsPath(selection.topic), { query, signal }),
+      signal,
+    );
     const body = await response.blob();
     const part = format === "csv" && parts.length > 0 ? await withoutFirstLine(body) : body;
     parts.push(part);
@@ -104,7 +107,7 @@ export async function* copyRecords(
   for await (const fraction of steps) {
     const progress = () => ({ fraction, summary: `${formatCount(copied, "record")} copied` });
     for (const batch of inBatches(records.map((record) => copyOf(record, options)))) {
-      const receipts = await produce(options.target, batch);
+      const receipts = await withinQuota(() => produce(options.target, batch), signal);
       const errors = receipts.flatMap(({ error }) => error ?? []);
       copied += batch.length - errors.length;
       yield progress();
