@@ -55,6 +55,10 @@ export async function request(
   path: string,
   options: RequestOptions = {},
 ): Promise<Response> {
+  // The browser would resolve such a segment, and so address another resource.
+  if (/\/\.\.?($|[/?])/.test(path)) {
+    throw new Error('A browser cannot use the names "." and "..". Use a Kafka client for them.');
+  }
   const { query, body, signal } = options;
   const authorization = options.authorization ?? login.get().authorization;
   // With X-Requested-With, a 401 has no Basic challenge, so the browser opens no dialog.

@@ -1,11 +1,13 @@
 // Modal dialogs. One is open while it is rendered; the browser traps and restores the focus.
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { toError } from "../api/client";
 import { useAction } from "../lib/action";
 import { classes } from "../lib/format";
 import { Button } from "./Button";
 import { TextField } from "./Fields";
 import { ErrorNotice } from "./States";
+import { toast } from "./Toasts";
 
 interface DialogProps {
   title: string;
@@ -67,15 +69,26 @@ interface FormDialogProps extends DialogProps {
 
 export function FormDialog(props: FormDialogProps) {
   const { submitLabel, danger, canSubmit = true, staysOpen, onSubmit, children, ...modal } = props;
+  const form = useRef<HTMLFormElement>(null);
   const submit = useAction(async () => {
-    await onSubmit();
-    if (!staysOpen) {
+    try {
+      await onSubmit();
+    } catch (error) {
+      // Closing the dialog does not cancel its request, so the failure needs another place.
+      if (form.current === null) {
+        toast(`${modal.title}: ${toError(error).message}`, "bad");
+      }
+      throw error;
+    }
+    if (!staysOpen && form.current !== null) {
       modal.onClose();
     }
   });
   return (
     <Modal {...modal}>
       <form
+        ref={form}
+        onInput={submit.clearError}
         onSubmit={(event) => {
           event.preventDefault();
           submit.run();

@@ -6,6 +6,7 @@ export interface Action<Arguments extends unknown[]> {
   run: (...parameters: Arguments) => void;
   pending: boolean;
   error: Error | undefined;
+  clearError: () => void;
 }
 
 /** What `perform` throws becomes `error`. `run` does nothing while a call is pending. */
@@ -30,5 +31,6 @@ export function useAction<Arguments extends unknown[]>(
     },
     pending: state.pending,
     error: state.error,
+    clearError: () => setState((last) => (last.error ? { pending: false } : last)),
   };
 }

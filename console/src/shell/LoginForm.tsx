@@ -49,6 +49,7 @@ export function LoginForm() {
       <form
         ref={form}
         class="card login"
+        onInput={submit.clearError}
         onSubmit={(event) => {
           event.preventDefault();
           submit.run();

@@ -110,6 +110,8 @@ export function PlanPage({ isDrain, cluster }: { isDrain: boolean; cluster: Clus
         description={`${isDrain ? "Moves all replicas to the other brokers" : "Spreads replicas and preferred leaders evenly over the brokers"}. Nothing changes until you start.`}
         actions={
           <DialogButton
+            // The dialog closes with its plan, so that it does not come back with another.
+            key={plan}
             kind="primary"
             icon="play"
             disabled={!plan}

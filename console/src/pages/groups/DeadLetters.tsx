@@ -4,12 +4,13 @@ import { DialogButton } from "../../components/DialogButton";
 import { Card, Name } from "../../components/Layout";
 import { TopicLink } from "../../components/links";
 import { LongTable } from "../../components/Pager";
-import { Empty, Loaded } from "../../components/States";
+import { Empty, Loaded, Notice } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { formatTime, UNKNOWN } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
+import type { ReadResult } from "../messages/reading";
 import { idOf, type StoredRecord as Letter } from "../messages/record";
 import { ReplayDialog } from "./ReplayDialog";
 
@@ -71,7 +72,7 @@ function timeColumn(topic: string): Column<Letter> {
 }
 
 function Letters({ groupId, topic }: { groupId: string; topic: string }) {
-  const load = useApi<{ items: Letter[] }>(path`/topics/${topic}/records`, {
+  const load = useApi<ReadResult>(path`/topics/${topic}/records`, {
     query: {
       last: SCANNED_PER_PARTITION,
       limit: LIMIT,
@@ -103,6 +104,11 @@ function Letters({ groupId, topic }: { groupId: string; topic: string }) {
         </DialogButton>
       }
     >
+      {load.data !== undefined && load.data.remaining > 0 && (
+        <Notice tone="warn">
+          These records exceed one read. Open the topic to see the newest.
+        </Notice>
+      )}
       <Loaded load={load} what="the dead letters" needs={`Read on the topic ${topic}`}>
         {({ items }) => (
           <LongTable

@@ -50,19 +50,22 @@ export function ReplayDialog({ groupId, topic, onClose }: ReplayDialogProps) {
   const endpoint = path`/topics/${topic}/replay`;
   const request = { group: groupId, target: target.trim() || undefined };
   const preview = usePreview<Outcome>(endpoint, { ...request, again });
+  const forecast = preview.loading ? undefined : preview.data;
 
   // Closing the dialog ends the replay after the current request; the next one continues there.
   const replay = async () => {
     const total = { replayed: 0, skipped: 0 };
+    // Records that fail again come back as new dead letters, so the end may never be reached.
+    const planned = forecast?.complete ? forecast.replayed : Infinity;
+    let outcome: Outcome | undefined;
     setReplayed(0);
     try {
-      let outcome: Outcome | undefined;
       do {
         outcome = await api.post<Outcome>(endpoint, { ...request, again: again && !outcome });
         total.replayed += outcome.replayed;
         total.skipped += outcome.skipped;
         setReplayed(total.replayed);
-      } while (!outcome.complete && isOpen.current);
+      } while (!outcome.complete && total.replayed < planned && isOpen.current);
     } catch (error) {
       // A retry must not start at the beginning once more.
       setAgain(again && total.replayed === 0);
@@ -72,10 +75,10 @@ export function ReplayDialog({ groupId, topic, onClose }: ReplayDialogProps) {
       setReplayed(undefined);
     }
     const skipped = total.skipped > 0 ? ` and skipped ${formatNumber(total.skipped)}` : "";
-    toast(`Replayed ${formatCount(total.replayed, "record")}${skipped}.`);
+    const rest = outcome.complete ? "" : " More may be waiting.";
+    toast(`Replayed ${formatCount(total.replayed, "record")}${skipped}.${rest}`);
   };
 
-  const forecast = preview.loading ? undefined : preview.data;
   const isRunning = replayed !== undefined;
   return (
     <FormDialog

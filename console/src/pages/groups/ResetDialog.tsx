@@ -40,7 +40,7 @@ function requestOf({ to, topic, partition, offset, time }: Choice, topics: strin
   const value = {
     earliest: undefined,
     latest: undefined,
-    offset: parseInt(offset),
+    offset: parseFloat(offset),
     timestamp: Date.parse(time),
   }[to];
   if (Number.isNaN(value) || (topic === "" && topics.length === 0)) {
