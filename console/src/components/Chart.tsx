@@ -32,6 +32,14 @@ interface Look extends Pick<ChartProps, "format" | "binary"> {
   onPoint: (index: number | undefined) => void;
 }
 
+/** The indexes of the values between two gaps, which no line would show. */
+function lonePoints({ data }: uPlot, seriesIndex: number): number[] {
+  const values = Array.from<number | null | undefined>(data[seriesIndex] ?? []);
+  return [...values.keys()].filter(
+    (at) => values[at] != null && values[at - 1] == null && values[at + 1] == null,
+  );
+}
+
 function optionsOf(
   host: HTMLElement,
   { format, binary, seriesCount, onPoint }: Look,
@@ -46,7 +54,12 @@ function optionsOf(
   const lines = Array.from({ length: seriesCount }, (_, index) => {
     const color = token(`--series-${index % COLORS}`);
     const fill = seriesCount <= 2 ? `${color}18` : undefined;
-    return { stroke: color, fill, width: 1.75, points: { show: false } };
+    return {
+      stroke: color,
+      fill,
+      width: 1.75,
+      points: { show: false, fill: color, filter: lonePoints },
+    };
   });
   return {
     width: host.clientWidth,

@@ -3,7 +3,7 @@ import { Badge } from "../../components/Badge";
 import { Card, Name } from "../../components/Layout";
 import { Meter } from "../../components/Meter";
 import { type Column, Table } from "../../components/Table";
-import { formatBytes, formatWords, UNKNOWN } from "../../lib/format";
+import { formatBytes, formatWords } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { BrokerActions } from "./actions";
@@ -40,10 +40,19 @@ export function Brokers({
       cell: ({ id }) => <Name text={`Broker ${id}`} href={href(path`/cluster/brokers/${id}`)} />,
     },
     { title: "State", cell: (broker) => <BrokerBadges broker={broker} /> },
-    { title: "Address", cell: ({ host, port }) => <Name text={`${host}:${port}`} /> },
     {
-      title: "Rack",
-      cell: ({ rack }) => (rack ? <Name text={rack} /> : <span class="muted">{UNKNOWN}</span>),
+      title: "Address",
+      kind: "wide",
+      cell: ({ host, port, rack }) => (
+        <>
+          <Name text={`${host}:${port}`} />
+          {rack && (
+            <div class="field-hint">
+              <Name text={`Rack ${rack}`} />
+            </div>
+          )}
+        </>
+      ),
     },
     compared("Replicas", "replicas"),
     compared("Leaders", "leaders"),

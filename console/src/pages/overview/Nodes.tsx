@@ -8,9 +8,9 @@ import { Table } from "../../components/Table";
 import { formatBytes, formatNumber, UNKNOWN } from "../../lib/format";
 import type { Load } from "../../lib/load";
 import { href } from "../../lib/router";
+import { BrokerBadges } from "../cluster/Brokers";
 import type { BrokerCounters } from "./traffic";
 
-const STATES = { up: "Up", fenced: "Fenced", unreachable: "Unreachable" };
 const ROLES = { leader: "Active controller", follower: "Voter", observer: "Observer" };
 
 function DiskUse({ counters }: { counters: BrokerCounters | undefined }) {
@@ -45,17 +45,7 @@ export function Brokers({ brokers, counters }: BrokersProps) {
         rowKey={({ id }) => id}
         columns={[
           { title: "ID", cell: ({ id }) => <strong>{id}</strong> },
-          {
-            title: "State",
-            cell: ({ state, cordoned }) => (
-              <>
-                <Badge dot tone={state === "up" ? "good" : "bad"}>
-                  {STATES[state]}
-                </Badge>{" "}
-                {cordoned && <Badge tone="warn">Cordoned</Badge>}
-              </>
-            ),
-          },
+          { title: "State", cell: (one) => <BrokerBadges broker={one} /> },
           {
             title: "Address",
             kind: "wide",
