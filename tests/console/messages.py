@@ -2,7 +2,7 @@
 
 from confluent_kafka import Producer
 from playwright.sync_api import expect
-from workload import TIMEOUT_S
+from workload import TIMEOUT_S, read_all
 
 PAGE = 50
 EPOCH_MS = 1577836800000  # 2020-01-01
@@ -18,8 +18,7 @@ def write(cluster, topic, partitions, records):
 
 
 def stored(cluster, topic, *members):
-    items = cluster.api("GET", f"/topics/{topic}/records?limit=10000")["items"]
-    return [tuple(item.get(member) for member in members) for item in items]
+    return [tuple(item.get(member) for member in members) for item in read_all(cluster, topic)]
 
 
 def expect_values(tab, values):
@@ -49,16 +48,11 @@ def part(tab, name):
     return tab.page.get_by_role("region", name=name, exact=True)
 
 
-def submit(tab, button):
-    tab.button(button, tab.dialog).click()
-    expect(tab.dialog).to_have_count(0)
-
-
 def export(tab, label):
     tab.button("Export").click()
     tab.dialog.get_by_label("Format").select_option(label=label)
     with tab.page.expect_download() as download:
         tab.button("Export", tab.dialog).click()
     tab.screenshot("messages-export")
-    submit(tab, "Done")
+    tab.submit("Done")
     return download.value.suggested_filename, download.value.path().read_text().splitlines()

@@ -22,7 +22,7 @@ def replicas(cluster, topic):
 
 
 def cell(tab, broker, column):
-    """column: 1 for the state, 4 for the replicas, 5 for the leaders."""
+    """column: 1 for the state, 3 for the replicas, 4 for the leaders."""
     return tab.row(f"Broker {broker}").locator("td").nth(column)
 
 
@@ -37,6 +37,9 @@ def test_brokers_are_cordoned_and_uncordoned(tab):
     expect(cell(tab, 2, 1)).to_contain_text("Cordoned")
     expect(cell(tab, 3, 1)).to_have_text("Up")
     tab.screenshot("brokers")
+    for width in (390, 1280):
+        page.set_viewport_size({"width": width, "height": 900})
+        expect(tab.button("Drain", tab.row("Broker 2"))).to_be_in_viewport(ratio=0.9)
     tab.cluster.create_topic("placed", 3, 2)
     assert [sorted(one) for one in replicas(tab.cluster, "placed")] == [[1, 3]] * 3
 
@@ -133,7 +136,7 @@ def test_a_dead_broker_is_drained(tab):
 def test_a_rebalance_and_an_election_even_out_the_brokers(tab):
     tab.cluster.create_on("skewed", *[[1, 2]] * 6)
     page = tab.open("/cluster")
-    expect(cell(tab, 3, 4)).to_have_text("0")
+    expect(cell(tab, 3, 3)).to_have_text("0")
     tab.button("Rebalance").click()
     effects = page.get_by_role("table", name="Effect on the brokers")
     expect(effects.locator("tbody td:nth-child(2)")).to_have_text(["6", "6", "0"])
@@ -150,8 +153,8 @@ def test_a_rebalance_and_an_election_even_out_the_brokers(tab):
     tab.submit("Elect")
     tab.show_tab("Brokers")
     for broker in tab.cluster:
-        expect(cell(tab, broker, 4)).to_have_text("4")
-        expect(cell(tab, broker, 5)).to_have_text("2")
+        expect(cell(tab, broker, 3)).to_have_text("4")
+        expect(cell(tab, broker, 4)).to_have_text("2")
     tab.button("Rebalance").click()
     expect(page.get_by_role("heading", name="The cluster is balanced")).to_be_visible()
 

@@ -50,7 +50,10 @@ def test_groups_of_every_type_show_their_members(tab):
             expect(tab.row(MARKUP)).to_have_count(1)
             if kind != "Streams":  # its member has not acknowledged its tasks
                 expect(tab.row(MARKUP)).to_contain_text("orders: 0, 1")
+            tab.screenshot(f"group-members-{kind.lower()}")
             page.locator(".page-parent").click()
+        expect(tab.row(MARKUP)).to_have_count(len(names))
+        tab.screenshot("groups")
         page.get_by_role("searchbox").fill("share " + MARKUP)
         expect(tab.row()).to_have_count(1)
 
@@ -158,8 +161,10 @@ def test_dead_letters_are_listed_and_replayed(tab):
         table = page.get_by_role("table", name="Dead letters")
         expect(table.locator("tbody tr")).to_have_count(2)
         expect(tab.row(MARKUP).locator("td").nth(3)).to_have_text("1")
+        tab.screenshot("group-dead-letters")
         tab.button("Replay").click()
-        expect(tab.dialog).to_contain_text("2 records will be replayed.")
+        # A dry run that reaches its time limit gives a lower bound.
+        expect(tab.dialog).to_contain_text(re.compile("(2 records|At least 1 record) will be"))
         tab.screenshot("group-replay")
         tab.submit("Replay")
         assert sorted(workload.acknowledge(worker, 2)) == [MARKUP, "bad"]

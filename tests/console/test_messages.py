@@ -6,7 +6,7 @@ import csv
 import json
 from urllib.parse import parse_qs, urlsplit
 
-from harness import LOGIN, MARKUP, OPEN, expect, flow, main
+from harness import LOGIN, MARKUP, OPEN, Mode, expect, flow, main
 from messages import (
     EPOCH_MS,
     PAGE,
@@ -17,12 +17,14 @@ from messages import (
     search,
     start_at,
     stored,
-    submit,
     write,
 )
 from workload import TIMEOUT_S, fill, open_transaction, produce
 
+import delayed
+
 BINARY = b"\xff\x00ab"
+THROTTLED = Mode(count=1)
 
 
 @flow(OPEN, LOGIN)
@@ -231,19 +233,20 @@ def test_records_and_tombstones_are_produced(tab):
     tab.button("Produce", dialog).click()
     expect(dialog.get_by_role("alert")).to_contain_text("not valid JSON")
     dialog.get_by_label("Value", exact=True).fill(value)
+    expect(dialog.get_by_role("alert")).to_have_count(0)
     tab.button("Add header").click()
     dialog.get_by_label("Header 1 name").fill(MARKUP)
     dialog.get_by_label("Header 1 value").fill(MARKUP)
     tab.screenshot("messages-produce")
-    submit(tab, "Produce")
+    tab.submit("Produce")
 
     tab.row(value).click()
     tab.button("Edit as new").click()
     dialog.get_by_label("Base64").check()
     dialog.get_by_label("Value", exact=True).fill(base64.b64encode(b"decoded").decode())
-    submit(tab, "Produce")
+    tab.submit("Produce")
     tab.button("Tombstone").click()
-    submit(tab, "Produce tombstone")
+    tab.submit("Produce tombstone")
     expect_values(tab, ["Tombstone", "decoded", value])
     headers = [{"key": MARKUP, "value": MARKUP}]
     assert stored(cluster, "written", "partition", "key", "value", "headers") == [
@@ -259,7 +262,7 @@ def test_records_are_copied_to_another_topic(tab):
     large = [{"value": f"large {index} " + "x" * 300000, "partition": 0} for index in range(5)]
     binary = {"key": BINARY, "value": BINARY, "headers": {MARKUP: BINARY}, "partition": 1}
     write(cluster, "source", 2, [*large, binary])
-    cluster.create_topic("single", 2)
+    cluster.create_topic("single", 2, retention_ms=-1)  # the copy keeps its old timestamp
     cluster.create_topic("bulk")
     page = tab.open("/topics/source?record=1:0")
     tab.button("Copy to topic").click()
@@ -267,7 +270,7 @@ def test_records_are_copied_to_another_topic(tab):
     dialog.get_by_label("Keep the partition").check()
     dialog.get_by_label("Keep the timestamp").check()
     tab.screenshot("messages-copy")
-    submit(tab, "Copy")
+    tab.submit("Copy")
     members = ("partition", "timestamp", "key_base64", "value_base64", "headers")
     (copy,) = stored(cluster, "single", *members)
     assert copy in stored(cluster, "source", *members) and copy[0] == 1
@@ -277,10 +280,49 @@ def test_records_are_copied_to_another_topic(tab):
     dialog.get_by_label("Target topic").fill("missing")
     tab.button("Copy", dialog).click()
     expect(dialog.get_by_role("alert")).to_contain_text("missing does not exist")
+    dialog.get_by_label("Target topic").fill("source")
+    expect(dialog).to_contain_text("This is the same topic")
     dialog.get_by_label("Target topic").fill("bulk")
     tab.button("Copy", dialog).click()
     expect(page.get_by_text("Done: 5 records copied")).to_be_visible()
+    page.go_back()  # to the view without the search, which must start no second copy
+    expect(tab.row()).to_have_count(6)
+    expect(page.get_by_text("Done: 5 records copied")).to_be_visible()
     assert stored(cluster, "bulk", "value") == [(record["value"],) for record in large]
+
+
+@flow(THROTTLED)
+def test_a_copy_waits_for_its_quota(tab):
+    """The first record exceeds the quota for longer than the API delays a response."""
+    cluster, values = tab.cluster, ["x" * 500000, "y" * 30000]
+    write(cluster, "plenty", 1, [{"value": value} for value in values])
+    cluster.create_topic("metered")
+    quota = {"client_id": "ottla-http", "values": {"producer_byte_rate": 20000}}
+    cluster.api("PATCH", "/quotas", quota)
+    page = tab.open("/topics/plenty")
+    tab.button("Copy all").click()
+    tab.fill({"Target topic": "metered"})
+    tab.button("Copy", tab.dialog).click()
+    expect(page.get_by_text("Done: 2 records copied")).to_be_visible()
+    assert delayed.values(cluster, "metered") == [value.encode() for value in values]
+
+
+@flow(OPEN)
+def test_a_record_too_large_for_the_api_is_named_and_passed(tab):
+    cluster, huge = tab.cluster, bytes(900000)  # JSON takes six bytes for each
+    headers = [("h", "")] * 15000  # and the API counts 256 for each of these
+    cluster.create_topic("huge")
+    page = tab.open("/topics/huge?from=live")
+    expect(page.get_by_text("Waiting for records")).to_be_visible()
+    produce(cluster, "huge", ["before"])
+    produce(cluster, "huge", [huge], headers=headers)
+    produce(cluster, "huge", ["after"])
+    notice = page.get_by_text("1 record is left out. The record at offset 1 of partition 0")
+    for start, order in (("Live", -1), ("Oldest", 1), ("Newest", -1)):
+        start_at(tab, start)
+        expect_values(tab, ["before", "after"][::order])
+        expect(notice).to_be_visible()
+    tab.screenshot("messages-too-large")
 
 
 @flow(OPEN, LOGIN)

@@ -38,6 +38,8 @@ def test_a_login_lasts_for_the_tab_and_keeps_the_address(tab):
     tab.button("Sign in").click()
     expect(page.get_by_role("alert")).to_have_text("The user or the password is wrong.")
     tab.screenshot("login")
+    page.get_by_label("Password", exact=True).fill("")
+    expect(page.get_by_role("alert")).to_have_count(0)
 
     tab.log_in()
     expect(tab.row("Partition 0")).to_be_visible()
@@ -143,6 +145,34 @@ def test_a_wrong_address_gets_a_message(tab):
     expect(page.get_by_role("alert")).to_contain_text("this topic")
     page.go_back()
     expect_heading(page, "Page not found")
+    tab.goto("/groups/.")
+    expect(page.get_by_role("alert")).to_contain_text("A browser cannot use the names")
+
+
+@flow(OPEN)
+def test_a_failure_is_shown_after_its_dialog_was_closed(tab):
+    page, held = tab.open("/topics"), []
+    page.route("**/api/v1/topics", lambda route: held.append(route))
+    tab.button("Create topic").click()
+    tab.fill({"Name": MARKUP})
+    tab.button("Create").click()
+    wait_for("the request", lambda: tab.dialog.is_visible() and held, 60, 0.1)
+    tab.submit("Cancel")
+    held[0].continue_()
+    expect(page.locator(".toast")).to_contain_text(
+        re.compile(f"Create topic: .*{re.escape(MARKUP)}")
+    )
+
+
+@flow(OPEN)
+def test_a_phone_shows_all_sections_and_the_values(tab):
+    tab.cluster.create_topic("narrow")
+    produce(tab.cluster, "narrow", ["readable"], key="k")
+    tab.page.set_viewport_size({"width": 390, "height": 844})
+    page = tab.open("/topics/narrow")
+    expect(page.get_by_role("link", name="Cluster")).to_be_in_viewport()
+    expect(page.get_by_text("readable")).to_be_in_viewport()
+    tab.screenshot("phone")
 
 
 @flow(OPEN)

@@ -11,8 +11,7 @@ from client import wait_for
 def confirm(tab, name, button):
     expect(tab.button(button, tab.dialog)).to_be_disabled()
     tab.dialog.get_by_label("Type the name to confirm").fill(name)
-    tab.button(button, tab.dialog).click()
-    expect(tab.dialog).to_have_count(0)
+    tab.submit(button)
 
 
 def cells(tab, *texts):

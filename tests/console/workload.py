@@ -30,11 +30,21 @@ def fill(cluster, topic, *counts):
         produce(cluster, topic, [f"record {i}" for i in range(count)], partition=partition)
 
 
+def read_all(cluster, topic):
+    """A topic's committed records. A read is limited in time, so this may take several."""
+    page = cluster.api("GET", f"/topics/{topic}/records")
+    items = page["items"]
+    while page["remaining"] > 0:
+        page = cluster.api("GET", f"/topics/{topic}/records?cursor={page['next']}")
+        items += page["items"]
+    return items
+
+
 def wait_records(cluster, topic, count):
     """The values of a topic's committed records, once there are at least so many."""
 
     def values():
-        items = cluster.api("GET", f"/topics/{topic}/records")["items"]
+        items = read_all(cluster, topic)
         return len(items) >= count and [record["value"] for record in items]
 
     return wait_for(f"{count} records in {topic}", values, TIMEOUT_S, 0.1)
