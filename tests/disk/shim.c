@@ -147,9 +147,6 @@ static int fails(int fd, enum what what)
     type name parameters { return fails(fd, what) ? -1 : REAL(name) arguments; }
 
 SHIM(ssize_t, write, WRITES, (int fd, const void *data, size_t count), (fd, data, count))
-SHIM(ssize_t, preadv64v2, READS,
-     (int fd, const struct iovec *parts, int count, off64_t at, int flags),
-     (fd, parts, count, at, flags))
 SHIM(ssize_t, sendfile, SENDS, (int to, int fd, off_t *at, size_t count), (to, fd, at, count))
 SHIM(ssize_t, sendfile64, SENDS, (int to, int fd, off64_t *at, size_t count), (to, fd, at, count))
 SHIM(int, fsync, SYNCS, (int fd), (fd))
@@ -166,11 +163,26 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t at)
     return rejected ? -1 : REAL(pwritev64)(fd, parts, count, at);
 }
 
-ssize_t pread64(int fd, void *data, size_t count, off64_t at)
+static int is_log(int fd)
 {
     char link[64], path[4096] = "";
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    if (readlink(link, path, sizeof path - 1) > 0 && is_under(path) && strstr(path, ".log")) {
+    return readlink(link, path, sizeof path - 1) > 0 && is_under(path) && strstr(path, ".log");
+}
+
+/* RWF_NOWAIT starts a readahead, and would succeed if that finished at once. */
+ssize_t preadv64v2(int fd, const struct iovec *parts, int count, off64_t at, int flags)
+{
+    if ((flags & RWF_NOWAIT) != 0 && is_set("HOLD", "read") && is_log(fd)) {
+        errno = EAGAIN;
+        return -1;
+    }
+    return fails(fd, READS) ? -1 : REAL(preadv64v2)(fd, parts, count, at, flags);
+}
+
+ssize_t pread64(int fd, void *data, size_t count, off64_t at)
+{
+    if (is_log(fd)) {
         hold("read");
     }
     int rejected = fails(fd, READS) || is_misaligned(fd, at, count);
