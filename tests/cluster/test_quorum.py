@@ -367,6 +367,11 @@ def test_controllers_that_join_by_themselves():
         wait_members(cluster, [1, 2, 3], [])
         cluster.kill(1)  # what comes now needs both
         with cluster.connect(2, 20.0) as client:
+            # A change that is forwarded to the dead controller times out.
+            wanted = [{"topicName": "__cluster_metadata", "partitions": [{"partitionIndex": 0}]}]
+            wait_for("another active controller", lambda: any(
+                topic["partitions"][0]["leaderId"] in (2, 3)
+                for topic in client.call("DescribeQuorum", 2, topics=wanted)["topics"]))
             client.create_topic("without")
         cluster.start(1)
 
