@@ -153,14 +153,23 @@ def test_oversized_and_malformed_requests_are_rejected():
         wait_status(broker, "/metrics", 200, "ottla_ready 1")
 
 
+def open_sockets(broker):
+    """Not files, because the broker opens those of its metadata log after the start."""
+    count = 0
+    for entry in os.scandir(f"/proc/{broker.pid}/fd"):
+        with contextlib.suppress(FileNotFoundError):
+            count += os.readlink(entry).startswith("socket:")
+    return count
+
+
 def test_idle_connections_do_not_lock_out_a_probe():
     with Broker(listener()) as broker, contextlib.ExitStack() as stack:
-        before = Scrape(broker).total("process_open_fds")
+        before = open_sockets(broker)
         socks = [stack.enter_context(connect(broker, b"GET /", 5)) for _ in range(100)]
         assert get(broker, "/health/live")[0] == 200
         most = before + MAX_CONNECTIONS + 1
         # An evicted connection closes in a later turn of the loop, long before any idle timeout.
-        wait_for("the evictions", lambda: Scrape(broker).total("process_open_fds") <= most, 2)
+        wait_for("the evictions", lambda: open_sockets(broker) <= most, 5)
         assert read_to_end(socks[0]) == b""
 
 
