@@ -139,10 +139,14 @@ static bool plan_seek(struct client *client, struct arena *arena, const struct g
             *ARRAY_PUSH(arena, *plan) = (struct reset_step){*key, seek->value};
         }
     }
+    if (keys.count == 0) {
+        return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
+                           "The group has no offsets yet; name its topics with %s.",
+                           seek->topics_name);
+    }
     if (plan->count == 0) {
         return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
-                           keys.count > 0 ? "There is no such partition."
-                                          : "The group has no offsets yet; name its topics.");
+                           "There is no such partition.");
     }
     return admin_plan_reset(client, arena, committed, seek->kind, seek->value, *plan);
 }

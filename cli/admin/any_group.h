@@ -15,9 +15,10 @@ struct group_seek {
     const char *id;
     enum reset_kind kind;
     int64_t value;
-    struct strings topics; /* empty: those with committed offsets */
-    int32_t partition;     /* -1: all */
-    bool is_share;         /* a group that does not exist yet becomes a share group */
+    struct strings topics;   /* empty: those with committed offsets */
+    const char *topics_name; /* how the user gives them, for a message */
+    int32_t partition;       /* -1: all */
+    bool is_share;           /* a group that does not exist yet becomes a share group */
     bool is_dry_run;
 };
 

@@ -175,7 +175,7 @@ static void read_seek(struct exchange *exchange, struct group_seek *seek)
 
 json_t *api_reset_group(struct exchange *exchange)
 {
-    struct group_seek seek = {exchange->name};
+    struct group_seek seek = {exchange->name, .topics_name = "\"topics\""};
     struct reset_plan plan = {0};
     read_seek(exchange, &seek);
     if (!api_ready(exchange) ||

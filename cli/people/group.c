@@ -127,6 +127,7 @@ static bool seek_group(struct command *command, const char *id, struct position 
         .kind = kinds[to.kind],
         .value = to.value,
         .topics = options_values(command->options, "topic"),
+        .topics_name = "--topic",
         .partition =
             partition < 0 && options_has(command->options, "partition") ? INT32_MAX : partition,
         .is_share = options_has(command->options, "share"),
