@@ -13,14 +13,13 @@ static json_t *load_of(const struct broker_load *load)
     EACH_FIELD(count, figures->produce_latency) {
         json_array_append_new(latency, json_integer(*count));
     }
-    return json_pack("{sisIsIsIsIsosIsososo}", "id", load->id, "time_ms",
-                     (json_int_t)figures->time_ms, "records_in", (json_int_t)figures->records_in,
-                     "bytes_in", (json_int_t)figures->bytes_in, "bytes_out",
-                     (json_int_t)figures->bytes_out, "produce_latency", latency, "connections",
-                     (json_int_t)figures->connections, "resident_bytes",
-                     api_json_number(figures->resident_bytes), "disk_free_bytes",
-                     api_json_number(figures->disk_free_bytes), "disk_size_bytes",
-                     api_json_number(figures->disk_size_bytes));
+    return json_pack(
+        "{sisIsIsIsIsosIsososo}", "id", load->id, "time_ms", (json_int_t)figures->time_ms,
+        "records_in", (json_int_t)figures->records_in, "bytes_in", (json_int_t)figures->bytes_in,
+        "bytes_out", (json_int_t)figures->bytes_out, "produce_latency", latency, "connections",
+        (json_int_t)figures->connections, "resident_bytes", json_of_number(figures->resident_bytes),
+        "disk_free_bytes", json_of_number(figures->disk_free_bytes), "disk_size_bytes",
+        json_of_number(figures->disk_size_bytes));
 }
 
 json_t *api_get_stats(struct exchange *exchange)
@@ -49,7 +48,7 @@ json_t *api_list_delayed(struct exchange *exchange)
     }
     EACH(topic, topics) {
         if (page_takes(&page, topic->name)) {
-            page_add(&page, json_pack("{sosI}", "topic", api_json_text(topic->name), "waiting",
+            page_add(&page, json_pack("{sosI}", "topic", json_of_string(topic->name), "waiting",
                                       (json_int_t)topic->waiting));
         }
     }
@@ -65,6 +64,6 @@ json_t *api_get_rebalance(struct exchange *exchange)
         !admin_describe_rebalance(exchange->client, exchange->arena, exchange->name, &last)) {
         return NULL;
     }
-    return json_pack("{soso}", "time_ms", api_json_number(last.time_ms), "reason",
-                     api_json_text(last.reason));
+    return json_pack("{soso}", "time_ms", json_of_number(last.time_ms), "reason",
+                     json_of_string(last.reason));
 }

@@ -113,7 +113,7 @@ static json_t *error_of(struct http_api_call *call, int status, const char *code
 {
     assert(status >= HTTP_BADREQUEST);
     call->status = status;
-    return json_pack("{s{ssso}}", "error", "code", code, "message", api_json_text(message));
+    return json_pack("{s{ssso}}", "error", "code", code, "message", json_of_string(message));
 }
 
 static json_t *error_of_client(struct exchange *exchange)

@@ -60,10 +60,10 @@ json_t *api_plan_reassignments(struct exchange *exchange)
         struct log_figure figure = log_figure(&figures, move->key.topic, move->key.partition);
         assert(move->replicas.count == move->current.count);
         json_array_append_new(
-            items, json_pack("{sosisososo}", "topic", api_json_text(move->key.topic), "partition",
-                             move->key.partition, "current", api_json_ints(move->current),
-                             "replicas", api_json_ints(move->replicas), "size_bytes",
-                             api_json_number(figure.size_bytes)));
+            items, json_pack("{sosisososo}", "topic", json_of_string(move->key.topic), "partition",
+                             move->key.partition, "current", json_of_ints(move->current),
+                             "replicas", json_of_ints(move->replicas), "size_bytes",
+                             json_of_number(figure.size_bytes)));
     }
     return json_pack("{sosi}", "items", items, "total", total);
 }

@@ -30,9 +30,9 @@ static bool add_state(struct exchange *exchange, const struct node_info *node, b
                         json_string(node->is_fenced ? "fenced"
                                     : is_up         ? "up"
                                                     : "unreachable"));
-    json_object_set_new(out, "size_bytes", api_json_number(bytes));
+    json_object_set_new(out, "size_bytes", json_of_number(bytes));
     json_object_set_new(out, "free_bytes",
-                        api_json_number(has_dirs ? dirs.items->usable_bytes : -1));
+                        json_of_number(has_dirs ? dirs.items->usable_bytes : -1));
     json_object_set_new(out, "cordoned",
                         has_dirs ? json_boolean(dirs.items->is_cordoned) : json_null());
     return is_up;
@@ -48,8 +48,8 @@ static json_t *broker_of(const struct node_info *node, struct topic_infos topics
             leaders += partition->leader == node->id;
         }
     }
-    return json_pack("{sisosisosisi}", "id", node->id, "host", api_json_text(node->address.host),
-                     "port", node->address.port, "rack", api_json_text(node->rack), "replicas",
+    return json_pack("{sisosisosisi}", "id", node->id, "host", json_of_string(node->address.host),
+                     "port", node->address.port, "rack", json_of_string(node->rack), "replicas",
                      replicas, "leaders", leaders);
 }
 
@@ -74,7 +74,7 @@ json_t *api_get_cluster(struct exchange *exchange)
         is_healthy = add_state(exchange, node, may_describe, broker) && is_healthy;
         json_array_append_new(brokers, broker);
     }
-    return json_pack("{sosbsisisisiso}", "id", api_json_text(cluster.id), "healthy", is_healthy,
+    return json_pack("{sosbsisisisiso}", "id", json_of_string(cluster.id), "healthy", is_healthy,
                      "topics", topics.count, "partitions", counts.all, "under_replicated",
                      counts.under_replicated, "offline", counts.offline, "brokers", brokers);
 }
@@ -87,9 +87,9 @@ static void add_replicas(json_t *nodes, const struct quorum_description *quorum,
     EACH(replica, replicas) {
         json_array_append_new(nodes, json_pack("{sissso}", "id", replica->id, "role",
                                                replica == quorum->leader ? "leader" : role, "lag",
-                                               api_json_number(replica->log_end_offset >= 0
-                                                                   ? end - replica->log_end_offset
-                                                                   : -1)));
+                                               json_of_number(replica->log_end_offset >= 0
+                                                                  ? end - replica->log_end_offset
+                                                                  : -1)));
     }
 }
 
@@ -120,10 +120,10 @@ json_t *api_list_reassignments(struct exchange *exchange)
         if (page_takes(&page, text_format(exchange->arena, "%s %010d", one->key.topic,
                                           one->key.partition))) {
             page_add(&page,
-                     json_pack("{sosisososo}", "topic", api_json_text(one->key.topic), "partition",
-                               one->key.partition, "replicas", api_json_ints(one->replicas),
-                               "adding", api_json_ints(one->adding), "removing",
-                               api_json_ints(one->removing)));
+                     json_pack("{sosisososo}", "topic", json_of_string(one->key.topic), "partition",
+                               one->key.partition, "replicas", json_of_ints(one->replicas),
+                               "adding", json_of_ints(one->adding), "removing",
+                               json_of_ints(one->removing)));
         }
     }
     return page_finish(&page);

@@ -62,8 +62,8 @@ static json_t *get(struct exchange *exchange, enum admin_resource type)
     json_t *items = json_array();
     EACH(entry, configs.items->entries) {
         json_array_append_new(items,
-                              json_pack("{sososssbsb}", "name", api_json_text(entry->name), "value",
-                                        api_json_text(entry->value), "source",
+                              json_pack("{sososssbsb}", "name", json_of_string(entry->name),
+                                        "value", json_of_string(entry->value), "source",
                                         admin_config_source_name(entry->source), "sensitive",
                                         entry->is_sensitive, "read_only", entry->is_read_only));
     }

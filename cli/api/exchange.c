@@ -198,37 +198,18 @@ struct strings api_texts(struct exchange *exchange, json_t *object, const char *
     return texts;
 }
 
-json_t *api_json_text(const char *text)
-{
-    return json_of_text(view_text(text));
-}
-
-json_t *api_json_number(int64_t number)
-{
-    return number >= 0 ? json_integer(number) : json_null();
-}
-
-json_t *api_json_ints(struct ints numbers)
-{
-    json_t *list = json_array();
-    EACH(number, numbers) {
-        json_array_append_new(list, json_integer(*number));
-    }
-    return list;
-}
-
 json_t *api_json_failure(struct failure failure)
 {
     const char *name = failure.code == FAILURE_ARGUMENT            ? "INVALID_REQUEST"
                        : failure.code < KAFKA_UNKNOWN_SERVER_ERROR ? "UNAVAILABLE"
                                                                    : kafka_error_name(failure.code);
     assert(failure.code != KAFKA_NONE);
-    return json_pack("{ssso}", "code", name, "message", api_json_text(failure.message));
+    return json_pack("{ssso}", "code", name, "message", json_of_string(failure.message));
 }
 
 json_t *api_json_partition(struct topic_partition key)
 {
-    return json_pack("{sosi}", "topic", api_json_text(key.topic), "partition", key.partition);
+    return json_pack("{sosi}", "topic", json_of_string(key.topic), "partition", key.partition);
 }
 
 struct page api_page(struct exchange *exchange)
@@ -279,7 +260,7 @@ json_t *page_finish(struct page *page)
     char *next = page->has_more ? evhttp_uriencode(page->last, -1, false) : NULL;
     json_t *result =
         json_pack("{sosIso}", "items", page->items != NULL ? page->items : json_array(), "total",
-                  (json_int_t)page->total, "next", api_json_text(next));
+                  (json_int_t)page->total, "next", json_of_string(next));
     free(next);
     return result;
 }

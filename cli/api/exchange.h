@@ -67,11 +67,6 @@ const char *api_string(struct exchange *exchange, const json_t *value, const cha
 /* Complains about a member of the object that was not read. */
 void api_expect_no_more(struct exchange *exchange, json_t *object);
 
-/* JSON values. A null text, and a negative number, become null. */
-json_t *api_json_text(const char *text);
-json_t *api_json_number(int64_t number);
-json_t *api_json_ints(struct ints numbers);
-
 /* {"code", "message"}, and {"topic", "partition"}. */
 json_t *api_json_failure(struct failure failure);
 json_t *api_json_partition(struct topic_partition key);

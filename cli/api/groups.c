@@ -18,8 +18,8 @@ static void add_details(struct exchange *exchange, const struct group_listing *g
         clock_monotonic_ms() < end_ms &&
         admin_group_status(exchange->client, &arena, group->id, admin_group_type(group), &status);
     json_object_set_new(item, "members",
-                        api_json_number(is_known ? status.group.members.count : -1));
-    json_object_set_new(item, "lag", api_json_number(is_known ? admin_total_lag(&status) : -1));
+                        json_of_number(is_known ? status.group.members.count : -1));
+    json_object_set_new(item, "lag", json_of_number(is_known ? admin_total_lag(&status) : -1));
     arena_free(&arena);
 }
 
@@ -36,9 +36,9 @@ json_t *api_list_groups(struct exchange *exchange)
     EACH(group, groups) {
         if (page_takes(&page, group->id)) {
             json_t *item =
-                json_pack("{sosssoso}", "id", api_json_text(group->id), "type",
+                json_pack("{sosssoso}", "id", json_of_string(group->id), "type",
                           admin_group_type_name(admin_group_type(group)), "protocol",
-                          api_json_text(group->protocol), "state", api_json_text(group->state));
+                          json_of_string(group->protocol), "state", json_of_string(group->state));
             if (has_details) {
                 add_details(exchange, group, end_ms, item);
             }
@@ -86,11 +86,11 @@ json_t *api_list_topic_groups(struct exchange *exchange)
         bool is_known = clock_monotonic_ms() < end_ms &&
                         admin_group_status(exchange->client, &arena, group->id, type, &status);
         if (is_known && keep_topic(&status, exchange->name)) {
-            json_array_append_new(items, json_pack("{sosssosiso}", "id", api_json_text(group->id),
+            json_array_append_new(items, json_pack("{sosssosiso}", "id", json_of_string(group->id),
                                                    "type", admin_group_type_name(type), "state",
-                                                   api_json_text(status.group.state), "members",
+                                                   json_of_string(status.group.state), "members",
                                                    status.group.members.count, "lag",
-                                                   api_json_number(admin_total_lag(&status))));
+                                                   json_of_number(admin_total_lag(&status))));
         }
         is_complete = is_complete && is_known;
         arena_free(&arena);
@@ -108,10 +108,10 @@ static json_t *members_of(const struct group_description *group)
         }
         bool is_static = member->instance_id != NULL && member->instance_id[0] != 0;
         json_array_append_new(
-            members, json_pack("{sososososo}", "id", api_json_text(member->id), "instance_id",
-                               api_json_text(is_static ? member->instance_id : NULL), "client_id",
-                               api_json_text(member->client_id), "host",
-                               api_json_text(member->host), "partitions", partitions));
+            members, json_pack("{sososososo}", "id", json_of_string(member->id), "instance_id",
+                               json_of_string(is_static ? member->instance_id : NULL), "client_id",
+                               json_of_string(member->client_id), "host",
+                               json_of_string(member->host), "partitions", partitions));
     }
     return members;
 }
@@ -119,8 +119,8 @@ static json_t *members_of(const struct group_description *group)
 static void add_offset(json_t *list, struct topic_partition key, int64_t offset, int64_t lag)
 {
     json_t *item = api_json_partition(key);
-    json_object_set_new(item, "offset", api_json_number(offset));
-    json_object_set_new(item, "lag", api_json_number(lag));
+    json_object_set_new(item, "offset", json_of_number(offset));
+    json_object_set_new(item, "lag", json_of_number(lag));
     json_array_append_new(list, item);
 }
 
@@ -139,10 +139,10 @@ json_t *api_get_group(struct exchange *exchange)
     EACH(offset, status.shared) {
         add_offset(offsets, offset->key, offset->start, offset->lag);
     }
-    return json_pack("{sosssososisososo}", "id", api_json_text(group->id), "type",
-                     admin_group_type_name(group->type), "state", api_json_text(group->state),
-                     "assignor", api_json_text(group->assignor), "coordinator",
-                     group->coordinator.id, "lag", api_json_number(admin_total_lag(&status)),
+    return json_pack("{sosssososisososo}", "id", json_of_string(group->id), "type",
+                     admin_group_type_name(group->type), "state", json_of_string(group->state),
+                     "assignor", json_of_string(group->assignor), "coordinator",
+                     group->coordinator.id, "lag", json_of_number(admin_total_lag(&status)),
                      "members", members_of(group), "offsets", offsets);
 }
 
@@ -186,8 +186,8 @@ json_t *api_reset_group(struct exchange *exchange)
     assert(plan.count > 0);
     EACH(step, plan) {
         json_t *item = api_json_partition(step->key);
-        json_object_set_new(item, "old_offset", api_json_number(step->committed));
-        json_object_set_new(item, "new_offset", api_json_number(step->offset));
+        json_object_set_new(item, "old_offset", json_of_number(step->committed));
+        json_object_set_new(item, "new_offset", json_of_number(step->offset));
         json_array_append_new(items, item);
     }
     return json_pack("{so}", "items", items);

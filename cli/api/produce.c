@@ -93,7 +93,7 @@ static json_t *results_of(struct exchange *exchange, struct records records,
     EACH(record, records) {
         struct partition_batch *batch = delivery_find(batches, record->partition);
         json_t *item = json_pack("{siso}", "partition", record->partition, "offset",
-                                 api_json_number(batch->base_offset));
+                                 json_of_number(batch->base_offset));
         if (batch->failure.code != KAFKA_NONE) {
             json_object_set_new(item, "error", api_json_failure(batch->failure));
         }

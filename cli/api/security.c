@@ -25,7 +25,7 @@ json_t *api_list_users(struct exchange *exchange)
                 json_array_append_new(mechanisms,
                                       json_string(admin_scram_name(credential->mechanism)));
             }
-            page_add(&page, json_pack("{soso}", "name", api_json_text(user->name), "mechanisms",
+            page_add(&page, json_pack("{soso}", "name", json_of_string(user->name), "mechanisms",
                                       mechanisms));
         }
     }
@@ -115,9 +115,9 @@ static json_t *acl_of(const struct binding *acl)
 {
     return json_pack("{sssosssosossss}", "resource_type",
                      binding_name(binding_resource_types, acl->resource_type), "resource_name",
-                     api_json_text(acl->name), "pattern_type",
+                     json_of_string(acl->name), "pattern_type",
                      binding_name(binding_pattern_types, acl->pattern_type), "principal",
-                     api_json_text(acl->principal), "host", api_json_text(acl->host), "operation",
+                     json_of_string(acl->principal), "host", json_of_string(acl->host), "operation",
                      binding_name(binding_operations, acl->operation), "permission",
                      binding_name(binding_permissions, acl->permission));
 }
@@ -191,7 +191,7 @@ static json_t *quota_of(const struct quota *quota)
     EACH(part, quota->entity) {
         for (size_t i = 0; i < ENTITY_TYPES; i++) {
             if (strcmp(part->type, entity_types[i][1]) == 0) {
-                json_object_set_new(out, entity_types[i][0], api_json_text(part->name));
+                json_object_set_new(out, entity_types[i][0], json_of_string(part->name));
             }
         }
     }

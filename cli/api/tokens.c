@@ -11,8 +11,8 @@
 
 static json_t *principal_of(struct exchange *exchange, struct view type, struct view name)
 {
-    return api_json_text(text_format(exchange->arena, "%s:%s", text_of(exchange->arena, type),
-                                     text_of(exchange->arena, name)));
+    return json_of_string(text_format(exchange->arena, "%s:%s", text_of(exchange->arena, type),
+                                      text_of(exchange->arena, name)));
 }
 
 static json_t *token_of(struct exchange *exchange, const struct DESCRIBED *token)

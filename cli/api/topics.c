@@ -13,7 +13,7 @@ static json_t *summary_of(const struct topic_info *topic)
 {
     struct partition_counts counts = {0};
     partition_counts_add(&counts, topic);
-    return json_pack("{sosbsisisisi}", "name", api_json_text(topic->name), "internal",
+    return json_pack("{sosbsisisisi}", "name", json_of_string(topic->name), "internal",
                      topic->is_internal, "partition_count", counts.all, "replication_factor",
                      counts.all > 0 ? topic->partitions.items->replicas.count : 0,
                      "under_replicated", counts.under_replicated, "offline", counts.offline);
@@ -30,8 +30,8 @@ static void add_totals(json_t *item, const struct topic_info *topic, const struc
                       : -1;
         bytes = bytes >= 0 && log.size_bytes >= 0 ? bytes + log.size_bytes : -1;
     }
-    json_object_set_new(item, "records", api_json_number(records));
-    json_object_set_new(item, "size_bytes", api_json_number(bytes));
+    json_object_set_new(item, "records", json_of_number(records));
+    json_object_set_new(item, "size_bytes", json_of_number(bytes));
 }
 
 json_t *api_list_topics(struct exchange *exchange)
@@ -74,7 +74,7 @@ json_t *api_create_topic(struct exchange *exchange)
         return NULL;
     }
     exchange->call->status = HTTP_CREATED;
-    return json_pack("{so}", "name", api_json_text(topic.name));
+    return json_pack("{so}", "name", json_of_string(topic.name));
 }
 
 const struct topic_info *api_topic(struct exchange *exchange)
@@ -132,10 +132,10 @@ json_t *api_get_topic(struct exchange *exchange)
         json_array_append_new(
             partitions,
             json_pack("{sisosososososo}", "partition", partition->index, "leader",
-                      api_json_number(partition->leader), "replicas",
-                      api_json_ints(partition->replicas), "isr", api_json_ints(partition->isr),
-                      "start_offset", api_json_number(log.start), "end_offset",
-                      api_json_number(log.end), "size_bytes", api_json_number(log.size_bytes)));
+                      json_of_number(partition->leader), "replicas",
+                      json_of_ints(partition->replicas), "isr", json_of_ints(partition->isr),
+                      "start_offset", json_of_number(log.start), "end_offset",
+                      json_of_number(log.end), "size_bytes", json_of_number(log.size_bytes)));
     }
     json_t *out = summary_of(&topic);
     add_totals(out, &topic, &figures);

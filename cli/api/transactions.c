@@ -8,8 +8,8 @@
 
 static json_t *summary_of(const struct transaction_info *transaction)
 {
-    return json_pack("{sososisI}", "id", api_json_text(transaction->id), "state",
-                     api_json_text(transaction->state), "coordinator", transaction->coordinator,
+    return json_pack("{sososisI}", "id", json_of_string(transaction->id), "state",
+                     json_of_string(transaction->state), "coordinator", transaction->coordinator,
                      "producer_id", (json_int_t)transaction->producer_id);
 }
 
@@ -21,7 +21,7 @@ static json_t *description_of(const struct transaction_info *transaction)
     }
     json_t *out = summary_of(transaction);
     json_object_set_new(out, "timeout_ms", json_integer(transaction->timeout_ms));
-    json_object_set_new(out, "start_ms", api_json_number(transaction->start_ms));
+    json_object_set_new(out, "start_ms", json_of_number(transaction->start_ms));
     json_object_set_new(out, "partitions", partitions);
     return out;
 }

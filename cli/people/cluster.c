@@ -69,10 +69,11 @@ static json_t *broker_row(struct command *command, const struct node_info *node,
     const char *state = node->is_fenced ? "fenced" : dirs.count > 0 ? "up" : "unreachable";
     const char *address =
         text_format(command->arena, "%s:%d", node->address.host, node->address.port);
-    return json_pack("{sisososssisisoso}", "broker", node->id, "address", report_text(address),
-                     "rack", report_text(node->rack), "state", state, "replicas", replicas,
-                     "leaders", leaders, "size_bytes", report_number(size_in(dirs, NULL)),
-                     "free_bytes", report_number(dirs.count > 0 ? dirs.items[0].usable_bytes : -1));
+    return json_pack("{sisososssisisoso}", "broker", node->id, "address", json_of_string(address),
+                     "rack", json_of_string(node->rack), "state", state, "replicas", replicas,
+                     "leaders", leaders, "size_bytes", json_of_number(size_in(dirs, NULL)),
+                     "free_bytes",
+                     json_of_number(dirs.count > 0 ? dirs.items[0].usable_bytes : -1));
 }
 
 static int status(struct command *command)
@@ -100,7 +101,7 @@ static int status(struct command *command)
     }
     people_progress("%s", "");
     report_print(command,
-                 json_pack("{sosbsisisisiso}", "cluster", report_text(cluster.id), "healthy",
+                 json_pack("{sosbsisisisiso}", "cluster", json_of_string(cluster.id), "healthy",
                            is_healthy, "topics", topics.count, "partitions", counts.all,
                            "under_replicated", counts.under_replicated, "offline", counts.offline,
                            "brokers", rows),
@@ -118,8 +119,8 @@ static void add_replicas(json_t *rows, const struct quorum_description *quorum,
         json_array_append_new(
             rows, json_pack("{sisssoso}", "node", replica->id, "role",
                             replica == quorum->leader ? "leader" : role, "end_offset",
-                            report_number(replica->log_end_offset), "lag",
-                            report_number(is_known ? end - replica->log_end_offset : -1)));
+                            json_of_number(replica->log_end_offset), "lag",
+                            json_of_number(is_known ? end - replica->log_end_offset : -1)));
     }
 }
 
@@ -139,7 +140,7 @@ static int quorum(struct command *command)
     return report_print(command,
                         json_pack("{sisisoso}", "active_controller", described.leader->id, "epoch",
                                   described.leader_epoch, "high_watermark",
-                                  report_number(described.high_watermark), "nodes", rows),
+                                  json_of_number(described.high_watermark), "nodes", rows),
                         "");
 }
 
@@ -160,9 +161,9 @@ static int elect(struct command *command)
         }
         code = result->failure.code == KAFKA_NONE ? code : 1;
         const char *text = result->failure.code == KAFKA_NONE ? "elected" : result->failure.message;
-        json_array_append_new(rows, json_pack("{sosiso}", "topic", report_text(result->key.topic),
-                                              "partition", result->key.partition, "result",
-                                              report_text(text)));
+        json_array_append_new(
+            rows, json_pack("{sosiso}", "topic", json_of_string(result->key.topic), "partition",
+                            result->key.partition, "result", json_of_string(text)));
     }
     report_print(command, rows, "Every partition has its preferred leader.");
     return code;
@@ -188,9 +189,9 @@ static json_t *reassignment_row(const struct reassignment *moving, struct node_i
     double total = (double)size * moving->adding.count;
     progress->copied_bytes += copied;
     progress->total_bytes += total;
-    return json_pack("{sosisosososi}", "topic", report_text(moving->key.topic), "partition",
-                     moving->key.partition, "adding", report_ints(moving->adding), "removing",
-                     report_ints(moving->removing), "size_bytes", report_number(size),
+    return json_pack("{sosisosososi}", "topic", json_of_string(moving->key.topic), "partition",
+                     moving->key.partition, "adding", json_of_ints(moving->adding), "removing",
+                     json_of_ints(moving->removing), "size_bytes", json_of_number(size),
                      "percent_copied", total > copied ? (int)(100 * copied / total) : 100);
 }
 

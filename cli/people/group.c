@@ -46,11 +46,12 @@ static int list(struct command *command)
                                 report_printable(command->arena, view_text(listing->id)));
         }
         json_array_append_new(
-            rows, json_pack("{sosssosososo}", "group", report_text(listing->id), "type",
-                            admin_group_type_name(admin_group_type(listing)), "protocol",
-                            report_text(listing->protocol), "state", report_text(listing->state),
-                            "members", report_number(is_known ? status.group.members.count : -1),
-                            "lag", report_number(is_known ? admin_total_lag(&status) : -1)));
+            rows,
+            json_pack("{sosssosososo}", "group", json_of_string(listing->id), "type",
+                      admin_group_type_name(admin_group_type(listing)), "protocol",
+                      json_of_string(listing->protocol), "state", json_of_string(listing->state),
+                      "members", json_of_number(is_known ? status.group.members.count : -1), "lag",
+                      json_of_number(is_known ? admin_total_lag(&status) : -1)));
     }
     people_progress("%s", "");
     report_print(command, rows, "No groups.");
@@ -70,10 +71,10 @@ static json_t *members_of(const struct group_description *group)
 {
     json_t *rows = json_array();
     EACH(member, group->members) {
-        json_array_append_new(rows, json_pack("{sososososi}", "member", report_text(member->id),
-                                              "instance", report_text(member->instance_id),
-                                              "client", report_text(member->client_id), "host",
-                                              report_text(member->host), "partitions",
+        json_array_append_new(rows, json_pack("{sososososi}", "member", json_of_string(member->id),
+                                              "instance", json_of_string(member->instance_id),
+                                              "client", json_of_string(member->client_id), "host",
+                                              json_of_string(member->host), "partitions",
                                               member->assignment.count));
     }
     return rows;
@@ -94,23 +95,23 @@ static int describe(struct command *command)
     EACH(lag, status.lags) {
         json_array_append_new(
             rows,
-            json_pack("{sosisosososo}", "topic", report_text(lag->key.topic), "partition",
-                      lag->key.partition, "committed", report_number(lag->committed), "end_offset",
-                      report_number(lag->log_end), "lag", report_number(admin_partition_lag(lag)),
-                      "member", report_text(lag->member != NULL ? lag->member->id : NULL)));
+            json_pack("{sosisosososo}", "topic", json_of_string(lag->key.topic), "partition",
+                      lag->key.partition, "committed", json_of_number(lag->committed), "end_offset",
+                      json_of_number(lag->log_end), "lag", json_of_number(admin_partition_lag(lag)),
+                      "member", json_of_string(lag->member != NULL ? lag->member->id : NULL)));
     }
     EACH(offset, status.shared) {
-        json_array_append_new(rows, json_pack("{sosisoso}", "topic", report_text(offset->key.topic),
-                                              "partition", offset->key.partition, "start_offset",
-                                              report_number(offset->start), "lag",
-                                              report_number(offset->lag)));
+        json_array_append_new(
+            rows, json_pack("{sosisoso}", "topic", json_of_string(offset->key.topic), "partition",
+                            offset->key.partition, "start_offset", json_of_number(offset->start),
+                            "lag", json_of_number(offset->lag)));
     }
     const struct group_description *group = &status.group;
     json_t *report = json_pack(
-        "{sosssososisososo}", "group", report_text(group->id), "type",
-        admin_group_type_name(group->type), "state", report_text(group->state), "assignor",
-        report_text(group->assignor), "coordinator", group->coordinator.id, "lag",
-        report_number(admin_total_lag(&status)), "partitions", rows, "members", members_of(group));
+        "{sosssososisososo}", "group", json_of_string(group->id), "type",
+        admin_group_type_name(group->type), "state", json_of_string(group->state), "assignor",
+        json_of_string(group->assignor), "coordinator", group->coordinator.id, "lag",
+        json_of_number(admin_total_lag(&status)), "partitions", rows, "members", members_of(group));
     return report_print(command, report, "");
 }
 
@@ -158,10 +159,10 @@ static int seek(struct command *command)
     }
     json_t *rows = json_array();
     EACH(step, plan) {
-        json_array_append_new(rows, json_pack("{sosisoso}", "topic", report_text(step->key.topic),
-                                              "partition", step->key.partition, "old_offset",
-                                              report_number(step->committed), "new_offset",
-                                              report_number(step->offset)));
+        json_array_append_new(
+            rows, json_pack("{sosisoso}", "topic", json_of_string(step->key.topic), "partition",
+                            step->key.partition, "old_offset", json_of_number(step->committed),
+                            "new_offset", json_of_number(step->offset)));
     }
     return report_print(command, rows, "");
 }
@@ -179,7 +180,7 @@ static int delete_groups(struct command *command)
     struct strings deleted = {0};
     EACH(id, ids) {
         if (admin_delete_group(command->client, command->arena, *id)) {
-            json_array_append_new(rows, report_text(*id));
+            json_array_append_new(rows, json_of_string(*id));
             strings_add(command->arena, &deleted, *id);
         } else {
             code = people_error(command, "delete group %s", *id);

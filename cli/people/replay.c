@@ -77,11 +77,12 @@ static void report(struct command *command, const struct replay_request *request
     }
     people_progress("%s", "");
     report_done(command,
-                json_pack("{sososososbsbso}", "replayed", report_number(count), "copies",
-                          report_number(result->copies), "skipped", report_number(result->skipped),
-                          "other_groups", report_number(result->other_groups), "complete",
-                          result->is_complete, "dry_run", request->is_dry_run, "progress_group",
-                          report_text(result->progress_group)),
+                json_pack("{sososososbsbso}", "replayed", json_of_number(count), "copies",
+                          json_of_number(result->copies), "skipped",
+                          json_of_number(result->skipped), "other_groups",
+                          json_of_number(result->other_groups), "complete", result->is_complete,
+                          "dry_run", request->is_dry_run, "progress_group",
+                          json_of_string(result->progress_group)),
                 strings_join(arena, parts, " "));
 }
 

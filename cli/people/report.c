@@ -11,25 +11,6 @@
 
 #define BYTES_SUFFIX "_bytes"
 
-json_t *report_text(const char *text)
-{
-    return json_of_text(view_text(text));
-}
-
-json_t *report_number(int64_t number)
-{
-    return number >= 0 ? json_integer(number) : json_null();
-}
-
-json_t *report_ints(struct ints numbers)
-{
-    json_t *list = json_array();
-    EACH(number, numbers) {
-        json_array_append_new(list, json_integer(*number));
-    }
-    return list;
-}
-
 const char *report_printable(struct arena *arena, struct view text)
 {
     struct buffer out = {0};

@@ -19,9 +19,4 @@ const char *report_printable(struct arena *arena, struct view text);
 /* "1.5 MiB" */
 const char *report_bytes(struct arena *arena, int64_t bytes);
 
-/* New values: a string or null; a number, or null if it is negative; an array of numbers. */
-json_t *report_text(const char *text);
-json_t *report_number(int64_t number);
-json_t *report_ints(struct ints numbers);
-
 #endif

@@ -48,7 +48,7 @@ static int list(struct command *command)
         struct partition_counts counts = {0};
         partition_counts_add(&counts, topic);
         int replicas = counts.all > 0 ? topic->partitions.items[0].replicas.count : 0;
-        json_array_append_new(rows, json_pack("{sosisisisi}", "topic", report_text(topic->name),
+        json_array_append_new(rows, json_pack("{sosisisisi}", "topic", json_of_string(topic->name),
                                               "partitions", counts.all, "replicas", replicas,
                                               "under_replicated", counts.under_replicated,
                                               "offline", counts.offline));
@@ -97,7 +97,7 @@ static const struct topic_info *find_topic(struct command *command, struct topic
 static json_t *offset_in(struct partition_offsets offsets, struct topic_partition key)
 {
     const struct partition_offset *found = ADMIN_FIND(offsets, key);
-    return report_number(found != NULL && found->failure.code == KAFKA_NONE ? found->offset : -1);
+    return json_of_number(found != NULL && found->failure.code == KAFKA_NONE ? found->offset : -1);
 }
 
 static json_t *settings_of(const struct command *command, const struct resource_config *config)
@@ -105,9 +105,10 @@ static json_t *settings_of(const struct command *command, const struct resource_
     json_t *rows = json_array();
     EACH(entry, config->entries) {
         if (entry->source == ADMIN_SOURCE_TOPIC || options_has(command->options, "all")) {
-            json_array_append_new(rows, json_pack("{sososs}", "setting", report_text(entry->name),
-                                                  "value", report_text(entry->value), "source",
-                                                  admin_config_source_name(entry->source)));
+            json_array_append_new(rows,
+                                  json_pack("{sososs}", "setting", json_of_string(entry->name),
+                                            "value", json_of_string(entry->value), "source",
+                                            admin_config_source_name(entry->source)));
         }
     }
     return rows;
@@ -137,13 +138,13 @@ static int describe(struct command *command)
     EACH(partition, topic->partitions) {
         struct topic_partition key = {topic->name, partition->index};
         json_array_append_new(rows, json_pack("{sisososososo}", "partition", partition->index,
-                                              "leader", report_number(partition->leader),
-                                              "replicas", report_ints(partition->replicas), "isr",
-                                              report_ints(partition->isr), "start_offset",
+                                              "leader", json_of_number(partition->leader),
+                                              "replicas", json_of_ints(partition->replicas), "isr",
+                                              json_of_ints(partition->isr), "start_offset",
                                               offset_in(starts, key), "end_offset",
                                               offset_in(ends, key)));
     }
-    json_t *report = json_pack("{sosssoso}", "topic", report_text(topic->name), "id",
+    json_t *report = json_pack("{sosssoso}", "topic", json_of_string(topic->name), "id",
                                text_uuid(arena, topic->id), "partitions", rows, "settings",
                                settings_of(command, &configs.items[0]));
     return report_print(command, report, "");
@@ -170,7 +171,7 @@ static int report_names(const struct command *command, const char *verb, struct 
 {
     json_t *list = json_array();
     EACH(name, names) {
-        json_array_append_new(list, report_text(*name));
+        json_array_append_new(list, json_of_string(*name));
     }
     return report_done(command, json_pack("{so}", verb, list),
                        names.count == 0
@@ -304,7 +305,7 @@ static int truncate_topic(struct command *command)
     json_t *rows = json_array();
     EACH(start, offsets) {
         json_array_append_new(rows, json_pack("{siso}", "partition", start->key.partition,
-                                              "start_offset", report_number(start->offset)));
+                                              "start_offset", json_of_number(start->offset)));
     }
     return report_print(command, rows, "The topic has no partitions.");
 }

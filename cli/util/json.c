@@ -135,3 +135,22 @@ void json_print_and_free(json_t *value, size_t flags)
     json_dumpf(value, stdout, flags | JSON_ENCODE_ANY);
     json_decref(value);
 }
+
+json_t *json_of_string(const char *text)
+{
+    return json_of_text(view_text(text));
+}
+
+json_t *json_of_number(int64_t number)
+{
+    return number >= 0 ? json_integer(number) : json_null();
+}
+
+json_t *json_of_ints(struct ints numbers)
+{
+    json_t *list = json_array();
+    EACH(number, numbers) {
+        json_array_append_new(list, json_integer(*number));
+    }
+    return list;
+}

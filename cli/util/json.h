@@ -4,10 +4,16 @@
 
 #include <jansson.h>
 
+#include "cli/util/array.h"
 #include "protocol/descriptor.h"
 
 /* A string, or null for the null view. Bytes that are not UTF-8 become U+FFFD. */
 json_t *json_of_text(struct view text);
+
+/* Values for reports. A null text, and a negative number, become null. */
+json_t *json_of_string(const char *text);
+json_t *json_of_number(int64_t number);
+json_t *json_of_ints(struct ints numbers);
 
 /* A base64 string, or null for the null view. */
 json_t *json_of_bytes(struct view bytes);
