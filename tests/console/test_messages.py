@@ -85,7 +85,7 @@ def test_each_kind_of_search(tab):
     expect_values(tab, [nested])
     expect(page.get_by_label("Field value")).to_have_value(MARKUP)
     tab.screenshot("messages-search")
-    search(tab, {"Field value": "nobody"})
+    search(tab, {"Field value": "absent"})
     expect(page.get_by_text("No matching records")).to_be_visible()
 
 

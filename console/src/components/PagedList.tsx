@@ -30,7 +30,7 @@ export function usePagedList<T>(
 
 interface PagedListProps<T> extends Pick<TableProps<T>, "columns" | "rowKey"> {
   list: Load<Page<T>>;
-  /** What a row is, such as "topic". */
+  /** The noun for a row, such as "topic". */
   noun: string;
   plural?: string;
   /** The ACL that the list takes. */

@@ -8,7 +8,7 @@ export interface Pair {
 }
 
 interface PairsFieldProps {
-  /** What a pair is, such as "Header". */
+  /** The noun for a pair, such as "Header". */
   noun: string;
   /** Names to offer. */
   suggestions?: readonly string[];

@@ -62,7 +62,7 @@ export function ErrorNotice({ error }: { error: Error | undefined }) {
 
 interface FailureProps {
   error: Error;
-  /** What could not be loaded, such as "the quorum". */
+  /** The subject of the failed request, such as "the quorum". */
   what: string;
   /** The ACL that it takes, such as "Describe on the cluster". */
   needs?: string;

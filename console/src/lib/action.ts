@@ -9,7 +9,7 @@ export interface Action<Arguments extends unknown[]> {
   clearError: () => void;
 }
 
-/** What `perform` throws becomes `error`. `run` does nothing while a call is pending. */
+/** An exception of `perform` becomes `error`. `run` does nothing while a call is pending. */
 export function useAction<Arguments extends unknown[]>(
   perform: (...parameters: Arguments) => Promise<unknown>,
 ): Action<Arguments> {

@@ -1,4 +1,4 @@
-// What a plan does in all, to each broker and to each partition.
+// A plan's effect in total, on each broker and on each partition.
 import { useMemo } from "preact/hooks";
 import { partitionKey } from "../../api/partitions";
 import type { Broker } from "../../api/types";

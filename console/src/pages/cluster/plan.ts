@@ -30,7 +30,7 @@ export function without(ids: number[], others: number[]): number[] {
   return ids.filter((id) => !others.includes(id));
 }
 
-/** What the moves do to one broker, or to all together. */
+/** The effect of the moves on one broker, or on all together. */
 export function effectOf(moves: Move[], brokerId?: number): Effect {
   const count = (ids: number[]) => ids.filter((id) => id === (brokerId ?? id)).length;
   const effect = { added: 0, removed: 0, copiedBytes: 0 };

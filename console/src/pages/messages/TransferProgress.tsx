@@ -1,4 +1,4 @@
-// What the dialogs of export and copy have in common.
+// Shared parts of the export and copy dialogs.
 import type { ComponentChildren } from "preact";
 import { Button } from "../../components/Button";
 import { Dialog } from "../../components/Dialog";

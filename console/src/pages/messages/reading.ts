@@ -124,7 +124,7 @@ async function seekTime(topic: string, ranges: Range[], timestamp: number, signa
   }
 }
 
-/** What the selection covers of each partition that has a leader, up to its present end. */
+/** The selected offset range of each partition that has a leader, up to its end offset. */
 export async function rangesOf(selection: Selection, signal: AbortSignal): Promise<Range[]> {
   const { topic, start, at } = selection;
   const { partitions } = await api.get<Topic>(path`/topics/${topic}`, {}, signal);

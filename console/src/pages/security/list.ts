@@ -1,4 +1,4 @@
-// What the lists of this section have in common.
+// Shared parts of the security lists.
 import { ApiError } from "../../api/client";
 import { usePagedList } from "../../components/PagedList";
 

@@ -1,4 +1,4 @@
-// What the list and the page of a transaction have in common.
+// Shared parts of the transaction list and page.
 import { api } from "../../api/client";
 import { Badge, type Tone } from "../../components/Badge";
 import { ConfirmDialog } from "../../components/Dialog";
