@@ -1,17 +1,15 @@
 """A cluster whose nodes serve the console, with or without authentication."""
 
-import base64
-import http.client
 import json
-from contextlib import closing
 from urllib.parse import quote
 
 import acls
 import metrics
 from client import wait_for
 from cluster import Cluster
+from http_api import Api
 from ottla import free_port
-from sasl import password_of, plain_users
+from sasl import plain_users
 
 ADMIN = "admin"  # a super user
 GUEST = "guest"  # has no rights but those that a case grants
@@ -68,16 +66,9 @@ class Deployment(Cluster):
 
     def request(self, method, path, body=None, user=ADMIN, password=None, node=1):
         """The status and the JSON body of a request below /api/v1."""
-        headers = {"Content-Type": "application/json"}
-        if self.has_login:
-            pair = f"{user}:{password or password_of(user)}"
-            headers["Authorization"] = "Basic " + base64.b64encode(pair.encode()).decode()
-        address = metrics.address(self[node])
-        with closing(http.client.HTTPConnection(*address, timeout=60)) as connection:
-            text = None if body is None else json.dumps(body)
-            connection.request(method, "/api/v1" + path, text, headers)
-            response = connection.getresponse()
-            return response.status, json.loads(response.read())
+        api = Api(self[node], user if self.has_login else None, password)
+        response = api.send(method, path, body)
+        return response.status, json.loads(response.text)
 
     def api(self, method, path, body=None, **options):
         """The body of a request that must succeed."""
