@@ -55,6 +55,7 @@ subdir('io')
 foreach part : ['protocol', 'security', 'raft', 'storage', 'broker']
   subdir(part)
 endforeach
+subdir('client')
 subdir('cli')
 subdir('console')
 executable('ottla', cli_sources, console_sources, version_header,

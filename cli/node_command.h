@@ -3,7 +3,7 @@
 #ifndef OTTLA_CLI_NODE_COMMAND_H
 #define OTTLA_CLI_NODE_COMMAND_H
 
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 #define NODE_COMMAND_SELF_PATH "/proc/self/exe"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "broker/version.h"
-#include "cli/admin/acls.h"
+#include "client/admin/acls.h"
 #include "cli/api/handlers.h"
 #include "messages/describe_cluster.h"
 

@@ -2,7 +2,7 @@
 #include <assert.h>
 
 #include "base/histogram.h"
-#include "cli/admin/extensions.h"
+#include "client/admin/extensions.h"
 #include "cli/api/handlers.h"
 
 static json_t *load_of(const struct broker_load *load)

@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "broker/security/node_security.h"
 #include "cli/api/routes.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 #include "io/clock.h"
 
 enum { CONNECT_TIMEOUT_MS = 3000, BACKOFF_MS = 20, BACKOFF_MAX_MS = 200, REQUEST_MAX_MS = 18000 };

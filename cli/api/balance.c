@@ -1,8 +1,8 @@
 /* Drain and rebalance: the plan, the cancellation of reassignments, and the election of leaders. */
 #include <assert.h>
 
-#include "cli/admin/extensions.h"
-#include "cli/admin/replicas.h"
+#include "client/admin/extensions.h"
+#include "client/admin/replicas.h"
 #include "cli/api/handlers.h"
 #include "cli/api/log_figures.h"
 

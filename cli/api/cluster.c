@@ -1,13 +1,13 @@
 /* The brokers, the metadata quorum and reassignments. */
-#include "cli/admin/cluster.h"
+#include "client/admin/cluster.h"
 
 #include <assert.h>
 
-#include "cli/admin/log_dirs.h"
-#include "cli/admin/partition_counts.h"
-#include "cli/admin/replicas.h"
+#include "client/admin/log_dirs.h"
+#include "client/admin/partition_counts.h"
+#include "client/admin/replicas.h"
 #include "cli/api/handlers.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 /* Returns whether the broker takes a connection. */
 static bool add_state(struct exchange *exchange, const struct node_info *node, bool may_describe,

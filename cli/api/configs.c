@@ -1,11 +1,11 @@
 /* The settings of topics, brokers and groups. */
-#include "cli/admin/configs.h"
+#include "client/admin/configs.h"
 
 #include <assert.h>
 #include <string.h>
 
 #include "cli/api/handlers.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 struct props api_settings(struct exchange *exchange, json_t *object, struct strings *deleted)
 {

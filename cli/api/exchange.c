@@ -10,7 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cli/util/text.h"
+#include "client/util/text.h"
 #include "io/clock.h"
 
 enum { PAGE_DEFAULT = 100, PAGE_MAX = 10000, PAGE_WITH_DETAILS_MAX = 200 };

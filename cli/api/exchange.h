@@ -6,8 +6,8 @@
 #define OTTLA_CLI_API_EXCHANGE_H
 
 #include "broker/http/api/call.h"
-#include "cli/admin/partitions.h"
-#include "cli/util/json.h"
+#include "client/admin/partitions.h"
+#include "client/util/json.h"
 
 enum { API_TIMEOUT_MS = 10000, API_DETAILS_MS = 3000 };
 

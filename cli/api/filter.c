@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 /* A parsed value takes many times its size. */
 enum { JSON_VALUE_MAX_BYTES = 1024 * 1024 };

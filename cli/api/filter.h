@@ -3,7 +3,7 @@
 #define OTTLA_CLI_API_FILTER_H
 
 #include "cli/api/exchange.h"
-#include "cli/client/records/fetcher.h"
+#include "client/records/fetcher.h"
 
 /* A record must meet all conditions that are not null. */
 struct filter {

@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/any_group.h"
-#include "cli/admin/topics.h"
+#include "client/admin/any_group.h"
+#include "client/admin/topics.h"
 #include "cli/api/handlers.h"
 #include "io/clock.h"
 

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "cli/admin/log_dirs.h"
+#include "client/admin/log_dirs.h"
 #include "cli/api/handlers.h"
 
 /* The partitions that a broker leads; with -1, those that have any leader. */

@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_API_LOG_FIGURES_H
 #define OTTLA_CLI_API_LOG_FIGURES_H
 
-#include "cli/admin/offsets.h"
+#include "client/admin/offsets.h"
 #include "cli/api/exchange.h"
 
 struct log_figures {

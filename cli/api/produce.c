@@ -3,8 +3,8 @@
 
 #include "cli/api/delivery.h"
 #include "cli/api/handlers.h"
-#include "cli/client/records/partitioner.h"
-#include "cli/records/record_json.h"
+#include "client/records/partitioner.h"
+#include "client/records/record_json.h"
 #include "io/clock.h"
 #include "io/random.h"
 

@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "cli/admin/offsets.h"
+#include "client/admin/offsets.h"
 #include "cli/api/export.h"
 #include "cli/api/filter.h"
 #include "cli/api/handlers.h"
-#include "cli/records/record_json.h"
-#include "cli/util/text.h"
+#include "client/records/record_json.h"
+#include "client/util/text.h"
 #include "io/clock.h"
 
 enum {

@@ -1,5 +1,5 @@
 /* The replay of dead letters, a bounded piece in each request. */
-#include "cli/admin/replay.h"
+#include "client/admin/replay.h"
 
 #include <assert.h>
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/api/handlers.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 static const struct route routes[] = {
     {"/openapi.json", "GET", {api_get_openapi}},

@@ -2,10 +2,10 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/acls.h"
-#include "cli/admin/users.h"
+#include "client/admin/acls.h"
+#include "client/admin/users.h"
 #include "cli/api/handlers.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 enum { ITERATIONS_MIN = 4096, ITERATIONS_MAX = 16384 };
 

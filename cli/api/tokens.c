@@ -2,7 +2,7 @@
 #include <assert.h>
 
 #include "cli/api/handlers.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 #include "messages/create_delegation_token.h"
 #include "messages/describe_delegation_token.h"
 #include "messages/expire_delegation_token.h"

@@ -1,13 +1,13 @@
 /* Topics and their partitions. */
-#include "cli/admin/topics.h"
+#include "client/admin/topics.h"
 
 #include <assert.h>
 
-#include "cli/admin/offsets.h"
-#include "cli/admin/partition_counts.h"
+#include "client/admin/offsets.h"
+#include "client/admin/partition_counts.h"
 #include "cli/api/handlers.h"
 #include "cli/api/log_figures.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 static json_t *summary_of(const struct topic_info *topic)
 {

@@ -1,5 +1,5 @@
 /* Transactional ids, and the abort of an open transaction. */
-#include "cli/admin/transactions.h"
+#include "client/admin/transactions.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_COMMAND_COLUMNS_H
 #define OTTLA_CLI_COMMAND_COLUMNS_H
 
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 struct column {
     const char *title; /* null: the column and its cells are left out */

@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_COMMAND_COMMAND_H
 #define OTTLA_CLI_COMMAND_COMMAND_H
 
-#include "cli/client/client.h"
+#include "client/client.h"
 #include "cli/command/options.h"
 
 /* The release of Apache Kafka whose tools these follow. */

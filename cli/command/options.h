@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 enum option_flag {
     OPTION_REPEATS = 1,        /* may be given several values */

@@ -3,10 +3,10 @@
 
 #include <assert.h>
 
-#include "cli/admin/cluster.h"
-#include "cli/admin/log_dirs.h"
-#include "cli/admin/replicas.h"
-#include "cli/admin/partition_counts.h"
+#include "client/admin/cluster.h"
+#include "client/admin/log_dirs.h"
+#include "client/admin/replicas.h"
+#include "client/admin/partition_counts.h"
 #include "cli/people/report.h"
 
 enum { WAIT_INTERVAL_MS = 500 };

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cli/people/position.h"
-#include "cli/records/record_json.h"
+#include "client/records/record_json.h"
 #include "cli/people/report.h"
 #include "cli/records/consume_records.h"
 #include "io/clock.h"

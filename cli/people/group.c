@@ -1,7 +1,7 @@
 /* `ottla group`. */
 #include "cli/people/people.h"
 
-#include "cli/admin/any_group.h"
+#include "client/admin/any_group.h"
 #include "cli/people/position.h"
 #include "cli/people/report.h"
 #include "io/clock.h"

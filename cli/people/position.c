@@ -4,8 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/offsets.h"
-#include "cli/util/moment.h"
+#include "client/admin/offsets.h"
+#include "client/util/moment.h"
 
 static bool parse_age(struct arena *arena, const char *text, int64_t now_ms, int64_t *timestamp)
 {

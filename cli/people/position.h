@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_PEOPLE_POSITION_H
 #define OTTLA_CLI_PEOPLE_POSITION_H
 
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 #define POSITION_HELP                                                            \
     "first, last, an offset, an age (90s, 15m, 2h, 7d), or a time (2026-01-31, " \

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/records/record_json.h"
+#include "client/records/record_json.h"
 #include "cli/records/produce_lines.h"
 
 static const struct option_spec options[] = {

@@ -1,5 +1,5 @@
 /* `ottla replay`: produces the records of a dead-letter topic to their source topic again. */
-#include "cli/admin/replay.h"
+#include "client/admin/replay.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -7,7 +7,7 @@
 
 #include "cli/people/people.h"
 #include "cli/people/report.h"
-#include "cli/util/interrupt.h"
+#include "client/util/interrupt.h"
 
 enum { PROGRESS_RECORDS = 1000, MAX_WARNINGS = 20 };
 

@@ -3,7 +3,7 @@
 #define OTTLA_CLI_PEOPLE_REPORT_H
 
 #include "cli/command/command.h"
-#include "cli/util/json.h"
+#include "client/util/json.h"
 
 /* As text, an array of objects is a table, and an object is a list of fields followed by its
  * tables. Numbers whose key ends in _bytes get a unit. `if_empty` replaces an empty table. Drops

@@ -5,10 +5,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/admin/configs.h"
-#include "cli/admin/offsets.h"
-#include "cli/admin/topics.h"
-#include "cli/admin/partition_counts.h"
+#include "client/admin/configs.h"
+#include "client/admin/offsets.h"
+#include "client/admin/topics.h"
+#include "client/admin/partition_counts.h"
 #include "cli/people/position.h"
 #include "cli/people/report.h"
 #include "io/clock.h"

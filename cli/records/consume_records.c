@@ -6,7 +6,7 @@
 #include <stdio_ext.h>
 
 #include "cli/command/command.h"
-#include "cli/util/interrupt.h"
+#include "client/util/interrupt.h"
 #include "io/clock.h"
 
 enum outcome { GOES_ON, DONE, CLIENT_FAILED, PRINT_FAILED, OUTPUT_CLOSED };

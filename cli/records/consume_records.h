@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_RECORDS_CONSUME_RECORDS_H
 #define OTTLA_CLI_RECORDS_CONSUME_RECORDS_H
 
-#include "cli/client/records/consumer.h"
+#include "client/records/consumer.h"
 
 struct consume_records {
     struct consumer_settings settings;

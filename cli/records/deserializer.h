@@ -3,7 +3,7 @@
 #define OTTLA_CLI_RECORDS_DESERIALIZER_H
 
 #include "base/buffer.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 enum deserializer {
     DESERIALIZER_STRING, /* and the others that leave the bytes as they are */

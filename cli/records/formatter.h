@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_RECORDS_FORMATTER_H
 #define OTTLA_CLI_RECORDS_FORMATTER_H
 
-#include "cli/client/records/consumer.h"
+#include "client/records/consumer.h"
 #include "cli/records/deserializer.h"
 #include "cli/records/internal_record.h"
 

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "base/bytes.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 #include "protocol/codec.h"
 #include "protocol/varint.h"
 

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "cli/util/json.h"
+#include "client/util/json.h"
 
 enum internal_topic {
     INTERNAL_NONE,

@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_RECORDS_LINE_PARSER_H
 #define OTTLA_CLI_RECORDS_LINE_PARSER_H
 
-#include "cli/client/records/producer.h"
+#include "client/records/producer.h"
 
 /* A line is [headers HEADERS_DELIMITER] [key KEY_SEPARATOR] value. */
 struct line_parser {

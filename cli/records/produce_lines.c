@@ -9,7 +9,7 @@
 
 #include "cli/command/command.h"
 #include "cli/records/line_splitter.h"
-#include "cli/util/interrupt.h"
+#include "client/util/interrupt.h"
 
 enum { READ_BYTES = 64 * 1024, REPORTED_FAILURES_MAX = 100 };
 

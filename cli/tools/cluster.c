@@ -1,7 +1,7 @@
 /* kafka-cluster, and kafka-broker-api-versions, which prints the same as its api-versions. */
 #include <assert.h>
 
-#include "cli/admin/cluster.h"
+#include "client/admin/cluster.h"
 #include "cli/command/columns.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"

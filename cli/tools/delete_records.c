@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <inttypes.h>
 
-#include "cli/admin/offsets.h"
-#include "cli/admin/plans/plan_files.h"
+#include "client/admin/offsets.h"
+#include "client/admin/plans/plan_files.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"
 

@@ -3,11 +3,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/admin/offsets.h"
-#include "cli/admin/topics.h"
+#include "client/admin/offsets.h"
+#include "client/admin/topics.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"
-#include "cli/util/pattern.h"
+#include "client/util/pattern.h"
 
 static const struct option_spec specs[] = {
     OPTIONS_BOOTSTRAP,

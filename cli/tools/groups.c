@@ -3,7 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cli/admin/groups.h"
+#include "client/admin/groups.h"
 #include "cli/command/columns.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"

@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <strings.h>
 
-#include "cli/admin/plans/plan_files.h"
-#include "cli/admin/replicas.h"
+#include "client/admin/plans/plan_files.h"
+#include "client/admin/replicas.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"
 

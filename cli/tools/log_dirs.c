@@ -2,10 +2,10 @@
 #include <assert.h>
 #include <inttypes.h>
 
-#include "cli/admin/log_dirs.h"
+#include "client/admin/log_dirs.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"
-#include "cli/util/json_text.h"
+#include "client/util/json_text.h"
 
 static const struct option_spec specs[] = {
     {"bootstrap-server", "host:port,...", "The brokers to connect to."},

@@ -4,11 +4,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cli/admin/cluster.h"
+#include "client/admin/cluster.h"
 #include "cli/command/columns.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"
-#include "cli/util/json_text.h"
+#include "client/util/json_text.h"
 #include "io/clock.h"
 
 #define NOT_A_CONTROLLER " Is this a valid controller configuration file?"

@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_TOOLS_RELEASES_H
 #define OTTLA_CLI_TOOLS_RELEASES_H
 
-#include "cli/admin/cluster.h"
+#include "client/admin/cluster.h"
 #include "cli/command/command.h"
 
 #define RELEASES_METADATA_VERSION "metadata.version"

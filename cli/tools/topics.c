@@ -2,12 +2,12 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/configs.h"
-#include "cli/admin/replicas.h"
-#include "cli/admin/topics.h"
+#include "client/admin/configs.h"
+#include "client/admin/replicas.h"
+#include "client/admin/topics.h"
 #include "cli/command/command.h"
 #include "cli/tools/tools.h"
-#include "cli/util/pattern.h"
+#include "client/util/pattern.h"
 
 #define ACTIONS "list|describe|create|alter|delete"
 #define PARTITION_FILTERS                                                          \

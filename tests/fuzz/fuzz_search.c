@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cli/api/filter.h"
-#include "cli/util/text.h"
+#include "client/util/text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -33,9 +33,9 @@ LAYERS = (
     "broker/api/",
     "broker/http/",
     "broker/server/",
-    "cli/util/",
-    "cli/client/",
-    "cli/admin/",
+    "client/util/",
+    "client/",
+    "client/admin/",
     "cli/command/",
     "cli/records/",
     "cli/api/",
@@ -46,7 +46,7 @@ LAYERS = (
     "cli/main.c",
 )
 # Clients of any Kafka broker: these include nothing of broker/.
-CLIENT_LAYERS = {"cli/util/", "cli/client/", "cli/admin/", "cli/command/", "cli/tools/"}
+CLIENT_LAYERS = {"client/util/", "client/", "client/admin/", "cli/command/", "cli/tools/"}
 CLIENT_LAYERS |= {"cli/records/", "cli/people/"}
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 MOST_FILES_IN_FOLDER = 40
@@ -63,14 +63,14 @@ def layer_of(path: str) -> int | None:
 def layer_order(tree: Tree) -> Iterator[Violation]:
     """No file of broker/ or cli/ includes a layer above its own, and no client includes broker/."""
     for source in tree.values():
-        if not source.is_c or source.folder not in ("broker", "cli"):
+        if not source.is_c or source.folder not in ("broker", "client", "cli"):
             continue
         own = layer_of(source.path)
         if own is None:
             yield source.path, 1, "is in no layer: add its folder to LAYERS in tests/tidy/layers.py"
             continue
         for number, path in source.includes():
-            if not path.startswith(("broker/", "cli/")) or path in GENERATED_OUTSIDE_LAYERS:
+            if not path.startswith(("broker/", "client/", "cli/")) or path in GENERATED_OUTSIDE_LAYERS:
                 continue
             other = layer_of(path)
             is_client = LAYERS[own] in CLIENT_LAYERS
@@ -83,7 +83,7 @@ def folder_sizes(tree: Tree) -> Iterator[Violation]:
     sizes = collections.Counter(
         posixpath.dirname(source.path)
         for source in tree.values()
-        if source.folder in ("broker", "storage", "cli")
+        if source.folder in ("broker", "storage", "client", "cli")
     )
     for folder, size in sorted(sizes.items()):
         if size > MOST_FILES_IN_FOLDER:

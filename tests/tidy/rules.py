@@ -10,6 +10,7 @@ P95_FUNCTION = 50
 ASSERTS_PER_1000_LINES = 25
 # Most of cli/ handles input from users and brokers, which must not reach an assert.
 CLI_ASSERTS_PER_1000_LINES = 15
+TOOL_FOLDERS = ("client", "cli")
 
 # What each room may include. broker and whatever is built on it may use everything.
 ROOMS = {
@@ -272,7 +273,7 @@ def assertion_density(tree):
     for part, floor in (("(product)", ASSERTS_PER_1000_LINES), ("cli", CLI_ASSERTS_PER_1000_LINES)):
         lines = asserts = 0
         for source in product_files(tree):
-            if source.path.endswith(".c") and (source.folder == "cli") == (part == "cli"):
+            if source.path.endswith(".c") and (source.folder in TOOL_FOLDERS) == (part == "cli"):
                 lines += len(source.lines)
                 asserts += len(re.findall(r"\bassert\(", source.code))
         if lines and asserts * 1000 < floor * lines:

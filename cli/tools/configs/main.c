@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/configs.h"
+#include "client/admin/configs.h"
 #include "cli/tools/configs/entities.h"
 #include "cli/tools/tools.h"
 

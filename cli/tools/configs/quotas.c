@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/admin/users.h"
+#include "client/admin/users.h"
 #include "cli/image/early_users.h"
 #include "cli/tools/configs/entities.h"
 

@@ -2,10 +2,10 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/cluster.h"
-#include "cli/admin/configs.h"
-#include "cli/admin/groups.h"
-#include "cli/admin/topics.h"
+#include "client/admin/cluster.h"
+#include "client/admin/configs.h"
+#include "client/admin/groups.h"
+#include "client/admin/topics.h"
 #include "cli/tools/configs/entities.h"
 
 /* `is_complete` is false when groups with only a configuration cannot be listed. */

@@ -3,8 +3,8 @@
 #ifndef OTTLA_CLI_TOOLS_CONSUMER_GROUPS_ACTIONS_H
 #define OTTLA_CLI_TOOLS_CONSUMER_GROUPS_ACTIONS_H
 
-#include "cli/admin/group_offsets.h"
-#include "cli/admin/plans/plan_files.h"
+#include "client/admin/group_offsets.h"
+#include "client/admin/plans/plan_files.h"
 #include "cli/command/command.h"
 
 #define MISSING "-"

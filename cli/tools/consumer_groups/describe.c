@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/group_offsets.h"
+#include "client/admin/group_offsets.h"
 #include "cli/command/columns.h"
 #include "cli/tools/consumer_groups/actions.h"
 

@@ -3,11 +3,11 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cli/admin/groups.h"
+#include "client/admin/groups.h"
 #include "cli/command/columns.h"
 #include "cli/tools/consumer_groups/actions.h"
 #include "cli/tools/tools.h"
-#include "cli/util/pattern.h"
+#include "client/util/pattern.h"
 
 #define ACTIONS "list|describe|delete|reset-offsets|delete-offsets|validate-regex"
 #define STATES "PreparingRebalance,CompletingRebalance,Stable,Dead,Empty,Assigning,Reconciling"

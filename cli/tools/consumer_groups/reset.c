@@ -3,13 +3,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/admin/group_offsets.h"
-#include "cli/admin/plans/plan_files.h"
-#include "cli/admin/topics.h"
+#include "client/admin/group_offsets.h"
+#include "client/admin/plans/plan_files.h"
+#include "client/admin/topics.h"
 #include "cli/command/columns.h"
 #include "cli/tools/consumer_groups/actions.h"
-#include "cli/util/csv.h"
-#include "cli/util/moment.h"
+#include "client/util/csv.h"
+#include "client/util/moment.h"
 #include "io/clock.h"
 
 const char *groups_parse_scope(const struct command *command, const char *topic_option,

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/share_groups.h"
+#include "client/admin/share_groups.h"
 #include "cli/command/columns.h"
 #include "cli/tools/consumer_groups/typed.h"
 #include "cli/tools/tools.h"

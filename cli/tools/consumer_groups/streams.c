@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/topics.h"
+#include "client/admin/topics.h"
 #include "cli/tools/consumer_groups/typed.h"
 #include "cli/tools/tools.h"
 

@@ -3,7 +3,7 @@
 #ifndef OTTLA_CLI_TOOLS_CONSUMER_GROUPS_TYPED_H
 #define OTTLA_CLI_TOOLS_CONSUMER_GROUPS_TYPED_H
 
-#include "cli/admin/streams_groups.h"
+#include "client/admin/streams_groups.h"
 #include "cli/command/columns.h"
 #include "cli/tools/consumer_groups/actions.h"
 

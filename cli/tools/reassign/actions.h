@@ -3,7 +3,7 @@
 #ifndef OTTLA_CLI_TOOLS_REASSIGN_ACTIONS_H
 #define OTTLA_CLI_TOOLS_REASSIGN_ACTIONS_H
 
-#include "cli/admin/plans/plan_files.h"
+#include "client/admin/plans/plan_files.h"
 #include "cli/command/command.h"
 
 /* --generate */

@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/configs.h"
-#include "cli/admin/plans/placement.h"
+#include "client/admin/configs.h"
+#include "client/admin/plans/placement.h"
 #include "cli/tools/reassign/actions.h"
 #include "io/random.h"
 

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/log_dirs.h"
+#include "client/admin/log_dirs.h"
 #include "cli/tools/reassign/actions.h"
 #include "io/clock.h"
 

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/admin/throttles.h"
+#include "client/admin/throttles.h"
 #include "cli/tools/reassign/actions.h"
 #include "cli/tools/tools.h"
 

@@ -5,10 +5,10 @@
 #include <stdio_ext.h>
 #include <string.h>
 
-#include "cli/client/records/share_consumer.h"
+#include "client/records/share_consumer.h"
 #include "cli/tools/records/properties.h"
 #include "cli/tools/tools.h"
-#include "cli/util/interrupt.h"
+#include "client/util/interrupt.h"
 #include "io/clock.h"
 
 #define DEFAULT_ID "console-share-consumer"

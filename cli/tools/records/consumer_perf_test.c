@@ -1,5 +1,5 @@
 /* kafka-consumer-perf-test. */
-#include "cli/client/records/consumer.h"
+#include "client/records/consumer.h"
 #include "cli/tools/records/properties.h"
 #include "cli/tools/tools.h"
 

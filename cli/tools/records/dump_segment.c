@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "cli/client/records/fetched.h"
-#include "cli/client/records/settings.h"
+#include "client/records/fetched.h"
+#include "client/records/settings.h"
 #include "cli/command/command.h"
 #include "messages/consumer_protocol.h"
 #include "messages/control_records.h"

@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_TOOLS_RECORDS_PERF_WORKLOAD_H
 #define OTTLA_CLI_TOOLS_RECORDS_PERF_WORKLOAD_H
 
-#include "cli/client/records/producer.h"
+#include "client/records/producer.h"
 #include "cli/command/options.h"
 
 enum { PERF_PAYLOAD_MAX_BYTES = 1024 * 1024 * 1024 }; /* of a record, and of the payload file */

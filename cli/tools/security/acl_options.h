@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_TOOLS_SECURITY_ACL_OPTIONS_H
 #define OTTLA_CLI_TOOLS_SECURITY_ACL_OPTIONS_H
 
-#include "cli/admin/acls.h"
+#include "client/admin/acls.h"
 #include "cli/command/command.h"
 
 extern const struct option_spec acl_option_specs[];

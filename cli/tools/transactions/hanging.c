@@ -2,7 +2,7 @@
  * longer than any transaction may run, and no coordinator has that partition in it. */
 #include <assert.h>
 
-#include "cli/admin/topics.h"
+#include "client/admin/topics.h"
 #include "cli/tools/transactions/transactions.h"
 #include "io/clock.h"
 

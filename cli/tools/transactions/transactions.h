@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_TOOLS_TRANSACTIONS_TRANSACTIONS_H
 #define OTTLA_CLI_TOOLS_TRANSACTIONS_TRANSACTIONS_H
 
-#include "cli/admin/transactions.h"
+#include "client/admin/transactions.h"
 #include "cli/command/columns.h"
 #include "cli/command/command.h"
 

@@ -5,10 +5,10 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/admin/plans/plan_files.h"
+#include "client/admin/plans/plan_files.h"
 #include "cli/command/options.h"
-#include "cli/util/csv.h"
-#include "cli/util/moment.h"
+#include "client/util/csv.h"
+#include "client/util/moment.h"
 
 static const struct option_spec test_specs[] = {
     {"topic|t", "name", "", OPTION_REPEATS},

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "cli/people/position.h"
-#include "cli/records/record_json.h"
+#include "client/records/record_json.h"
 #include "cli/records/internal_record.h"
 #include "cli/records/line_parser.h"
 #include "cli/records/line_splitter.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/admin/plans/balance.h"
+#include "client/admin/plans/balance.h"
 #include "tests/unit/runner.h"
 
 enum { SEEDS = 300, MAX_BROKERS = 9 };

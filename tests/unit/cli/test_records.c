@@ -2,8 +2,8 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "cli/client/records/assignor.h"
-#include "cli/client/records/fetched.h"
+#include "client/records/assignor.h"
+#include "client/records/fetched.h"
 #include "tests/unit/cli/record_properties.h"
 
 START_TEST(parsers_hold_their_properties)

@@ -1,0 +1,182 @@
+/* Each type of group has its own requests; a coordinator reports the others as not found. */
+#include "client/admin/any_group.h"
+
+#include <assert.h>
+#include <strings.h>
+
+#include "client/admin/streams_groups.h"
+#include "client/admin/topics.h"
+
+static const char *const type_names[] = {[GROUP_TYPE_CLASSIC] = "classic",
+                                         [GROUP_TYPE_CONSUMER] = "consumer",
+                                         [GROUP_TYPE_SHARE] = "share",
+                                         [GROUP_TYPE_STREAMS] = "streams"};
+
+enum { TYPE_COUNT = sizeof type_names / sizeof *type_names };
+
+const char *admin_group_type_name(enum group_type type)
+{
+    assert((int)type < TYPE_COUNT);
+    return type_names[type];
+}
+
+enum group_type admin_group_type(const struct group_listing *listing)
+{
+    for (int i = 0; i < TYPE_COUNT; i++) {
+        if (strcasecmp(listing->type, type_names[i]) == 0) {
+            return (enum group_type)i;
+        }
+    }
+    return GROUP_TYPE_CLASSIC;
+}
+
+int64_t admin_partition_lag(const struct partition_lag *lag)
+{
+    if (lag->committed < 0 || lag->log_end < 0) {
+        return -1;
+    }
+    return lag->log_end > lag->committed ? lag->log_end - lag->committed : 0;
+}
+
+static int64_t add_lag(int64_t total, int64_t part)
+{
+    if (part < 0 || total < 0) {
+        return part < 0 ? total : part;
+    }
+    return part < INT64_MAX - total ? total + part : INT64_MAX;
+}
+
+int64_t admin_total_lag(const struct group_status *status)
+{
+    int64_t total = -1;
+    EACH(lag, status->lags) {
+        total = add_lag(total, admin_partition_lag(lag));
+    }
+    EACH(offset, status->shared) {
+        total = add_lag(total, offset->lag);
+    }
+    return total;
+}
+
+static bool describe_as(struct client *client, struct arena *arena, const char *id,
+                        enum group_type type, struct group_description *group)
+{
+    struct streams_description streams;
+    switch (type) {
+    case GROUP_TYPE_CLASSIC:
+        return admin_describe_classic_group(client, arena, id, group);
+    case GROUP_TYPE_CONSUMER:
+        return admin_describe_group(client, arena, id, group);
+    case GROUP_TYPE_SHARE:
+        return admin_describe_share_group(client, arena, id, group);
+    case GROUP_TYPE_STREAMS:
+        break;
+    }
+    if (!admin_describe_streams_group(client, arena, id, false, &streams)) {
+        return false;
+    }
+    *group = streams.group;
+    return true;
+}
+
+static bool describe_any(struct client *client, struct arena *arena, const char *id,
+                         enum group_type first, struct group_description *group)
+{
+    for (int i = 0; i < TYPE_COUNT; i++) {
+        if (describe_as(client, arena, id, (enum group_type)((first + i) % TYPE_COUNT), group)) {
+            return true;
+        }
+        int code = client_failure(client).code;
+        /* FAILURE_ARGUMENT: a classic group of another protocol, such as Kafka Connect's. */
+        if (code != KAFKA_GROUP_ID_NOT_FOUND && code != KAFKA_UNSUPPORTED_VERSION &&
+            code != FAILURE_ARGUMENT) {
+            return false;
+        }
+    }
+    return failure_set(client_last_failure(client), KAFKA_GROUP_ID_NOT_FOUND, "Group %s not found.",
+                       id);
+}
+
+bool admin_group_status(struct client *client, struct arena *arena, const char *id,
+                        enum group_type likely, struct group_status *status)
+{
+    *status = (struct group_status){0};
+    if (!describe_any(client, arena, id, likely, &status->group)) {
+        return false;
+    }
+    return status->group.type == GROUP_TYPE_SHARE
+               ? admin_share_offsets(client, arena, id, &status->shared)
+               : admin_group_lag(client, arena, &status->group, &status->lags);
+}
+
+static bool choose_partitions(struct client *client, struct arena *arena, struct strings names,
+                              struct partition_offsets committed, struct topic_partitions *keys)
+{
+    struct topic_infos topics;
+    if (names.count == 0) {
+        *keys = ADMIN_KEYS(arena, committed);
+    } else {
+        strings_sort_unique(&names);
+        if (!admin_describe_topics(client, arena, names, &topics)) {
+            return false;
+        }
+        *keys = admin_partitions_of(arena, topics);
+    }
+    admin_sort_unique(keys);
+    return true;
+}
+
+static bool plan_seek(struct client *client, struct arena *arena, const struct group_seek *seek,
+                      struct partition_offsets committed, struct reset_plan *plan)
+{
+    struct topic_partitions keys;
+    assert(plan->count == 0);
+    if (!choose_partitions(client, arena, seek->topics, committed, &keys)) {
+        return false;
+    }
+    EACH(key, keys) {
+        if (seek->partition < 0 || seek->partition == key->partition) {
+            *ARRAY_PUSH(arena, *plan) = (struct reset_step){*key, seek->value};
+        }
+    }
+    if (keys.count == 0) {
+        return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
+                           "The group has no offsets yet; name its topics with %s.",
+                           seek->topics_name);
+    }
+    if (plan->count == 0) {
+        return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
+                           "There is no such partition.");
+    }
+    return admin_plan_reset(client, arena, committed, seek->kind, seek->value, *plan);
+}
+
+bool admin_seek_group(struct client *client, struct arena *arena, const struct group_seek *seek,
+                      struct reset_plan *plan)
+{
+    struct group_description group;
+    struct partition_offsets offsets = {0};
+    bool exists = describe_any(client, arena, seek->id, GROUP_TYPE_CONSUMER, &group);
+    if (!exists && client_failure(client).code != KAFKA_GROUP_ID_NOT_FOUND) {
+        return false;
+    }
+    bool is_share = exists ? group.type == GROUP_TYPE_SHARE : seek->is_share;
+    if (!is_share && seek->is_share) {
+        return failure_set(client_last_failure(client), FAILURE_ARGUMENT, "It is a %s group.",
+                           type_names[group.type]);
+    }
+    if (exists && !(is_share ? admin_share_start_offsets(client, arena, seek->id, &offsets)
+                             : admin_committed_offsets(client, arena, seek->id, &offsets))) {
+        return false;
+    }
+    if (!plan_seek(client, arena, seek, offsets, plan)) {
+        return false;
+    }
+    if (seek->is_dry_run || (is_share ? admin_alter_share_offsets(client, arena, seek->id, *plan)
+                                      : admin_execute_reset(client, arena, seek->id, *plan))) {
+        return true;
+    }
+    return client_failure(client).code == KAFKA_UNKNOWN_MEMBER_ID &&
+           failure_set(client_last_failure(client), KAFKA_NON_EMPTY_GROUP,
+                       "The group has members. Stop them first.");
+}

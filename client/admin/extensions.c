@@ -1,0 +1,138 @@
+/* DescribeLoad, ListDelayed, DescribeRebalance and DescribePlacement. */
+#include "client/admin/extensions.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "client/admin/cluster.h"
+#include "io/clock.h"
+
+/* One attempt, which ends at `end` or after the broker's share of the time. */
+static bool call_broker(struct client *client, const struct call *call, uint64_t end)
+{
+    uint64_t now = clock_monotonic_ms();
+    uint64_t deadline = now + ADMIN_BROKER_WAIT_MS;
+    assert(call->target.kind == TARGET_NODE);
+    return now < end && client_call_once(client, call, deadline < end ? deadline : end);
+}
+
+bool admin_describe_load(struct client *client, struct arena *arena, struct broker_loads *loads)
+{
+    uint64_t end = clock_monotonic_ms() + ADMIN_BROKERS_WAIT_MS;
+    struct cluster_info cluster;
+    *loads = (struct broker_loads){0};
+    if (!client_cluster(client, arena, &cluster)) {
+        return false;
+    }
+    EACH(node, cluster.nodes) {
+        struct broker_load load = {node->id};
+        const struct call call = {TO_NODE(node->id),
+                                  {API_DESCRIBE_LOAD, &describe_load_request_default},
+                                  &load.figures,
+                                  arena};
+        if (call_broker(client, &call, end)) {
+            if (!client_check(client, load.figures.error_code, VIEW_NULL)) {
+                return false;
+            }
+            *ARRAY_PUSH(arena, *loads) = load;
+        }
+    }
+    return true;
+}
+
+static void merge_equal_names(struct delayed_topics *topics)
+{
+    int32_t kept = 0;
+    ARRAY_SORT(*topics, array_compare_names);
+    EACH(topic, *topics) {
+        if (kept > 0 && strcmp(topics->items[kept - 1].name, topic->name) == 0) {
+            topics->items[kept - 1].waiting += topic->waiting;
+        } else {
+            topics->items[kept++] = *topic;
+        }
+    }
+    assert(kept <= topics->count);
+    topics->count = kept;
+}
+
+bool admin_list_delayed(struct client *client, struct arena *arena, struct delayed_topics *topics)
+{
+    uint64_t end = clock_monotonic_ms() + ADMIN_BROKERS_WAIT_MS;
+    struct cluster_info cluster;
+    *topics = (struct delayed_topics){.is_complete = true};
+    if (!admin_describe_cluster(client, arena, true, &cluster)) {
+        return false;
+    }
+    EACH(node, cluster.nodes) {
+        struct list_delayed_response response;
+        const struct call call = {
+            TO_NODE(node->id), {API_LIST_DELAYED, &list_delayed_request_default}, &response, arena};
+        if (node->is_fenced || !call_broker(client, &call, end)) {
+            topics->is_complete = false;
+            continue;
+        }
+        EACH_FIELD(topic, response.topics) {
+            *ARRAY_PUSH(arena, *topics) =
+                (struct delayed_topic){text_of(arena, topic->name), topic->waiting};
+        }
+    }
+    merge_equal_names(topics);
+    return true;
+}
+
+bool admin_describe_rebalance(struct client *client, struct arena *arena, const char *group,
+                              struct group_rebalance *rebalance)
+{
+    const struct describe_rebalance_request request = {.group_id = view_text(group)};
+    struct describe_rebalance_response response;
+    const struct call call = {
+        TO_COORDINATOR(group), {API_DESCRIBE_REBALANCE, &request}, &response, arena};
+    struct retry retry = client_retry_start(client);
+    *rebalance = (struct group_rebalance){-1, NULL};
+    do {
+        if (client_call_once(client, &call, retry.deadline)) {
+            *rebalance =
+                (struct group_rebalance){response.time_ms, text_or_null(arena, response.reason)};
+            return client_check(client, response.error_code, VIEW_NULL);
+        }
+        if (client_failure(client).code == KAFKA_NETWORK_EXCEPTION) {
+            return true;
+        }
+    } while (client_backoff(client, &retry));
+    return false;
+}
+
+static int compare_topics(const void *a, const void *b)
+{
+    return view_compare(((const struct describe_placement_response_topic *)a)->name,
+                        ((const struct describe_placement_response_topic *)b)->name);
+}
+
+bool admin_describe_placement(struct client *client, struct arena *arena,
+                              struct cluster_placement *placement)
+{
+    struct describe_placement_response response;
+    const struct call call = {
+        TO_ANY, {API_DESCRIBE_PLACEMENT, &describe_placement_request_default}, &response, arena};
+    *placement = (struct cluster_placement){0};
+    if (!client_call_once(client, &call, client_retry_start(client).deadline) ||
+        !client_check(client, response.error_code, VIEW_NULL)) {
+        return false;
+    }
+    EACH_FIELD(broker, response.brokers) {
+        *ARRAY_PUSH(arena, placement->brokers) =
+            (struct placed_broker){broker->broker_id, text_or_null(arena, broker->rack),
+                                   broker->is_fenced, broker->is_cordoned};
+    }
+    array_sort(response.topics, response.topics_count, sizeof *response.topics, compare_topics);
+    EACH_FIELD(topic, response.topics) {
+        const char *name = text_of(arena, topic->name);
+        EACH_FIELD(group, topic->groups) {
+            if (group->partitions_count > 0 && group->replicas_count > 0) {
+                *ARRAY_PUSH(arena, placement->groups) = (struct placed_group){
+                    name, INTS_OF(group->partitions), INTS_OF(group->replicas)};
+            }
+        }
+    }
+    return true;
+}

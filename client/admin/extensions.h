@@ -1,0 +1,55 @@
+/* Ottla's own requests (protocol/schemas/extensions.schema). A node of an older release closes the
+ * connection at each of them, so they are not sent again after a lost connection. */
+#ifndef OTTLA_CLIENT_ADMIN_EXTENSIONS_H
+#define OTTLA_CLIENT_ADMIN_EXTENSIONS_H
+
+#include "client/admin/plans/balance.h"
+#include "messages/extensions.h"
+
+struct broker_load {
+    int32_t id;
+    struct describe_load_response figures;
+};
+
+struct broker_loads {
+    struct broker_load *items;
+    int32_t count;
+};
+
+struct delayed_topic {
+    const char *name;
+    int64_t waiting;
+};
+
+struct delayed_topics {
+    struct delayed_topic *items;
+    int32_t count;
+    bool is_complete; /* every registered broker responded */
+};
+
+struct group_rebalance {
+    int64_t time_ms;    /* -1: unknown */
+    const char *reason; /* null: unknown */
+};
+
+/* The next two give each unfenced broker ADMIN_BROKER_WAIT_MS, and all ADMIN_BROKERS_WAIT_MS. */
+enum { ADMIN_BROKER_WAIT_MS = 2000, ADMIN_BROKERS_WAIT_MS = 8000 };
+
+/* The load of each broker that responds. */
+MUST_USE bool admin_describe_load(struct client *client, struct arena *arena,
+                                  struct broker_loads *loads);
+
+/* The topics that have waiting delayed records, and that the client may describe. */
+MUST_USE bool admin_list_delayed(struct client *client, struct arena *arena,
+                                 struct delayed_topics *topics);
+
+/* The start of the group's last rebalance, as far as its coordinator knows it. It is also
+ * unknown if the coordinator rejects or closes the connection. */
+MUST_USE bool admin_describe_rebalance(struct client *client, struct arena *arena,
+                                       const char *group, struct group_rebalance *rebalance);
+
+/* The registered brokers and all partition groups, sorted by topic. */
+MUST_USE bool admin_describe_placement(struct client *client, struct arena *arena,
+                                       struct cluster_placement *placement);
+
+#endif

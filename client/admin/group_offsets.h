@@ -1,0 +1,65 @@
+/* The committed offsets of a consumer group: lag, resets and deletion. */
+#ifndef OTTLA_CLIENT_ADMIN_GROUP_OFFSETS_H
+#define OTTLA_CLIENT_ADMIN_GROUP_OFFSETS_H
+
+#include "client/admin/groups.h"
+#include "client/admin/offsets.h"
+
+struct partition_lag {
+    struct topic_partition key;
+    int64_t committed;                 /* -1: none */
+    int32_t leader_epoch;              /* of the committed offset; -1: unknown */
+    int64_t log_end;                   /* -1: the partition has no leader or does not exist */
+    const struct group_member *member; /* null: not assigned */
+};
+
+struct partition_lags {
+    struct partition_lag *items;
+    int32_t count;
+};
+
+enum reset_kind {
+    RESET_TO_EARLIEST,
+    RESET_TO_LATEST,
+    RESET_TO_CURRENT, /* the committed offset, or the latest one if there is none */
+    RESET_TO_TIME,    /* `value` is a timestamp */
+    RESET_TO_OFFSETS, /* the `requested` offset of each step */
+    RESET_SHIFT_BY,   /* `value` is added to the committed offset */
+};
+
+struct reset_step {
+    struct topic_partition key;
+    int64_t requested; /* before clamping to the log; -1 if no record is as new as the time */
+    int64_t offset;    /* the offset to commit */
+    int64_t committed; /* the offset before the reset; -1: none */
+};
+
+struct reset_plan {
+    struct reset_step *items;
+    int32_t count;
+};
+
+/* All committed offsets of the group. */
+MUST_USE bool admin_committed_offsets(struct client *client, struct arena *arena, const char *group,
+                                      struct partition_offsets *offsets);
+
+/* A row for each partition that is assigned or has a committed offset. */
+MUST_USE bool admin_group_lag(struct client *client, struct arena *arena,
+                              const struct group_description *group, struct partition_lags *lags);
+
+/* Completes a plan whose steps have sorted, distinct keys, for a group with these offsets. Changes
+ * nothing on the brokers. Fails if a partition does not exist or has no leader. */
+MUST_USE bool admin_plan_reset(struct client *client, struct arena *arena,
+                               struct partition_offsets committed, enum reset_kind kind,
+                               int64_t value, struct reset_plan plan);
+
+/* Commits the plan's offsets. The broker rejects this while the group has members. */
+MUST_USE bool admin_execute_reset(struct client *client, struct arena *arena, const char *group,
+                                  struct reset_plan plan);
+
+/* Deletes the committed offsets of the sorted partitions (KIP-496). */
+MUST_USE bool admin_delete_offsets(struct client *client, struct arena *arena, const char *group,
+                                   struct topic_partitions partitions,
+                                   struct partition_results *results);
+
+#endif

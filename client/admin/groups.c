@@ -1,0 +1,239 @@
+/* Group requests. A group is described with ConsumerGroupDescribe if the broker supports it and
+ * knows the group, and with DescribeGroups otherwise. */
+#include "client/admin/groups.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "messages/consumer_group_describe.h"
+#include "messages/consumer_protocol.h"
+#include "messages/delete_groups.h"
+#include "messages/describe_groups.h"
+#include "messages/list_groups.h"
+#include "protocol/codec.h"
+
+enum { TOPIC_NAME_MAX_BYTES = 249, ASSIGNED_PARTITIONS_MAX = 100000 };
+
+static bool is_consumer_protocol(struct view protocol)
+{
+    return protocol.length == 0 || view_is(protocol, "consumer");
+}
+
+static const char *capitalized(struct arena *arena, struct view word)
+{
+    const char *text = text_of(arena, word);
+    return text[0] == '\0' ? text
+                           : text_format(arena, "%c%s", toupper((unsigned char)text[0]), text + 1);
+}
+
+bool admin_list_groups(struct client *client, struct arena *arena, bool only_consumers,
+                       struct group_listings *groups)
+{
+    struct cluster_info cluster;
+    struct group_listings all = {0};
+    if (!client_cluster(client, arena, &cluster)) {
+        return false;
+    }
+    EACH(node, cluster.nodes) {
+        struct list_groups_response response;
+        if (!client_request(client, TO_NODE(node->id), API_LIST_GROUPS,
+                            &list_groups_request_default, arena, &response) ||
+            !client_check(client, response.error_code, VIEW_NULL)) {
+            return false;
+        }
+        EACH_FIELD(group, response.groups) {
+            if (!only_consumers || is_consumer_protocol(group->protocol_type)) {
+                *ARRAY_PUSH(arena, all) = (struct group_listing){
+                    text_of(arena, group->group_id), capitalized(arena, group->group_type),
+                    text_of(arena, group->protocol_type), text_of(arena, group->group_state)};
+            }
+        }
+    }
+    /* Two brokers list a group while its coordinator moves. */
+    ARRAY_SORT(all, array_compare_names);
+    *groups = (struct group_listings){0};
+    EACH(group, all) {
+        if (group == all.items || strcmp(group[-1].id, group->id) != 0) {
+            *ARRAY_PUSH(arena, *groups) = *group;
+        }
+    }
+    return true;
+}
+
+void admin_add_partitions(struct arena *arena, struct view topic, struct ints indexes,
+                          struct topic_partitions *partitions)
+{
+    const char *name = text_of(arena, topic);
+    EACH(index, indexes) {
+        *ARRAY_PUSH(arena, *partitions) = (struct topic_partition){name, *index};
+    }
+}
+
+static struct topic_partitions
+assignment_of(struct arena *arena, const struct consumer_group_describe_response_assignment *found)
+{
+    struct topic_partitions partitions = {0};
+    EACH_FIELD(topic, found->topic_partitions) {
+        admin_add_partitions(arena, topic->topic_name, INTS_OF(topic->partitions), &partitions);
+    }
+    admin_sort_unique(&partitions);
+    return partitions;
+}
+
+bool admin_check_one_group(struct client *client, int32_t count)
+{
+    return count == 1 || client_check(client, FAILURE_PROTOCOL,
+                                      VIEW_LITERAL("The response has no result for the group."));
+}
+
+static bool describe_consumer(struct client *client, struct arena *arena,
+                              struct group_description *group)
+{
+    assert(group->members.count == 0);
+    struct view id = view_text(group->id);
+    const struct consumer_group_describe_request request = {&id, 1};
+    struct consumer_group_describe_response response;
+    if (!client_request(client, TO_COORDINATOR(group->id), API_CONSUMER_GROUP_DESCRIBE, &request,
+                        arena, &response) ||
+        !admin_check_one_group(client, response.groups_count) ||
+        !client_check(client, response.groups->error_code, response.groups->error_message)) {
+        return false;
+    }
+    group->type = GROUP_TYPE_CONSUMER;
+    group->state = text_of(arena, response.groups->group_state);
+    group->assignor = text_of(arena, response.groups->assignor_name);
+    group->epoch = response.groups->group_epoch;
+    group->assignment_epoch = response.groups->assignment_epoch;
+    EACH_FIELD(member, response.groups->members) {
+        *ARRAY_PUSH(arena, group->members) = (struct group_member){
+            text_of(arena, member->member_id),
+            text_of(arena, member->instance_id),
+            text_of(arena, member->client_id),
+            text_of(arena, member->client_host),
+            assignment_of(arena, &member->assignment),
+            assignment_of(arena, &member->target_assignment),
+            member->member_epoch,
+            member->member_type,
+        };
+    }
+    return true;
+}
+
+/* The group's leader wrote these bytes, and the broker does not check them. Every version starts
+ * with the fields of version 0; a malformed assignment counts as empty. A topic is left out if
+ * its name is too long, or if its partitions exceed the group's `room`. */
+static struct topic_partitions decode_assignment(struct arena *arena, struct view bytes,
+                                                 int32_t *room)
+{
+    struct topic_partitions partitions = {0};
+    struct consumer_protocol_assignment assignment;
+    if (bytes.length < sizeof(int16_t)) {
+        return partitions;
+    }
+    bytes = view_slice(bytes, sizeof(int16_t), bytes.length - sizeof(int16_t));
+    if (message_decode(&consumer_protocol_assignment_type, 0, &bytes, arena, &assignment) ==
+        STATUS_OK) {
+        EACH_FIELD(topic, assignment.assigned_partitions) {
+            if (topic->topic.length <= TOPIC_NAME_MAX_BYTES && topic->partitions_count <= *room) {
+                admin_add_partitions(arena, topic->topic, INTS_OF(topic->partitions), &partitions);
+                *room -= topic->partitions_count;
+            }
+        }
+    }
+    admin_sort_unique(&partitions);
+    return partitions;
+}
+
+static bool describe_classic(struct client *client, struct arena *arena, bool only_consumers,
+                             struct group_description *group)
+{
+    assert(group->members.count == 0);
+    struct view id = view_text(group->id);
+    const struct describe_groups_request request = {&id, 1};
+    struct describe_groups_response response;
+    if (!client_request(client, TO_COORDINATOR(group->id), API_DESCRIBE_GROUPS, &request, arena,
+                        &response) ||
+        !admin_check_one_group(client, response.groups_count) ||
+        !client_check(client, response.groups->error_code, response.groups->error_message)) {
+        return false;
+    }
+    bool consumes = is_consumer_protocol(response.groups->protocol_type);
+    if (only_consumers && !consumes) {
+        return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
+                           "GroupId %s is not a consumer group (%.*s).", group->id,
+                           VIEW_PRINT(response.groups->protocol_type));
+    }
+    int32_t room = ASSIGNED_PARTITIONS_MAX;
+    group->type = GROUP_TYPE_CLASSIC;
+    group->state = text_of(arena, response.groups->group_state);
+    group->assignor = text_of(arena, response.groups->protocol_data);
+    EACH_FIELD(member, response.groups->members) {
+        *ARRAY_PUSH(arena, group->members) = (struct group_member){
+            text_of(arena, member->member_id),
+            text_of(arena, member->group_instance_id),
+            text_of(arena, member->client_id),
+            text_of(arena, member->client_host),
+            decode_assignment(arena, consumes ? member->member_assignment : VIEW_EMPTY, &room),
+            .protocol = -1,
+        };
+    }
+    return true;
+}
+
+bool admin_describe_group(struct client *client, struct arena *arena, const char *id,
+                          struct group_description *group)
+{
+    assert(id != NULL);
+    *group = (struct group_description){.id = id};
+    if (!describe_consumer(client, arena, group)) {
+        const struct last_failure first = *client_last_failure(client);
+        if (first.code != KAFKA_UNSUPPORTED_VERSION && first.code != KAFKA_GROUP_ID_NOT_FOUND) {
+            return false;
+        }
+        if (!describe_classic(client, arena, true, group)) {
+            /* For a group of another type, the first message is the one that fits the tool. */
+            if (client_failure(client).code == first.code) {
+                *client_last_failure(client) = first;
+            }
+            return false;
+        }
+    }
+    admin_finish_description(client, arena, group);
+    return true;
+}
+
+bool admin_describe_classic_group(struct client *client, struct arena *arena, const char *id,
+                                  struct group_description *group)
+{
+    assert(id != NULL);
+    *group = (struct group_description){.id = id};
+    if (!describe_classic(client, arena, false, group)) {
+        return false;
+    }
+    admin_finish_description(client, arena, group);
+    return true;
+}
+
+void admin_finish_description(struct client *client, struct arena *arena,
+                              struct group_description *group)
+{
+    ARRAY_SORT(group->members, array_compare_names);
+    const struct node_info *coordinator = client_coordinator(client, group->id, 0);
+    assert(coordinator != NULL); /* cached by the successful call */
+    group->coordinator = *coordinator;
+    group->coordinator.address.host = text_of(arena, view_text(coordinator->address.host));
+}
+
+bool admin_delete_group(struct client *client, struct arena *arena, const char *id)
+{
+    assert(id != NULL);
+    struct view name = view_text(id);
+    const struct delete_groups_request request = {&name, 1};
+    struct delete_groups_response response;
+    return client_request(client, TO_COORDINATOR(id), API_DELETE_GROUPS, &request, arena,
+                          &response) &&
+           admin_check_one_group(client, response.results_count) &&
+           client_check(client, response.results->error_code, response.results->error_message);
+}

@@ -1,0 +1,232 @@
+/* Topic operations. */
+#include "client/admin/topics.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "io/clock.h"
+#include "messages/create_partitions.h"
+#include "messages/create_topics.h"
+#include "messages/delete_topics.h"
+#include "messages/describe_topic_partitions.h"
+
+enum { LAST_DELETE_TOPICS_BY_NAME = 5, PROPAGATION_WAIT_MS = 2000 };
+
+bool admin_list_topics(struct client *client, struct arena *arena, bool includes_internal,
+                       struct strings *names)
+{
+    struct topic_infos topics;
+    if (!client_fetch_topics(client, NULL, arena, &topics)) {
+        return false;
+    }
+    *names = (struct strings){0};
+    EACH(topic, topics) {
+        if (includes_internal || !topic->is_internal) {
+            strings_add(arena, names, topic->name);
+        }
+    }
+    return true;
+}
+
+static bool check_topics(struct client *client, struct strings names, struct topic_infos topics)
+{
+    assert(topics.count >= 0);
+    EACH(name, names) {
+        const struct topic_info *topic = ARRAY_FIND(topics, *name);
+        if (!client_check(client,
+                          topic != NULL ? topic->error_code : KAFKA_UNKNOWN_TOPIC_OR_PARTITION,
+                          VIEW_NULL)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool admin_describe_topics(struct client *client, struct arena *arena, struct strings names,
+                           struct topic_infos *topics)
+{
+    return client_fetch_topics(client, &names, arena, topics) &&
+           check_topics(client, names, *topics);
+}
+
+/* Returns the number of partitions in the page. A topic may continue from the previous page. */
+static int32_t add_page(struct arena *arena, const struct describe_topic_partitions_response *page,
+                        struct topic_infos *topics)
+{
+    int32_t added = 0;
+    EACH_FIELD(topic, page->topics) {
+        if (topics->count == 0 || !view_is(topic->name, topics->items[topics->count - 1].name)) {
+            *ARRAY_PUSH(arena, *topics) =
+                (struct topic_info){text_of(arena, topic->name), topic->topic_id,
+                                    topic->is_internal, topic->error_code};
+        }
+        struct topic_info *info = &topics->items[topics->count - 1];
+        EACH_FIELD(partition, topic->partitions) {
+            *ARRAY_PUSH(arena, info->partitions) = (struct partition_info){
+                .index = partition->partition_index,
+                .leader = partition->leader_id,
+                .leader_epoch = partition->leader_epoch,
+                .replicas = INTS_OF(partition->replica_nodes),
+                .isr = INTS_OF(partition->isr_nodes),
+                .offline = INTS_OF(partition->offline_replicas),
+                .has_elr = true,
+                .elr = INTS_OF(partition->eligible_leader_replicas),
+                .last_known_elr = INTS_OF(partition->last_known_elr),
+            };
+            added++;
+        }
+        ARRAY_SORT(info->partitions, client_compare_ids);
+    }
+    return added;
+}
+
+/* Whether the next cursor lies behind the current one, so that paging ends. */
+static bool advances(const struct describe_topic_partitions_request_cursor *current,
+                     const struct describe_topic_partitions_response_cursor *next)
+{
+    int order = view_compare(next->topic_name, current->topic_name);
+    return order > 0 || (order == 0 && next->partition_index > current->partition_index);
+}
+
+bool admin_describe_topics_paged(struct client *client, struct arena *arena, struct strings names,
+                                 int32_t page_size, struct topic_infos *topics)
+{
+    struct describe_topic_partitions_request request = {.response_partition_limit = page_size};
+    struct describe_topic_partitions_request_cursor cursor = {VIEW_EMPTY, -1};
+    struct describe_topic_partitions_response page;
+    *topics = (struct topic_infos){0};
+    EACH(name, names) {
+        ADMIN_PUSH(arena, request.topics)->name = view_text(*name);
+    }
+    while (names.count > 0) {
+        if (!client_request(client, TO_ANY, API_DESCRIBE_TOPIC_PARTITIONS, &request, arena,
+                            &page)) {
+            return client_failure(client).code == KAFKA_UNSUPPORTED_VERSION &&
+                   admin_describe_topics(client, arena, names, topics);
+        }
+        int32_t added = add_page(arena, &page, topics);
+        if (page.next_cursor == NULL) {
+            break;
+        }
+        if (added == 0 || !advances(&cursor, page.next_cursor)) {
+            return client_check(client, FAILURE_PROTOCOL,
+                                VIEW_LITERAL("The DescribeTopicPartitions cursor does not move."));
+        }
+        cursor.topic_name = page.next_cursor->topic_name;
+        cursor.partition_index = page.next_cursor->partition_index;
+        request.cursor = &cursor;
+    }
+    ARRAY_SORT(*topics, array_compare_names);
+    return check_topics(client, names, *topics);
+}
+
+/* The controller responds before the brokers have applied a change, and a script's next command
+ * starts within milliseconds. Waits briefly until the topic has that many partitions (0: is gone);
+ * the change is committed either way. */
+static void await_propagation(struct client *client, struct arena *arena, const char *name,
+                              int32_t partitions)
+{
+    assert(partitions >= 0);
+    struct retry retry = {clock_monotonic_ms() + PROPAGATION_WAIT_MS, 1};
+    struct topic_infos topics;
+    bool auto_creates = client_settings(client)->auto_creates_topics;
+    client_settings(client)->auto_creates_topics = false;
+    while (client_fetch_topics_once(client, &(struct strings){&name, 1}, retry.deadline, arena,
+                                    &topics) &&
+           topics.count == 1 && topics.items[0].error_code != KAFKA_TOPIC_AUTHORIZATION_FAILED) {
+        int32_t found = topics.items[0].partitions.count;
+        if (partitions > 0 ? found >= partitions : found == 0) {
+            break;
+        }
+        client_check(client, KAFKA_UNKNOWN_TOPIC_OR_PARTITION, VIEW_NULL);
+        if (!client_backoff(client, &retry)) {
+            break;
+        }
+    }
+    client_settings(client)->auto_creates_topics = auto_creates;
+}
+
+static bool check_one_result(struct client *client, int32_t count)
+{
+    return count == 1 || client_check(client, FAILURE_PROTOCOL,
+                                      VIEW_LITERAL("The response has no result for the topic."));
+}
+
+bool admin_create_topic(struct client *client, struct arena *arena, const struct new_topic *topic)
+{
+    assert(topic->assignment.count == 0 ||
+           (topic->partitions == -1 && topic->replication_factor == -1));
+    struct create_topics_request_creatable_topic entry = {view_text(topic->name), topic->partitions,
+                                                          topic->replication_factor};
+    for (int32_t i = 0; i < topic->assignment.count; i++) {
+        struct ints replicas = topic->assignment.items[i];
+        *ADMIN_PUSH(arena, entry.assignments) =
+            (struct create_topics_request_creatable_replica_assignment){i, replicas.items,
+                                                                        replicas.count};
+    }
+    EACH(config, topic->configs) {
+        *ADMIN_PUSH(arena, entry.configs) = (struct create_topics_request_creatable_topic_config){
+            view_text(config->key), view_text(config->value)};
+    }
+    struct create_topics_request request = {&entry, 1, client_settings(client)->request_timeout_ms};
+    struct create_topics_response response;
+    bool is_done =
+        client_request(client, TO_CONTROLLER, API_CREATE_TOPICS, &request, arena, &response) &&
+        check_one_result(client, response.topics_count) &&
+        client_check(client, response.topics[0].error_code, response.topics[0].error_message);
+    if (is_done) {
+        await_propagation(client, arena, topic->name, 1);
+    }
+    return is_done;
+}
+
+bool admin_create_partitions(struct client *client, struct arena *arena, const char *topic,
+                             int32_t total, const struct replica_lists *added)
+{
+    assert(topic != NULL);
+    struct create_partitions_request_create_partitions_topic entry = {
+        view_text(topic), total, .assignments_count = added != NULL ? 0 : -1};
+    for (int32_t i = 0; added != NULL && i < added->count; i++) {
+        *ADMIN_PUSH(arena, entry.assignments) =
+            (struct create_partitions_request_create_partitions_assignment){added->items[i].items,
+                                                                            added->items[i].count};
+    }
+    struct create_partitions_request request = {&entry, 1,
+                                                client_settings(client)->request_timeout_ms};
+    struct create_partitions_response response;
+    bool is_done =
+        client_request(client, TO_CONTROLLER, API_CREATE_PARTITIONS, &request, arena, &response) &&
+        check_one_result(client, response.results_count) &&
+        client_check(client, response.results[0].error_code, response.results[0].error_message);
+    if (is_done && total > 0) {
+        await_propagation(client, arena, topic, total);
+    }
+    return is_done;
+}
+
+bool admin_delete_topics(struct client *client, struct arena *arena, struct strings names)
+{
+    if (names.count == 0) {
+        return true;
+    }
+    struct delete_topics_request request = {.topic_names = text_views(arena, names),
+                                            .topic_names_count = names.count,
+                                            .timeout_ms =
+                                                client_settings(client)->request_timeout_ms};
+    struct delete_topics_response response;
+    const struct call call = {
+        TO_CONTROLLER,
+        {API_DELETE_TOPICS, &request, .max_version = LAST_DELETE_TOPICS_BY_NAME},
+        &response,
+        arena};
+    if (!client_call(client, &call)) {
+        return false;
+    }
+    EACH_FIELD(result, response.responses) {
+        if (!client_check(client, result->error_code, result->error_message)) {
+            return false;
+        }
+    }
+    await_propagation(client, arena, names.items[names.count - 1], 0);
+    return true;
+}

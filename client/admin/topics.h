@@ -1,0 +1,46 @@
+/* Listing, describing, creating, growing and deleting topics. */
+#ifndef OTTLA_CLIENT_ADMIN_TOPICS_H
+#define OTTLA_CLIENT_ADMIN_TOPICS_H
+
+#include "client/admin/partitions.h"
+
+/* The replicas of consecutive partitions. */
+struct replica_lists {
+    struct ints *items;
+    int32_t count;
+};
+
+struct new_topic {
+    const char *name;
+    int32_t partitions;              /* -1: the broker's default */
+    int16_t replication_factor;      /* -1: the broker's default */
+    struct replica_lists assignment; /* if not empty, both numbers are -1 */
+    struct props configs;
+};
+
+/* The names of all topics. */
+MUST_USE bool admin_list_topics(struct client *client, struct arena *arena, bool includes_internal,
+                                struct strings *names);
+
+/* The named topics from a Metadata request. The first topic error fails the operation. */
+MUST_USE bool admin_describe_topics(struct client *client, struct arena *arena,
+                                    struct strings names, struct topic_infos *topics);
+
+/* The same with eligible leader replicas, if the broker supports DescribeTopicPartitions
+ * (KIP-966). `page_size` limits the partitions of one response. */
+MUST_USE bool admin_describe_topics_paged(struct client *client, struct arena *arena,
+                                          struct strings names, int32_t page_size,
+                                          struct topic_infos *topics);
+
+/* Creates a topic, and waits until the bootstrap broker lists it. */
+MUST_USE bool admin_create_topic(struct client *client, struct arena *arena,
+                                 const struct new_topic *topic);
+
+/* Raises the partition count. `added` holds the replicas of the new partitions, or is null. */
+MUST_USE bool admin_create_partitions(struct client *client, struct arena *arena, const char *topic,
+                                      int32_t total, const struct replica_lists *added);
+
+/* Deletes the topics. The first topic error fails the operation; the others are still deleted. */
+MUST_USE bool admin_delete_topics(struct client *client, struct arena *arena, struct strings names);
+
+#endif

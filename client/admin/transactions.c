@@ -1,0 +1,168 @@
+/* ListTransactions goes to every broker; the other requests go to one coordinator or leader. */
+#include "client/admin/transactions.h"
+
+#include <assert.h>
+
+#include "messages/describe_producers.h"
+#include "messages/describe_transactions.h"
+#include "messages/init_producer_id.h"
+#include "messages/list_transactions.h"
+#include "messages/write_txn_markers.h"
+
+enum { LAST_STABLE_INIT_PRODUCER_ID = 5, VERSION_DURATION_FILTER = 1, VERSION_ID_PATTERN = 2 };
+
+static bool lacks_result(struct client *client, const char *api)
+{
+    return failure_set(client_last_failure(client), FAILURE_PROTOCOL,
+                       "The %s response lacks the requested entry.", api);
+}
+
+bool admin_list_transactions(struct client *client, struct arena *arena,
+                             const struct transaction_filter *filter,
+                             struct transaction_infos *transactions)
+{
+    struct list_transactions_request request = list_transactions_request_default;
+    struct list_transactions_response response;
+    struct cluster_info cluster;
+    request.producer_id_filters = filter->producer_ids;
+    request.producer_id_filters_count = filter->producer_ids_count;
+    request.duration_filter = filter->min_duration_ms < 0 ? -1 : filter->min_duration_ms;
+    request.transactional_id_pattern = view_text(filter->id_pattern);
+    struct call call = {TO_ANY, {API_LIST_TRANSACTIONS, &request}, &response, arena};
+    call.request.min_version = filter->id_pattern != NULL     ? VERSION_ID_PATTERN
+                               : filter->min_duration_ms >= 0 ? VERSION_DURATION_FILTER
+                                                              : 0;
+    *transactions = (struct transaction_infos){0};
+    if (!client_cluster(client, arena, &cluster)) {
+        return false;
+    }
+    EACH(node, cluster.nodes) {
+        call.target = TO_NODE(node->id);
+        if (!client_call(client, &call) || !client_check(client, response.error_code, VIEW_NULL)) {
+            return false;
+        }
+        EACH_FIELD(found, response.transaction_states) {
+            *ARRAY_PUSH(arena, *transactions) = (struct transaction_info){
+                text_of(arena, found->transactional_id), node->id, found->producer_id,
+                text_of(arena, found->transaction_state)};
+        }
+    }
+    ARRAY_SORT(*transactions, array_compare_names);
+    return true;
+}
+
+bool admin_describe_transaction(struct client *client, struct arena *arena, const char *id,
+                                struct transaction_info *transaction)
+{
+    struct view name = view_text(id);
+    const struct describe_transactions_request request = {&name, 1};
+    struct describe_transactions_response response;
+    if (!client_request(client, TO_TRANSACTION(id), API_DESCRIBE_TRANSACTIONS, &request, arena,
+                        &response)) {
+        return false;
+    }
+    if (response.transaction_states_count != 1) {
+        return lacks_result(client, "DescribeTransactions");
+    }
+    const struct describe_transactions_response_transaction_state *found =
+        response.transaction_states;
+    const struct node_info *coordinator =
+        client_coordinator_of(client, TO_TRANSACTION(id), client_retry_start(client).deadline);
+    if (coordinator == NULL || !client_check(client, found->error_code, VIEW_NULL)) {
+        return false;
+    }
+    *transaction = (struct transaction_info){.id = id,
+                                             .coordinator = coordinator->id,
+                                             .producer_id = found->producer_id,
+                                             .state = text_of(arena, found->transaction_state),
+                                             .producer_epoch = found->producer_epoch,
+                                             .timeout_ms = found->transaction_timeout_ms,
+                                             .start_ms = found->transaction_start_time_ms};
+    EACH_FIELD(topic, found->topics) {
+        EACH_FIELD(partition, topic->partitions) {
+            *ARRAY_PUSH(arena, transaction->partitions) =
+                (struct topic_partition){text_of(arena, topic->topic), *partition};
+        }
+    }
+    admin_sort_unique(&transaction->partitions);
+    return true;
+}
+
+bool admin_describe_producers(struct client *client, struct arena *arena,
+                              struct topic_partition key, int32_t broker,
+                              struct producer_infos *producers)
+{
+    struct describe_producers_request_topic_request topic = {view_text(key.topic), &key.partition,
+                                                             1};
+    const struct describe_producers_request request = {&topic, 1};
+    struct describe_producers_response response;
+    assert(broker >= -1);
+    if (!client_request(client, broker >= 0 ? TO_NODE(broker) : TO_LEADER(key.topic, key.partition),
+                        API_DESCRIBE_PRODUCERS, &request, arena, &response)) {
+        return false;
+    }
+    if (response.topics_count != 1 || response.topics[0].partitions_count != 1) {
+        return lacks_result(client, "DescribeProducers");
+    }
+    const struct describe_producers_response_partition_response *partition =
+        response.topics[0].partitions;
+    EACH_FIELD(found, partition->active_producers) {
+        *ARRAY_PUSH(arena, *producers) = (struct producer_info){
+            .key = key,
+            .id = found->producer_id,
+            .epoch = found->producer_epoch,
+            .coordinator_epoch = found->coordinator_epoch < 0 ? -1 : found->coordinator_epoch,
+            .last_sequence = found->last_sequence,
+            .last_timestamp_ms = found->last_timestamp,
+            .transaction_start_offset = found->current_txn_start_offset};
+    }
+    return client_check(client, partition->error_code, partition->error_message);
+}
+
+bool admin_abort_transaction(struct client *client, struct arena *arena,
+                             const struct producer_info *producer)
+{
+    struct topic_partition key = producer->key;
+    struct write_txn_markers_request_writable_txn_marker_topic topic = {view_text(key.topic),
+                                                                        &key.partition, 1};
+    struct write_txn_markers_request_writable_txn_marker marker = {
+        .producer_id = producer->id,
+        .producer_epoch = (int16_t)producer->epoch,
+        .topics = &topic,
+        .topics_count = 1,
+        .coordinator_epoch = producer->coordinator_epoch};
+    const struct write_txn_markers_request request = {&marker, 1};
+    struct write_txn_markers_response response;
+    assert(producer->coordinator_epoch >= 0);
+    if (!client_request(client, TO_LEADER(key.topic, key.partition), API_WRITE_TXN_MARKERS,
+                        &request, arena, &response)) {
+        return false;
+    }
+    if (response.markers_count != 1 || response.markers[0].topics_count != 1 ||
+        response.markers[0].topics[0].partitions_count != 1) {
+        return lacks_result(client, "WriteTxnMarkers");
+    }
+    return client_check(client, response.markers[0].topics[0].partitions[0].error_code, VIEW_NULL);
+}
+
+/* The coordinator responds CONCURRENT_TRANSACTIONS until the abort is complete. */
+bool admin_fence_producer(struct client *client, struct arena *arena, const char *id)
+{
+    struct init_producer_id_request request = init_producer_id_request_default;
+    struct init_producer_id_response response;
+    struct retry retry = client_retry_start(client);
+    request.transactional_id = view_text(id);
+    request.transaction_timeout_ms = client_settings(client)->request_timeout_ms;
+    const struct call call = {
+        TO_TRANSACTION(id),
+        {API_INIT_PRODUCER_ID, &request, .max_version = LAST_STABLE_INIT_PRODUCER_ID},
+        &response,
+        arena};
+    while (!client_call_once(client, &call, retry.deadline) ||
+           !client_check(client, response.error_code, VIEW_NULL)) {
+        if (!client_backoff(client, &retry)) {
+            return false;
+        }
+    }
+    return true;
+}

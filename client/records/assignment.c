@@ -1,0 +1,69 @@
+/* A sorted array of partitions. */
+#include "client/records/assignment.h"
+
+#include <assert.h>
+#include <string.h>
+
+void assignment_init(struct assignment *assignment)
+{
+    *assignment = (struct assignment){0};
+    array_arena_init(&assignment->arena);
+}
+
+struct assigned *assignment_add(struct assignment *assignment, struct view topic, int32_t partition)
+{
+    const char *last =
+        assignment->count > 0 ? assignment->items[assignment->count - 1].topic : NULL;
+    struct assigned *added = ARRAY_PUSH(&assignment->arena, *assignment);
+    *added = (struct assigned){
+        .topic = last != NULL && view_is(topic, last) ? last : text_of(&assignment->arena, topic),
+        .partition = partition,
+        .leader = -1,
+        .position = -1,
+        .committed = -1,
+        .end = -1};
+    return added;
+}
+
+static int compare_to(const struct assigned *assigned, struct view topic, int32_t partition)
+{
+    int order = view_compare(view_text(assigned->topic), topic);
+    return order != 0 ? order
+                      : (assigned->partition > partition) - (assigned->partition < partition);
+}
+
+static int compare(const void *a, const void *b)
+{
+    const struct assigned *right = b;
+    return compare_to(a, view_text(right->topic), right->partition);
+}
+
+void assignment_sort(struct assignment *assignment)
+{
+    ARRAY_SORT(*assignment, compare);
+    int32_t kept = 0;
+    EACH(assigned, *assignment) {
+        if (kept == 0 || compare(&assignment->items[kept - 1], assigned) != 0) {
+            assignment->items[kept++] = *assigned;
+        }
+    }
+    assert(kept <= assignment->count);
+    assignment->count = kept;
+}
+
+struct assigned *assignment_find(const struct assignment *assignment, struct view topic,
+                                 int32_t partition)
+{
+    int32_t low = 0;
+    int32_t high = assignment->count;
+    while (low < high) {
+        int32_t middle = low + (high - low) / 2;
+        int order = compare_to(&assignment->items[middle], topic, partition);
+        if (order == 0) {
+            return &assignment->items[middle];
+        }
+        low = order < 0 ? middle + 1 : low;
+        high = order > 0 ? middle : high;
+    }
+    return NULL;
+}

@@ -1,0 +1,346 @@
+/* The consumer's loop: metadata, group membership, positions, then fetching. */
+#include "client/records/consumer.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "client/records/membership.h"
+#include "client/util/pattern.h"
+#include "io/clock.h"
+
+enum {
+    /* A short deadline of the caller does not cut off a request that the broker does not hold. */
+    MIN_CALL_MS = 1000,
+    CLOSE_TIMEOUT_MS = 10000,
+    MISSING_TOPIC_REFRESH_MS = 250,
+};
+
+struct consumer {
+    struct client *client;
+    struct consumer_settings settings;
+    struct subscription subscription;
+    struct fetcher fetcher;
+    struct membership membership; /* with a group */
+    struct arena metadata_arena;
+    struct topic_infos topics; /* as last fetched */
+    struct strings subscribed; /* the names among them that the subscription covers */
+    bool has_metadata;
+    bool has_assignment;
+    bool lacks_topic;
+    uint64_t metadata_ms;
+    uint64_t heartbeat_due;
+    uint64_t commit_due;
+    uint64_t rebalance_ms;
+};
+
+struct consumer *consumer_new(struct client *client, const struct consumer_settings *settings,
+                              const struct subscription *subscription)
+{
+    assert(subscription->partition < 0 || settings->group_id == NULL);
+    struct consumer *consumer = memory_new(sizeof *consumer);
+    *consumer = (struct consumer){client, *settings, *subscription};
+    client_settings(client)->auto_creates_topics = settings->auto_creates_topics;
+    array_arena_init(&consumer->metadata_arena);
+    fetcher_init(&consumer->fetcher, client, &consumer->settings);
+    if (settings->group_id != NULL) {
+        membership_init(&consumer->membership, client, &consumer->settings);
+    }
+    return consumer;
+}
+
+static bool has_group(const struct consumer *consumer)
+{
+    return consumer->settings.group_id != NULL;
+}
+
+static void take_leaders(struct consumer *consumer)
+{
+    EACH(assigned, consumer->fetcher.assignment) {
+        const struct topic_info *topic = ARRAY_FIND(consumer->topics, assigned->topic);
+        const struct partition_info *partition =
+            topic != NULL ? client_find_partition(topic, assigned->partition) : NULL;
+        assigned->leader = partition != NULL ? partition->leader : -1;
+    }
+}
+
+static void install(struct consumer *consumer, struct assignment assignment)
+{
+    EACH(assigned, assignment) {
+        if (assigned->reset_timestamp == 0) {
+            assigned->reset_timestamp = consumer->settings.reset_timestamp;
+        }
+        assigned->end = consumer->subscription.stops_at_end ? assigned->end : INT64_MAX;
+    }
+    fetcher_assign(&consumer->fetcher, assignment);
+    take_leaders(consumer);
+}
+
+static void add_own_partition(const struct consumer *consumer, const char *topic, int32_t index,
+                              struct assignment *next)
+{
+    const struct assigned *old =
+        assignment_find(&consumer->fetcher.assignment, view_text(topic), index);
+    struct assigned *added = assignment_add(next, view_text(topic), index);
+    if (old != NULL) {
+        topic = added->topic;
+        *added = *old;
+        added->topic = topic;
+    } else if (consumer->subscription.offset >= 0) {
+        added->position = consumer->subscription.offset;
+    } else if (consumer->has_assignment && consumer->settings.reset_timestamp == RESET_LATEST) {
+        added->reset_timestamp = RESET_EARLIEST; /* all its records are newer than the consumer */
+    }
+}
+
+/* Without a group the consumer reads every partition, and keeps those that have disappeared. */
+static void assign_all(struct consumer *consumer)
+{
+    const struct assignment *current = &consumer->fetcher.assignment;
+    int32_t only = consumer->subscription.partition;
+    struct assignment next;
+    assignment_init(&next);
+    EACH(name, consumer->subscribed) {
+        const struct topic_info *topic = ARRAY_FIND(consumer->topics, *name);
+        for (int32_t i = 0; topic != NULL && i < topic->partitions.count; i++) {
+            int32_t index = topic->partitions.items[i].index;
+            if ((only < 0 || index == only) &&
+                assignment_find(current, view_text(*name), index) == NULL) {
+                add_own_partition(consumer, *name, index, &next);
+            }
+        }
+    }
+    if (next.count > 0) {
+        EACH(old, *current) {
+            add_own_partition(consumer, old->topic, old->partition, &next);
+        }
+        assignment_sort(&next);
+        install(consumer, next);
+    } else {
+        arena_free(&next.arena);
+    }
+    consumer->has_assignment = true;
+}
+
+static bool check_named_topic(struct consumer *consumer, const struct topic_info *topic)
+{
+    int32_t partition = consumer->subscription.partition;
+    int code = topic->error_code;
+    bool is_missing = code != KAFKA_NONE;
+    bool is_unknown = code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    if (is_missing && !kafka_error_is_retriable(code)) {
+        return failure_set(client_last_failure(consumer->client), code, "%s: %s", topic->name,
+                           failure_default_message(code));
+    }
+    if (!is_missing && partition >= topic->partitions.count) {
+        return failure_set(client_last_failure(consumer->client), FAILURE_ARGUMENT,
+                           "Topic %s has no partition %d: its partitions are 0 to %d.", topic->name,
+                           partition, topic->partitions.count - 1);
+    }
+    if (is_unknown && !consumer->has_metadata) {
+        fprintf(stderr, "WARN Topic %s does not exist yet. Waiting for it.\n", topic->name);
+    }
+    consumer->lacks_topic |= is_missing;
+    return true;
+}
+
+static bool select_topics(struct consumer *consumer, struct arena *arena, struct topic_infos topics,
+                          struct strings *subscribed)
+{
+    const char *pattern = consumer->subscription.pattern;
+    struct strings names = {0};
+    consumer->lacks_topic = false;
+    EACH(topic, topics) {
+        if (pattern == NULL && !check_named_topic(consumer, topic)) {
+            return false;
+        }
+        if (pattern == NULL || !topic->is_internal ||
+            !consumer->settings.excludes_internal_topics) {
+            strings_add(arena, &names, topic->name);
+        }
+    }
+    *subscribed = names;
+    const char *error = pattern != NULL ? pattern_select(arena, pattern, names, subscribed) : NULL;
+    return error == NULL ||
+           failure_set(client_last_failure(consumer->client), FAILURE_ARGUMENT, "%s", error);
+}
+
+static bool is_same(struct strings a, struct strings b)
+{
+    bool is_equal = a.count == b.count;
+    for (int32_t i = 0; is_equal && i < a.count; i++) {
+        is_equal = strcmp(a.items[i], b.items[i]) == 0;
+    }
+    return is_equal;
+}
+
+static bool refresh_metadata(struct consumer *consumer, uint64_t deadline)
+{
+    const struct subscription *subscription = &consumer->subscription;
+    struct arena arena;
+    struct topic_infos topics;
+    struct strings subscribed;
+    array_arena_init(&arena);
+    if (!client_fetch_topics_once(consumer->client,
+                                  subscription->pattern != NULL ? NULL : &subscription->topics,
+                                  deadline, &arena, &topics) ||
+        !select_topics(consumer, &arena, topics, &subscribed)) {
+        arena_free(&arena);
+        return false;
+    }
+    consumer->membership.needs_join |= !is_same(subscribed, consumer->subscribed);
+    arena_free(&consumer->metadata_arena);
+    consumer->metadata_arena = arena;
+    consumer->topics = topics;
+    consumer->subscribed = subscribed;
+    consumer->has_metadata = true;
+    consumer->metadata_ms = clock_monotonic_ms();
+    consumer->fetcher.is_metadata_stale = false;
+    take_leaders(consumer);
+    if (has_group(consumer)) {
+        return membership_check_topics(&consumer->membership, deadline);
+    }
+    assign_all(consumer);
+    return true;
+}
+
+static uint64_t metadata_due(const struct consumer *consumer)
+{
+    int32_t backoff_ms = client_settings(consumer->client)->backoff_ms;
+    int32_t age_ms =
+        consumer->lacks_topic ? MISSING_TOPIC_REFRESH_MS : consumer->settings.metadata_max_age_ms;
+    if (consumer->fetcher.is_metadata_stale || age_ms < backoff_ms) {
+        age_ms = backoff_ms;
+    }
+    return consumer->has_metadata ? consumer->metadata_ms + (uint64_t)age_ms : 0;
+}
+
+/* Offsets that cannot be committed before a rebalance are read again by the next owner. */
+static bool rebalance(struct consumer *consumer, uint64_t deadline)
+{
+    struct assignment next;
+    uint64_t started = clock_monotonic_ms();
+    if (consumer->settings.commits &&
+        !membership_commit(&consumer->membership, &consumer->fetcher.assignment, deadline) &&
+        !membership_is_rebalancing(&consumer->membership)) {
+        return false;
+    }
+    assignment_init(&next);
+    install(consumer, next);
+    consumer->has_assignment =
+        membership_join(&consumer->membership, consumer->subscribed, deadline, &next);
+    consumer->rebalance_ms += clock_monotonic_ms() - started;
+    if (!consumer->has_assignment) {
+        arena_free(&next.arena);
+        return false;
+    }
+    install(consumer, next);
+    return true;
+}
+
+static bool serve_group(struct consumer *consumer, uint64_t deadline)
+{
+    const struct consumer_settings *settings = &consumer->settings;
+    if (consumer->membership.needs_join && !rebalance(consumer, deadline)) {
+        return false;
+    }
+    uint64_t now = clock_monotonic_ms();
+    if (now >= consumer->heartbeat_due) {
+        if (!membership_heartbeat(&consumer->membership, deadline)) {
+            return false;
+        }
+        consumer->heartbeat_due = now + (uint64_t)settings->heartbeat_interval_ms;
+    }
+    if (settings->commits && now >= consumer->commit_due) {
+        consumer->commit_due = now + (uint64_t)settings->commit_interval_ms;
+        return membership_commit(&consumer->membership, &consumer->fetcher.assignment, deadline);
+    }
+    return true;
+}
+
+static bool step(struct consumer *consumer, uint64_t deadline)
+{
+    uint64_t now = clock_monotonic_ms();
+    uint64_t call_deadline = deadline > now + MIN_CALL_MS ? deadline : now + MIN_CALL_MS;
+    if ((now >= metadata_due(consumer) && !refresh_metadata(consumer, call_deadline)) ||
+        (has_group(consumer) && !serve_group(consumer, call_deadline)) ||
+        !fetcher_find_offsets(&consumer->fetcher, call_deadline)) {
+        return false;
+    }
+    uint64_t due = metadata_due(consumer);
+    due = has_group(consumer) && consumer->heartbeat_due < due ? consumer->heartbeat_due : due;
+    return consumer_is_at_end(consumer) ||
+           fetcher_step(&consumer->fetcher, due < deadline ? due : deadline);
+}
+
+static bool back_off(struct consumer *consumer, uint64_t deadline)
+{
+    struct pollfd interrupt;
+    const struct client_config *config = client_settings(consumer->client);
+    uint64_t until = clock_monotonic_ms() + (uint64_t)config->backoff_ms;
+    struct last_failure *failure = client_last_failure(consumer->client);
+    client_socket_poll(&interrupt, 0, until < deadline ? until : deadline, config->interrupt_fd,
+                       failure);
+    return failure->code != FAILURE_INTERRUPTED;
+}
+
+bool consumer_poll(struct consumer *consumer, uint64_t deadline)
+{
+    do {
+        if (step(consumer, deadline) ||
+            (has_group(consumer) && membership_is_rebalancing(&consumer->membership))) {
+            continue;
+        }
+        if (!pipeline_tolerates(&consumer->fetcher.pipeline) || !back_off(consumer, deadline)) {
+            return false;
+        }
+    } while (!consumer->fetcher.has_response && !consumer_is_at_end(consumer) &&
+             clock_monotonic_ms() < deadline);
+    return true;
+}
+
+enum status consumer_next(struct consumer *consumer, struct consumed *consumed)
+{
+    return fetcher_next(&consumer->fetcher, consumed);
+}
+
+bool consumer_is_at_end(const struct consumer *consumer)
+{
+    bool is_at_end =
+        consumer->subscription.stops_at_end && consumer->has_assignment && !consumer->lacks_topic;
+    for (int32_t i = 0; is_at_end && i < consumer->fetcher.assignment.count; i++) {
+        const struct assigned *assigned = &consumer->fetcher.assignment.items[i];
+        is_at_end = assigned->end >= 0 && assigned->position >= assigned->end;
+    }
+    return is_at_end;
+}
+
+uint64_t consumer_rebalance_ms(const struct consumer *consumer)
+{
+    return consumer->rebalance_ms;
+}
+
+bool consumer_close(struct consumer *consumer, bool commits)
+{
+    struct retry retry = {clock_monotonic_ms() + CLOSE_TIMEOUT_MS,
+                          client_settings(consumer->client)->backoff_ms};
+    bool is_committed = !commits || !consumer->settings.commits;
+    while (!is_committed) {
+        is_committed =
+            membership_commit(&consumer->membership, &consumer->fetcher.assignment, retry.deadline);
+        if (!is_committed && !client_backoff(consumer->client, &retry)) {
+            break;
+        }
+    }
+    struct last_failure failure = *client_last_failure(consumer->client);
+    if (has_group(consumer)) {
+        membership_close(&consumer->membership, clock_monotonic_ms() + MIN_CALL_MS);
+    }
+    fetcher_free(&consumer->fetcher);
+    *client_last_failure(consumer->client) = failure;
+    arena_free(&consumer->metadata_arena);
+    free(consumer);
+    return is_committed;
+}

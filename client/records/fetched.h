@@ -1,0 +1,31 @@
+/* Reads the records of one partition in a Fetch response: checks and decompresses the batches, and
+ * skips control batches, aborted transactions and the records before the position. */
+#ifndef OTTLA_CLIENT_RECORDS_FETCHED_H
+#define OTTLA_CLIENT_RECORDS_FETCHED_H
+
+#include "messages/fetch.h"
+#include "protocol/records.h"
+
+enum { FETCHED_MAX_BATCH_BYTES = 1024 * 1024 * 1024 }; /* decompressed */
+
+/* Starts zeroed, and can be reused. */
+struct fetched {
+    struct view batches;
+    struct fetch_response_aborted_transaction *aborted; /* ended ones get producer id -1 */
+    int32_t aborted_count;
+    struct record_iterator iterator; /* its header is that of the last record's batch */
+    bool is_in_batch;
+    struct buffer scratch;
+    size_t max_batch_bytes; /* decompressed; 0: FETCHED_MAX_BATCH_BYTES */
+};
+
+/* The response must stay alive while it is read; its aborted transactions are modified. */
+void fetched_start(struct fetched *fetched, struct fetch_response_partition_data *data,
+                   bool reads_committed);
+
+/* The next record below `end`, valid until the next call. `*position` moves behind it and behind
+ * all that was skipped. STATUS_NOT_FOUND when none is left; another status for an invalid batch. */
+MUST_USE enum status fetched_next(struct fetched *fetched, int64_t *position, int64_t end,
+                                  struct record *record);
+
+#endif

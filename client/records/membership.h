@@ -1,0 +1,48 @@
+/* Membership in a classic consumer group, with eager rebalancing, and its committed offsets.
+ *
+ * Each function makes one attempt and leaves the reason of a failure in client_failure(). A failure
+ * that only calls for a rebalance sets `needs_join`. */
+#ifndef OTTLA_CLIENT_RECORDS_MEMBERSHIP_H
+#define OTTLA_CLIENT_RECORDS_MEMBERSHIP_H
+
+#include "client/metadata.h"
+#include "client/records/assignment.h"
+#include "client/records/settings.h"
+
+struct membership {
+    struct client *client;
+    const struct consumer_settings *settings;
+    char *member_id;    /* null: none */
+    int32_t generation; /* -1: none */
+    bool needs_join;
+    struct arena arena;          /* for the next member */
+    struct strings group_topics; /* of all members if this one is the leader; else empty */
+    int64_t group_partitions;    /* their partitions at the last assignment */
+};
+
+/* Starts outside the group. */
+void membership_init(struct membership *membership, struct client *client,
+                     const struct consumer_settings *settings);
+
+/* Whether client_failure() is an ordinary step of a rebalance. */
+bool membership_is_rebalancing(const struct membership *membership);
+
+/* JoinGroup, SyncGroup and OffsetFetch. Fills the empty assignment; a position is the committed
+ * offset. */
+MUST_USE bool membership_join(struct membership *membership, struct strings topics,
+                              uint64_t deadline, struct assignment *assignment);
+
+/* Sends a heartbeat. */
+MUST_USE bool membership_heartbeat(struct membership *membership, uint64_t deadline);
+
+/* As the leader, asks for a rebalance if the group's topics have other partitions now. */
+MUST_USE bool membership_check_topics(struct membership *membership, uint64_t deadline);
+
+/* Commits the positions that differ from their committed offsets. */
+MUST_USE bool membership_commit(struct membership *membership, struct assignment *assignment,
+                                uint64_t deadline);
+
+/* Leaves the group, unless the member is static, and releases the state. */
+void membership_close(struct membership *membership, uint64_t deadline);
+
+#endif

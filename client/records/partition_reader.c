@@ -1,0 +1,104 @@
+/* One Fetch response at a time, without a session and without waiting for new records. */
+#include "client/records/partition_reader.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "client/util/text.h"
+
+enum { LAST_FETCH_WITH_NAMES = 12 };
+
+void partition_reader_init(struct partition_reader *reader, struct client *client,
+                           int32_t max_bytes)
+{
+    assert(max_bytes > 0);
+    *reader = (struct partition_reader){client, max_bytes};
+    array_arena_init(&reader->arena);
+}
+
+void partition_reader_free(struct partition_reader *reader)
+{
+    arena_free(&reader->arena);
+    buffer_free(&reader->fetched.scratch);
+}
+
+/* A throttled Fetch returns no partitions (KIP-219), and the broker delays the next request. */
+static bool call_past_throttling(struct client *client, const struct call *call)
+{
+    const struct fetch_response *response = call->response;
+    struct retry retry = client_retry_start(client);
+    do {
+        arena_free(call->arena);
+        if (!client_call(client, call) || !client_check(client, response->error_code, VIEW_NULL)) {
+            return false;
+        }
+        if (response->responses_count > 0 || response->throttle_time_ms == 0) {
+            return true;
+        }
+        client_check(client, KAFKA_THROTTLING_QUOTA_EXCEEDED, VIEW_NULL);
+    } while (client_backoff(client, &retry));
+    return false;
+}
+
+static enum status fetch(struct partition_reader *reader, const char *topic, int32_t partition,
+                         int64_t offset)
+{
+    struct fetch_request_fetch_partition wanted = fetch_request_fetch_partition_default;
+    wanted.partition = partition;
+    wanted.fetch_offset = offset;
+    wanted.partition_max_bytes = reader->max_bytes;
+    struct fetch_request_fetch_topic of_topic = {
+        .topic = view_text(topic), .partitions = &wanted, .partitions_count = 1};
+    struct fetch_request request = fetch_request_default;
+    request.topics = &of_topic;
+    request.topics_count = 1;
+    struct fetch_response response;
+    const struct call call = {TO_LEADER(topic, partition),
+                              {API_FETCH, &request, 0, LAST_FETCH_WITH_NAMES},
+                              &response,
+                              &reader->arena};
+    reader->topic = NULL;
+    if (!call_past_throttling(reader->client, &call)) {
+        return STATUS_IO;
+    }
+    if (response.responses_count != 1 || response.responses->partitions_count != 1) {
+        failure_set(client_last_failure(reader->client), FAILURE_PROTOCOL,
+                    "The response has no result for %s-%d.", topic, partition);
+        return STATUS_IO;
+    }
+    struct fetch_response_partition_data *data = response.responses->partitions;
+    if (!client_check(reader->client, data->error_code, VIEW_NULL)) {
+        return data->error_code == KAFKA_OFFSET_OUT_OF_RANGE ? STATUS_NOT_FOUND : STATUS_IO;
+    }
+    reader->topic = text_of(&reader->arena, view_text(topic));
+    reader->partition = partition;
+    fetched_start(&reader->fetched, data, false);
+    return STATUS_OK;
+}
+
+enum status partition_reader_read(struct partition_reader *reader, const char *topic,
+                                  int32_t partition, int64_t offset, struct record *record)
+{
+    assert(offset >= 0 && topic != reader->topic);
+    bool has_response = reader->topic != NULL && strcmp(reader->topic, topic) == 0 &&
+                        reader->partition == partition && reader->position <= offset;
+    for (;; has_response = false) {
+        enum status status = has_response ? STATUS_OK : fetch(reader, topic, partition, offset);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        reader->position = offset;
+        status = fetched_next(&reader->fetched, &reader->position, INT64_MAX, record);
+        if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+            failure_set(client_last_failure(reader->client), FAILURE_PROTOCOL,
+                        "The record batch at offset %" PRId64 " of %s-%d cannot be read: %s.",
+                        reader->position, topic, partition, status_text(status));
+            reader->topic = NULL;
+        }
+        if (status != STATUS_NOT_FOUND || (!has_response && reader->position == offset)) {
+            return status;
+        }
+        offset = reader->position; /* behind control batches, or the response was used up */
+    }
+}

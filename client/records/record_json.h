@@ -1,0 +1,26 @@
+/* A record as one line of JSON, which `ottla consume` writes and `ottla produce` reads:
+ *
+ *   {"topic":"t","partition":0,"offset":7,"timestamp":1767225600000,"key":null,"value":"text",
+ *    "headers":[{"key":"h","value":"v"}]}
+ *
+ * Bytes that are not UTF-8 are under "key_base64" or "value_base64" instead. */
+#ifndef OTTLA_CLIENT_RECORDS_RECORD_JSON_H
+#define OTTLA_CLIENT_RECORDS_RECORD_JSON_H
+
+#include "client/records/consumer.h"
+#include "client/records/producer.h"
+#include "client/util/json.h"
+
+/* A new object. */
+json_t *record_json_of(const struct consumed *consumed);
+
+/* Sets the fields that the line has, other than topic, partition and offset. A key or value that is
+ * not a string stands for its JSON text. Returns what is wrong with the line, or null. */
+MUST_USE const char *record_json_parse(struct arena *arena, struct view line,
+                                       struct producer_record *record);
+
+/* The same for a parsed value, whose members it removes. */
+MUST_USE const char *record_json_take(struct arena *arena, json_t *object,
+                                      struct producer_record *record);
+
+#endif

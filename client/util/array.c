@@ -1,0 +1,141 @@
+/* Arena-backed arrays. The capacity of a growing array is the next power of two of its count. */
+#include "client/util/array.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buffer.h"
+#include "client/util/text.h"
+
+void array_arena_init(struct arena *arena)
+{
+    arena_init(arena, SIZE_MAX / 2);
+}
+
+void *array_new(struct arena *arena, int32_t count, size_t size)
+{
+    assert(count >= 0);
+    void *items = arena_take(arena, (size_t)count, size);
+    assert(items != NULL);
+    return items;
+}
+
+void *array_grow(struct arena *arena, void *items, int32_t count, size_t size)
+{
+    assert(count >= 0 && count <= INT32_MAX / 2);
+    assert(count == 0 || items != NULL);
+    if (count == 0) {
+        return array_new(arena, 1, size);
+    }
+    if ((count & (count - 1)) == 0) {
+        return memcpy(array_new(arena, 2 * count, size), items, (size_t)count * size);
+    }
+    memset((char *)items + (size_t)count * size, 0, size);
+    return items;
+}
+
+void array_sort(void *items, int32_t count, size_t size, int (*compare)(const void *, const void *))
+{
+    if (count > 1) {
+        assert(items != NULL);
+        qsort(items, (size_t)count, size, compare);
+    }
+}
+
+int array_compare_names(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+void *array_find_name(const void *items, int32_t count, size_t size, const char *name)
+{
+    assert(name != NULL);
+    return count > 0 ? bsearch(&name, items, (size_t)count, size, array_compare_names) : NULL;
+}
+
+void strings_add(struct arena *arena, struct strings *strings, const char *text)
+{
+    assert(text != NULL);
+    *ARRAY_PUSH(arena, *strings) = text;
+}
+
+bool strings_contain(struct strings strings, const char *text)
+{
+    EACH(item, strings) {
+        if (strcmp(*item, text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void strings_sort_unique(struct strings *strings)
+{
+    ARRAY_SORT(*strings, array_compare_names);
+    int32_t kept = 0;
+    EACH(item, *strings) {
+        if (kept == 0 || strcmp(strings->items[kept - 1], *item) != 0) {
+            strings->items[kept++] = *item;
+        }
+    }
+    strings->count = kept;
+}
+
+const char *strings_join(struct arena *arena, struct strings strings, const char *separator)
+{
+    assert(separator != NULL);
+    struct buffer joined = {0};
+    EACH(item, strings) {
+        if (item != strings.items) {
+            buffer_append(&joined, separator, strlen(separator));
+        }
+        buffer_append(&joined, *item, strlen(*item));
+    }
+    const char *text = text_of(arena, buffer_view(&joined));
+    buffer_free(&joined);
+    return text;
+}
+
+void ints_add(struct arena *arena, struct ints *ints, int32_t value)
+{
+    *ARRAY_PUSH(arena, *ints) = value;
+}
+
+bool ints_contain(struct ints ints, int32_t value)
+{
+    EACH(item, ints) {
+        if (*item == value) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int compare_ints(const void *a, const void *b)
+{
+    int32_t left = *(const int32_t *)a;
+    int32_t right = *(const int32_t *)b;
+    return (left > right) - (left < right);
+}
+
+void ints_sort_unique(struct ints *ints)
+{
+    ARRAY_SORT(*ints, compare_ints);
+    int32_t kept = 0;
+    EACH(item, *ints) {
+        if (kept == 0 || ints->items[kept - 1] != *item) {
+            ints->items[kept++] = *item;
+        }
+    }
+    ints->count = kept;
+}
+
+const char *ints_join(struct arena *arena, struct ints ints, const char *separator)
+{
+    struct strings numbers = {0};
+    EACH(item, ints) {
+        strings_add(arena, &numbers, text_number(arena, *item));
+    }
+    return strings_join(arena, numbers, separator);
+}
