@@ -56,9 +56,10 @@ foreach part : ['protocol', 'security', 'raft', 'storage', 'broker']
   subdir(part)
 endforeach
 subdir('client')
+subdir('services/http_api')
 subdir('cli')
 subdir('console')
-executable('ottla', cli_sources, console_sources, version_header,
+executable('ottla', cli_sources, http_api_sources, console_sources, version_header,
   dependencies: [cli_dep, broker_dep], install: true)
 subdir('packaging')
 if get_option('tests')

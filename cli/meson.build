@@ -16,30 +16,7 @@ cli_lib = static_library('cli',
 cli_dep = declare_dependency(link_with: cli_lib, dependencies: client_dep)
 
 # The rest of the program.
-openapi_document = custom_target('openapi_document', output: 'openapi_document.c',
-  input: 'api/openapi.py', depend_files: 'api/openapi_terms.py',
-  command: [python, '-B', '@INPUT@', meson.project_version(), '@OUTPUT@'])
-cli_sources = [openapi_document] + files(
-  'api/about.c',
-  'api/activity.c',
-  'api/api.c',
-  'api/balance.c',
-  'api/cluster.c',
-  'api/configs.c',
-  'api/delivery.c',
-  'api/exchange.c',
-  'api/export.c',
-  'api/filter.c',
-  'api/groups.c',
-  'api/log_figures.c',
-  'api/produce.c',
-  'api/read.c',
-  'api/replay.c',
-  'api/routes.c',
-  'api/security.c',
-  'api/tokens.c',
-  'api/topics.c',
-  'api/transactions.c',
+cli_sources = files(
   'format.c',
   'format_scram.c',
   'format_voters.c',

@@ -14,7 +14,7 @@
 #include "broker/config/config.h"
 #include "broker/server/broker.h"
 #include "broker/version.h"
-#include "cli/api/api.h"
+#include "services/http_api/api.h"
 #include "cli/format.h"
 #include "cli/image/container.h"
 #include "cli/recover.h"

@@ -12,7 +12,7 @@
 #include "broker/quorum/early_question.h"
 #include "broker/server/broker.h"
 #include "broker/security/node_security.h"
-#include "cli/api/api.h"
+#include "services/http_api/api.h"
 #include "cli/image/health.h"
 #include "cli/image/topic_list.h"
 #include "cli/image/variables.h"

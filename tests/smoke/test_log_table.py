@@ -16,7 +16,7 @@ TOKEN = re.compile(r"/\*.*?\*/|'(?:[^'\\]|\\.)'|((?:\"(?:[^\"\\\n]|\\.)*\"[\s\\]
 
 def string_literals():
     """The product's string literals, adjacent ones joined; comments do not count."""
-    for folder in ("base", "io", "storage", "raft", "broker", "client", "cli"):
+    for folder in ("base", "io", "storage", "raft", "broker", "client", "services", "cli"):
         for path in (TOP / folder).rglob("*.[ch]"):
             for literal in TOKEN.findall(path.read_text()):
                 yield re.sub(r'"[\s\\]*"', "", literal)

@@ -36,9 +36,9 @@ LAYERS = (
     "client/util/",
     "client/",
     "client/admin/",
+    "services/http_api/",
     "cli/command/",
     "cli/records/",
-    "cli/api/",
     "cli/",
     "cli/tools/",
     "cli/people/",
@@ -63,14 +63,14 @@ def layer_of(path: str) -> int | None:
 def layer_order(tree: Tree) -> Iterator[Violation]:
     """No file of broker/ or cli/ includes a layer above its own, and no client includes broker/."""
     for source in tree.values():
-        if not source.is_c or source.folder not in ("broker", "client", "cli"):
+        if not source.is_c or source.folder not in ("broker", "client", "services", "cli"):
             continue
         own = layer_of(source.path)
         if own is None:
             yield source.path, 1, "is in no layer: add its folder to LAYERS in tests/tidy/layers.py"
             continue
         for number, path in source.includes():
-            if not path.startswith(("broker/", "client/", "cli/")) or path in GENERATED_OUTSIDE_LAYERS:
+            if not path.startswith(("broker/", "client/", "services/", "cli/")) or path in GENERATED_OUTSIDE_LAYERS:
                 continue
             other = layer_of(path)
             is_client = LAYERS[own] in CLIENT_LAYERS
@@ -83,7 +83,7 @@ def folder_sizes(tree: Tree) -> Iterator[Violation]:
     sizes = collections.Counter(
         posixpath.dirname(source.path)
         for source in tree.values()
-        if source.folder in ("broker", "storage", "client", "cli")
+        if source.folder in ("broker", "storage", "client", "services", "cli")
     )
     for folder, size in sorted(sizes.items()):
         if size > MOST_FILES_IN_FOLDER:

@@ -10,7 +10,7 @@ P95_FUNCTION = 50
 ASSERTS_PER_1000_LINES = 25
 # Most of cli/ handles input from users and brokers, which must not reach an assert.
 CLI_ASSERTS_PER_1000_LINES = 15
-TOOL_FOLDERS = ("client", "cli")
+TOOL_FOLDERS = ("client", "services", "cli")
 
 # What each room may include. broker and whatever is built on it may use everything.
 ROOMS = {

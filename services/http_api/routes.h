@@ -1,8 +1,8 @@
 /* The API's paths and their handlers. */
-#ifndef OTTLA_CLI_API_ROUTES_H
-#define OTTLA_CLI_API_ROUTES_H
+#ifndef OTTLA_SERVICES_HTTP_API_ROUTES_H
+#define OTTLA_SERVICES_HTTP_API_ROUTES_H
 
-#include "cli/api/exchange.h"
+#include "services/http_api/exchange.h"
 
 struct route {
     const char *path; /* a `*` stands for one segment */

@@ -1,5 +1,5 @@
 /* Reads and checks the parameters of a request, and builds pages. */
-#include "cli/api/exchange.h"
+#include "services/http_api/exchange.h"
 
 #include <assert.h>
 #include <event2/http.h>

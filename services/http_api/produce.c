@@ -1,8 +1,8 @@
 /* Writes records: reads them from the body, and builds one batch for each partition. */
 #include <assert.h>
 
-#include "cli/api/delivery.h"
-#include "cli/api/handlers.h"
+#include "services/http_api/delivery.h"
+#include "services/http_api/handlers.h"
 #include "client/records/partitioner.h"
 #include "client/records/record_json.h"
 #include "io/clock.h"

@@ -1,6 +1,6 @@
 /* Each round sends one Produce request to each leader. A quota mutes a connection after a request,
  * so a second one would wait. */
-#include "cli/api/delivery.h"
+#include "services/http_api/delivery.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* The JSON API under /api/v1. It is a client of the cluster, on the library of the tools. */
-#ifndef OTTLA_CLI_API_API_H
-#define OTTLA_CLI_API_API_H
+#ifndef OTTLA_SERVICES_HTTP_API_API_H
+#define OTTLA_SERVICES_HTTP_API_API_H
 
 #include "broker/http/api/call.h"
 

@@ -5,8 +5,8 @@
 
 #include "client/admin/offsets.h"
 #include "client/admin/partition_counts.h"
-#include "cli/api/handlers.h"
-#include "cli/api/log_figures.h"
+#include "services/http_api/handlers.h"
+#include "services/http_api/log_figures.h"
 #include "client/util/text.h"
 
 static json_t *summary_of(const struct topic_info *topic)

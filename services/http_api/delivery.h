@@ -1,8 +1,8 @@
 /* Sends record batches to the leaders of a topic's partitions, with acks=all. */
-#ifndef OTTLA_CLI_API_DELIVERY_H
-#define OTTLA_CLI_API_DELIVERY_H
+#ifndef OTTLA_SERVICES_HTTP_API_DELIVERY_H
+#define OTTLA_SERVICES_HTTP_API_DELIVERY_H
 
-#include "cli/api/exchange.h"
+#include "services/http_api/exchange.h"
 
 struct partition_batch {
     int32_t partition;

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 #include "client/util/text.h"
 
 struct props api_settings(struct exchange *exchange, json_t *object, struct strings *deleted)

@@ -6,7 +6,7 @@
 #include "client/admin/log_dirs.h"
 #include "client/admin/partition_counts.h"
 #include "client/admin/replicas.h"
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 #include "client/util/text.h"
 
 /* Returns whether the broker takes a connection. */

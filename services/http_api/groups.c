@@ -4,7 +4,7 @@
 
 #include "client/admin/any_group.h"
 #include "client/admin/topics.h"
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 #include "io/clock.h"
 
 /* Null for a group that cannot be described, or once the time for details is over. */

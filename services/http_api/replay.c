@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 #include "io/clock.h"
 
 enum { WORK_MS = 3000, BATCH_MAX_BYTES = 32 * 1024 * 1024 };

@@ -4,7 +4,7 @@
 
 #include "client/admin/acls.h"
 #include "client/admin/users.h"
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 #include "client/util/text.h"
 
 enum { ITERATIONS_MIN = 4096, ITERATIONS_MAX = 16384 };

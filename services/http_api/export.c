@@ -1,6 +1,6 @@
 /* In CSV every text is quoted, and one that a spreadsheet would take for a formula gets an
  * apostrophe in front. JSON Lines keeps all bytes. */
-#include "cli/api/export.h"
+#include "services/http_api/export.h"
 
 #include <assert.h>
 #include <stdlib.h>

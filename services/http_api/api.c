@@ -1,5 +1,5 @@
 /* The course of a request: its URL and body, its client, and the form of responses and errors. */
-#include "cli/api/api.h"
+#include "services/http_api/api.h"
 
 #include <assert.h>
 #include <event2/http.h>
@@ -8,7 +8,7 @@
 
 #include "base/memory.h"
 #include "broker/security/node_security.h"
-#include "cli/api/routes.h"
+#include "services/http_api/routes.h"
 #include "client/util/text.h"
 #include "io/clock.h"
 

@@ -4,7 +4,7 @@
 
 #include "broker/version.h"
 #include "client/admin/acls.h"
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 #include "messages/describe_cluster.h"
 
 json_t *api_get_openapi(struct exchange *exchange)

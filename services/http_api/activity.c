@@ -3,7 +3,7 @@
 
 #include "base/histogram.h"
 #include "client/admin/extensions.h"
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 
 static json_t *load_of(const struct broker_load *load)
 {

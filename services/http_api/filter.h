@@ -1,8 +1,8 @@
 /* The search conditions of a read. */
-#ifndef OTTLA_CLI_API_FILTER_H
-#define OTTLA_CLI_API_FILTER_H
+#ifndef OTTLA_SERVICES_HTTP_API_FILTER_H
+#define OTTLA_SERVICES_HTTP_API_FILTER_H
 
-#include "cli/api/exchange.h"
+#include "services/http_api/exchange.h"
 #include "client/records/fetcher.h"
 
 /* A record must meet all conditions that are not null. */

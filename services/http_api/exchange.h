@@ -2,8 +2,8 @@
  *
  * A handler reads all its parameters, calls api_ready, and returns a new JSON value. It returns
  * null after a failure, which is that of the client unless api_fail has set one. */
-#ifndef OTTLA_CLI_API_EXCHANGE_H
-#define OTTLA_CLI_API_EXCHANGE_H
+#ifndef OTTLA_SERVICES_HTTP_API_EXCHANGE_H
+#define OTTLA_SERVICES_HTTP_API_EXCHANGE_H
 
 #include "broker/http/api/call.h"
 #include "client/admin/partitions.h"

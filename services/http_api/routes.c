@@ -1,10 +1,10 @@
 /* The route table. Only GET changes nothing, and so only GET is allowed in read-only mode. */
-#include "cli/api/routes.h"
+#include "services/http_api/routes.h"
 
 #include <assert.h>
 #include <string.h>
 
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 #include "client/util/text.h"
 
 static const struct route routes[] = {

@@ -1,6 +1,6 @@
 /* Records as JSON Lines and as CSV. */
-#ifndef OTTLA_CLI_API_EXPORT_H
-#define OTTLA_CLI_API_EXPORT_H
+#ifndef OTTLA_SERVICES_HTTP_API_EXPORT_H
+#define OTTLA_SERVICES_HTTP_API_EXPORT_H
 
 #include <jansson.h>
 

@@ -3,8 +3,8 @@
 
 #include "client/admin/extensions.h"
 #include "client/admin/replicas.h"
-#include "cli/api/handlers.h"
-#include "cli/api/log_figures.h"
+#include "services/http_api/handlers.h"
+#include "services/http_api/log_figures.h"
 
 enum { PLAN_MAX_ITEMS = 5000, DRAIN_MAX_BROKERS = 1000 };
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 #include "io/clock.h"
 
 static json_t *summary_of(const struct transaction_info *transaction)

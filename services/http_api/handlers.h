@@ -1,8 +1,8 @@
 /* The handlers of the route table, by file. openapi.py describes each. */
-#ifndef OTTLA_CLI_API_HANDLERS_H
-#define OTTLA_CLI_API_HANDLERS_H
+#ifndef OTTLA_SERVICES_HTTP_API_HANDLERS_H
+#define OTTLA_SERVICES_HTTP_API_HANDLERS_H
 
-#include "cli/api/exchange.h"
+#include "services/http_api/exchange.h"
 
 /* about.c */
 api_handler api_get_openapi, api_get_session;

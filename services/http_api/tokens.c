@@ -1,7 +1,7 @@
 /* Delegation tokens (KIP-48). */
 #include <assert.h>
 
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 #include "client/util/text.h"
 #include "messages/create_delegation_token.h"
 #include "messages/describe_delegation_token.h"

@@ -1,5 +1,5 @@
 /* Matches records against a search. */
-#include "cli/api/filter.h"
+#include "services/http_api/filter.h"
 
 #include <assert.h>
 #include <string.h>

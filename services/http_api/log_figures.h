@@ -1,9 +1,9 @@
 /* The offsets and sizes of partitions, as far as their leaders give them in a short time. */
-#ifndef OTTLA_CLI_API_LOG_FIGURES_H
-#define OTTLA_CLI_API_LOG_FIGURES_H
+#ifndef OTTLA_SERVICES_HTTP_API_LOG_FIGURES_H
+#define OTTLA_SERVICES_HTTP_API_LOG_FIGURES_H
 
 #include "client/admin/offsets.h"
-#include "cli/api/exchange.h"
+#include "services/http_api/exchange.h"
 
 struct log_figures {
     struct partition_offsets starts;

@@ -1,10 +1,10 @@
 /* ListOffsets and DescribeLogDirs to each leader. A failure only leaves figures unknown. */
-#include "cli/api/log_figures.h"
+#include "services/http_api/log_figures.h"
 
 #include <assert.h>
 
 #include "client/admin/log_dirs.h"
-#include "cli/api/handlers.h"
+#include "services/http_api/handlers.h"
 
 /* The partitions that a broker leads; with -1, those that have any leader. */
 static struct topic_partitions led_by(struct arena *arena, struct topic_infos topics,

@@ -7,9 +7,9 @@
 
 #include "base/memory.h"
 #include "client/admin/offsets.h"
-#include "cli/api/export.h"
-#include "cli/api/filter.h"
-#include "cli/api/handlers.h"
+#include "services/http_api/export.h"
+#include "services/http_api/filter.h"
+#include "services/http_api/handlers.h"
 #include "client/records/record_json.h"
 #include "client/util/text.h"
 #include "io/clock.h"

@@ -1,0 +1,26 @@
+# The handlers of the JSON API.
+openapi_document = custom_target('openapi_document', output: 'openapi_document.c',
+  input: 'openapi.py', depend_files: 'openapi_terms.py',
+  command: [python, '-B', '@INPUT@', meson.project_version(), '@OUTPUT@'])
+http_api_sources = [openapi_document] + files(
+  'about.c',
+  'activity.c',
+  'api.c',
+  'balance.c',
+  'cluster.c',
+  'configs.c',
+  'delivery.c',
+  'exchange.c',
+  'export.c',
+  'filter.c',
+  'groups.c',
+  'log_figures.c',
+  'produce.c',
+  'read.c',
+  'replay.c',
+  'routes.c',
+  'security.c',
+  'tokens.c',
+  'topics.c',
+  'transactions.c',
+)
