@@ -23,7 +23,7 @@
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/records/producer_ids.h"
 #include "broker/api/records/validation.h"
-#include "broker/api/share/share_shard.h"
+#include "broker/share/share_shard.h"
 #include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/cordon.h"

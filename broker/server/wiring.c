@@ -4,7 +4,7 @@
 
 #include "broker/api/connection_handler.h"
 #include "broker/api/dispatch.h"
-#include "broker/api/share/share_shard.h"
+#include "broker/share/share_shard.h"
 #include "broker/api/transactions/host.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/metadata/topic_image.h"

@@ -30,6 +30,7 @@ LAYERS = (
     "broker/coordinator/",
     "broker/request/",
     "broker/quorum/",
+    "broker/share/",
     "broker/api/",
     "broker/http/",
     "broker/server/",

@@ -7,7 +7,7 @@
 
 #include "base/memory.h"
 #include "broker/api/groups/offsets_group.h"
-#include "broker/api/share/state_call.h"
+#include "broker/share/state_call.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/group_config.h"
 #include "broker/node.h"

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "broker/api/share/state_call.h"
+#include "broker/share/state_call.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "messages/list_offsets.h"

@@ -6,7 +6,7 @@
 #include "broker/api/access.h"
 #include "broker/api/share/fetch_state.h"
 #include "broker/api/share/handlers.h"
-#include "broker/api/share/shard_state.h"
+#include "broker/share/shard_state.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"

@@ -3,8 +3,8 @@
 #ifndef OTTLA_BROKER_API_SHARE_FETCH_STATE_H
 #define OTTLA_BROKER_API_SHARE_FETCH_STATE_H
 
-#include "broker/api/share/leader.h"
-#include "broker/api/share/session.h"
+#include "broker/share/leader.h"
+#include "broker/share/session.h"
 #include "broker/request/fan_out.h"
 
 /* One partition. During a round only its shard touches it. */

@@ -15,7 +15,7 @@
 
 #include "base/arena.h"
 #include "base/buffer.h"
-#include "broker/api/share/share_stats.h"
+#include "broker/share/share_stats.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/shard.h"
 #include "broker/replica/compaction/cleaner.h"

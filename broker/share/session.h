@@ -2,8 +2,8 @@
  *
  * A member may use several connections, on any shards, so the broker has one table with a lock.
  * A session ends with its last request or with the connection that opened it. */
-#ifndef OTTLA_BROKER_API_SHARE_SESSION_H
-#define OTTLA_BROKER_API_SHARE_SESSION_H
+#ifndef OTTLA_BROKER_SHARE_SESSION_H
+#define OTTLA_BROKER_SHARE_SESSION_H
 
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 /* The share coordinator (broker/coordinator/share/) as the runtime hosts it on each partition of
  * __share_group_state. */
-#ifndef OTTLA_BROKER_API_SHARE_STATE_HOST_H
-#define OTTLA_BROKER_API_SHARE_STATE_HOST_H
+#ifndef OTTLA_BROKER_SHARE_STATE_HOST_H
+#define OTTLA_BROKER_SHARE_STATE_HOST_H
 
 #include "broker/coordinator/runtime.h"
 #include "broker/coordinator/share/coordinator.h"

@@ -1,15 +1,15 @@
 /* Events only mark a share partition and defer its task. The task starts calls, sets the timer,
  * wakes the waiters and frees a closed share partition, so no waiter runs inside an event. */
-#include "broker/api/share/leader.h"
+#include "broker/share/leader.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/api/share/dead_letters.h"
-#include "broker/api/share/shard_state.h"
-#include "broker/api/share/state_messages.h"
+#include "broker/share/dead_letters.h"
+#include "broker/share/shard_state.h"
+#include "broker/share/state_messages.h"
 #include "broker/config/duration.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"

@@ -1,12 +1,12 @@
 /* Adapts the share coordinator's functions to the runtime's, and removes the state of topics that
  * were deleted while no coordinator was loaded. */
-#include "broker/api/share/state_host.h"
+#include "broker/share/state_host.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/api/share/shard_state.h"
+#include "broker/share/shard_state.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/metadata/topic_image.h"

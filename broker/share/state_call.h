@@ -2,8 +2,8 @@
  * ReadShareGroupState, WriteShareGroupState, DeleteShareGroupState or ReadShareGroupStateSummary.
  * The call creates __share_group_state if it is missing, sends each partition to its coordinator,
  * and retries retriable errors until the timeout. */
-#ifndef OTTLA_BROKER_API_SHARE_STATE_CALL_H
-#define OTTLA_BROKER_API_SHARE_STATE_CALL_H
+#ifndef OTTLA_BROKER_SHARE_STATE_CALL_H
+#define OTTLA_BROKER_SHARE_STATE_CALL_H
 
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 /* The table of share sessions. The lock covers the table and the private fields of its sessions. */
-#include "broker/api/share/session.h"
+#include "broker/share/session.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/api/share/leader.h"
-#include "broker/api/share/shard_state.h"
+#include "broker/share/leader.h"
+#include "broker/share/shard_state.h"
 #include "messages/errors.h"
 
 struct share_sessions {

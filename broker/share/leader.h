@@ -1,12 +1,12 @@
 /* A share partition on the leader of its partition: the pure machine, joined to the partition's
  * log, the share coordinator and the clock. It lives on the partition's shard, from the first
  * ShareFetch until the leadership ends, the coordinator fences it, or it is idle. */
-#ifndef OTTLA_BROKER_API_SHARE_LEADER_H
-#define OTTLA_BROKER_API_SHARE_LEADER_H
+#ifndef OTTLA_BROKER_SHARE_LEADER_H
+#define OTTLA_BROKER_SHARE_LEADER_H
 
 #include <uthash.h>
 
-#include "broker/api/share/state_call.h"
+#include "broker/share/state_call.h"
 #include "broker/coordinator/share/partition.h"
 #include "broker/replica/partition.h"
 #include "storage/log_prefetch.h"

@@ -1,6 +1,6 @@
 /* The share state of a shard, for the files of this folder. */
-#ifndef OTTLA_BROKER_API_SHARE_SHARD_STATE_H
-#define OTTLA_BROKER_API_SHARE_SHARD_STATE_H
+#ifndef OTTLA_BROKER_SHARE_SHARD_STATE_H
+#define OTTLA_BROKER_SHARE_SHARD_STATE_H
 
 #include <stdbool.h>
 

@@ -1,6 +1,6 @@
 /* A shard's share sessions, share partitions and calls to share coordinators: their life cycle. */
-#ifndef OTTLA_BROKER_API_SHARE_SHARE_SHARD_H
-#define OTTLA_BROKER_API_SHARE_SHARE_SHARD_H
+#ifndef OTTLA_BROKER_SHARE_SHARE_SHARD_H
+#define OTTLA_BROKER_SHARE_SHARE_SHARD_H
 
 struct group_start;
 struct shard;

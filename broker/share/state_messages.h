@@ -1,7 +1,7 @@
 /* Converts between the messages of the APIs 83 to 87 and arrays of share operations. The requests
  * and responses of all five have one shape: topics, each with partitions. */
-#ifndef OTTLA_BROKER_API_SHARE_STATE_MESSAGES_H
-#define OTTLA_BROKER_API_SHARE_STATE_MESSAGES_H
+#ifndef OTTLA_BROKER_SHARE_STATE_MESSAGES_H
+#define OTTLA_BROKER_SHARE_STATE_MESSAGES_H
 
 #include "broker/coordinator/share/coordinator.h"
 #include "protocol/descriptor.h"

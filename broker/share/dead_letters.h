@@ -4,8 +4,8 @@
  * The record is durably in the state SHARE_ARCHIVING first, and is archived only when its dead
  * letter is committed. A failed write is repeated without end, so a dead letter may be written
  * twice and is never lost. */
-#ifndef OTTLA_BROKER_API_SHARE_DEAD_LETTERS_H
-#define OTTLA_BROKER_API_SHARE_DEAD_LETTERS_H
+#ifndef OTTLA_BROKER_SHARE_DEAD_LETTERS_H
+#define OTTLA_BROKER_SHARE_DEAD_LETTERS_H
 
 struct share_leader;
 

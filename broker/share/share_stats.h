@@ -1,6 +1,6 @@
 /* The counters and gauges of a shard's share partitions and share sessions. */
-#ifndef OTTLA_BROKER_API_SHARE_SHARE_STATS_H
-#define OTTLA_BROKER_API_SHARE_SHARE_STATS_H
+#ifndef OTTLA_BROKER_SHARE_SHARE_STATS_H
+#define OTTLA_BROKER_SHARE_SHARE_STATS_H
 
 #include <stdint.h>
 

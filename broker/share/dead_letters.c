@@ -1,6 +1,6 @@
 /* One attempt: checks the dead-letter topic, creates it if that is allowed, builds a batch, and
  * produces it. The headers and their texts are those of Kafka 4.4. */
-#include "broker/api/share/dead_letters.h"
+#include "broker/share/dead_letters.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -10,8 +10,8 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/api/share/leader.h"
-#include "broker/api/share/shard_state.h"
+#include "broker/share/leader.h"
+#include "broker/share/shard_state.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/controller_call.h"

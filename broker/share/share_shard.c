@@ -1,14 +1,14 @@
 /* The life cycle of a shard's share state. */
-#include "broker/api/share/share_shard.h"
+#include "broker/share/share_shard.h"
 
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/api/share/leader.h"
-#include "broker/api/share/session.h"
-#include "broker/api/share/shard_state.h"
-#include "broker/api/share/share_stats.h"
-#include "broker/api/share/state_host.h"
+#include "broker/share/leader.h"
+#include "broker/share/session.h"
+#include "broker/share/shard_state.h"
+#include "broker/share/share_stats.h"
+#include "broker/share/state_host.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"

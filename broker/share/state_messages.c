@@ -1,5 +1,5 @@
 /* Fields are found by name in the message descriptors, so one table serves all ten messages. */
-#include "broker/api/share/state_messages.h"
+#include "broker/share/state_messages.h"
 
 #include <assert.h>
 #include <string.h>

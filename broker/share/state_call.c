@@ -1,14 +1,14 @@
 /* A call works in rounds: one request to each node that coordinates a remaining partition. When all
  * have returned and partitions remain, the next round follows after a growing delay. */
-#include "broker/api/share/state_call.h"
+#include "broker/share/state_call.h"
 
 #include <assert.h>
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/api/share/shard_state.h"
-#include "broker/api/share/state_host.h"
-#include "broker/api/share/state_messages.h"
+#include "broker/share/shard_state.h"
+#include "broker/share/state_host.h"
+#include "broker/share/state_messages.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
