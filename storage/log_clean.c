@@ -15,7 +15,7 @@
 #include "storage/flush/paced_removal.h"
 #include "storage/log_content.h"
 #include "storage/log_dir.h"
-#include "storage/placement/log_places.h"
+#include "storage/bypass/log_places.h"
 
 /* Segments ---------------------------------------------------------------------------------- */
 

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "storage/log_aborted.h"
-#include "storage/placement/log_places.h"
+#include "storage/bypass/log_places.h"
 
 enum { INDEX_BYTES_MAX = 256 * 1024 * 1024, SEARCH_WINDOW_BYTES = 1024 * 1024 };
 

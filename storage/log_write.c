@@ -18,7 +18,7 @@
 #include "base/memory.h"
 #include "storage/log_content.h"
 #include "storage/flush/log_write_job.h"
-#include "storage/placement/log_places.h"
+#include "storage/bypass/log_places.h"
 
 enum { TRIM_AT_ONCE = 64, JOB_BATCHES_MAX = 4096, JOB_BYTES_MAX = 8 * 1024 * 1024,
     UNREAD_PATIENCE = 16, GATHERED_PART = 4 };

@@ -19,7 +19,7 @@
 #include "storage/compaction/cleaner_state.h"
 #include "storage/log_aborted.h"
 #include "storage/log_content.h"
-#include "storage/placement/log_places.h"
+#include "storage/bypass/log_places.h"
 
 enum { DEFAULT_PRODUCER_LIMIT = 100000 };
 

@@ -5,7 +5,7 @@
  * watermark. A batch can be read at once, from memory; the log writer puts it into the file later,
  * gathered with others, and syncs from time to time. What a crash loses of that is in the journal
  * and is appended again: a batch below the end is skipped by the caller. A large batch may be
- * written ahead of its append instead; see storage/placement/log_place.h.
+ * written ahead of its append instead; see storage/bypass/log_place.h.
  *
  * A log that was never written has no directory, no descriptor and costs less than 400 bytes.
  * Descriptors are opened when needed and cached for all logs of a shard.

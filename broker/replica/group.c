@@ -34,7 +34,7 @@
 #include "broker/replica/reassignment/install.h"
 #include "broker/replica/linger.h"
 #include "broker/replica/partition.h"
-#include "broker/replica/placement/placed_boot.h"
+#include "broker/replica/bypass/placed_boot.h"
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"

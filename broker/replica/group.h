@@ -21,7 +21,7 @@
 #include "base/status.h"
 #include "broker/metadata/partition_label.h"
 #include "broker/net/shard.h"
-#include "broker/replica/placement/placing.h"
+#include "broker/replica/bypass/placing.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 #include "storage/partition_log.h"

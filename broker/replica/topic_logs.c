@@ -8,7 +8,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/delay/multi_entry.h"
-#include "broker/replica/placement/placed_boot.h"
+#include "broker/replica/bypass/placed_boot.h"
 #include "broker/replica/replicas.h"
 #include "protocol/records.h"
 #include "storage/log_dir.h"

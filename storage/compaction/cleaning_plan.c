@@ -9,7 +9,7 @@
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_content.h"
-#include "storage/placement/log_place.h"
+#include "storage/bypass/log_place.h"
 
 enum { CHECKPOINT_MAX_BYTES = 64 * 1024 };
 

@@ -7,7 +7,7 @@
 
 #include "base/planted.h"
 #include "storage/log_direct.h"
-#include "storage/placement/log_places.h"
+#include "storage/bypass/log_places.h"
 #include "storage/flush/write_pacer.h"
 
 /* Whether small files are synced one by one; else the sync behind the job does it, or nothing. */

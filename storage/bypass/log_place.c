@@ -1,12 +1,12 @@
 /* The bookkeeping of places: planned, then appended, then released. place_job.c writes them. */
-#include "storage/placement/log_place.h"
+#include "storage/bypass/log_place.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
 #include "storage/log_content.h"
-#include "storage/placement/log_places.h"
+#include "storage/bypass/log_places.h"
 
 static struct log_place *place_of(struct list_link *link)
 {

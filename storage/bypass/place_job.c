@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "storage/log_content.h"
 #include "storage/log_direct.h"
-#include "storage/placement/log_places.h"
+#include "storage/bypass/log_places.h"
 
 enum { JOB_PLACES_MAX = 32 };
 

@@ -1,6 +1,6 @@
 /* The position of a batch follows from the unapplied entries before it, which are looked up in
  * Raft's log; small batches therefore cost nothing here. */
-#include "broker/replica/placement/placing.h"
+#include "broker/replica/bypass/placing.h"
 
 #include <assert.h>
 #include <string.h>

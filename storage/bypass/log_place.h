@@ -8,8 +8,8 @@
  *   - its segment is neither deleted nor compacted until the place is released.
  *
  * A place is named by the Raft index of its batch. Everything runs on the log's shard. */
-#ifndef OTTLA_STORAGE_PLACEMENT_LOG_PLACE_H
-#define OTTLA_STORAGE_PLACEMENT_LOG_PLACE_H
+#ifndef OTTLA_STORAGE_BYPASS_LOG_PLACE_H
+#define OTTLA_STORAGE_BYPASS_LOG_PLACE_H
 
 #include "storage/partition_log.h"
 

@@ -1,9 +1,9 @@
 /* The places of one log, for the files that implement the log. */
-#ifndef OTTLA_STORAGE_PLACEMENT_LOG_PLACES_H
-#define OTTLA_STORAGE_PLACEMENT_LOG_PLACES_H
+#ifndef OTTLA_STORAGE_BYPASS_LOG_PLACES_H
+#define OTTLA_STORAGE_BYPASS_LOG_PLACES_H
 
 #include "protocol/records.h"
-#include "storage/placement/log_place.h"
+#include "storage/bypass/log_place.h"
 
 struct log_place {
     struct list_link link;    /* in `planned` or `appended` */

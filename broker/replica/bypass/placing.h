@@ -1,12 +1,12 @@
-/* A partition group's side of writing large batches once (storage/placement/log_place.h): which
+/* A partition group's side of writing large batches once (storage/bypass/log_place.h): which
  * entries are placed, the references that the journal gets for them, and when places end. */
-#ifndef OTTLA_BROKER_REPLICA_PLACEMENT_PLACING_H
-#define OTTLA_BROKER_REPLICA_PLACEMENT_PLACING_H
+#ifndef OTTLA_BROKER_REPLICA_BYPASS_PLACING_H
+#define OTTLA_BROKER_REPLICA_BYPASS_PLACING_H
 
 #include "base/list.h"
 #include "protocol/records.h"
 #include "storage/journal/journal.h"
-#include "storage/placement/log_place.h"
+#include "storage/bypass/log_place.h"
 
 struct group;
 struct partition;

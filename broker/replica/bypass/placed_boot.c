@@ -1,6 +1,6 @@
 /* The journal may also hold references of entries that Raft discards, whose bytes have been
  * overwritten. So a bad reference is an error only once Raft has taken its entry. */
-#include "broker/replica/placement/placed_boot.h"
+#include "broker/replica/bypass/placed_boot.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/replica/partition.h"
-#include "broker/replica/placement/placing.h"
+#include "broker/replica/bypass/placing.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/topic_logs.h"
 

@@ -1,7 +1,7 @@
 /* The log writer's part in a segment file that has placed batches; on the writer's thread. */
 #include <assert.h>
 
-#include "storage/placement/log_places.h"
+#include "storage/bypass/log_places.h"
 
 enum status place_file_trim(struct file *file, uint64_t kept_bytes)
 {

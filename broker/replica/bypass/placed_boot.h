@@ -1,6 +1,6 @@
 /* The placed batches that the journal refers to when a partition group is opened. */
-#ifndef OTTLA_BROKER_REPLICA_PLACEMENT_PLACED_BOOT_H
-#define OTTLA_BROKER_REPLICA_PLACEMENT_PLACED_BOOT_H
+#ifndef OTTLA_BROKER_REPLICA_BYPASS_PLACED_BOOT_H
+#define OTTLA_BROKER_REPLICA_BYPASS_PLACED_BOOT_H
 
 #include "storage/partition_log.h"
 
