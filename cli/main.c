@@ -9,9 +9,9 @@
 
 #include "base/java_options.h"
 #include "cli/help.h"
-#include "cli/image/container.h"
+#include "cli/container/container.h"
 #include "cli/node_command.h"
-#include "cli/people/people.h"
+#include "cli/shortcuts/people.h"
 #include "cli/tools/tools.h"
 
 static int list_tools(int count, char **words)

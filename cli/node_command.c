@@ -16,7 +16,7 @@
 #include "broker/version.h"
 #include "services/http_api/api.h"
 #include "cli/format.h"
-#include "cli/image/container.h"
+#include "cli/container/container.h"
 #include "cli/recover.h"
 #include "cli/settings.h"
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "cli/image/mounts.h"
-#include "cli/image/topic_list.h"
+#include "cli/container/mounts.h"
+#include "cli/container/topic_list.h"
 #include "protocol/codec.h"
 
 enum { ARENA_BYTES = 1 << 19 };

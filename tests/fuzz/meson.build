@@ -10,8 +10,8 @@ executable('fuzz_delay', 'fuzz_delay.c', '../../storage/delay/schedule_format.c'
   dependencies: protocol_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_config', 'fuzz_config.c', dependencies: config_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
-executable('fuzz_container', 'fuzz_container.c', '../../cli/image/mounts.c',
-  '../../cli/image/topic_list.c', dependencies: [config_dep, protocol_dep],
+executable('fuzz_container', 'fuzz_container.c', '../../cli/container/mounts.c',
+  '../../cli/container/topic_list.c', dependencies: [config_dep, protocol_dep],
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_cli', 'fuzz_cli.c', dependencies: cli_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')

@@ -42,13 +42,13 @@ LAYERS = (
     "cli/records/",
     "cli/",
     "cli/tools/",
-    "cli/people/",
+    "cli/shortcuts/",
     "cli/help",
     "cli/main.c",
 )
 # Clients of any Kafka broker: these include nothing of broker/.
 CLIENT_LAYERS = {"client/util/", "client/", "client/admin/", "cli/command/", "cli/tools/"}
-CLIENT_LAYERS |= {"cli/records/", "cli/people/"}
+CLIENT_LAYERS |= {"cli/records/", "cli/shortcuts/"}
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 MOST_FILES_IN_FOLDER = 40
 # Lower this when a planted bug becomes a patch. Never raise it.

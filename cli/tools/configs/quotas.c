@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/admin/users.h"
-#include "cli/image/early_users.h"
+#include "cli/container/early_users.h"
 #include "cli/tools/configs/entities.h"
 
 #define CLIENT_QUOTAS \

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "cli/people/position.h"
+#include "cli/shortcuts/position.h"
 #include "client/records/record_json.h"
 #include "cli/records/internal_record.h"
 #include "cli/records/line_parser.h"

@@ -1,0 +1,233 @@
+/* Runs the image's rules in order: variables, properties file, volume, derived settings, owner. */
+#include "cli/container/container.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "io/config_file.h"
+#include "base/properties.h"
+#include "cli/format.h"
+#include "cli/container/bitnami.h"
+#include "cli/container/early_users.h"
+#include "cli/container/health.h"
+#include "cli/container/owner.h"
+#include "cli/container/rules.h"
+#include "cli/container/startup.h"
+#include "cli/container/variables.h"
+#include "cli/container/volume.h"
+#include "io/random.h"
+
+struct container {
+    enum container_purpose purpose;
+    struct plan plan;
+    const struct config_sources *sources;
+    int health_file;
+};
+
+/* Where stacks mount or edit a broker's properties. The image's own copies have no settings. */
+static const char *const properties_paths[] = {
+    "/mnt/shared/config/server.properties",
+    "/bitnami/kafka/config/server.properties",
+    "/opt/bitnami/kafka/config/server.properties",
+    "/opt/kafka/config/server.properties",
+    "/opt/kafka/config/kraft/server.properties",
+    "/kafka/config/server.properties",
+    "/etc/kafka/kafka.properties",
+    "/etc/kafka/server.properties",
+    "/etc/kafka/kraft/server.properties",
+};
+
+struct container *container_open(enum container_purpose purpose)
+{
+    if (variable_image_root() == NULL) {
+        return NULL;
+    }
+    struct container *container = memory_new_zero(1, sizeof *container);
+    container->purpose = purpose;
+    arena_init(&container->plan.arena, SIZE_MAX / 2);
+    container->plan.root = plan_text(&container->plan, "%s", variable_image_root());
+    container->health_file = purpose == CONTAINER_SERVE ? health_begin(container->plan.root) : -1;
+    return container;
+}
+
+/* A file that cannot be read or parsed is not blank: loading it reports the cause. */
+static bool is_blank(struct plan *plan, const char *path)
+{
+    struct view text = VIEW_NULL;
+    struct view key = VIEW_NULL;
+    struct view value = VIEW_NULL;
+    struct properties_reader reader;
+    enum status status = config_file_read(path, &plan->arena, &text, &key);
+    if (status == STATUS_OK) {
+        properties_init(&reader, text);
+    }
+    while (status == STATUS_OK && value.length == 0) {
+        status = properties_next(&reader, &plan->arena, &key, &value);
+    }
+    return status == STATUS_NOT_FOUND;
+}
+
+static bool has_settings(struct plan *plan, const char *path)
+{
+    return access(path, F_OK) == 0 && !is_blank(plan, path);
+}
+
+static const char *find_properties(struct plan *plan)
+{
+    const char *directory = variable("OTTLA_MOUNTED_CONF_DIR");
+    const char *path = plan_text(plan, "%s/server.properties", directory != NULL ? directory : "");
+    if (directory != NULL && has_settings(plan, path)) {
+        return path;
+    }
+    for (size_t i = 0; i < sizeof properties_paths / sizeof *properties_paths; i++) {
+        path = plan_text(plan, "%s%s", plan->root, properties_paths[i]);
+        if (has_settings(plan, path)) {
+            return path;
+        }
+    }
+    return NULL;
+}
+
+enum status container_prepare(struct container *container, struct config_sources *sources)
+{
+    assert(container != NULL && container->sources == NULL);
+    enum status status = variables_normalize(&container->plan);
+    sources->environment = environ;
+    if (sources->file_path == NULL || is_blank(&container->plan, sources->file_path)) {
+        sources->file_path = find_properties(&container->plan);
+    }
+    container->sources = sources;
+    return status;
+}
+
+static enum status reload(struct container *container, struct config **config)
+{
+    struct plan *plan = &container->plan;
+    struct config_sources sources = *container->sources;
+    int given = sources.override_count;
+    sources.override_count += plan->setting_count;
+    const char **overrides =
+        arena_take(&plan->arena, (size_t)sources.override_count + 1, sizeof *overrides);
+    assert(overrides != NULL);
+    for (int i = 0; i < sources.override_count; i++) {
+        overrides[i] = i < given ? sources.overrides[i] : plan->settings[i - given];
+    }
+    sources.overrides = overrides;
+    struct config *effective = NULL;
+    char why[CONFIG_WHY_BYTES];
+    enum status status = config_load(&sources, &effective, why);
+    if (status != STATUS_OK) {
+        log_error("config", "%s", why);
+        return status;
+    }
+    config_free(*config);
+    *config = effective;
+    return STATUS_OK;
+}
+
+enum status container_configure(struct container *container, struct config **config)
+{
+    struct plan *plan = &container->plan;
+    assert(container->sources != NULL && *config != NULL);
+    if (container->sources->file_path != NULL) {
+        log_info(PLAN_LOG, "Reading %s; the environment overrides it.",
+                 container->sources->file_path);
+    }
+    enum status status = volume_choose(plan, *config);
+    if (status == STATUS_OK && container->purpose != CONTAINER_MAINTAIN) {
+        status = rules_check_zookeeper(plan, *config);
+    }
+    if (status == STATUS_OK) {
+        rules_derive(plan, *config);
+        status = reload(container, config);
+    }
+    if (status == STATUS_OK && plan->is_bitnami) {
+        status = bitnami_derive(plan, *config, container->purpose == CONTAINER_SERVE);
+        status = status == STATUS_OK ? reload(container, config) : status;
+    }
+    if (container->purpose == CONTAINER_SERVE) {
+        early_users_take(plan);
+    }
+    if (status == STATUS_OK && container->purpose != CONTAINER_INSPECT) {
+        status = owner_become(plan, *config, container->health_file);
+    }
+    return status;
+}
+
+const char *container_cluster_id(const struct container *container, const struct config *config,
+                                 const char *wanted)
+{
+    const char *stored = container != NULL ? container->plan.stored.cluster_id : "";
+    assert(wanted != NULL);
+    return stored[0] != '\0' && rules_is_only_controller(config) ? stored : wanted;
+}
+
+/* A dynamic quorum (KIP-853) and the first SCRAM users need a formatted directory, which the images
+ * create. Otherwise the broker formats its directory itself. */
+static int format_if_needed(struct container *container, const struct config *config)
+{
+    const struct plan *plan = &container->plan;
+    if (plan->stored.cluster_id[0] != '\0') {
+        if (plan->user_count > 0) {
+            log_info(PLAN_LOG, "SCRAM users are created only with a new volume; change them with "
+                               "kafka-configs.");
+        }
+        return 0;
+    }
+    bool has_voters = plan_is_given(config, CONFIG_CONTROLLER_QUORUM_VOTERS);
+    bool has_servers = plan_is_given(config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS);
+    const char *voters = variable("OTTLA_INITIAL_CONTROLLERS");
+    char new_id[UUID_TEXT_LENGTH + 1];
+    uuid_text(random_uuid(), new_id);
+    struct format_settings settings = {
+        .cluster_id = plan_is_given(config, CONFIG_CLUSTER_ID)
+                          ? config_string(config, CONFIG_CLUSTER_ID)
+                          : new_id,
+        .users = plan->users,
+        .user_count = plan->user_count,
+    };
+    if ((has_voters || has_servers) && !config_has_role(config, "controller")) {
+        return 0;
+    }
+    if (has_voters || !has_servers) {
+        return plan->user_count > 0 ? format_run(config, &settings) : 0;
+    }
+    settings.voters = voters != NULL ? FORMAT_VOTERS_LISTED : FORMAT_VOTERS_SELF;
+    settings.initial_voters = voters;
+    return voters != NULL || rules_is_only_controller(config) ? format_run(config, &settings) : 0;
+}
+
+int container_serve(struct container *container, const struct config *config)
+{
+    assert(container->purpose == CONTAINER_SERVE && container->plan.data_path != NULL);
+    int code = format_if_needed(container, config);
+    fflush(stdout);
+    return code != 0 ? code : startup_run_broker(config, container->health_file);
+}
+
+void container_close(struct container *container)
+{
+    if (container == NULL) {
+        return;
+    }
+    if (container->health_file >= 0) {
+        close(container->health_file);
+    }
+    arena_free(&container->plan.arena);
+    free(container);
+}
+
+int container_health_main(int count, char **words)
+{
+    if (count > 1) {
+        fprintf(stderr, "ottla: unexpected argument: %s\nSee ottla --help.\n", words[1]);
+        return 2;
+    }
+    const char *root = variable_image_root();
+    return health_check(root != NULL ? root : "");
+}

@@ -1,0 +1,297 @@
+/* Ranks the mounts at known paths: one with Ottla's data, then one that the user mounted, then the
+ * image's anonymous volume. Among equals the order of the table decides. */
+#include "cli/container/volume.h"
+
+#include <assert.h>
+#include <fnmatch.h>
+#include <glob.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "cli/container/mounts.h"
+#include "io/file.h"
+
+/* The image's VOLUME, and the only data directory of release 0.1.0's image. */
+#define IMAGE_VOLUME "/data"
+#define KAFKA_DATA "/var/lib/kafka/data"
+
+/* A `doubtful` path often has other uses, so it counts only while it is empty or holds data. */
+static const struct known_path {
+    const char *pattern;
+    const char *below;
+    bool is_doubtful;
+} known_paths[] = {
+    {KAFKA_DATA, ""},
+    {"/var/lib/kafka", "/data"},
+    {"/bitnami/kafka/data", ""},
+    {"/bitnami/kafka", "/data"},
+    {"/bitnami", "/kafka/data"},
+    {"/kafka/data", ""},
+    {"/kafka/kafka-logs*", ""},
+    {"/kafka", "/data"},
+    {"/tmp/kafka-logs", ""},
+    {"/tmp/kraft-*-logs", ""},
+    {"/opt/kafka/data", ""},
+    {"/opt/kafka/kafka-logs", ""},
+    {IMAGE_VOLUME, ""},
+    {KAFKA_DATA "/*", "", true},
+    {"/kafka/data/*", "", true},
+    {IMAGE_VOLUME "/*", "", true},
+    {"/var/lib/kafka/log", "", true},
+    {"/opt/kafka/logs", "", true},
+};
+
+enum rank { RANK_NONE, RANK_ANONYMOUS, RANK_MOUNTED, RANK_ANONYMOUS_DATA, RANK_DATA };
+
+struct candidate {
+    const char *path;
+    const struct mount *mount;
+    enum rank rank;
+};
+
+struct survey {
+    struct mounts mounts;
+    struct candidate best;
+    const char *rival;   /* another mounted directory with Ottla's data */
+    const char *mounted; /* the first known path that the user mounted */
+    const char *foreign; /* a directory with Kafka's data on such a mount */
+};
+
+static bool note_entry(void *is_fresh, const char *name, bool is_directory)
+{
+    *(bool *)is_fresh = is_directory && strcmp(name, "lost+found") == 0;
+    return *(bool *)is_fresh;
+}
+
+bool volume_is_fresh(const char *path)
+{
+    bool is_fresh = true;
+    return file_list(path, note_entry, &is_fresh) == STATUS_OK && is_fresh;
+}
+
+static bool holds_data(const char *path)
+{
+    return log_dir_has_data(path) ? log_dir_is_formatted(path)
+                                  : log_dir_is_formatted(path) && !log_dir_is_foreign(path);
+}
+
+/* Kafka's directory may be two levels down: kafka/data, data/NODE_ID, kafka-logs-HOSTNAME. */
+static const char *find_foreign(struct plan *plan, const char *point)
+{
+    glob_t found = {0};
+    const char *pattern = plan_text(plan, "%s{,/*,/*/*}/meta.properties", point);
+    const char *foreign = NULL;
+    (void)glob(pattern, GLOB_BRACE, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc && foreign == NULL; i++) {
+        const char *directory = dirname(found.gl_pathv[i]);
+        foreign = log_dir_is_foreign(directory) ? plan_text(plan, "%s", directory) : NULL;
+    }
+    globfree(&found);
+    return foreign;
+}
+
+/* A volume that was first mounted at another known path has its data at another depth. */
+static struct candidate rank_mount(struct plan *plan, const struct known_path *known,
+                                   const struct mount *mount)
+{
+    const char *const places[] = {known->below, "", "/data", "/kafka/data"};
+    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+        const char *path = plan_text(plan, "%s%s", mount->point, places[i]);
+        if (holds_data(path)) {
+            return (struct candidate){path, mount,
+                                      mount->is_anonymous ? RANK_ANONYMOUS_DATA : RANK_DATA};
+        }
+    }
+    bool is_usable = !mount->is_read_only && (!known->is_doubtful || volume_is_fresh(mount->point));
+    return (struct candidate){plan_text(plan, "%s%s", mount->point, known->below), mount,
+                              !is_usable            ? RANK_NONE
+                              : mount->is_anonymous ? RANK_ANONYMOUS
+                                                    : RANK_MOUNTED};
+}
+
+static bool is_same_directory(const char *a, const char *b)
+{
+    struct stat one;
+    struct stat other;
+    return stat(a, &one) == 0 && stat(b, &other) == 0 && one.st_dev == other.st_dev &&
+           one.st_ino == other.st_ino;
+}
+
+static void consider(struct plan *plan, const struct known_path *known, const struct mount *mount,
+                     struct survey *survey)
+{
+    struct stat info;
+    if (stat(mount->point, &info) != 0 || !S_ISDIR(info.st_mode)) {
+        return;
+    }
+    struct candidate candidate = rank_mount(plan, known, mount);
+    if (candidate.rank < RANK_ANONYMOUS_DATA && survey->foreign == NULL) {
+        survey->foreign = find_foreign(plan, mount->point);
+    }
+    if (candidate.rank != RANK_NONE && !mount->is_anonymous && survey->mounted == NULL) {
+        survey->mounted = mount->point;
+    }
+    if (candidate.rank > survey->best.rank) {
+        survey->best = candidate;
+    } else if (candidate.rank == RANK_DATA &&
+               !is_same_directory(candidate.path, survey->best.path)) {
+        survey->rival = candidate.path;
+    }
+}
+
+static void read_mounts(struct plan *plan, struct mounts *mounts)
+{
+    const char *path = plan_text(plan, "%s/proc/self/mountinfo", plan->root);
+    FILE *file = fopen(path, "re");
+    char *text = NULL;
+    size_t capacity = 0;
+    ssize_t length = file != NULL ? getdelim(&text, &capacity, '\0', file) : -1;
+    if (length <= 0 || mounts_parse((struct view){(const uint8_t *)text, (size_t)length},
+                                    &plan->arena, mounts) != STATUS_OK) {
+        log_warn(PLAN_LOG, "Cannot read %s, so no volume is detected.", path);
+    }
+    free(text);
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+}
+
+static struct survey survey_mounts(struct plan *plan)
+{
+    struct survey survey = {0};
+    read_mounts(plan, &survey.mounts);
+    for (size_t i = 0; i < sizeof known_paths / sizeof *known_paths; i++) {
+        const char *pattern = plan_text(plan, "%s%s", plan->root, known_paths[i].pattern);
+        for (size_t k = 0; k < survey.mounts.count; k++) {
+            if (fnmatch(pattern, survey.mounts.items[k].point, FNM_PATHNAME) == 0) {
+                consider(plan, &known_paths[i], &survey.mounts.items[k], &survey);
+            }
+        }
+    }
+    assert((survey.best.rank == RANK_NONE) == (survey.best.path == NULL));
+    return survey;
+}
+
+/* The mount of a path that may be relative, lead through links, or not exist yet. */
+static const struct mount *mount_of(const struct mounts *mounts, const char *path)
+{
+    char *copy = memory_copy_text(path);
+    char *existing = copy;
+    char *real = realpath(existing, NULL);
+    while (real == NULL && strcmp(existing, ".") != 0 && strcmp(existing, "/") != 0) {
+        existing = dirname(existing);
+        real = realpath(existing, NULL);
+    }
+    const struct mount *mount = real != NULL ? mounts_find(mounts, real) : NULL;
+    free(real);
+    free(copy);
+    return mount;
+}
+
+/* The user's directory: of several, the one with data. Null when none is given. */
+static const char *given_directory(struct plan *plan, const struct config *config)
+{
+    if (!plan_is_given(config, CONFIG_LOG_DIRS) && !plan_is_given(config, CONFIG_LOG_DIR)) {
+        return NULL;
+    }
+    uint32_t count = 0;
+    const struct view *paths = config_data_directories(config, &count);
+    const char *chosen = NULL;
+    assert(count > 0);
+    for (uint32_t i = 0; i < count; i++) {
+        const char *path = plan_text(plan, "%.*s", (int)paths[i].length, paths[i].data);
+        chosen = chosen == NULL || log_dir_has_data(path) ? path : chosen;
+    }
+    return chosen;
+}
+
+static void log_choice(struct plan *plan, const struct survey *survey, bool is_given)
+{
+    const char *path = plan->data_path;
+    const struct mount *mount = mount_of(&survey->mounts, path);
+    bool lasts = mount != NULL && !mount->is_anonymous && !mount->is_memory;
+    if (lasts) {
+        log_info(PLAN_LOG, "Data directory %s is on the volume mounted at %s.", path, mount->point);
+    } else if (survey->mounted != NULL && (mount == NULL || mount->point != survey->mounted)) {
+        log_warn(PLAN_LOG,
+                 "Data directory %s is NOT on the volume mounted at %s, and is lost when "
+                 "the container is removed. %s",
+                 path, survey->mounted,
+                 is_given ? "Remove log.dirs (KAFKA_LOG_DIRS), or point it into the volume."
+                          : "It already holds data: stop the broker and move that to the volume.");
+    } else if (mount != NULL && mount->is_memory) {
+        log_warn(PLAN_LOG, "Data directory %s is in memory, and is lost when the container stops.",
+                 path);
+    } else {
+        log_warn(PLAN_LOG,
+                 "No volume is mounted for data directory %s: the data is lost when the "
+                 "container is removed. Mount a volume at %s to keep it.",
+                 path, path);
+    }
+}
+
+/* Release 0.1.0's image set KAFKA_LOG_DIRS=/data, which won over a file's log.dirs and any
+ * log.dir. Its data must not be left behind. */
+static bool is_overruled(struct plan *plan, const struct config *config, const char *given)
+{
+    const char *old = plan_text(plan, "%s" IMAGE_VOLUME, plan->root);
+    if (config_origin(config, CONFIG_LOG_DIRS) > CONFIG_ORIGIN_FILE || holds_data(given) ||
+        !holds_data(old)) {
+        return false;
+    }
+    log_warn(PLAN_LOG,
+             "Using %s, which holds data, instead of the configured %s. Set "
+             "KAFKA_LOG_DIRS to use another directory.",
+             old, given);
+    plan->data_path = old;
+    return true;
+}
+
+static enum status choose_mounted(struct plan *plan, const struct survey *survey)
+{
+    if (survey->rival != NULL) {
+        log_error(PLAN_LOG,
+                  "%s and %s both hold a broker's data. Set KAFKA_LOG_DIRS to one of "
+                  "them.",
+                  survey->best.path, survey->rival);
+        return STATUS_INVALID;
+    }
+    const char *volume = plan_text(plan, "%s" IMAGE_VOLUME, plan->root);
+    if (survey->foreign != NULL && survey->best.rank < RANK_ANONYMOUS_DATA) {
+        plan->data_path = survey->foreign;
+    } else if (survey->best.path != NULL) {
+        plan->data_path = survey->best.path;
+    } else if (mounts_find(&survey->mounts, volume) == NULL) {
+        plan->data_path = volume;
+    } else {
+        plan->data_path = plan_text(plan, "%s" KAFKA_DATA, plan->root);
+    }
+    return STATUS_OK;
+}
+
+enum status volume_choose(struct plan *plan, const struct config *config)
+{
+    assert(plan->data_path == NULL);
+    struct survey survey = survey_mounts(plan);
+    const char *given = given_directory(plan, config);
+    bool is_given = given != NULL && !is_overruled(plan, config, given);
+    enum status status = given == NULL ? choose_mounted(plan, &survey) : STATUS_OK;
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (is_given) {
+        plan->data_path = given;
+    } else {
+        plan_set(plan, CONFIG_LOG_DIRS, plan->data_path);
+    }
+    status = log_dir_read(plan->data_path, &plan->stored);
+    if (status == STATUS_OK) {
+        log_choice(plan, &survey, is_given);
+    }
+    return status;
+}

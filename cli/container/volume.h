@@ -1,0 +1,18 @@
+/* Chooses the data directory of a container from the volumes that are mounted in it. */
+#ifndef OTTLA_CLI_CONTAINER_VOLUME_H
+#define OTTLA_CLI_CONTAINER_VOLUME_H
+
+#include <stdbool.h>
+
+#include "base/status.h"
+#include "cli/container/plan.h"
+
+/* Sets the plan's data_path and stored identity, and log.dirs unless the user's value holds. Logs
+ * the choice, and a warning when the data will not outlive the container. Changes no file.
+ * STATUS_INVALID, logged, when a volume holds Kafka's data or two hold Ottla's. */
+MUST_USE enum status volume_choose(struct plan *plan, const struct config *config);
+
+/* Whether the directory is empty, apart from lost+found. */
+bool volume_is_fresh(const char *path);
+
+#endif

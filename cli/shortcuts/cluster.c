@@ -1,0 +1,260 @@
+/* `ottla cluster`. */
+#include "cli/shortcuts/people.h"
+
+#include <assert.h>
+
+#include "client/admin/cluster.h"
+#include "client/admin/log_dirs.h"
+#include "client/admin/replicas.h"
+#include "client/admin/partition_counts.h"
+#include "cli/shortcuts/report.h"
+
+enum { WAIT_INTERVAL_MS = 500 };
+
+static const struct option_spec options[] = {
+    {"wait", NULL, "Show the progress until all are complete.", 0, "reassignments"},
+    OPTION_JSON,
+    OPTIONS_PEOPLE,
+    {0},
+};
+
+/* Checks the words and connects. Returns 0, or the exit code. */
+static int begin(struct command *command)
+{
+    if (!people_expect_words(command, 0, 0, "")) {
+        return 2;
+    }
+    return people_connect(command) ? 0 : 1;
+}
+
+/* The bytes of the broker's logs, or only of one partition; -1 if they are not known. */
+static int64_t size_in(struct log_dir_infos dirs, const struct topic_partition *key)
+{
+    int64_t bytes = dirs.count > 0 ? 0 : -1;
+    EACH(dir, dirs) {
+        const struct replica_log *only = key != NULL ? ADMIN_FIND(dir->logs, *key) : NULL;
+        int32_t count = key != NULL ? only != NULL : dir->logs.count;
+        EACH_OF(log, key != NULL ? only : dir->logs.items, count) {
+            bool is_sane = log->size_bytes > 0 && log->size_bytes < INT64_MAX - bytes;
+            bytes += is_sane ? log->size_bytes : 0;
+        }
+    }
+    return bytes;
+}
+
+/* A broker that does not respond has no directories. */
+static struct log_dir_infos dirs_of(struct client *client, struct arena *arena,
+                                    const struct node_info *node)
+{
+    struct log_dir_infos dirs;
+    struct node_versions versions;
+    bool is_known = !node->is_fenced &&
+                    admin_node_versions(client, arena, TO_NODE(node->id), false, &versions) &&
+                    admin_describe_log_dirs(client, arena, node->id, &dirs);
+    return is_known ? dirs : (struct log_dir_infos){0};
+}
+
+static json_t *broker_row(struct command *command, const struct node_info *node,
+                          struct topic_infos topics)
+{
+    int replicas = 0;
+    int leaders = 0;
+    EACH(topic, topics) {
+        EACH(partition, topic->partitions) {
+            replicas += ints_contain(partition->replicas, node->id);
+            leaders += partition->leader == node->id;
+        }
+    }
+    struct log_dir_infos dirs = dirs_of(command->client, command->arena, node);
+    const char *state = node->is_fenced ? "fenced" : dirs.count > 0 ? "up" : "unreachable";
+    const char *address =
+        text_format(command->arena, "%s:%d", node->address.host, node->address.port);
+    return json_pack("{sisososssisisoso}", "broker", node->id, "address", json_of_string(address),
+                     "rack", json_of_string(node->rack), "state", state, "replicas", replicas,
+                     "leaders", leaders, "size_bytes", json_of_number(size_in(dirs, NULL)),
+                     "free_bytes",
+                     json_of_number(dirs.count > 0 ? dirs.items[0].usable_bytes : -1));
+}
+
+static int status(struct command *command)
+{
+    struct cluster_info cluster;
+    struct topic_infos topics;
+    int code = begin(command);
+    if (code != 0) {
+        return code;
+    }
+    if (!admin_describe_cluster(command->client, command->arena, true, &cluster) ||
+        !client_fetch_topics(command->client, NULL, command->arena, &topics)) {
+        return people_error(command, "describe the cluster");
+    }
+    struct partition_counts counts = {0};
+    EACH(topic, topics) {
+        partition_counts_add(&counts, topic);
+    }
+    json_t *rows = json_array();
+    bool is_healthy = counts.under_replicated == 0 && counts.offline == 0;
+    EACH(node, cluster.nodes) {
+        people_progress("Asking broker %d", node->id);
+        json_array_append_new(rows, broker_row(command, node, topics));
+        is_healthy = is_healthy && !node->is_fenced;
+    }
+    people_progress("%s", "");
+    report_print(command,
+                 json_pack("{sosbsisisisiso}", "cluster", json_of_string(cluster.id), "healthy",
+                           is_healthy, "topics", topics.count, "partitions", counts.all,
+                           "under_replicated", counts.under_replicated, "offline", counts.offline,
+                           "brokers", rows),
+                 "");
+    return is_healthy ? 0 : 1;
+}
+
+static void add_replicas(json_t *rows, const struct quorum_description *quorum,
+                         struct quorum_replicas replicas, const char *role)
+{
+    assert(quorum->leader != NULL);
+    int64_t end = quorum->leader->log_end_offset;
+    EACH(replica, replicas) {
+        bool is_known = replica->log_end_offset >= 0 && end >= replica->log_end_offset;
+        json_array_append_new(
+            rows, json_pack("{sisssoso}", "node", replica->id, "role",
+                            replica == quorum->leader ? "leader" : role, "end_offset",
+                            json_of_number(replica->log_end_offset), "lag",
+                            json_of_number(is_known ? end - replica->log_end_offset : -1)));
+    }
+}
+
+static int quorum(struct command *command)
+{
+    struct quorum_description described;
+    int code = begin(command);
+    if (code != 0) {
+        return code;
+    }
+    if (!admin_describe_quorum(command->client, command->arena, &described)) {
+        return people_error(command, "describe the metadata quorum");
+    }
+    json_t *rows = json_array();
+    add_replicas(rows, &described, described.voters, "follower");
+    add_replicas(rows, &described, described.observers, "observer");
+    return report_print(command,
+                        json_pack("{sisisoso}", "active_controller", described.leader->id, "epoch",
+                                  described.leader_epoch, "high_watermark",
+                                  json_of_number(described.high_watermark), "nodes", rows),
+                        "");
+}
+
+static int elect(struct command *command)
+{
+    struct partition_results results;
+    int code = begin(command);
+    if (code != 0) {
+        return code;
+    }
+    if (!admin_elect_leaders(command->client, command->arena, false, NULL, &results)) {
+        return people_error(command, "elect the preferred leaders");
+    }
+    json_t *rows = json_array();
+    EACH(result, results) {
+        if (result->failure.code == KAFKA_ELECTION_NOT_NEEDED) {
+            continue;
+        }
+        code = result->failure.code == KAFKA_NONE ? code : 1;
+        const char *text = result->failure.code == KAFKA_NONE ? "elected" : result->failure.message;
+        json_array_append_new(
+            rows, json_pack("{sosiso}", "topic", json_of_string(result->key.topic), "partition",
+                            result->key.partition, "result", json_of_string(text)));
+    }
+    report_print(command, rows, "Every partition has its preferred leader.");
+    return code;
+}
+
+struct copy_progress {
+    double copied_bytes;
+    double total_bytes;
+};
+
+/* A new replica has to reach the size of the largest one. `dirs` follows the order of `nodes`. */
+static json_t *reassignment_row(const struct reassignment *moving, struct node_infos nodes,
+                                const struct log_dir_infos *dirs, struct copy_progress *progress)
+{
+    int64_t size = 0;
+    double copied = 0;
+    EACH(id, moving->replicas) {
+        const struct node_info *node = client_find_node(nodes, *id);
+        int64_t bytes = node != NULL ? size_in(dirs[node - nodes.items], &moving->key) : -1;
+        size = bytes > size ? bytes : size;
+        copied += bytes > 0 && ints_contain(moving->adding, *id) ? (double)bytes : 0;
+    }
+    double total = (double)size * moving->adding.count;
+    progress->copied_bytes += copied;
+    progress->total_bytes += total;
+    return json_pack("{sosisosososi}", "topic", json_of_string(moving->key.topic), "partition",
+                     moving->key.partition, "adding", json_of_ints(moving->adding), "removing",
+                     json_of_ints(moving->removing), "size_bytes", json_of_number(size),
+                     "percent_copied", total > copied ? (int)(100 * copied / total) : 100);
+}
+
+/* Null on failure. */
+static json_t *read_reassignments(struct client *client, struct copy_progress *progress)
+{
+    struct arena arena;
+    struct reassignments all;
+    struct cluster_info cluster;
+    json_t *rows = NULL;
+    array_arena_init(&arena);
+    if (admin_list_reassignments(client, &arena, &all) &&
+        admin_describe_cluster(client, &arena, false, &cluster)) {
+        struct log_dir_infos *dirs = ARRAY_NEW(&arena, cluster.nodes.count, struct log_dir_infos);
+        for (int32_t i = 0; i < cluster.nodes.count && all.count > 0; i++) {
+            dirs[i] = dirs_of(client, &arena, &cluster.nodes.items[i]);
+        }
+        rows = json_array();
+        EACH(moving, all) {
+            json_array_append_new(rows, reassignment_row(moving, cluster.nodes, dirs, progress));
+        }
+    }
+    arena_free(&arena);
+    return rows;
+}
+
+static int reassignments(struct command *command)
+{
+    int code = begin(command);
+    while (code == 0) {
+        struct copy_progress progress = {0};
+        json_t *rows = read_reassignments(command->client, &progress);
+        if (rows == NULL) {
+            return people_error(command, "list the reassignments");
+        }
+        if (json_array_size(rows) == 0 || !options_has(command->options, "wait")) {
+            people_progress("%s", "");
+            return report_print(command, rows, "No reassignment is in progress.");
+        }
+        people_progress("%zu partitions left; %.1f of %.1f MiB copied", json_array_size(rows),
+                        progress.copied_bytes / (1 << 20), progress.total_bytes / (1 << 20));
+        json_decref(rows);
+        poll(NULL, 0, WAIT_INTERVAL_MS);
+    }
+    return code;
+}
+
+int people_cluster_main(int count, char **words)
+{
+    static const struct subcommand subcommands[] = {
+        {"status", "Show the brokers. Exits with 1 unless all replicas are in sync.", status},
+        {"quorum", "Show the metadata quorum.", quorum},
+        {"elect", "Return each partition to its preferred leader.", elect},
+        {"reassignments", "Show the partition reassignments in progress.", reassignments},
+        {0},
+    };
+    static const struct command_spec spec = {"ottla cluster",
+                                             "Shows the state of the cluster.",
+                                             options,
+                                             NULL,
+                                             subcommands,
+                                             NULL,
+                                             true,
+                                             2};
+    return command_main(&spec, count, words);
+}

@@ -1,0 +1,160 @@
+/* `ottla consume`. On a terminal, bytes that could act as control sequences are shown escaped. */
+#include "cli/shortcuts/people.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/shortcuts/position.h"
+#include "client/records/record_json.h"
+#include "cli/shortcuts/report.h"
+#include "cli/records/consume_records.h"
+#include "io/clock.h"
+
+static const struct option_spec options[] = {
+    {"from", "position",
+     "Where to start: " POSITION_HELP ". The default is first. A group's committed offsets win."},
+    {"exit-at-end|e", NULL, "Exit after the records that exist now."},
+    {"count|n", "count", "Exit after so many records.", OPTION_INT64},
+    {"group|g", "id", "Join this consumer group, and commit offsets."},
+    {"partition|p", "index", "Read only this partition.", OPTION_INT32},
+    {"verbose|v", NULL, "Print time, topic, partition, offset and key before each value."},
+    {"json", NULL, "Print each record as a JSON object on one line."},
+    OPTIONS_PEOPLE,
+    {0},
+};
+
+struct printer {
+    bool is_json;
+    bool is_verbose;
+    bool escapes;
+};
+
+static void print_bytes(const struct printer *printer, struct view bytes, char end)
+{
+    bytes = bytes.data != NULL ? bytes : VIEW_LITERAL("null");
+    if (printer->escapes) {
+        struct arena arena;
+        array_arena_init(&arena);
+        fputs(report_printable(&arena, bytes), stdout);
+        arena_free(&arena);
+    } else {
+        fwrite(bytes.data, 1, bytes.length, stdout);
+    }
+    putchar(end);
+}
+
+static bool print(void *context, const struct consumed *consumed)
+{
+    const struct printer *printer = context;
+    const struct record *record = &consumed->record;
+    if (printer->is_json) {
+        json_print_and_free(record_json_of(consumed), JSON_COMPACT);
+        putchar('\n');
+        return true;
+    }
+    if (printer->is_verbose) {
+        char date[64] = "";
+        struct tm utc;
+        time_t seconds = (time_t)(record->timestamp / 1000);
+        if (record->timestamp >= 0 && gmtime_r(&seconds, &utc) != NULL &&
+            strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", &utc) > 0) {
+            printf("%s.%03dZ", date, (int)(record->timestamp % 1000));
+        }
+        printf("\t%s-%d\t%" PRId64 "\t", consumed->topic, consumed->partition, record->offset);
+        print_bytes(printer, record->key, '\t');
+    }
+    print_bytes(printer, record->value, '\n');
+    return true;
+}
+
+static const char *read_options(struct command *command, struct consume_records *run)
+{
+    const struct options *given = command->options;
+    struct arena *arena = command->arena;
+    const char *from = options_value(given, "from");
+    struct position start = {POSITION_FIRST};
+    if (options_has(given, "group")) {
+        props_set(arena, &command->props, "group.id", options_value(given, "group"));
+    }
+    bool has_reset = props_take(&command->props, "auto.offset.reset") != NULL;
+    const char *error = consumer_settings_read(arena, &command->props, &run->settings);
+    if (error == NULL && from != NULL) {
+        error = position_parse(arena, from, clock_wall_ms(), &start);
+    }
+    if (error != NULL) {
+        return error;
+    }
+    if (from != NULL || !has_reset) {
+        run->settings.reset_timestamp =
+            start.kind == POSITION_OFFSET ? RESET_NONE : position_timestamp(start);
+    }
+    run->settings.auto_creates_topics = false;
+    run->subscription =
+        (struct subscription){.topics = given->words,
+                              .partition = (int32_t)options_number(given, "partition", -1),
+                              .offset = start.kind == POSITION_OFFSET ? start.value : -1,
+                              .stops_at_end = options_has(given, "exit-at-end")};
+    strings_sort_unique(&run->subscription.topics);
+    run->max_records = options_number(given, "count", -1);
+    if (options_number(given, "count", 0) < 0 || options_number(given, "partition", 0) < 0) {
+        return "--count and --partition must not be negative.";
+    }
+    return run->settings.group_id != NULL &&
+                   (start.kind == POSITION_OFFSET || options_has(given, "partition"))
+               ? "A group chooses its own partitions and offsets; see `ottla group seek`."
+               : NULL;
+}
+
+/* A person wants to hear of a wrong name or address, not to wait for it to become right. */
+static int check_topics(struct command *command, struct strings names)
+{
+    struct topic_infos topics;
+    assert(names.count > 0);
+    if (!client_fetch_topics(command->client, &names, command->arena, &topics)) {
+        return people_error(command, "consume");
+    }
+    EACH(topic, topics) {
+        if (topic->error_code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
+            return command_error("Topic %s does not exist.", topic->name);
+        }
+    }
+    return 0;
+}
+
+static int run(struct command *command)
+{
+    struct printer printer = {options_has(command->options, "json"),
+                              options_has(command->options, "verbose"), isatty(STDOUT_FILENO)};
+    struct consume_records records = {.idle_ms = -1, .print = print, .context = &printer};
+    if (!people_expect_words(command, 1, -1, "topic")) {
+        return 2;
+    }
+    if (!people_load_config(command)) {
+        return 1;
+    }
+    const char *error = read_options(command, &records);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    if (!command_start_client(command, "ottla") ||
+        check_topics(command, records.subscription.topics) != 0) {
+        return 1;
+    }
+    return consume_records_run(command->client, &records);
+}
+
+int people_consume_main(int count, char **words)
+{
+    static const struct command_spec spec = {
+        "ottla consume",
+        "Prints the records of topics, and waits for new ones.",
+        options,
+        run,
+        NULL,
+        "<topic> ...",
+        true,
+        2};
+    return command_main(&spec, count, words);
+}

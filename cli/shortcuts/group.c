@@ -1,0 +1,211 @@
+/* `ottla group`. */
+#include "cli/shortcuts/people.h"
+
+#include "client/admin/any_group.h"
+#include "cli/shortcuts/position.h"
+#include "cli/shortcuts/report.h"
+#include "io/clock.h"
+
+static const struct option_spec options[] = {
+    {"to", "position", "Where the group continues: " POSITION_HELP ".", 0, "seek"},
+    {"topic|t", "topic", "The topics; the default is those with committed offsets.", OPTION_REPEATS,
+     "seek"},
+    {"partition|p", "index", "Only this partition of the topics.", OPTION_INT32, "seek"},
+    {"dry-run", NULL, "Show the new offsets without committing them.", 0, "seek"},
+    {"share", NULL, "A group that does not exist yet becomes a share group.", 0, "seek"},
+    OPTION_YES,
+    OPTION_JSON,
+    OPTIONS_PEOPLE,
+    {0},
+};
+
+static int list(struct command *command)
+{
+    struct group_listings groups;
+    if (!people_expect_words(command, 0, 0, "group")) {
+        return 2;
+    }
+    if (!people_connect(command)) {
+        return 1;
+    }
+    if (!admin_list_groups(command->client, command->arena, false, &groups)) {
+        return people_error(command, "list the groups");
+    }
+    json_t *rows = json_array();
+    int code = 0;
+    EACH(listing, groups) {
+        struct group_status status;
+        people_progress("Reading the lag of group %d of %d", (int)(listing - groups.items) + 1,
+                        groups.count);
+        bool is_known =
+            code == 0 && admin_group_status(command->client, command->arena, listing->id,
+                                            admin_group_type(listing), &status);
+        if (code == 0 && !is_known &&
+            client_failure(command->client).code != KAFKA_GROUP_ID_NOT_FOUND) {
+            code = people_error(command, "read the lag of group %s",
+                                report_printable(command->arena, view_text(listing->id)));
+        }
+        json_array_append_new(
+            rows,
+            json_pack("{sosssosososo}", "group", json_of_string(listing->id), "type",
+                      admin_group_type_name(admin_group_type(listing)), "protocol",
+                      json_of_string(listing->protocol), "state", json_of_string(listing->state),
+                      "members", json_of_number(is_known ? status.group.members.count : -1), "lag",
+                      json_of_number(is_known ? admin_total_lag(&status) : -1)));
+    }
+    people_progress("%s", "");
+    report_print(command, rows, "No groups.");
+    return code;
+}
+
+/* Checks the words and connects. Returns 0, or the exit code. */
+static int begin(struct command *command, int max_groups)
+{
+    if (!people_expect_words(command, 1, max_groups, "group")) {
+        return 2;
+    }
+    return people_connect(command) ? 0 : 1;
+}
+
+static json_t *members_of(const struct group_description *group)
+{
+    json_t *rows = json_array();
+    EACH(member, group->members) {
+        json_array_append_new(rows, json_pack("{sososososi}", "member", json_of_string(member->id),
+                                              "instance", json_of_string(member->instance_id),
+                                              "client", json_of_string(member->client_id), "host",
+                                              json_of_string(member->host), "partitions",
+                                              member->assignment.count));
+    }
+    return rows;
+}
+
+static int describe(struct command *command)
+{
+    struct group_status status;
+    int code = begin(command, 1);
+    if (code != 0) {
+        return code;
+    }
+    if (!admin_group_status(command->client, command->arena, command->options->words.items[0],
+                            GROUP_TYPE_CONSUMER, &status)) {
+        return people_error(command, "describe group %s", command->options->words.items[0]);
+    }
+    json_t *rows = json_array();
+    EACH(lag, status.lags) {
+        json_array_append_new(
+            rows,
+            json_pack("{sosisosososo}", "topic", json_of_string(lag->key.topic), "partition",
+                      lag->key.partition, "committed", json_of_number(lag->committed), "end_offset",
+                      json_of_number(lag->log_end), "lag", json_of_number(admin_partition_lag(lag)),
+                      "member", json_of_string(lag->member != NULL ? lag->member->id : NULL)));
+    }
+    EACH(offset, status.shared) {
+        json_array_append_new(
+            rows, json_pack("{sosisoso}", "topic", json_of_string(offset->key.topic), "partition",
+                            offset->key.partition, "start_offset", json_of_number(offset->start),
+                            "lag", json_of_number(offset->lag)));
+    }
+    const struct group_description *group = &status.group;
+    json_t *report = json_pack(
+        "{sosssososisososo}", "group", json_of_string(group->id), "type",
+        admin_group_type_name(group->type), "state", json_of_string(group->state), "assignor",
+        json_of_string(group->assignor), "coordinator", group->coordinator.id, "lag",
+        json_of_number(admin_total_lag(&status)), "partitions", rows, "members", members_of(group));
+    return report_print(command, report, "");
+}
+
+static bool seek_group(struct command *command, const char *id, struct position to,
+                       struct reset_plan *plan)
+{
+    static const enum reset_kind kinds[] = {[POSITION_FIRST] = RESET_TO_EARLIEST,
+                                            [POSITION_LAST] = RESET_TO_LATEST,
+                                            [POSITION_OFFSET] = RESET_TO_OFFSETS,
+                                            [POSITION_TIME] = RESET_TO_TIME};
+    int32_t partition = (int32_t)options_number(command->options, "partition", -1);
+    const struct group_seek seek = {
+        .id = id,
+        .kind = kinds[to.kind],
+        .value = to.value,
+        .topics = options_values(command->options, "topic"),
+        .topics_name = "--topic",
+        .partition =
+            partition < 0 && options_has(command->options, "partition") ? INT32_MAX : partition,
+        .is_share = options_has(command->options, "share"),
+        .is_dry_run = options_has(command->options, "dry-run")};
+    return admin_seek_group(command->client, command->arena, &seek, plan);
+}
+
+static int seek(struct command *command)
+{
+    struct position to;
+    struct reset_plan plan = {0};
+    if (!command_require(command, "to")) {
+        return 2;
+    }
+    const char *error =
+        position_parse(command->arena, options_value(command->options, "to"), clock_wall_ms(), &to);
+    int code = error != NULL ? command_usage_error(command, "%s", error) : begin(command, 1);
+    if (code != 0) {
+        return code;
+    }
+    const char *group = command->options->words.items[0];
+    if (!seek_group(command, group, to, &plan)) {
+        if (client_failure(command->client).code == KAFKA_NON_EMPTY_GROUP) {
+            return command_error("Cannot move group %s while it has members. Stop them first.",
+                                 group);
+        }
+        return people_error(command, "move group %s", group);
+    }
+    json_t *rows = json_array();
+    EACH(step, plan) {
+        json_array_append_new(
+            rows, json_pack("{sosisoso}", "topic", json_of_string(step->key.topic), "partition",
+                            step->key.partition, "old_offset", json_of_number(step->committed),
+                            "new_offset", json_of_number(step->offset)));
+    }
+    return report_print(command, rows, "");
+}
+
+static int delete_groups(struct command *command)
+{
+    struct strings ids = command->options->words;
+    int code = begin(command, -1);
+    if (code != 0 ||
+        !people_confirm(command, text_format(command->arena, "Delete %s with all offsets?",
+                                             strings_join(command->arena, ids, ", ")))) {
+        return code != 0 ? code : 1;
+    }
+    json_t *rows = json_array();
+    struct strings deleted = {0};
+    EACH(id, ids) {
+        if (admin_delete_group(command->client, command->arena, *id)) {
+            json_array_append_new(rows, json_of_string(*id));
+            strings_add(command->arena, &deleted, *id);
+        } else {
+            code = people_error(command, "delete group %s", *id);
+        }
+    }
+    report_done(command, json_pack("{so}", "deleted", rows),
+                deleted.count == 0 ? "Nothing was changed."
+                                   : text_format(command->arena, "Deleted %s.",
+                                                 strings_join(command->arena, deleted, ", ")));
+    return code;
+}
+
+int people_group_main(int count, char **words)
+{
+    static const struct subcommand subcommands[] = {
+        {"list", "List the groups with their lag.", list},
+        {"describe", "Show a group's members, offsets and lag.", describe},
+        {"seek", "Choose where a new or stopped group starts.", seek},
+        {"delete", "Delete groups that have no members.", delete_groups},
+        {0},
+    };
+    static const struct command_spec spec = {
+        "ottla group", "Manages consumer, share and streams groups.",
+        options,       NULL,
+        subcommands,   "[group ...]",
+        true,          2};
+    return command_main(&spec, count, words);
+}

@@ -1,0 +1,53 @@
+/* The commands for people: `ottla topic|group|cluster|produce|consume|replay`, and what they
+ * share. */
+#ifndef OTTLA_CLI_SHORTCUTS_PEOPLE_H
+#define OTTLA_CLI_SHORTCUTS_PEOPLE_H
+
+#include "cli/command/command.h"
+
+/* The rows that people_connect reads. */
+#define OPTIONS_PEOPLE                                                             \
+    {"bootstrap-server|b", "host:port,...",                                        \
+     "The brokers; the default is $OTTLA_BOOTSTRAP_SERVER, else localhost:9092."}, \
+        OPTION_COMMAND_CONFIG,                                                     \
+    {                                                                              \
+        "command-property|X", "key=value", "A client setting.", OPTION_REPEATS     \
+    }
+#define OPTION_JSON                 \
+    {                               \
+        "json", NULL, "Print JSON." \
+    }
+#define OPTION_YES                                                  \
+    {                                                               \
+        "yes|y", NULL, "Do not ask for confirmation on a terminal." \
+    }
+
+/* The entry functions; words[0] is the command's name. They return the exit code. */
+int people_topic_main(int count, char **words);
+int people_group_main(int count, char **words);
+int people_cluster_main(int count, char **words);
+int people_produce_main(int count, char **words);
+int people_consume_main(int count, char **words);
+int people_replay_main(int count, char **words);
+
+/* Fills command->props. Prints any error. */
+MUST_USE bool people_load_config(struct command *command);
+
+/* people_load_config, then creates the client. Prints any error. */
+MUST_USE bool people_connect(struct command *command);
+
+/* Prints a usage error unless there are so many words; `max` -1 is any number. */
+MUST_USE bool people_expect_words(const struct command *command, int min, int max,
+                                  const char *noun);
+
+/* Prints the client's failure behind what was attempted. Returns 1. */
+int people_error(const struct command *command, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Asks the question if stdin and stderr are terminals and --yes is not given. */
+MUST_USE bool people_confirm(const struct command *command, const char *question);
+
+/* Rewrites the progress line on stderr if that is a terminal; "" removes the line. */
+void people_progress(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+#endif

@@ -1,0 +1,117 @@
+/* `ottla produce`. */
+#include "cli/shortcuts/people.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/records/record_json.h"
+#include "cli/records/produce_lines.h"
+
+static const struct option_spec options[] = {
+    {"key|k", "key", "The key of every record."},
+    {"key-separator|K", "text", "Each line is a key, this text and a value."},
+    {"header|H", "key=value", "A header for every record.", OPTION_REPEATS},
+    {"partition|p", "index", "The partition; the default depends on the key.", OPTION_INT32},
+    {"compression|z", "codec", "gzip, snappy, lz4 or zstd."},
+    {"json", NULL, "Each line is a JSON object, as `ottla consume --json` prints it."},
+    OPTIONS_PEOPLE,
+    {0},
+};
+
+static void show_progress(const struct produce_lines *run)
+{
+    people_progress("%" PRId64 " records produced", run->acknowledged);
+}
+
+static const char *read_base(struct command *command, struct producer_record *base)
+{
+    const struct options *given = command->options;
+    struct strings pairs = options_values(given, "header");
+    struct record_header *headers = ARRAY_NEW(command->arena, pairs.count, struct record_header);
+    for (int32_t i = 0; i < pairs.count; i++) {
+        const char *key;
+        const char *value;
+        if (!text_cut(command->arena, pairs.items[i], '=', &key, &value)) {
+            return text_format(command->arena, "--header takes key=value, not '%s'.",
+                               pairs.items[i]);
+        }
+        headers[i] = (struct record_header){view_text(key), view_text(value)};
+    }
+    *base = (struct producer_record){.key = view_text(options_value(given, "key")),
+                                     .headers = headers,
+                                     .header_count = pairs.count,
+                                     .partition = (int32_t)options_number(given, "partition", -1),
+                                     .timestamp_ms = -1};
+    if (options_has(given, "key-separator") && options_count(given, "key|json") > 0) {
+        return "--key-separator cannot be combined with --key or --json.";
+    }
+    return options_number(given, "partition", 0) < 0 ? "The partition must not be negative." : NULL;
+}
+
+static const char *read_options(struct command *command, struct produce_lines *lines)
+{
+    const struct options *given = command->options;
+    struct props reader = {0};
+    if (options_has(given, "key-separator")) {
+        props_set(command->arena, &reader, "parse.key", "true");
+        props_set(command->arena, &reader, "key.separator", options_value(given, "key-separator"));
+    }
+    if (options_has(given, "compression")) {
+        props_set(command->arena, &command->props, "compression.type",
+                  options_value(given, "compression"));
+    }
+    if (props_take(&command->props, "max.block.ms") == NULL) {
+        props_set(command->arena, &command->props, "max.block.ms", "10000");
+    }
+    lines->parse = options_has(given, "json") ? record_json_parse : NULL;
+    const char *error = read_base(command, &lines->base);
+    error = error != NULL ? error : line_parser_configure(command->arena, &reader, &lines->parser);
+    return error ? error
+                 : producer_settings_read(command->arena, &command->props, &lines->settings);
+}
+
+static int run(struct command *command)
+{
+    struct strings words = command->options->words;
+    if (!people_expect_words(command, 1, -1, "topic")) {
+        return 2;
+    }
+    struct produce_lines lines = {.topic = words.items[0],
+                                  .values = {words.items + 1, words.count - 1},
+                                  .progress = isatty(STDIN_FILENO) ? NULL : show_progress};
+    if (!people_load_config(command)) {
+        return 1;
+    }
+    const char *error = read_options(command, &lines);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    if (!command_start_client(command, "ottla")) {
+        return 1;
+    }
+    client_settings(command->client)->auto_creates_topics = true;
+    if (lines.values.count == 0 && isatty(STDIN_FILENO)) {
+        command_error("Type one record on each line. Ctrl-D ends the input.");
+    }
+    int code = produce_lines_run(command->client, &lines);
+    if (lines.failed == 0) {
+        people_progress("Produced %" PRId64 " record%s to %s.\n", lines.acknowledged,
+                        lines.acknowledged == 1 ? "" : "s", lines.topic);
+    }
+    return code;
+}
+
+int people_produce_main(int count, char **words)
+{
+    static const struct command_spec spec = {"ottla produce",
+                                             "Produces the values, or else each line of standard "
+                                             "input, and waits until all are durable.",
+                                             options,
+                                             run,
+                                             NULL,
+                                             "<topic> [value ...]",
+                                             true,
+                                             2};
+    return command_main(&spec, count, words);
+}

@@ -1,0 +1,327 @@
+/* `ottla topic`. */
+#include "cli/shortcuts/people.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "client/admin/configs.h"
+#include "client/admin/offsets.h"
+#include "client/admin/topics.h"
+#include "client/admin/partition_counts.h"
+#include "cli/shortcuts/position.h"
+#include "cli/shortcuts/report.h"
+#include "io/clock.h"
+
+static const struct option_spec options[] = {
+    {"partitions|p", "count", "The number of partitions.", OPTION_INT32, "create|alter"},
+    {"replication-factor|r", "count", "The number of replicas.", OPTION_INT32, "create"},
+    {"config|c", "key=value", "A topic setting.", OPTION_REPEATS, "create|alter"},
+    {"unset", "key", "Return a setting to its default.", OPTION_REPEATS, "alter"},
+    {"if-not-exists", NULL, "A topic that exists is no error.", 0, "create"},
+    {"before", "position", "What to keep from: " POSITION_HELP ". The default is last.", 0,
+     "truncate"},
+    {"all|a", NULL, "Include internal topics, or settings at their defaults.", 0, "list|describe"},
+    OPTION_YES,
+    OPTION_JSON,
+    OPTIONS_PEOPLE,
+    {0},
+};
+
+static int list(struct command *command)
+{
+    struct topic_infos topics;
+    if (!people_expect_words(command, 0, 0, "topic")) {
+        return 2;
+    }
+    if (!people_connect(command)) {
+        return 1;
+    }
+    if (!client_fetch_topics(command->client, NULL, command->arena, &topics)) {
+        return people_error(command, "list the topics");
+    }
+    json_t *rows = json_array();
+    EACH(topic, topics) {
+        if (topic->is_internal && !options_has(command->options, "all")) {
+            continue;
+        }
+        struct partition_counts counts = {0};
+        partition_counts_add(&counts, topic);
+        int replicas = counts.all > 0 ? topic->partitions.items[0].replicas.count : 0;
+        json_array_append_new(rows, json_pack("{sosisisisi}", "topic", json_of_string(topic->name),
+                                              "partitions", counts.all, "replicas", replicas,
+                                              "under_replicated", counts.under_replicated,
+                                              "offline", counts.offline));
+    }
+    return report_print(command, rows, "No topics. Create one with: ottla topic create NAME");
+}
+
+/* Checks the words and connects. Returns 0, or the exit code. */
+static int begin(struct command *command, int max_topics)
+{
+    if (!people_expect_words(command, 1, max_topics, "topic")) {
+        return 2;
+    }
+    return people_connect(command) ? 0 : 1;
+}
+
+/* The one topic of the command line, and those of its partitions that have a leader. */
+static const struct topic_info *find_topic(struct command *command, struct topic_partitions *led)
+{
+    struct topic_infos topics;
+    assert(command->options->words.count == 1);
+    const char *name = command->options->words.items[0];
+    if (!admin_describe_topics(command->client, command->arena, command->options->words, &topics)) {
+        if (client_failure(command->client).code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
+            command_error("Topic %s does not exist.", name);
+        } else {
+            people_error(command, "describe topic %s", name);
+        }
+        return NULL;
+    }
+    const struct topic_info *topic = ARRAY_FIND(topics, name);
+    if (topic == NULL) {
+        command_error("The broker's response lacks topic %s.", name);
+        return NULL;
+    }
+    *led = (struct topic_partitions){0};
+    EACH(partition, topic->partitions) {
+        if (partition->leader >= 0) {
+            *ARRAY_PUSH(command->arena, *led) = (struct topic_partition){name, partition->index};
+        }
+    }
+    admin_sort_unique(led);
+    return topic;
+}
+
+static json_t *offset_in(struct partition_offsets offsets, struct topic_partition key)
+{
+    const struct partition_offset *found = ADMIN_FIND(offsets, key);
+    return json_of_number(found != NULL && found->failure.code == KAFKA_NONE ? found->offset : -1);
+}
+
+static json_t *settings_of(const struct command *command, const struct resource_config *config)
+{
+    json_t *rows = json_array();
+    EACH(entry, config->entries) {
+        if (entry->source == ADMIN_SOURCE_TOPIC || options_has(command->options, "all")) {
+            json_array_append_new(rows,
+                                  json_pack("{sososs}", "setting", json_of_string(entry->name),
+                                            "value", json_of_string(entry->value), "source",
+                                            admin_config_source_name(entry->source)));
+        }
+    }
+    return rows;
+}
+
+static int describe(struct command *command)
+{
+    struct arena *arena = command->arena;
+    struct topic_partitions led;
+    struct partition_offsets starts;
+    struct partition_offsets ends;
+    struct resource_configs configs;
+    int code = begin(command, 1);
+    const struct topic_info *topic = code == 0 ? find_topic(command, &led) : NULL;
+    if (topic == NULL) {
+        return code != 0 ? code : 1;
+    }
+    if (!admin_list_offsets(command->client, arena, led, ADMIN_EARLIEST, &starts) ||
+        !admin_list_offsets(command->client, arena, led, ADMIN_LATEST, &ends) ||
+        !admin_describe_configs(command->client, arena, ADMIN_TOPIC, command->options->words, false,
+                                &configs) ||
+        !client_check(command->client, configs.items[0].failure.code,
+                      view_text(configs.items[0].failure.message))) {
+        return people_error(command, "describe topic %s", topic->name);
+    }
+    json_t *rows = json_array();
+    EACH(partition, topic->partitions) {
+        struct topic_partition key = {topic->name, partition->index};
+        json_array_append_new(rows, json_pack("{sisososososo}", "partition", partition->index,
+                                              "leader", json_of_number(partition->leader),
+                                              "replicas", json_of_ints(partition->replicas), "isr",
+                                              json_of_ints(partition->isr), "start_offset",
+                                              offset_in(starts, key), "end_offset",
+                                              offset_in(ends, key)));
+    }
+    json_t *report = json_pack("{sosssoso}", "topic", json_of_string(topic->name), "id",
+                               text_uuid(arena, topic->id), "partitions", rows, "settings",
+                               settings_of(command, &configs.items[0]));
+    return report_print(command, report, "");
+}
+
+/* Prints a usage error for a setting without a value, or for a count that is out of range. */
+static bool read_changes(const struct command *command, struct props *settings)
+{
+    struct strings pairs = options_values(command->options, "config");
+    int64_t replicas = options_number(command->options, "replication-factor", 1);
+    EACH(pair, pairs) {
+        if (strchr(*pair, '=') == NULL) {
+            return command_usage_error(command, "--config takes key=value, not '%s'.", *pair) == 0;
+        }
+    }
+    props_set_pairs(command->arena, settings, pairs);
+    return (options_number(command->options, "partitions", 1) > 0 && replicas > 0 &&
+            replicas <= INT16_MAX) ||
+           command_usage_error(command, "Partitions and replicas start at 1; replicas end at %d.",
+                               INT16_MAX) == 0;
+}
+
+static int report_names(const struct command *command, const char *verb, struct strings names)
+{
+    json_t *list = json_array();
+    EACH(name, names) {
+        json_array_append_new(list, json_of_string(*name));
+    }
+    return report_done(command, json_pack("{so}", verb, list),
+                       names.count == 0
+                           ? "Nothing was changed."
+                           : text_format(command->arena, "%c%s %s.", verb[0] & ~0x20, verb + 1,
+                                         strings_join(command->arena, names, ", ")));
+}
+
+static int create(struct command *command)
+{
+    struct new_topic topic = {
+        .partitions = (int32_t)options_number(command->options, "partitions", -1),
+        .replication_factor = (int16_t)options_number(command->options, "replication-factor", -1)};
+    int code = read_changes(command, &topic.configs) ? begin(command, -1) : 2;
+    if (code != 0) {
+        return code;
+    }
+    struct strings created = {0};
+    EACH(name, command->options->words) {
+        topic.name = *name;
+        people_progress("Creating topic %d of %d", (int)(name - command->options->words.items) + 1,
+                        command->options->words.count);
+        if (admin_create_topic(command->client, command->arena, &topic)) {
+            strings_add(command->arena, &created, *name);
+        } else if (client_failure(command->client).code != KAFKA_TOPIC_ALREADY_EXISTS ||
+                   !options_has(command->options, "if-not-exists")) {
+            code = people_error(command, "create topic %s", *name);
+        }
+    }
+    people_progress("%s", "");
+    if (code == 0 || created.count > 0) {
+        report_names(command, "created", created);
+    }
+    return code;
+}
+
+static int alter(struct command *command)
+{
+    const struct options *given = command->options;
+    struct props settings = {0};
+    if (options_count(given, "partitions|config|unset") == 0) {
+        return command_usage_error(command, "Give --partitions, --config or --unset.");
+    }
+    int code = read_changes(command, &settings) ? begin(command, 1) : 2;
+    if (code != 0) {
+        return code;
+    }
+    const char *name = given->words.items[0];
+    if (options_count(given, "config|unset") > 0 &&
+        !admin_alter_config(command->client, command->arena, ADMIN_TOPIC, name, settings,
+                            options_values(given, "unset"))) {
+        return people_error(command, "change the settings of topic %s", name);
+    }
+    if (options_has(given, "partitions") &&
+        !admin_create_partitions(command->client, command->arena, name,
+                                 (int32_t)options_number(given, "partitions", 0), NULL)) {
+        return people_error(command, "add partitions to topic %s", name);
+    }
+    return report_names(command, "altered", given->words);
+}
+
+static int delete_topics(struct command *command)
+{
+    struct strings names = command->options->words;
+    int code = begin(command, -1);
+    if (code != 0 ||
+        !people_confirm(command, text_format(command->arena, "Delete %s with all records?",
+                                             strings_join(command->arena, names, ", ")))) {
+        return code != 0 ? code : 1;
+    }
+    struct strings deleted = {0};
+    EACH(name, names) {
+        if (admin_delete_topics(command->client, command->arena, (struct strings){name, 1})) {
+            strings_add(command->arena, &deleted, *name);
+        } else {
+            code = people_error(command, "delete topic %s", *name);
+        }
+    }
+    if (deleted.count > 0) {
+        report_names(command, "deleted", deleted);
+    }
+    return code;
+}
+
+/* The new log start offsets. The ends are read first, so that a record that arrives later stays. */
+static bool plan_truncation(struct command *command, struct topic_partitions led,
+                            struct position before, struct partition_offsets *offsets)
+{
+    struct client *client = command->client;
+    struct partition_offsets found = {0};
+    if (!admin_list_offsets(client, command->arena, led, ADMIN_LATEST, offsets) ||
+        !admin_check_offsets(client, *offsets) ||
+        (before.kind != POSITION_OFFSET && before.kind != POSITION_LAST &&
+         (!admin_list_offsets(client, command->arena, led, position_timestamp(before), &found) ||
+          !admin_check_offsets(client, found)))) {
+        return false;
+    }
+    EACH(end, *offsets) {
+        const struct partition_offset *at = ADMIN_FIND(found, end->key);
+        int64_t wanted = before.kind == POSITION_OFFSET ? before.value : at ? at->offset : -1;
+        end->offset = wanted >= 0 && wanted < end->offset ? wanted : end->offset;
+    }
+    return true;
+}
+
+static int truncate_topic(struct command *command)
+{
+    const char *text = options_value(command->options, "before");
+    struct position before;
+    struct topic_partitions led;
+    struct partition_offsets offsets;
+    const char *error =
+        position_parse(command->arena, text != NULL ? text : "last", clock_wall_ms(), &before);
+    int code = error != NULL ? command_usage_error(command, "%s", error) : begin(command, 1);
+    const struct topic_info *topic = code == 0 ? find_topic(command, &led) : NULL;
+    if (topic == NULL) {
+        return code != 0 ? code : 1;
+    }
+    if (led.count < topic->partitions.count) {
+        return command_error("Cannot truncate topic %s: a partition has no leader.", topic->name);
+    }
+    if (!people_confirm(command, text_format(command->arena, "Delete the records of %s before %s?",
+                                             topic->name, text != NULL ? text : "its end"))) {
+        return 1;
+    }
+    if (!plan_truncation(command, led, before, &offsets) ||
+        !admin_delete_records(command->client, command->arena, offsets) ||
+        !admin_check_offsets(command->client, offsets)) {
+        return people_error(command, "truncate topic %s", topic->name);
+    }
+    json_t *rows = json_array();
+    EACH(start, offsets) {
+        json_array_append_new(rows, json_pack("{siso}", "partition", start->key.partition,
+                                              "start_offset", json_of_number(start->offset)));
+    }
+    return report_print(command, rows, "The topic has no partitions.");
+}
+
+int people_topic_main(int count, char **words)
+{
+    static const struct subcommand subcommands[] = {
+        {"list", "List the topics.", list},
+        {"describe", "Show a topic's partitions, offsets and settings.", describe},
+        {"create", "Create topics.", create},
+        {"alter", "Add partitions to a topic, or change its settings.", alter},
+        {"truncate", "Delete the oldest records of a topic, or all.", truncate_topic},
+        {"delete", "Delete topics.", delete_topics},
+        {0},
+    };
+    static const struct command_spec spec = {"ottla topic", "Manages topics.", options, NULL,
+                                             subcommands,   "[topic ...]",     true,    2};
+    return command_main(&spec, count, words);
+}
