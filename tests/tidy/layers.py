@@ -49,6 +49,9 @@ LAYERS = (
 # Clients of any Kafka broker: these include nothing of broker/.
 CLIENT_LAYERS = {"client/util/", "client/", "client/admin/", "cli/command/", "cli/tools/"}
 CLIENT_LAYERS |= {"cli/records/", "cli/shortcuts/"}
+# A service runs in the broker's process as a Kafka client, and includes only these of broker/.
+SERVICE_INTERFACES = {"broker/http/api/call.h", "broker/security/node_security.h"}
+LAYERED_FOLDERS = ("broker", "client", "services", "cli")
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 MOST_FILES_IN_FOLDER = 40
 # Lower this when a planted bug becomes a patch. Never raise it.
@@ -62,29 +65,31 @@ def layer_of(path: str) -> int | None:
 
 
 def layer_order(tree: Tree) -> Iterator[Violation]:
-    """No file of broker/ or cli/ includes a layer above its own, and no client includes broker/."""
+    """No file includes a layer above its own, and clients and services stay out of broker/."""
     for source in tree.values():
-        if not source.is_c or source.folder not in ("broker", "client", "services", "cli"):
+        if not source.is_c or source.folder not in LAYERED_FOLDERS:
             continue
         own = layer_of(source.path)
         if own is None:
             yield source.path, 1, "is in no layer: add its folder to LAYERS in tests/tidy/layers.py"
             continue
         for number, path in source.includes():
-            if not path.startswith(("broker/", "client/", "services/", "cli/")) or path in GENERATED_OUTSIDE_LAYERS:
+            if path.split("/")[0] not in LAYERED_FOLDERS or path in GENERATED_OUTSIDE_LAYERS:
                 continue
             other = layer_of(path)
-            is_client = LAYERS[own] in CLIENT_LAYERS
+            is_client = LAYERS[own] in CLIENT_LAYERS or (
+                source.folder == "services" and path not in SERVICE_INTERFACES
+            )
             if other is None or other > own or (is_client and path.startswith("broker/")):
                 yield source.path, number, f"{LAYERS[own]} must not include {path}"
 
 
 def folder_sizes(tree: Tree) -> Iterator[Violation]:
-    """A folder of broker/, storage/ or cli/ stays small enough to read as a list."""
+    """A folder of storage/ or of a layer stays small enough to read as a list."""
     sizes = collections.Counter(
         posixpath.dirname(source.path)
         for source in tree.values()
-        if source.folder in ("broker", "storage", "client", "services", "cli")
+        if source.folder in (*LAYERED_FOLDERS, "storage")
     )
     for folder, size in sorted(sizes.items()):
         if size > MOST_FILES_IN_FOLDER:

@@ -22,6 +22,8 @@ ROOMS = {
     "storage": {"base", "io", "protocol", "messages", "storage"},
 }
 PURE_ROOMS = ("protocol", "raft")
+PURE_COORDINATORS = tuple(f"broker/coordinator/{name}/"
+                          for name in ("common", "group", "transaction", "share"))
 IMPURE_HEADERS = re.compile(r"sys/.*|fcntl\.h|unistd\.h|pthread\.h|threads\.h|time\.h|poll\.h|"
                             r"dirent\.h|signal\.h|netinet/.*|arpa/.*|netdb\.h|event2?/.*")
 BANNED_CALLS = {
@@ -136,10 +138,14 @@ def include_direction(tree):
 
 def pure_rooms(tree):
     for source in c_files(tree):
-        if source.folder in PURE_ROOMS:
+        is_coordinator = source.path.startswith(PURE_COORDINATORS)
+        for number, path in source.includes() if is_coordinator else ():
+            if path.startswith(("io/", "storage/", "security/", "broker/security/")):
+                yield source.path, number, f"a coordinator is pure, {path} is not"
+        if source.folder in PURE_ROOMS or is_coordinator:
             for number, path in source.system_includes():
                 if IMPURE_HEADERS.fullmatch(path):
-                    yield source.path, number, f"{source.folder} is pure, <{path}> is not"
+                    yield source.path, number, f"this folder is pure, <{path}> is not"
 
 
 def include_cycles(tree):
