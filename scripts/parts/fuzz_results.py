@@ -25,7 +25,7 @@ def main(build, seconds):
     # The first one builds what the others share.
     run_jobs("fuzz", [Job(name, [script, build, *(tiers.arguments("fuzz", name) or [seconds]),
                                  name], timeout_s=900)
-                      for name in targets()], parallel=1)
+                      for name in targets() if tiers.includes("fuzz", name)], parallel=1)
 
 
 if __name__ == "__main__":

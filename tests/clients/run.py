@@ -7,6 +7,7 @@ the offset it committed before and the records behind it.
 The last row compares the results with the table of clients in docs/compatibility.md.
 
 usage: run.py [--write] [CLIENT..]     e.g. run.py kcat sarama-2.8.0; --write updates the table
+       run.py --list                   the scenarios that the tier and the filter select
 """
 import os
 import sys
@@ -92,12 +93,24 @@ def job(client, command, broker, scenario, tag):
                env={"PYTHONPATH": os.path.join(HERE, "..", "lib")})
 
 
+def selected(client):
+    """The client's rows in this run. The two halves of the restart scenario run together."""
+    tests = ["%s:%s" % (client, scenario) for scenario in CLIENTS[client][1]]
+    tests = [test for test in tests if tiers.includes(LAYER, test)]
+    halves = [client + ":committed_write", client + ":committed_read"]
+    if client != "kafka-tools" and any(tiers.includes(LAYER, test) for test in halves):
+        tests += halves
+    return tests
+
+
 def in_tier(jobs):
-    return [one for one in jobs if tiers.includes(LAYER, one.test)]
+    return [one for one in jobs if one.test in selected(one.test.partition(":")[0])]
 
 
 def run(names):
-    found = commands(name for name in names if tiers.includes(LAYER, name + ":*"))
+    found = commands(name for name in names if selected(name))
+    if not found:
+        return
     run_id = uuid.uuid4().hex[:8]
     with new_broker(overrides=SETTINGS, name="broker-clients") as broker:
         jobs = [job(client, command, broker, scenario, "-".join((run_id, client, scenario)))
@@ -117,9 +130,12 @@ def main(words):
     with tempfile.NamedTemporaryFile(prefix="ottla-rows-") as own:
         results = os.environ.setdefault("OTTLA_RESULTS_TSV", own.name)
         run([word for word in words if word != "--write"] or list(CLIENTS))
-        if not REFERENCE:
+        if not REFERENCE and not tiers.name_filter():  # the table needs a client's every scenario
             client_table.check(results, write="--write" in words)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    if sys.argv[1:] == ["--list"]:
+        sys.stdout.writelines(test + "\n" for client in CLIENTS for test in selected(client))
+    else:
+        main(sys.argv[1:])

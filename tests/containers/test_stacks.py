@@ -8,6 +8,7 @@ runs again with one at the path of `add-volume`, and its records must survive `d
 import glob
 import json
 import os
+import sys
 
 import engine  # puts tests/lib on the path
 import yaml
@@ -143,7 +144,7 @@ for found in sorted(glob.glob(os.path.join(engine.HERE, "stacks", "*.yml"))):
     globals()["test_" + os.path.basename(found)[:-4]] = lambda path=found: check_stack(path)
 
 if __name__ == "__main__":
-    if engine.start():
+    if "--list" not in sys.argv and engine.start():
         run("ip", "address", "add", LAN_ADDRESS + "/32", "dev", "lo")
         engine.write("/run/hosts", "127.0.0.1 localhost\n")
         run("mount", "--bind", "/run/hosts", "/etc/hosts")

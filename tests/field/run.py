@@ -5,6 +5,7 @@ bootstrap address of a broker that all such cases share; one that takes none sta
 scripts in repro/ run as they are against the shared broker.
 
 usage: run.py [WORD..]     only the cases whose name holds one of the words, e.g. run.py g1 f4_
+       run.py --list       the cases that the tier and the filter select
 """
 import importlib
 import inspect
@@ -36,7 +37,7 @@ def cases():
                 yield name[5:], info.name, name, bool(inspect.signature(case).parameters)
 
 
-def jobs(bootstrap):
+def jobs(bootstrap, wanted):
     lib = os.path.join(HERE, "..", "lib")
     env = {"PYTHONPATH": lib, "B": bootstrap, "PYTHONDONTWRITEBYTECODE": "1"}
     for name, module, function, _ in cases():
@@ -45,6 +46,8 @@ def jobs(bootstrap):
     for name in REPRO:
         yield Job("repro:" + name, [sys.executable, os.path.join(HERE, "repro", name + ".py")],
                   timeout_s=60, env=env)
+    if not wanted("repro:t1_txn"):
+        return
     try:
         yield Job("repro:t1_txn", [toolchains.python(), os.path.join(HERE, "repro", "t1_txn.py")],
                   timeout_s=120, env=env)
@@ -56,8 +59,17 @@ def main(words):
     def wanted(name):
         return any(word in name for word in words) if words else tiers.includes(LAYER, name)
     with new_broker(overrides=SETTINGS, name="broker-field") as broker:
-        run_jobs(LAYER, [job for job in jobs(broker.bootstrap) if wanted(job.test)], parallel=3)
+        run_jobs(LAYER, [job for job in jobs(broker.bootstrap, wanted) if wanted(job.test)],
+                 parallel=3)
+
+
+def list_selected():
+    names = [case[0] for case in cases()] + ["repro:" + name for name in (*REPRO, "t1_txn")]
+    sys.stdout.writelines(name + "\n" for name in names if tiers.includes(LAYER, name))
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    if sys.argv[1:] == ["--list"]:
+        list_selected()
+    else:
+        main(sys.argv[1:])

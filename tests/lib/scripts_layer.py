@@ -13,6 +13,7 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import selection
 import tiers
 from cases import NONE_SELECTED, stem_of
 from jobs import Job, execute, log_path
@@ -49,6 +50,8 @@ def run(layer, path, phase):
 
 
 def main(layer, paths):
+    if tiers.name_filter():  # many scripts set up a toolchain before they select their cases
+        paths = [path for path in paths if selection.script_cases(layer, path)]
     scripts = [path for path in paths if os.access(path, os.X_OK)]
     for path in paths:
         if path not in scripts:

@@ -38,10 +38,22 @@ def matching(kind, layer, test):
             if (rule_kind, rule_layer) == (kind, layer) and fnmatchcase(test, pattern)]
 
 
+def name_filter():
+    return os.environ.get("OTTLA_FILTER", "").lower()
+
+
+def matches(layer, test):
+    """True if "LAYER TEST" contains the name filter, in any case."""
+    return name_filter() in f"{layer} {test}".lower()
+
+
+def in_tier(layer, test):
+    return tier() == "full" or not matching("full", layer, test)
+
+
 def includes(layer, test):
-    """True if the test is in the current tier and matches the name filter, OTTLA_FILTER."""
-    return (os.environ.get("OTTLA_FILTER", "") in f"{layer} {test}"
-            and (tier() == "full" or not matching("full", layer, test)))
+    """True if the test is in the current tier and matches the name filter."""
+    return matches(layer, test) and in_tier(layer, test)
 
 
 def arguments(layer, program):

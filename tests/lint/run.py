@@ -1,6 +1,7 @@
 """Layer `lint`: runs the linters on every source file that exempt.txt does not list.
 
 usage: run.py BUILD_DIR [WORD..]     only the files whose path contains one of the words
+       run.py --list                 the checks that the filter selects
 """
 import os
 import subprocess
@@ -46,18 +47,37 @@ def lint(linter, name, build):
     add_row(LAYER, test, "FAIL" if report else "PASS", time.monotonic() - start, report)
 
 
-def main(build, words):
+def read_files():
+    """(the tracked files, the entries of exempt.txt)"""
     files = {name for name in tracked(TOP) if os.path.isfile(os.path.join(TOP, name))}
     with open(os.path.join(HERE, "exempt.txt")) as file:
-        entries = exemptions.parse(file.read())
-    problems = "; ".join(exemptions.problems(entries, files))
-    add_row(LAYER, "exempt.txt", "FAIL" if problems else "PASS", 0, problems)
+        return files, exemptions.parse(file.read())
+
+
+def select(files, entries, words):
+    """[(linter, file)] by the words and the filter. The console's linters take it as a whole."""
     new = sorted(name for name in files - {present for _, present in entries}
                  if not words or any(word in name for word in words))
+    work = [(linter, name) for name in new for linter in linters.linters_for(name)
+            if tiers.matches(LAYER, f"{linter}:{name}")]
+    console = [name for name in new if name.startswith("console/")]
+    return work + [(linter, "console") for linter in linters.NPM_SCRIPTS
+                   if any(tiers.matches(LAYER, f"{linter}:{name}") for name in console)]
+
+
+def list_selected():
+    names = ["exempt.txt"] if tiers.matches(LAYER, "exempt.txt") else []
+    names += [f"{linter}:{name}" for linter, name in select(*read_files(), [])]
+    sys.stdout.writelines(name + "\n" for name in names)
+
+
+def main(build, words):
+    files, entries = read_files()
+    if tiers.matches(LAYER, "exempt.txt"):
+        problems = "; ".join(exemptions.problems(entries, files))
+        add_row(LAYER, "exempt.txt", "FAIL" if problems else "PASS", 0, problems)
+    work = select(files, entries, words)
     generate_headers(build)
-    work = [(linter, name) for name in new for linter in linters.linters_for(name)]
-    if any(name.startswith("console/") for name in new):
-        work += [(linter, "console") for linter in linters.NPM_SCRIPTS]
     # The runs of these share a directory, so they run one at a time.
     serial = {"mypy", *linters.NPM_SCRIPTS}
     with ThreadPoolExecutor(tiers.jobs()) as pool:
@@ -70,4 +90,7 @@ def main(build, words):
 
 
 if __name__ == "__main__":
-    main(os.path.abspath(sys.argv[1]), sys.argv[2:])
+    if sys.argv[1:] == ["--list"]:
+        list_selected()
+    else:
+        main(os.path.abspath(sys.argv[1]), sys.argv[2:])

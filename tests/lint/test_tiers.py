@@ -74,6 +74,10 @@ def test_the_filter_selects_by_name():
     assert run_layer("ac", OTTLA_TIER="quick", OTTLA_FILTER="time") == [("a:timed", "PASS", "")]
 
 
+def test_the_filter_ignores_case_and_starts_no_other_script():
+    assert run_layer("ad", OTTLA_TIER="full", OTTLA_FILTER="A:Slow") == [("a:slow", "PASS", "")]
+
+
 def test_a_missing_toolchain_fails_only_in_ci():
     assert [row[:2] for row in run_layer("c")] == [("c:tool", "SKIP")]
     assert [row[:2] for row in run_layer("c", CI="true")] == [("c:tool", "FAIL")]

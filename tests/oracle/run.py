@@ -6,6 +6,7 @@ A difference may lead to others: the first one counts. The last scenes are not r
 enumerate limits, edge values of topic settings, mutations of valid requests and malformed batches.
 
 usage: run.py [--seed N] [SCENE..]
+       run.py --list      the scenes that the filter selects, by their module or name
 """
 import argparse
 import os
@@ -25,6 +26,7 @@ import malformed  # noqa: E402
 import mutations  # noqa: E402
 import quotas  # noqa: E402
 import records  # noqa: E402
+import tiers  # noqa: E402
 import topic_partitions  # noqa: E402
 import topic_settings  # noqa: E402
 import topics  # noqa: E402
@@ -108,14 +110,21 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     parser.add_argument("scene", nargs="*")
+    parser.add_argument("--list", action="store_true")
     words = parser.parse_args()
+    words.scene = words.scene or [scene.__name__ for scene in SCENES
+                                  if tiers.matches(LAYER, scene.__name__)
+                                  or tiers.matches(LAYER, scene.__module__)]
+    if words.list:
+        sys.stdout.writelines(name + "\n" for name in words.scene)
+        return
     print("seed %d" % words.seed)
     with KafkaBroker(overrides=SETTINGS, name="kafka-oracle") as kafka, \
             new_broker(overrides={**SETTINGS, **SHARDS}, name="broker-oracle") as ottla:
         world = World(Pair(kafka, ottla, known.is_known))
         world.begin()
         for scene, rounds in SCENES.items():
-            if not words.scene or scene.__name__ in words.scene:
+            if scene.__name__ in words.scene:
                 play(scene, world, rounds, words.seed)
         world.pair.close()
 

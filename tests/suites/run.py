@@ -13,6 +13,7 @@ ACLs get a broker with an authorizer.
 usage: run.py [SUITE | NUMBER..]
 SUITE: librdkafka or franz-go, alone or with -3node, or librdkafka-consumer-3node
 NUMBER: librdkafka's, e.g. 0030; with a SUITE, only in that one
+run.py --list prints the tests that the tier and the filter select.
 """
 import csv
 import fcntl
@@ -219,7 +220,11 @@ def run_share_rows(suite, server, numbers):
 
 def franz_jobs(suite, broker, first_node):
     names = [row[1] for row in table("expected.tsv") if row[0] == suite.name] + suite.left_out
-    skip = "^(%s)$" % "|".join(n.replace("*", ".*") for n in names if "/" not in n)
+    parents = {test.partition("/")[0] for test in suite.wanted()}  # a subtest needs its parent
+    if not parents:
+        return []
+    skip = "^(%s)$" % "|".join(n.replace("*", ".*") for n in names
+                               if "/" not in n and n not in parents)
     more = {"LOG_DIR": logs(suite.name), **franz_logins(first_node)}
     return [(10000, False, lambda: suite.script(broker.bootstrap, skip, **more))]
 
@@ -283,12 +288,21 @@ def main(words):
             run()
         for suite in [suite for suite in suites if suite.name == "librdkafka"]:
             run_share_rows(suite, broker.bootstrap, numbers)
-    if not REFERENCE:
+    if not REFERENCE and any(suite.name.endswith("-3node") or THREE in row[4]
+                             for suite in suites for row in suite.control.values()):
         run_on_three(suites, numbers)
     for suite in suites:
         suite.judge([test for test in suite.control if (not numbers or test[:4] in numbers) and
                      not (REFERENCE and THREE in suite.control[test][4])])
 
 
+def list_selected():
+    for name in ("franz-go", "librdkafka", "franz-go-3node", "librdkafka-3node", CONSUMER):
+        sys.stdout.writelines("%s:%s\n" % (name, test) for test in Suite(name, {}).control)
+
+
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    if sys.argv[1:] == ["--list"]:
+        list_selected()
+    else:
+        main(sys.argv[1:])
