@@ -22,7 +22,7 @@ from cases import stem_of
 TOP = Path(__file__).resolve().parents[2]
 TESTS = TOP / "tests"
 WITH_RUNNER = ("lint", "field", "clients", "suites", "oracle")
-GENERATES_CASES = re.compile(r'globals\(\)\[f?"test_|for_each\(')
+GENERATES_CASES = re.compile(r'globals\(\)\[f?"test_|releases\.for_')
 
 
 def listed_by(program):

@@ -62,17 +62,38 @@ def binary(commit):
     return os.path.join(folder, "ottla")
 
 
+class Release(str):
+    """The path of a release's binary."""
+
+    is_first = False  # 0.1.0, which has format level 1 and none of the later features
+
+
 def run_case(scenario, commit):
     try:
-        return scenario(binary(commit))
+        release = Release(binary(commit))
+        release.is_first = commit == commits()[0]
+        return scenario(release)
     except toolchains.Unavailable as why:
         raise cases.Skip(why) from why
 
 
-def for_each(**scenarios):
-    """Cases for cases.main: NAME_from_COMMIT calls the scenario with the release's binary."""
+def cases_for(selected, scenarios):
+    """Cases for cases.main: NAME_from_COMMIT calls the scenario with the Release."""
     return {f"test_{name}_from_{commit[:7]}": functools.partial(run_case, scenario, commit)
-            for commit in commits() for name, scenario in scenarios.items()}
+            for commit in selected for name, scenario in scenarios.items()}
+
+
+def for_each(**scenarios):
+    return cases_for(commits(), scenarios)
+
+
+def for_first(**scenarios):
+    """For scenarios that need a node of format level 1."""
+    return cases_for(commits()[:1], scenarios)
+
+
+def for_later(**scenarios):
+    return cases_for(commits()[1:], scenarios)
 
 
 if __name__ == "__main__":

@@ -4,15 +4,18 @@ on one node and on three.
 """
 import functools
 import os
+import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import features
 import releases
 from cluster import Cluster
+from format_level import FORMAT_LEVEL, stored_level
 from ottla import Broker
-from state import SETTINGS, State
+from state import SETTINGS
 
 
 class SingleNode(Cluster):
@@ -33,25 +36,45 @@ def restart_all(cluster, end, binary):
 
 def upgrade(nodes, end, release):
     cluster = SingleNode(SETTINGS) if nodes == 1 else Cluster(nodes, SETTINGS)
-    for node in cluster:
-        cluster[node].binary = release
+    new_state = features.install(cluster, release)
     with cluster:
         # The first round is in a checkpoint; after a kill the second is in the journal.
-        states = [State(cluster, 0).write()]
+        states = [new_state(cluster, 0).write()]
         restart_all(cluster, Cluster.stop, release)
-        states.append(State(cluster, 1).write())
+        states.append(new_state(cluster, 1).write())
         restart_all(cluster, end, None)
         for state in states:
             state.check()
         # Today's build writes on, and reads the mixture.
-        states.append(State(cluster, 2).write())
+        states.append(new_state(cluster, 2).write())
         restart_all(cluster, end, None)
+        for state in states:
+            state.check()
+
+
+def rollback(release):
+    """A node can go back to the release unless the format level has risen."""
+    cluster = SingleNode(SETTINGS)
+    new_state = features.install(cluster, release)
+    with cluster:
+        states, level = [new_state(cluster, 0).write()], stored_level(cluster[1])
+        restart_all(cluster, Cluster.stop, None)
+        states.append(new_state(cluster, 1).write())
+        if level < FORMAT_LEVEL:
+            cluster.stop(1)
+            cluster[1].binary = release
+            done = subprocess.run(cluster[1].command(), capture_output=True, text=True, timeout=30)
+            assert f"has format level {FORMAT_LEVEL}" in done.stdout + done.stderr, done
+            cluster[1].binary = None
+            cluster.start_all()
+        else:
+            restart_all(cluster, Cluster.stop, release)
         for state in states:
             state.check()
 
 
 if __name__ == "__main__":
-    cases.main("upgrade", releases.for_each(
+    cases.main("upgrade", releases.for_later(a_rollback=rollback) | releases.for_each(
         one_node_stopped=functools.partial(upgrade, 1, Cluster.stop),
         one_node_killed=functools.partial(upgrade, 1, Cluster.kill),
         three_nodes_stopped=functools.partial(upgrade, 3, Cluster.stop),

@@ -233,7 +233,7 @@ def announced_level(release):
 
 
 if __name__ == "__main__":
-    cases.main("upgrade", {**globals(), **releases.for_each(
+    cases.main("upgrade", {**globals(), **releases.for_first(
         a_late_voter=late_voter, a_dead_broker=dead_broker, an_old_controller=old_controller,
         an_announced_level=announced_level, no_downgrade=downgrade,
         an_early_authorizer=early_authorizer)})

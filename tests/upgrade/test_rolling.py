@@ -12,6 +12,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import cases
+import features
 import releases
 import toolchains
 from client import NONE, wait_for
@@ -19,7 +20,7 @@ from cluster import Cluster
 from format_level import FORMAT_LEVEL, finalized, level_of, stored_level
 from kcat import kcat
 from leash import on_leash
-from state import SETTINGS, State, at_leader
+from state import SETTINGS, at_leader
 
 TOPIC, PARTITIONS, STEP_RECORDS = "load", 3, 50
 COMPACTED, VERSIONS = "compacted", [f"key:{number}" for number in range(20)]
@@ -91,7 +92,8 @@ def check_features_on(cluster):
     wait_progress(cluster)
 
 
-def roll(cluster, states):
+def roll(cluster, states, new_state):
+    level = stored_level(cluster[1])
     wait_progress(cluster)
     for node in cluster:
         cluster.stop(node)
@@ -103,8 +105,12 @@ def roll(cluster, states):
         spread_leaders(cluster)
         wait_progress(cluster)
         if node < 3:  # metadata and groups change while the versions are mixed
-            states.append(State(cluster, node).write())
-            check_features_off(cluster, range(1, node + 1))
+            states.append(new_state(cluster, node).write())
+            if level == 1:
+                check_features_off(cluster, range(1, node + 1))
+            else:
+                assert [level_of(cluster, one) for one in cluster] == [level] * 3
+                states[0].check()
     check_features_on(cluster)
 
 
@@ -126,19 +132,18 @@ def upgrade_under_load(release):
     python = toolchains.python()
     cluster = Cluster(3, {**SETTINGS, "min.insync.replicas": 2, "log.cleaner.backoff.ms": 100,
                           "transaction.state.log.num.partitions": 3})
-    for node in cluster:
-        cluster[node].binary = release
+    new_state = features.install(cluster, release)
     with cluster:
         cluster.create_topic(TOPIC, PARTITIONS)
         cluster.create_topic(COMPACTED, cleanup_policy="compact", segment_ms=100,
                              max_compaction_lag_ms=100)
         kcat(cluster.bootstrap, "-P", "-t", COMPACTED, "-K:", lines=VERSIONS)
-        states = [State(cluster, 0).write()]
+        states = [new_state(cluster, 0).write()]
         command = [python, os.path.join(HERE, "load.py"), cluster.bootstrap, TOPIC, str(PARTITIONS)]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                               preexec_fn=on_leash()) as load:
             try:
-                roll(cluster, states)
+                roll(cluster, states, new_state)
                 report = json.loads(load.communicate(timeout=180)[0])
             finally:
                 load.kill()

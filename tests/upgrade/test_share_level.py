@@ -54,4 +54,4 @@ def rolling_upgrade(release):
 
 
 if __name__ == "__main__":
-    cases.main("upgrade", {**globals(), **releases.for_each(a_rolling_upgrade=rolling_upgrade)})
+    cases.main("upgrade", {**globals(), **releases.for_first(a_rolling_upgrade=rolling_upgrade)})
