@@ -19,8 +19,9 @@ import kcat
 from ottla import TOP, free_ports
 from test_operations import Shell
 
-FIRST = free_ports(40, 10)
-PORTS = {prefix: str(FIRST // 10 + i) for i, prefix in enumerate(("1920", "1921", "1930", "1931"))}
+PREFIXES = ("1920", "1921", "1930", "1931", "1932")
+FIRST = free_ports(10 * len(PREFIXES), 10)
+PORTS = {prefix: str(FIRST // 10 + i) for i, prefix in enumerate(PREFIXES)}
 
 
 def blocks_of(heading):
@@ -59,11 +60,22 @@ def new_shell():
             shell.process.wait(30)
 
 
+def check_secrets_and_http(shell):
+    exposed = shell.run("find node.key node.pem *.properties -perm /077 -printf 'exposed: %p\\n'")
+    assert "exposed" not in exposed, exposed
+    for node in (1, 2, 3):
+        url = f"https://localhost:{PORTS['1932']}{node}/metrics"
+        status = f"curl -s -o /dev/null -w '%{{http_code}}\\n' --cacert node.crt {url}"
+        assert shell.run(status).split()[0] == "401"
+
+
 def test_a_secured_cluster():
     with new_shell() as (shell, app):
-        _, start, use = blocks_of("A secured cluster")
+        _, start, use, http = blocks_of("A secured cluster")
         shell.run(start)
         assert "hello" in shell.run(use)
+        assert '"orders"' in shell.run(http)
+        check_secrets_and_http(shell)
         shell.run("admin kafka-topics --create --topic other")
         listed = "\n".join(kcat.kcat(servers("1930"), "-L", *app))
         assert "3 brokers" in listed and '"orders"' in listed and "other" not in listed, listed
@@ -104,6 +116,7 @@ def test_a_running_cluster_is_secured_under_load():
             for block in rest:
                 shell.run(block)
         assert sent and kcat.kcat(servers("1930"), "-C", "-e", "-t", "orders", *app) == sent
+        check_secrets_and_http(shell)
         for prefix in ("1920", "1921"):
             with socket.socket() as probe:
                 assert probe.connect_ex(("127.0.0.1", int(PORTS[prefix] + "1"))) != 0
