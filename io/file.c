@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <linux/openat2.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -19,6 +20,8 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
+#include <sys/utsname.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -503,26 +506,50 @@ enum status file_remove(const char *path)
     return remove(path) == 0 ? STATUS_OK : failure("remove", path);
 }
 
-/* Opens a directory, runs one call on it, closes it. */
-static enum status on_directory(const char *path, int (*call)(int), const char *action)
+enum status file_sync_directory(const char *path)
 {
     int descriptor = open_descriptor(path, O_RDONLY | O_CLOEXEC);
     if (descriptor < 0) {
         return failure("open", path);
     }
-    enum status status = call(descriptor) == 0 ? STATUS_OK : failure(action, path);
+    enum status status = fsync(descriptor) == 0 ? STATUS_OK : failure("sync", path);
     close(descriptor);
     return status;
 }
 
-enum status file_sync_directory(const char *path)
+/* syncfs reports failed writebacks since Linux 5.8, and a failed commit or flush since 5.17. */
+static bool kernel_reports_syncfs_errors(void)
 {
-    return on_directory(path, fsync, "sync");
+    struct utsname name;
+    char *rest = NULL;
+    long major = uname(&name) == 0 ? strtol(name.release, &rest, 10) : 0;
+    return major > 5 || (major == 5 && *rest == '.' && strtol(rest + 1, NULL, 10) >= 17);
 }
 
-enum status file_sync_all(const char *path)
+/* FUSE and network file systems do not pass syncfs on, and overlayfs drops its errors. */
+static bool has_reliable_syncfs(const struct statfs *info)
 {
-    return on_directory(path, syncfs, "sync the file system of");
+    uint32_t type = (uint32_t)info->f_type;
+    return (type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC
+            || type == TMPFS_MAGIC) && kernel_reports_syncfs_errors();
+}
+
+enum status file_open_file_system(const char *directory, struct file **file_system)
+{
+    struct statfs info;
+    *file_system = NULL;
+    if (statfs(directory, &info) != 0 || !has_reliable_syncfs(&info)) {
+        return STATUS_UNSUPPORTED;
+    }
+    return file_open(directory, FILE_READ, file_system);
+}
+
+enum status file_sync_all(struct file *file_system)
+{
+    if (syncfs(file_system->descriptor) != 0) {
+        return failure("sync the file system of", file_system->path);
+    }
+    return STATUS_OK;
 }
 
 enum status file_lock(const char *path, struct file **file)

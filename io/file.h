@@ -132,8 +132,13 @@ MUST_USE enum status file_remove(const char *path);
 /* Makes creations, renames and removals inside the directory durable. */
 MUST_USE enum status file_sync_directory(const char *path);
 
-/* Makes everything written so far on the file system that holds `path` durable (syncfs). */
-MUST_USE enum status file_sync_all(const char *path);
+/* Opens the file system that holds the directory, for file_sync_all. STATUS_UNSUPPORTED unless
+ * syncfs is known to reach its disk and to report failed writebacks. */
+MUST_USE enum status file_open_file_system(const char *directory, struct file **file_system);
+
+/* Makes everything written so far on the file system durable (syncfs). It fails if any writeback
+ * has failed since the handle was opened, so open it before the writes. */
+MUST_USE enum status file_sync_all(struct file *file_system);
 
 /* Opens (making it when needed) and locks the file for this process; the lock goes with the last
  * reference. STATUS_BUSY when another process has it. */

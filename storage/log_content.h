@@ -12,6 +12,7 @@
 #include "base/list.h"
 #include "io/file_whole.h"
 #include "protocol/records.h"
+#include "storage/flush/resync.h"
 #include "storage/log_epochs.h"
 #include "storage/log_index.h"
 #include "storage/log_scan.h"
@@ -81,6 +82,8 @@ struct log_content {
     int64_t records_unsynced;
     int64_t unsynced_since_ms; /* -1: nothing */
     struct log_write *flying;  /* the job in flight */
+    struct resync resync;      /* of the segment that recovery found active, for its first job */
+    int64_t resync_segment;    /* base offset */
     struct list waiters;       /* flushes */
     struct partition_log *log; /* the owner, found from the lists */
     struct list_link dirty;

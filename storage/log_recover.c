@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "protocol/crc32c.h"
 #include "storage/log_aborted.h"
 #include "storage/bypass/log_places.h"
 
@@ -350,6 +351,27 @@ static enum status settle_end(struct log_recover *recover, struct log_segment *s
     return status;
 }
 
+static void note_unsynced(struct resync *resync, uint64_t position, struct view batch)
+{
+    resync->from = resync->checked_end == 0 ? position : resync->from;
+    resync->checked_end = position + batch.length;
+    resync->crc = crc32c_extend(resync->crc, batch);
+}
+
+/* Only the active segment can have failed pages: the next one is created after its last sync. A
+ * tail that is kept for placed batches has such pages between them. */
+static void plan_resync(struct log_content *content, const struct log_segment *segment,
+    struct resync resync)
+{
+    bool has_kept_tail = content->places != NULL && content->places->has_kept_tail;
+    if (resync.checked_end > 0 || has_kept_tail) {
+        resync.from = resync.checked_end > 0 ? resync.from : segment->size_bytes;
+        resync.to = has_kept_tail ? UINT64_MAX : resync.checked_end;
+        content->resync = resync;
+        content->resync_segment = segment->base_offset;
+    }
+}
+
 static enum status scan_batches(struct log_recover *recover, struct log_segment *segment,
     uint64_t start, bool is_last, enum log_recover_case *result)
 {
@@ -367,16 +389,26 @@ static enum status scan_batches(struct log_recover *recover, struct log_segment 
     }
     struct batch_header header;
     struct view bytes;
+    struct resync resync = {0};
     while ((status = check_batch(recover, segment, &scan, &header, &bytes)) == STATUS_OK) {
+        if (header.base_offset >= recover->recovery_point) {
+            note_unsynced(&resync, scan.position, bytes);
+        }
         take_batch(recover, segment, scan.position, &header, bytes);
         log_scan_skip(&scan, &header);
     }
-    if (status == STATUS_UNSUPPORTED) {
-        log_error("log", "%s has a batch at position %" PRIu64 " whose magic is not supported; this"
-            " build reads magic %d.", file_path(held), scan.position, BATCH_MAGIC);
-    }
+    bool has_other_magic = status == STATUS_UNSUPPORTED;
     if (status != STATUS_IO) {
         status = settle_end(recover, segment, held, scan.position, is_last, result);
+    }
+    if (status == STATUS_OK && (is_last || *result != LOG_RECOVER_WHOLE)) {
+        plan_resync(recover->log->content, segment, resync);
+    }
+    /* A torn tail may have any byte there, and a placed batch has no header before its commit. */
+    if (has_other_magic && status == STATUS_OK
+        && (*result == LOG_RECOVER_LOST || *result == LOG_RECOVER_CORRUPT)) {
+        log_error("log", "%s has a batch at position %" PRIu64 " whose magic is not supported; this"
+            " build reads magic %d.", file_path(held), scan.position, BATCH_MAGIC);
     }
     log_scan_free(&scan);
     file_unref(held);

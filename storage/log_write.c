@@ -402,6 +402,10 @@ static struct log_write *new_write(struct partition_log *log, struct log_segment
     write->base_offset = segment->base_offset;
     write->position = segment->written_bytes;
     write->end_offset = log->content->written_offset;
+    if (log->content->resync_segment == segment->base_offset) {
+        write->resync = log->content->resync;
+        log->content->resync = (struct resync){0};
+    }
     if (log_writer_is_short_of_files(log->shard->writer)) {
         return write; /* a queued job would keep the files open */
     }

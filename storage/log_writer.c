@@ -29,6 +29,8 @@ struct log_writer {
     enum status status;
     struct log_writer_settings settings;
     pthread_t thread;
+    struct file *file_system; /* null: jobs sync one by one; the writer thread's */
+    bool has_probed_file_system;
     uint8_t *pages; /* null until a job asks; the writer thread's */
     int turns; /* of delayed jobs: one for each other job that ran; the writer thread's */
     struct log_read_pool *readers; /* null when not threaded */
@@ -127,7 +129,7 @@ static void run_job(struct log_writer *writer, struct log_job *job)
 static bool is_worth_a_group(struct log_writer *writer, const struct log_job *first)
 {
     int count = 0;
-    if (first->sync == NULL) {
+    if (first->sync == NULL || writer->file_system == NULL) {
         return false;
     }
     pthread_mutex_lock(&writer->lock);
@@ -166,7 +168,7 @@ static void run_group(struct log_writer *writer, struct log_job *first)
     }
     enum status status = STATUS_OK;
     if ((link = list_first(&held)) != NULL) {
-        status = file_sync_all(job_of(link)->sync_path);
+        status = file_sync_all(writer->file_system);
         note_failure(writer, job_of(link), status);
     }
     while ((link = list_pop_front(&held)) != NULL) {
@@ -188,11 +190,22 @@ static struct log_job *take_job(struct log_writer *writer, int64_t now_ms)
     return link == NULL ? NULL : job_of(link);
 }
 
+/* Before the first write: syncfs reports only the failures since its descriptor was opened. */
+static void probe_file_system(struct log_writer *writer, const struct log_job *job)
+{
+    if (job != NULL && job->sync_path != NULL && !writer->has_probed_file_system) {
+        writer->has_probed_file_system = true;
+        enum status status = file_open_file_system(job->sync_path, &writer->file_system);
+        assert((status == STATUS_OK) == (writer->file_system != NULL));
+    }
+}
+
 bool log_writer_run_once(struct log_writer *writer, int64_t now_ms)
 {
     pthread_mutex_lock(&writer->lock);
     struct log_job *job = take_job(writer, now_ms);
     pthread_mutex_unlock(&writer->lock);
+    probe_file_system(writer, job);
     if (job != NULL && is_worth_a_group(writer, job)) {
         run_group(writer, job);
     } else if (job != NULL) {
@@ -318,6 +331,7 @@ void log_writer_free(struct log_writer *writer)
         log_read_pool_free(writer->placers);
     }
     pending_deletions_free(writer->deletions);
+    file_unref(writer->file_system);
     free(writer->pages);
     free(writer);
 }

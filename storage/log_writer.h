@@ -8,7 +8,7 @@
  * to the writer, then to the shard again.
  *
  * Jobs that end with a sync are grouped when many wait (a checkpoint of thousands of logs): all of
- * them write, then one sync of the file system serves them all.
+ * them write, then one sync of the file system serves them all, where that is reliable (io/file.h).
  *
  * A failed write or sync in a job of a partition log takes the whole writer offline: that job and
  * all later ones end with the status, nothing more touches the disk. Running out of file
@@ -39,7 +39,7 @@ struct log_job {
     enum status (*run)(struct log_job *job);
     /* Makes durable what run wrote; on the writer thread, after run. Null when nothing is to be. */
     enum status (*sync)(struct log_job *job);
-    const char *sync_path; /* with sync: a path on the file system; valid until done */
+    const char *sync_path; /* the data directory, if the job writes a log; valid until done */
     bool grouped;          /* the writer's, during run: one sync of the file system follows, so
                               that run and sync need not */
     /* Runs on the shard. STATUS_CLOSED or the writer's failure when run was skipped. May free the

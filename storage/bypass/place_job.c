@@ -42,7 +42,9 @@ static enum status run(struct log_job *log_job)
                      ? log_direct_write_to(job->direct, job->file, position, &body, 1, pages)
                      : file_write(job->file, position, &body, 1);
     }
-    return status == STATUS_OK ? file_sync(job->file) : status;
+    status = status == STATUS_OK ? file_sync(job->file) : status;
+    /* A file that was opened after the log writer's failed sync does not report that failure. */
+    return status == STATUS_OK ? log_writer_status(log_job->shard->writer) : status;
 }
 
 static void empty(struct place_job *job)

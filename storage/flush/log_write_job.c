@@ -127,10 +127,20 @@ static enum status write_aborted(struct log_write *write)
                                                       : status;
 }
 
+static enum status resync_segment(const struct log_write *write)
+{
+    char path[FILE_PATH_MAX];
+    log_file_path(write->directory, write->base_offset, LOG_FILE_LOG, path);
+    return resync_run(path, &write->resync);
+}
+
 static enum status write_files(struct log_write *write)
 {
     uint64_t kept = write->position > write->placed_end ? write->position : write->placed_end;
-    enum status status = write->trims ? place_file_trim(write->log_file, kept) : STATUS_OK;
+    enum status status = write->resync.to > 0 ? resync_segment(write) : STATUS_OK;
+    if (status == STATUS_OK && write->trims) {
+        status = place_file_trim(write->log_file, kept);
+    }
     status = status == STATUS_OK ? write_batches(write) : status;
     if (status == STATUS_OK) {
         status = write_buffer(write->offsets_file, write->offsets_position, &write->offsets);

@@ -24,6 +24,7 @@ struct log_write {
     struct file *log_file; /* null: to be opened; results stay here */
     struct file *offsets_file;
     struct file *times_file;
+    struct resync resync; /* done before anything else is written */
     uint64_t position;
     uint64_t bytes;
     struct iovec *parts;

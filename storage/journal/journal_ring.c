@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "io/file_whole.h"
+#include "storage/flush/resync.h"
 #include "storage/journal/journal_format.h"
 
 enum {
@@ -519,6 +520,16 @@ enum status journal_ring_write(struct journal_ring *ring, const struct iovec *pa
 enum status journal_ring_sync(struct journal_ring *ring)
 {
     return file_sync(journal_ring_current(ring)->file);
+}
+
+enum status journal_ring_resync(struct journal_ring *ring, struct journal_file *file,
+    uint64_t from, uint64_t to)
+{
+    char path[FILE_PATH_MAX];
+    assert(from < to && to <= file->size_bytes);
+    path_of(ring, file->number, path);
+    enum status status = resync_run(path, &(struct resync){.from = from, .to = to});
+    return status == STATUS_OK ? file_sync(file->file) : status;
 }
 
 enum status journal_ring_erase(struct journal_ring *ring, struct journal_file *file,

@@ -97,6 +97,10 @@ MUST_USE enum status journal_ring_sync(struct journal_ring *ring);
  * `*worked` says whether there was something to do. */
 MUST_USE enum status journal_ring_fill(struct journal_ring *ring, bool *worked);
 
+/* Writes the frames in [from, to) of a file again and syncs them (storage/flush/resync.h). */
+MUST_USE enum status journal_ring_resync(struct journal_ring *ring, struct journal_file *file,
+    uint64_t from, uint64_t to);
+
 /* Overwrites one page with zeroes, durably: an invalid frame's start. */
 MUST_USE enum status journal_ring_erase(struct journal_ring *ring, struct journal_file *file,
     uint64_t position);

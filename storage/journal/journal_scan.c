@@ -83,7 +83,8 @@ static enum status classify_all(const struct scan *scan)
     return STATUS_OK;
 }
 
-/* The last frame of the newest generation. */
+/* The last frame of the newest generation. The frames since the last sync are written again before
+ * they are read, because the next frame declares them synced. Older files were synced whole. */
 static enum status find_end(struct scan *scan)
 {
     struct journal_file *newest = NULL;
@@ -97,12 +98,16 @@ static enum status find_end(struct scan *scan)
         return STATUS_OK;
     }
     struct journal_reader reader;
+    uint64_t unsynced_from = 0;
+    uint64_t unsynced_to = 0;
     enum status status = open_reader(scan, newest, &reader);
     if (status == STATUS_OK) {
         struct journal_found found = {0};
         uint64_t position = 0;
         uint64_t after = 0;
         while (journal_reader_find(&reader, position, newest->generation, after, &found)) {
+            unsynced_from = found.header.synced >= after ? position : unsynced_from;
+            unsynced_to = journal_found_end(&found);
             scan->end = found.header;
             after = found.header.sequence;
             position = journal_found_end(&found);
@@ -111,7 +116,8 @@ static enum status find_end(struct scan *scan)
         status = reader.status;
     }
     journal_reader_close(&reader);
-    return status;
+    return status == STATUS_OK && unsynced_to > 0
+        ? journal_ring_resync(scan->ring, newest, unsynced_from, unsynced_to) : status;
 }
 
 /* Damage ------------------------------------------------------------------------------------ */

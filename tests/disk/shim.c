@@ -12,7 +12,7 @@
  * not return before the trigger changes; the file TRIGGER.held shows that one waits. "EMFILE open":
  * opening fails, with a third word as above. "SECTORS told" and "SECTORS untold": direct I/O needs
  * 16 KiB alignment, and statx does or does not report that. "EIO writeback": only sync_file_range
- * fails, with a third word as above.
+ * fails, with a third word as above. "EIO syncfs": only syncfs fails.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -27,7 +27,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum what { WRITES, SYNCS, READS, SENDS, WRITEBACKS };
+enum what { WRITES, SYNCS, READS, SENDS, WRITEBACKS, SYNCFS };
 enum { LARGE_SECTOR = 16384 };
 
 struct trigger {
@@ -59,6 +59,9 @@ static int is_meant(const struct trigger *trigger, enum what what)
     if (strcmp(trigger->only, "writeback") == 0) {
         return what == WRITEBACKS;
     }
+    if (strcmp(trigger->only, "syncfs") == 0) {
+        return what == SYNCFS;
+    }
     int reads = strcmp(trigger->only, "read") == 0;
     int sends = strcmp(trigger->only, "send") == 0;
     switch (what) {
@@ -70,6 +73,7 @@ static int is_meant(const struct trigger *trigger, enum what what)
         return !reads && !sends && strcmp(trigger->only, "sync") != 0;
     case SYNCS:
     case WRITEBACKS:
+    case SYNCFS:
         return !reads && !sends;
     }
     return 0;
@@ -151,6 +155,7 @@ SHIM(ssize_t, sendfile, SENDS, (int to, int fd, off_t *at, size_t count), (to, f
 SHIM(ssize_t, sendfile64, SENDS, (int to, int fd, off64_t *at, size_t count), (to, fd, at, count))
 SHIM(int, fsync, SYNCS, (int fd), (fd))
 SHIM(int, fdatasync, SYNCS, (int fd), (fd))
+SHIM(int, syncfs, SYNCFS, (int fd), (fd))
 SHIM(int, sync_file_range, WRITEBACKS, (int fd, off64_t at, off64_t length, unsigned flags),
      (fd, at, length, flags))
 SHIM(int, ftruncate64, WRITES, (int fd, off64_t size), (fd, size))

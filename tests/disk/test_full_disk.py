@@ -2,32 +2,15 @@
 """A file system that is really full, or becomes read-only: small ones, mounted in a mount namespace
 of this test's own. Skipped where mounting is not allowed.
 """
-import errno
 import os
-import shutil
-import subprocess
 import sys
-import tempfile
-import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases  # noqa: E402
+from mounts import Mounted, enter_namespace  # noqa: E402
 
-NAMESPACE = "OTTLA_TEST_NAMESPACE"
-
-
-def enter_namespace():
-    """Runs this script again where mounts are nobody else's affair."""
-    words = ["unshare", "--mount"] + ([] if os.geteuid() == 0 else ["--map-root-user", "--user"])
-    probe = subprocess.run(words + ["true"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    if probe.returncode != 0:
-        cases.skip_all("disk", "no mount namespace: %s" % probe.stdout.decode().strip())
-    os.environ[NAMESPACE] = "1"
-    os.execvp(words[0], words + [sys.executable, *sys.argv])
-
-
-if __name__ == "__main__" and NAMESPACE not in os.environ and "--help" not in sys.argv:
+if __name__ == "__main__":
     enter_namespace()
 
 from account import Account, log_says  # noqa: E402
@@ -36,79 +19,6 @@ from ottla import Broker  # noqa: E402
 
 SMALL = {"journal.size.bytes": 33554432, "journal.file.bytes": 1048576, "num.partitions": 1,
          "checkpoint.interval.ms": 1000}
-
-
-def mount(words):
-    done = subprocess.run(["mount", *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    if done.returncode != 0:
-        raise cases.Skip("mount: %s" % done.stdout.decode().strip())
-
-
-class Mounted:
-    """A small file system: tmpfs, or ext4 in a file (direct writes are real there)."""
-
-    def __init__(self, kind, mib, options="loop"):
-        self.kind, self.mib, self.options = kind, mib, options
-
-    def __enter__(self):
-        self.folder = tempfile.mkdtemp(prefix="ottla-disk-")
-        self.path = os.path.join(self.folder, "mounted")
-        os.mkdir(self.path)
-        if self.kind == "tmpfs":
-            mount(["-t", "tmpfs", "-o", "size=%dm" % self.mib, "none", self.path])
-        else:
-            self.image = os.path.join(self.folder, "image")
-            with open(self.image, "wb") as file:
-                file.truncate(self.mib << 20)
-            made = shutil.which("mkfs.ext4") or "/sbin/mkfs.ext4"
-            if not os.path.exists(made):
-                raise cases.Skip("no mkfs.ext4")
-            subprocess.run([made, "-q", "-m", "0", self.image], check=True)
-            mount(["-o", self.options, self.image, self.path])
-        return self
-
-    def break_file_system(self):
-        device = subprocess.run(["findmnt", "-no", "SOURCE", self.path], stdout=subprocess.PIPE,
-                                check=True).stdout.decode().strip()
-        trigger = "/sys/fs/ext4/%s/trigger_fs_error" % os.path.basename(device)
-        try:
-            with open(trigger, "w") as file:
-                file.write("test")
-        except OSError as why:
-            raise cases.Skip("cannot make a file system error: %s" % why)
-
-    def unmount(self):
-        for _ in range(50):  # the broker's last descriptors may be on their way out
-            if subprocess.run(["umount", self.path], stderr=subprocess.DEVNULL).returncode == 0:
-                return
-            time.sleep(0.1)
-
-    def repair(self):
-        self.unmount()
-        done = subprocess.run([shutil.which("e2fsck") or "/sbin/e2fsck", "-fy", self.image],
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        assert done.returncode < 4, done.stdout.decode()
-        mount(["-o", self.options, self.image, self.path])
-
-    def free_mib(self):
-        space = os.statvfs(self.path)
-        return space.f_bavail * space.f_frsize >> 20
-
-    def take_the_rest(self):
-        """A file that takes all the space there is."""
-        path = os.path.join(self.path, "rest")
-        with open(path, "wb", buffering=0) as file:
-            for size in (1 << 20, 4096, 1):
-                try:
-                    while True:
-                        file.write(bytes(size))
-                except OSError as why:
-                    assert why.errno == errno.ENOSPC, why
-        return path
-
-    def __exit__(self, *_):
-        self.unmount()
-        shutil.rmtree(self.folder, ignore_errors=True)
 
 
 def fill(kind):

@@ -91,6 +91,23 @@ def test_large_batches_bypass_the_journal_and_survive_a_kill():
         assert stored(broker) == sent
 
 
+def test_a_batch_without_its_header_is_a_torn_tail_and_no_error():
+    """The header may be torn too, so that it has a length but no magic."""
+    with Broker() as broker:
+        with Client(broker.port) as client:
+            client.create_topic("t")
+            sent = write(client, [False])
+        broker.stop()
+        data = batch([b"1"], tail=TAIL)
+        with open(segments(broker)[0], "ab") as file:
+            file.write(data[:12] + bytes(49) + data[61:])
+        broker.start()
+        with Client(broker.port) as client:
+            assert fetched(client, 1) == sent
+        log = broker.log_tail(100)
+        assert "Truncated a torn write" in log and " ERROR " not in log, log
+
+
 def test_the_key_and_the_interval_policy_turn_it_off():
     for settings in ({"ottla.journal.bypass.bytes": 0}, {"flush.policy": "interval"}):
         with Broker({**metrics.listener(), **settings}) as broker, Client(broker.port) as client:

@@ -45,6 +45,7 @@ void sim_inode_release(struct sim_inode *inode)
         tree_clear(&inode->entries);
         sim_image_free(&inode->seen);
         sim_image_free(&inode->stored);
+        free(inode->failed);
         free(inode);
     }
 }
@@ -58,7 +59,59 @@ bool sim_inode_resize(struct sim_inode *inode, uint64_t size)
     }
     sim_disk->used = used;
     sim_image_resize(&inode->seen, size);
+    size_t pages = (size_t)((size + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES);
+    inode->failed_count = pages < inode->failed_count ? pages : inode->failed_count;
     return true;
+}
+
+/* The file as a writeback of its dirty pages would leave it. */
+static struct sim_image written_back(const struct sim_inode *inode)
+{
+    struct sim_image image = {0};
+    sim_image_copy(&image, &inode->seen);
+    for (size_t i = 0; i < inode->failed_count; i++) {
+        if (inode->failed[i] != SIM_PAGE_NORMAL) {
+            sim_image_copy_page(&image, &inode->stored, i);
+        }
+    }
+    return image;
+}
+
+void sim_inode_sync(struct sim_inode *inode)
+{
+    if (inode->failed_count == 0) {
+        sim_image_copy(&inode->stored, &inode->seen);
+        return;
+    }
+    struct sim_image image = written_back(inode);
+    sim_image_free(&inode->stored);
+    inode->stored = image;
+}
+
+void sim_inode_fail(struct sim_inode *inode)
+{
+    size_t pages = (size_t)((inode->seen.size + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES);
+    inode->failed = memory_resize(inode->failed, pages + 1, 1);
+    memset(inode->failed + inode->failed_count, SIM_PAGE_NORMAL, pages - inode->failed_count);
+    inode->failed_count = pages;
+    for (size_t i = 0; i < pages; i++) {
+        bool is_dirty = inode->failed[i] == SIM_PAGE_NORMAL
+            && sim_image_differs(&inode->seen, &inode->stored, i);
+        if (is_dirty) {
+            bool has_block = (uint64_t)i * SIM_PAGE_BYTES < inode->stored.size;
+            inode->failed[i] = has_block ? SIM_PAGE_FAILED : SIM_PAGE_UNWRITTEN;
+        }
+    }
+}
+
+void sim_inode_redirty(struct sim_inode *inode, uint64_t position, uint64_t length, bool is_direct)
+{
+    for (size_t i = (size_t)(position / SIM_PAGE_BYTES);
+         i < inode->failed_count && (uint64_t)i * SIM_PAGE_BYTES < position + length; i++) {
+        if (is_direct || inode->failed[i] == SIM_PAGE_FAILED) {
+            inode->failed[i] = SIM_PAGE_NORMAL;
+        }
+    }
 }
 
 /* Trees ------------------------------------------------------------------------------------- */
@@ -291,9 +344,9 @@ void sim_disk_keep(void)
 {
     sim_changes_store(NULL);
     for (size_t i = 0; i < sim_disk->seen.count; i++) {
-        struct sim_inode *inode = sim_disk->seen.names[i].inode;
-        sim_image_copy(&inode->stored, &inode->seen);
+        sim_inode_sync(sim_disk->seen.names[i].inode);
     }
+    sim_disk->keeps_cache = true;
 }
 
 void sim_disk_reset(uint64_t seed)
@@ -383,16 +436,22 @@ static void inode_crash(struct sim_inode *inode)
 {
     uint64_t size = inode->seen.size;
     uint64_t mood = sim_disk_random(4); /* all lost, all kept, or a mixture */
+    inode->is_locked = false;
+    if (sim_disk->keeps_cache) {
+        return;
+    }
     if (mood > 0) {
+        struct sim_image dirty = written_back(inode);
         if (size != inode->stored.size && (mood == 1 || sim_disk_random(2) == 0)) {
             sim_image_resize(&inode->stored, size);
         }
-        sim_image_mix(&inode->stored, &inode->seen, mood == 1 ? wants_all : wants_half);
+        sim_image_mix(&inode->stored, &dirty, mood == 1 ? wants_all : wants_half);
+        sim_image_free(&dirty);
     }
     sim_disk->used -= size;
     sim_image_copy(&inode->seen, &inode->stored);
     sim_disk->used += inode->seen.size;
-    inode->is_locked = false;
+    inode->failed_count = 0;
 }
 
 /* Makes the paths of what is stored in a directory, at any depth. */
@@ -432,6 +491,7 @@ void sim_disk_restart(void)
     }
     sim_disk->incarnation++;
     sim_disk->crashed = false;
+    sim_disk->keeps_cache = false;
     sim_disk->crash_after = -1;
     sim_disk->fail_sync = -1;
     sim_disk->read_only = false;

@@ -29,6 +29,15 @@ struct sim_inode {
     struct sim_tree entries; /* of a directory: the names in it that are on the disk */
     struct sim_image seen;
     struct sim_image stored;
+    uint8_t *failed;         /* enum sim_page_state of the first `failed_count` pages */
+    size_t failed_count;
+};
+
+/* What a failed writeback leaves of a page: it is cached and clean, so no sync writes it. */
+enum sim_page_state {
+    SIM_PAGE_NORMAL,
+    SIM_PAGE_FAILED,    /* until it is written again */
+    SIM_PAGE_UNWRITTEN  /* it had no block yet; as on ext4, until a direct write or a truncation */
 };
 
 /* A change of names that is not on the disk yet. It is the directory's, whatever name that has by
@@ -58,6 +67,7 @@ struct sim_disk {
     uint64_t bad_from;
     uint64_t bad_to;
     bool crashed;
+    bool keeps_cache; /* at the next restart */
     int64_t crash_after;
     int64_t fail_sync;
 };
@@ -73,6 +83,15 @@ struct sim_inode *sim_parent_of(const char *path);
 
 /* Changes the visible size within the disk's capacity; false when it is full. */
 bool sim_inode_resize(struct sim_inode *inode, uint64_t size);
+
+/* Stores the size and the dirty pages. */
+void sim_inode_sync(struct sim_inode *inode);
+
+/* The writeback of all dirty pages fails. */
+void sim_inode_fail(struct sim_inode *inode);
+
+/* A write has made these bytes dirty. */
+void sim_inode_redirty(struct sim_inode *inode, uint64_t position, uint64_t length, bool is_direct);
 
 /* One reference less. */
 void sim_inode_release(struct sim_inode *inode);

@@ -162,7 +162,8 @@ enum status file_load(struct file *file, uint64_t position, size_t length, size_
 static void put(struct file *file, uint64_t position, const uint8_t *bytes, uint64_t length)
 {
     struct sim_inode *inode = file->inode;
-    if ((file->flags & FILE_DURABLE) != 0) {
+    sim_inode_redirty(inode, position, length, (file->flags & FILE_DIRECT) != 0);
+    if ((file->flags & FILE_DURABLE) != 0 && sim_disk->fail_sync != 0) {
         sim_image_put_both(&inode->seen, &inode->stored, position, bytes, length);
     } else {
         sim_image_put(&inode->seen, position, bytes, length);
@@ -200,6 +201,14 @@ static enum status write_part(struct file *file, uint64_t position, const struct
     return STATUS_OK;
 }
 
+/* Counts a sync towards sim_disk_fail_sync. */
+static bool sync_fails(void)
+{
+    bool fails = sim_disk->failing || sim_disk->fail_sync == 0;
+    sim_disk->fail_sync -= sim_disk->fail_sync >= 0 ? 1 : 0;
+    return fails;
+}
+
 enum status file_write(struct file *file, uint64_t position, const struct iovec *parts,
     int part_count)
 {
@@ -234,6 +243,10 @@ enum status file_write(struct file *file, uint64_t position, const struct iovec 
         position += parts[i].iov_len;
     }
     assert(!is_direct || position % FILE_ALIGNMENT == 0);
+    if (begun == STATUS_OK && (file->flags & FILE_DURABLE) != 0 && sync_fails()) {
+        sim_inode_fail(file->inode);
+        return STATUS_IO;
+    }
     return begun;
 }
 
@@ -247,12 +260,11 @@ enum status file_sync(struct file *file)
     if (status != STATUS_OK) {
         return status;
     }
-    if (sim_disk->failing || sim_disk->fail_sync == 0) {
-        sim_disk->fail_sync = -1;
+    if (sync_fails()) {
+        sim_inode_fail(file->inode);
         return STATUS_IO;
     }
-    sim_disk->fail_sync -= sim_disk->fail_sync > 0 ? 1 : 0;
-    sim_image_copy(&file->inode->stored, &file->inode->seen);
+    sim_inode_sync(file->inode);
     return STATUS_OK;
 }
 
@@ -401,22 +413,31 @@ enum status file_sync_directory(const char *path)
     return status;
 }
 
-enum status file_sync_all(const char *path)
+enum status file_open_file_system(const char *directory, struct file **file_system)
+{
+    struct sim_inode *root = sim_tree_find(&sim_disk->seen, "/");
+    (void)directory;
+    root->references++;
+    *file_system = memory_new_zero(1, sizeof **file_system + 1);
+    **file_system = (struct file){1, sim_disk->incarnation, FILE_READ, false, root};
+    return STATUS_OK;
+}
+
+enum status file_sync_all(struct file *file_system)
 {
     bool torn;
-    enum status status = sim_disk_begin(&torn);
-    (void)path;
-    if (status == STATUS_OK && sim_disk->failing) {
-        return STATUS_IO;
+    enum status status = is_dead(file_system) ? STATUS_IO : sim_disk_begin(&torn);
+    if (status != STATUS_OK) {
+        return status;
     }
-    if (status == STATUS_OK) {
+    bool fails = sync_fails();
+    if (!fails) {
         sim_changes_store(NULL);
-        for (size_t i = 0; i < sim_disk->seen.count; i++) {
-            struct sim_inode *inode = sim_disk->seen.names[i].inode;
-            sim_image_copy(&inode->stored, &inode->seen);
-        }
     }
-    return status;
+    for (size_t i = 0; i < sim_disk->seen.count; i++) {
+        (fails ? sim_inode_fail : sim_inode_sync)(sim_disk->seen.names[i].inode);
+    }
+    return fails ? STATUS_IO : STATUS_OK;
 }
 
 enum status file_lock(const char *path, struct file **file)

@@ -5,6 +5,9 @@
  * some 512-byte sectors and loses the others. Names (creations, renames, removals) are kept up to
  * some point in their order unless their directory was synced. One disk is in use at a time, since
  * io/file.h has none to pass; used from one thread.
+ *
+ * As on Linux, the pages of a failed sync stay readable and count as clean: later syncs succeed
+ * without them, and they are lost with the power.
  */
 #ifndef OTTLA_TESTS_SIM_SIM_FILE_H
 #define OTTLA_TESTS_SIM_SIM_FILE_H
@@ -27,7 +30,8 @@ void sim_disk_use(struct sim_disk *disk);
 /* The machine loses power now. */
 void sim_disk_crash(void);
 
-/* After a crash: it was only the process that died; nothing that it wrote is lost. */
+/* After a crash: it was only the process that died. What it wrote is stored, except failed pages,
+ * which stay in the cache. */
 void sim_disk_keep(void);
 
 /* An empty disk without faults. Everything of the one before is gone; no handle may be left. */
@@ -53,7 +57,7 @@ void sim_disk_spoil(const char *path, uint64_t from, uint64_t to);
 /* Bytes that all files together have. */
 uint64_t sim_disk_used(void);
 
-/* The sync after `count` more ends with STATUS_IO; -1: none. */
+/* The sync or durable write after `count` more ends with STATUS_IO; -1: none. */
 void sim_disk_fail_sync(int64_t count);
 
 /* The machine loses power in the middle of the operation after `count` more: that one and all

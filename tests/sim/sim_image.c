@@ -204,6 +204,26 @@ void sim_image_copy(struct sim_image *to, const struct sim_image *from)
     }
 }
 
+static struct sim_page *page_or_zeros(const struct sim_image *image, size_t page)
+{
+    return page < pages_of(image->size) ? image->pages[page] : NULL;
+}
+
+bool sim_image_differs(const struct sim_image *a, const struct sim_image *b, size_t page)
+{
+    assert(page < pages_of(a->size));
+    return a->pages[page] != page_or_zeros(b, page);
+}
+
+void sim_image_copy_page(struct sim_image *to, const struct sim_image *from, size_t page)
+{
+    uint64_t size = to->size;
+    assert(page < pages_of(size));
+    set_page(to, page, page_or_zeros(from, page));
+    to->size = pages_of(size) * SIM_PAGE_BYTES;
+    sim_image_resize(to, size); /* zeros behind the end */
+}
+
 void sim_image_mix(struct sim_image *to, const struct sim_image *from, bool (*wants)(void))
 {
     for (size_t i = 0; i < pages_of(to->size) && i < pages_of(from->size); i++) {

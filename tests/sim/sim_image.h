@@ -40,6 +40,12 @@ void sim_image_get(const struct sim_image *image, uint64_t position, uint8_t *by
 /* Makes `to` equal to `from`. */
 void sim_image_copy(struct sim_image *to, const struct sim_image *from);
 
+/* Whether the page may differ between the images; it lies inside `a`. */
+bool sim_image_differs(const struct sim_image *a, const struct sim_image *b, size_t page);
+
+/* Gives `to` that page of `from`, or zeros if `from` is shorter; it lies inside `to`. */
+void sim_image_copy_page(struct sim_image *to, const struct sim_image *from, size_t page);
+
 /* Takes over each sector of `from` that may differ, lies inside both and is wanted, as `wants` says
  * for one after the other. */
 void sim_image_mix(struct sim_image *to, const struct sim_image *from, bool (*wants)(void));

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "io/file.h"
 #include "tests/sim/sim_file.h"
 #include "tests/sim/storage/world.h"
 
@@ -21,12 +20,12 @@ static bool loses_power(const struct world *world)
     return world->journal_settings.flush == JOURNAL_FLUSH_DURABLE;
 }
 
-static void restart(const struct world *world)
+/* `is_synced`: the journal was closed without a failure. */
+static void restart(struct world *world, bool is_synced)
 {
-    if (!loses_power(world)) {
-        sim_disk_fail_sync(-1);
-        enum status status = file_sync_all("/");
-        world_require(world, status == STATUS_OK, "the kernel keeps what a process wrote");
+    bool may_lose_power = loses_power(world) || is_synced;
+    if (!may_lose_power || (!sim_disk_crashed() && world_random(world, 2) == 0)) {
+        sim_disk_keep();
     }
     sim_disk_restart();
 }
@@ -39,7 +38,8 @@ static void plan_faults(struct world *world)
         sim_disk_set_capacity(400000 + world_random(world, 3000000));
         break;
     case 1:
-        sim_disk_fail_sync((int64_t)world_random(world, 40));
+    case 3:
+        sim_disk_fail_sync((int64_t)world_random(world, 80));
         break;
     case 2:
         break; /* only stopped or killed */
@@ -93,7 +93,7 @@ static void open_again(struct world *world)
             return; /* refused: the operator is asked */
         }
         world_close(world, false);
-        restart(world);
+        restart(world, false);
     }
 }
 
@@ -109,7 +109,7 @@ static void run(uint64_t seed)
         bool clean = !sim_disk_crashed() && !world.failed && world_random(&world, 2) == 0;
         world_close(&world, clean);
         sim_disk_set_capacity(0);
-        restart(&world);
+        restart(&world, clean && !world.failed);
         /* With interval syncs, what a flipped bit hits may be what was never synced. */
         if (i + 1 == lives && loses_power(&world) && world_random(&world, 2) == 0) {
             tamper(&world);

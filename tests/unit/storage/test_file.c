@@ -192,7 +192,11 @@ START_TEST(lock_is_held_until_the_last_reference_goes)
     ck_assert_int_eq(file_space(directory, &free_bytes, &total_bytes), STATUS_OK);
     ck_assert_uint_le(free_bytes, total_bytes);
     ck_assert_uint_gt(total_bytes, 0);
-    ck_assert_int_eq(file_sync_all(directory), STATUS_OK);
+    ck_assert_int_eq(file_open_file_system("/proc", &first), STATUS_UNSUPPORTED);
+    if (file_open_file_system(directory, &first) == STATUS_OK) {
+        ck_assert_int_eq(file_sync_all(first), STATUS_OK);
+        file_unref(first);
+    }
     support_clean(directory);
 }
 END_TEST

@@ -1,0 +1,119 @@
+"""Small real file systems for tests, mounted in a mount namespace of the test's own.
+
+A script calls enter_namespace() first. Cases are skipped where mounting is not allowed.
+"""
+
+import errno
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+import cases
+
+NAMESPACE = "OTTLA_TEST_NAMESPACE"
+FORMAT = {
+    "ext4": ["-q", "-m", "0", "-b", "4096", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=0"],
+    "xfs": ["-q", "-K"],
+}
+
+
+def run(*words):
+    return subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+
+def enter_namespace():
+    """Runs this script again in a new mount namespace."""
+    if NAMESPACE in os.environ or "--help" in sys.argv:
+        return
+    words = ["unshare", "--mount"] + ([] if os.geteuid() == 0 else ["--map-root-user", "--user"])
+    probe = run(*words, "true")
+    if probe.returncode != 0:
+        cases.skip_all("disk", f"no mount namespace: {probe.stdout.strip()}")
+    os.environ[NAMESPACE] = "1"
+    os.execvp(words[0], [*words, sys.executable, *sys.argv])
+
+
+def mount(*words):
+    done = run("mount", *words)
+    if done.returncode != 0:
+        raise cases.Skip(f"mount: {done.stdout.strip()}")
+
+
+def tool(name):
+    path = shutil.which(name) or f"/sbin/{name}"
+    if not os.path.exists(path):
+        raise cases.Skip(f"no {name}")
+    return path
+
+
+class Mounted:
+    """tmpfs or ramfs, or ext4 or XFS in an image file, which is put below `parent` if given."""
+
+    def __init__(self, kind, mib, options="loop", parent=None):
+        self.kind, self.mib, self.options, self.parent = kind, mib, options, parent
+
+    def __enter__(self):
+        self.folder = tempfile.mkdtemp(prefix="ottla-disk-", dir=self.parent)
+        self.path = os.path.join(self.folder, "mounted")
+        self.data = os.path.join(self.path, "data")
+        os.mkdir(self.path)
+        if self.kind in FORMAT:
+            self.image = os.path.join(self.folder, "image")
+            with open(self.image, "wb") as file:
+                file.truncate(self.mib << 20)
+            subprocess.run([tool(f"mkfs.{self.kind}"), *FORMAT[self.kind], self.image], check=True)
+            if self.parent:
+                subprocess.run(["fallocate", "-l", f"{self.mib}M", self.image], check=True)
+            mount("-o", self.options, self.image, self.path)
+        else:
+            mount("-t", self.kind, "-o", f"size={self.mib}m", "none", self.path)
+        return self
+
+    def break_file_system(self):
+        device = run("findmnt", "-no", "SOURCE", self.path).stdout.strip()
+        try:
+            with open(f"/sys/fs/ext4/{os.path.basename(device)}/trigger_fs_error", "w") as file:
+                file.write("test")
+        except OSError as why:
+            raise cases.Skip(f"cannot make a file system error: {why}") from why
+
+    def unmount(self):
+        for _ in range(50):  # the broker's last descriptors may be on their way out
+            if run("umount", self.path).returncode == 0:
+                return True
+            time.sleep(0.1)
+        return False
+
+    def remount(self):
+        """Drops the page cache, as a reboot does."""
+        assert self.unmount()
+        mount("-o", self.options, self.image, self.path)
+
+    def repair(self):
+        self.unmount()
+        done = run(tool("e2fsck"), "-fy", self.image)
+        assert done.returncode < 4, done.stdout
+        mount("-o", self.options, self.image, self.path)
+
+    def free_mib(self):
+        space = os.statvfs(self.path)
+        return space.f_bavail * space.f_frsize >> 20
+
+    def take_the_rest(self):
+        """Grows a file until no byte is free; returns its path."""
+        path = os.path.join(self.path, "rest")
+        with open(path, "ab", buffering=0) as file:
+            for size in (1 << 20, 4096, 1):
+                try:
+                    while True:
+                        file.write(bytes(size))
+                except OSError as why:
+                    assert why.errno == errno.ENOSPC, why
+        return path
+
+    def __exit__(self, *_):
+        self.unmount()
+        shutil.rmtree(self.folder, ignore_errors=True)
