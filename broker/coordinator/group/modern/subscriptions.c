@@ -243,8 +243,7 @@ bool pattern_match(struct modern_call *call, const struct modern_group *group,
     if (!match->is_done || call->is_out_of_space) {
         modern_fail(call, KAFKA_INVALID_REGULAR_EXPRESSION, "The pattern `%.*s` %s.",
                     VIEW_PRINT(expression),
-                    is_valid ? "is too costly to match"
-                             : "is not in RE2 syntax, or is longer than 16384 bytes");
+                    is_valid ? "is too costly to match" : "is not in RE2 syntax, or is too large");
         return false;
     }
     names_sort(match->topics, &match->count);
