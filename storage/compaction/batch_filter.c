@@ -80,7 +80,10 @@ static bool survives(struct batch_filter *filter, const struct parsed_record *re
     if (record->offset >= filter->end_offset) {
         return true;
     }
-    if (!record->has_key || offset_map_get(filter->map, record->hash) > record->offset) {
+    if (!record->has_key) {
+        return record->offset == filter->newest_offset;
+    }
+    if (offset_map_get(filter->map, record->hash) > record->offset) {
         return false;
     }
     if (record->is_tombstone && record->offset < filter->purge_below) {

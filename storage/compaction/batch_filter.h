@@ -16,6 +16,7 @@ struct batch_filter {
     int64_t first_dirty_offset; /* records below it are not entered into the map */
     int64_t end_offset;         /* records at or above it are neither entered nor removed */
     int64_t purge_below;        /* tombstones and markers below it are removed */
+    int64_t newest_offset;      /* of the log; its record stays, even without a key */
     int64_t last_tombstone;     /* the offset of the last tombstone or marker kept below the end */
     uint64_t unpacked_bytes;    /* a running total, as a measure of work */
     struct buffer unpacked;

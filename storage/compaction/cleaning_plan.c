@@ -55,12 +55,22 @@ int64_t log_cleaner_clean_offset(const struct partition_log *log)
     return state_of(log)->checkpoint.clean_offset;
 }
 
+/* The newest record of a log is never purged. Clients advance their position only past records and
+ * markers, and would wait forever before an empty last batch. Kafka gets this from never cleaning
+ * the newest segment of an idle log. */
+static int64_t purgeable_below(const struct partition_log *log, int64_t offset)
+{
+    int64_t purged = state_of(log)->checkpoint.purged_offset;
+    offset = offset < log->next_offset ? offset : log->next_offset - 1;
+    return offset > purged ? offset : purged;
+}
+
 int64_t log_cleaner_expired_offset(const struct partition_log *log, int64_t now_ms)
 {
     const struct cleaner_checkpoint *checkpoint = &state_of(log)->checkpoint;
     int64_t offset = cleaner_checkpoint_expired(checkpoint, INT64_MAX,
                                                 log->settings->delete_retention_ms, now_ms);
-    return offset > checkpoint->purged_offset ? offset : 0;
+    return purgeable_below(log, offset) > checkpoint->purged_offset ? offset : 0;
 }
 
 void log_cleaner_want(struct partition_log *log, int64_t offset)
@@ -185,8 +195,9 @@ struct cleaning_plan log_cleaner_plan(struct partition_log *log, int64_t now_ms)
     bool is_dirty = plan.dirty_ratio > log->settings->min_cleanable_ratio || plan.overdue_ms > 0;
     bool is_wanted = state->wanted_offset > clean && state->wanted_offset <= extent.end_offset;
     plan.end_offset = is_dirty ? extent.end_offset : is_wanted ? state->wanted_offset : clean;
-    plan.purge_below = cleaner_checkpoint_expired(&state->checkpoint, state->allowed_offset,
-                                                  log->settings->delete_retention_ms, now_ms);
+    int64_t expired = cleaner_checkpoint_expired(&state->checkpoint, state->allowed_offset,
+                                                 log->settings->delete_retention_ms, now_ms);
+    plan.purge_below = purgeable_below(log, expired);
     plan.is_due = content->directory_made &&
                   (plan.end_offset > clean || plan.purge_below > state->checkpoint.purged_offset);
     plan.is_for_purge = plan.is_due && !is_dirty;

@@ -323,6 +323,7 @@ static void prepare_rewrite(struct cleaning *cleaning, const struct cleaning_pla
         .end_offset = plan->end_offset - dirty < OFFSET_MAP_MAX_SPAN ? plan->end_offset
                                                                      : dirty + OFFSET_MAP_MAX_SPAN,
         .purge_below = plan->purge_below,
+        .newest_offset = cleaning->log->next_offset - 1,
         .last_tombstone = -1};
     rewrite->output =
         (struct cleaned_segment){.directory = cleaning->directory,

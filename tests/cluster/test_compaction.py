@@ -83,7 +83,7 @@ def wait_records(cluster, nodes, expected):
 
 def sorted_records(cluster, node):
     found = records_on(cluster, node)
-    return None if found is None else sorted(found, key=lambda pair: (pair[0], pair[1] or b""))
+    return None if found is None else sorted(found, key=lambda pair: [x or b"" for x in pair])
 
 
 class Table:
@@ -95,6 +95,7 @@ class Table:
     def write(self, pairs):
         write(self.cluster, pairs)
         self.live.update(pairs)
+        self.newest = pairs[-1]
 
     def churn(self, batches):
         for _ in range(batches):
@@ -109,7 +110,8 @@ class Table:
         return [None, self.random.randbytes(40), self.random.randbytes(10)]
 
     def expected(self):
-        return sorted(pair for pair in self.live.items() if pair[1] is not None)
+        live = [pair for pair in self.live.items() if pair[1] is not None or pair == self.newest]
+        return sorted(live)
 
 
 def reassign(cluster, replicas):
@@ -268,6 +270,21 @@ def test_tombstones_stay_for_delete_retention_ms():
         wait_records(cluster, [1], [(b"a", None), (b"b", b"2")])
         cluster.alter_configs(TOPIC_RESOURCE, "t", {"delete.retention.ms": "1"})
         wait_records(cluster, [1], [(b"b", b"2")])
+
+
+def test_an_idle_log_keeps_its_newest_record():
+    """A client's position passes only records, and must reach the high watermark."""
+    with started(3) as cluster:
+        cluster.create_topic("t", **{**EAGER, "cleanup_policy": "delete"})
+        write(cluster, [(b"a", b"1"), (b"a", b"2"), (None, b"no key")])
+        cluster.alter_configs(TOPIC_RESOURCE, "t", {"cleanup.policy": "compact"})
+        wait_records(cluster, cluster, [(None, b"no key"), (b"a", b"2")])
+        write(cluster, [(b"b", b"1"), (b"c", b"1"), (b"a", None), (b"b", None)])
+        wait_records(cluster, cluster, [(b"b", None), (b"c", b"1")])
+        for node in cluster:
+            assert metric(cluster, node, "ottla_cleaner_purge_waiting_partitions") == 0
+        write(cluster, [(b"d", b"1")])
+        wait_records(cluster, cluster, [(b"c", b"1"), (b"d", b"1")])
 
 
 def test_the_cleaner_follows_dynamic_settings():

@@ -332,7 +332,8 @@ static void step(void)
     run_jobs(replica, random_below(8));
 }
 
-/* Without faults and open transactions, every log shrinks to one record for each live key. */
+/* Without faults and open transactions, every log shrinks to one record for each live key, and the
+ * tombstone at its end. */
 static void settle(void)
 {
     commit_last_batches();
@@ -354,9 +355,10 @@ static void settle(void)
         sim_disk_use(world.replicas[i].disk);
         check(&world.replicas[i]);
         record_count = i == 0 ? world.oracle.record_count : record_count;
-        require(world.oracle.tombstone_count == 0, "a tombstone stays for ever");
+        require(world.oracle.tombstone_count <= 1, "a tombstone stays for ever");
+        require(world.oracle.tombstone_count == 1, "the newest record is purged");
         require(world.oracle.marker_count < (size_t)2 * PRODUCERS, "markers stay for ever");
-        require(world.oracle.record_count <= world.first_key + LIVE_KEYS, "old values stay");
+        require(world.oracle.record_count <= world.first_key + LIVE_KEYS + 1, "old values stay");
         require(world.oracle.record_count == record_count, "the replicas differ");
         struct producer_info info;
         require(
