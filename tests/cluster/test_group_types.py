@@ -152,9 +152,13 @@ def test_subscriptions_follow_the_topics():
         a.fields["subscribedTopicNames"] = ["t"]
         wait_for("the new subscription", lambda: a.beat() == ALL)
         client.create_topic("a" * 200)
-        for wrong in ("(", "(?=a)b", "(a)\\1", "a++", "(a*)*[bc]", "a" * 20000):
+        for wrong in ("(", "(?=a)b", "(a)\\1", "a++", "(a{1000}){99}", "a" * 20000):
             assert a.send(subscribedTopicRegex=wrong) == 128, wrong
         assert a.beat() == ALL
+        client.create_topic("shop.orders.events")
+        for nested in (r"([a-z]+\.?)+\.events", r"(a*)*b|[\w-.]+\.events"):
+            other = Member(client, [], group=nested, subscribedTopicRegex=nested)
+            assert other.beat() == {("shop.orders.events", 0)}
 
 
 def test_the_range_assignor_aligns_topics():
@@ -261,7 +265,7 @@ def test_share_members_share_partitions_and_offsets_are_administered():
         assert sorted(min(one.owned) for one in members) == sorted([*ALL] * 2)
         client = crash(broker, *members)
         assert listed(client) == {"g": ("share", "Stable")}
-        assert share_offsets(client) == {p: (4, 6) if p == 1 else (-1, -1) for p in range(6)}
+        assert share_offsets(client) == {p: (4, 6) if p == 1 else (0, 0) for p in range(6)}
         assert alter_share_offset(client, 1, 0) == delete_group(client) == groups.NON_EMPTY
         assert client.commit("g", {("t", 0): 1}) == {("t", 0): groups.NOT_FOUND}
         for member in members:
@@ -276,6 +280,46 @@ def test_share_members_share_partitions_and_offsets_are_administered():
         named = [{"groupId": "g", "topics": [{"topicName": "t", "partitions": [1]}]}]
         (group,) = client.call("DescribeShareGroupOffsets", 1, groups=named)["groups"]
         assert group["topics"][0]["partitions"][0]["startOffset"] == -1 and listed(client) == {}
+
+
+def grow(client, topic, count):
+    topics = [{"name": topic, "count": count, "assignments": None}]
+    response = client.call("CreatePartitions", 3, topics=topics, timeoutMs=30000)
+    assert response["results"][0]["errorCode"] == NONE, response
+    wait_for("the partition", lambda: client.produce(topic, count - 1, batch([b"v"]))[0] == NONE)
+
+
+def test_a_share_group_reads_added_partitions_from_their_start():
+    with one_node() as (broker, client):
+        member = ShareMember(client)
+        wait_for("the partitions' state", lambda: member.beat() == ALL)
+        grow(client, "t", 7)
+        wait_for("the added partition", lambda: len(member.beat()) == 7)
+        member.leave()
+        client = crash(broker, member)
+        grow(client, "t", 8)
+        wait_for("the next one", lambda: len(member.beat()) == 8)
+        assert share_offsets(client) == {p: (-1, -1) if p < 6 else (0, 1) for p in range(8)}
+
+
+def test_a_streams_source_topic_may_be_late_and_a_changelog():
+    with one_node() as (_, client):
+        table = TOPOLOGY[0] | {"sourceTopics": ["late"], "stateChangelogTopics": [{"name": "late"}]}
+        member = StreamsMember(client, [table, TOPOLOGY[1]])
+
+        def waits():
+            """Kafka Streams fails after two intervals without its source topic."""
+            member.beat()
+            is_missing = MISSING_SOURCE in member.statuses()
+            assert not is_missing or member.response["heartbeatIntervalMs"] == 5000
+            return is_missing
+
+        assert waits() and waits() and "late" not in client.metadata()
+        client.create_topic("late", 3)
+        wait_for("all tasks", lambda: len(member.beat()) == 6)
+        assert len(client.metadata()["g-words"][1]) == 3
+        client.delete_topics(["late"])
+        wait_for("the status", waits)
 
 
 def test_a_streams_group_creates_its_topics_and_places_standbys():

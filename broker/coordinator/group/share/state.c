@@ -62,6 +62,7 @@ struct share_topic *share_topic_make(struct modern_group *group, struct uuid id,
     if (topic->is_deleting) {
         topic->is_deleting = false;
         topic->count = 0;
+        topic->first_count = 0;
     }
     if (topic->count < partition_count) {
         topic->partitions = memory_resize(topic->partitions, (size_t)partition_count, 1);
@@ -154,6 +155,11 @@ void share_state_load(struct modern_group *group, struct view record)
                   SHARE_INITIALIZING);
     load_in_state(group, value.initialized_topics, value.initialized_topics_count,
                   SHARE_INITIALIZED);
+    /* The record lacks first_count. A topic with no initialized partition is new to the group. */
+    for (struct share_topic *at = group->share->topics; at != NULL; at = at->hh.next) {
+        bool is_new = memchr(at->partitions, SHARE_INITIALIZED, (size_t)at->count) == NULL;
+        at->first_count = is_new ? at->count : 0;
+    }
     for (int32_t t = 0; t < value.deleting_topics_count; t++) {
         const struct STORED_TOPIC *in = &value.deleting_topics[t];
         share_topic_make(group, in->topic_id, in->topic_name, 0)->is_deleting = true;
@@ -176,10 +182,13 @@ bool share_state_scan(struct modern_group *group)
     bool has_changed = false;
     bool has_work = false;
     for (const struct subscribed_name *at = group->names; at != NULL; at = at->hh.next) {
-        if (share_topic_ready_count(share_topic(group, at->id)) >= at->partition_count) {
+        struct share_topic *topic = share_topic(group, at->id);
+        if (share_topic_ready_count(topic) >= at->partition_count) {
             continue;
         }
-        struct share_topic *topic = share_topic_make(group, at->id, at->name, at->partition_count);
+        bool is_new = topic == NULL || topic->is_deleting;
+        topic = share_topic_make(group, at->id, at->name, at->partition_count);
+        topic->first_count = is_new ? at->partition_count : topic->first_count;
         for (int32_t p = 0; p < at->partition_count; p++) {
             if (topic->partitions[p] == SHARE_ABSENT) {
                 topic->partitions[p] = SHARE_INITIALIZING;
@@ -194,6 +203,8 @@ bool share_state_scan(struct modern_group *group)
     return has_work;
 }
 
+/* As in Kafka (KAFKA-20742), share.auto.offset.reset applies only to a topic that is new to the
+ * group. With `latest`, it would skip the first records of an added partition. */
 static void initialize(struct modern_group *group)
 {
     assert(group->share->admin == NULL);
@@ -204,13 +215,14 @@ static void initialize(struct modern_group *group)
         list_in_state(group, SHARE_INITIALIZING, &arena, &request.topics_count);
     request.topics = arena_take_unbounded(&arena, request.topics_count, sizeof *request.topics);
     for (int32_t t = 0; t < request.topics_count; t++) {
+        int32_t first_count = share_topic(group, list[t].topic_id)->first_count;
         struct initialize_share_group_state_request_partition_data *partitions =
             arena_take_unbounded(&arena, list[t].partitions_count, sizeof *partitions);
         for (int32_t i = 0; i < list[t].partitions_count; i++) {
             partitions[i] = (struct initialize_share_group_state_request_partition_data){
                 .partition = list[t].partitions[i],
                 .state_epoch = group->epoch,
-                .start_offset = -1};
+                .start_offset = list[t].partitions[i] < first_count ? -1 : 0};
         }
         request.topics[t] = (struct initialize_share_group_state_request_initialize_state_data){
             list[t].topic_id, partitions, list[t].partitions_count};

@@ -13,6 +13,7 @@ struct share_topic {
     struct view name;
     uint8_t *partitions; /* enum share_partition_state */
     int32_t count;
+    int32_t first_count; /* partitions when the group first subscribed; later ones start at 0 */
     bool is_deleting;
 };
 

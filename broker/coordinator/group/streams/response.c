@@ -138,6 +138,18 @@ static bool is_out_of_step(const struct heartbeat *heartbeat)
     return differs;
 }
 
+/* Kafka Streams waits two heartbeat intervals for a missing source topic and then fails, so the
+ * interval is short only while the group itself is about to change something. */
+static int32_t interval_ms(const struct modern_group *group)
+{
+    enum streams_status status = group->streams->topology.status;
+    bool is_creating =
+        status == STREAMS_MISSING_INTERNAL_TOPICS && group->streams->creation_error.data == NULL;
+    return status == STREAMS_READY || is_creating
+               ? heartbeat_interval_ms(group, is_creating)
+               : (int32_t)modern_number(group->all, group->id, group->type->heartbeat_interval);
+}
+
 void streams_fill_response(const struct heartbeat *heartbeat, bool has_new_tasks, const char *delay)
 {
     assert(heartbeat->group->streams->topology.is_configured);
@@ -146,9 +158,8 @@ void streams_fill_response(const struct heartbeat *heartbeat, bool has_new_tasks
     struct streams_group_heartbeat_response *response = call->response;
     const struct modern_group *group = heartbeat->group;
     const struct modern_member *member = heartbeat->member;
-    bool is_creating = group->streams->topology.status == STREAMS_MISSING_INTERNAL_TOPICS;
     response->member_epoch = member->epoch;
-    response->heartbeat_interval_ms = heartbeat_interval_ms(group, is_creating);
+    response->heartbeat_interval_ms = interval_ms(group);
     response->task_offset_interval_ms =
         (int32_t)modern_number(call->all, group->id, GROUP_CONFIG_STREAMS_TASK_OFFSET_INTERVAL_MS);
     response->acceptable_recovery_lag =

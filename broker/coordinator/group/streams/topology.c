@@ -50,10 +50,10 @@ static void list_internal(struct topology *topology)
     for (int32_t s = 0; s < value->subtopologies_count; s++) {
         const struct SUBTOPOLOGY *at = &value->subtopologies[s];
         for (int32_t i = 0; i < at->repartition_source_topics_count; i++) {
-            list[count++].info = &at->repartition_source_topics[i];
+            list[count++] = (struct internal_topic){&at->repartition_source_topics[i], true};
         }
         for (int32_t i = 0; i < at->state_changelog_topics_count; i++) {
-            list[count++].info = &at->state_changelog_topics[i];
+            list[count++] = (struct internal_topic){&at->state_changelog_topics[i], false};
         }
     }
     assert(count == total);
@@ -63,6 +63,8 @@ static void list_internal(struct topology *topology)
     for (int32_t i = 0; i < count; i++) {
         if (i == 0 || compare_internal(&list[i - 1], &list[i]) != 0) {
             list[topology->internal_count++] = list[i];
+        } else if (list[i].is_repartition) {
+            list[topology->internal_count - 1] = list[i];
         }
     }
 }
@@ -155,7 +157,7 @@ static int32_t partitions_of(const struct deriver *deriver, struct view name)
 {
     const struct internal_topic *internal = topology_internal(deriver->topology, name);
     struct coordinator_topic topic = {.partition_count = 1};
-    if (internal != NULL) {
+    if (internal != NULL && internal->is_repartition) {
         return internal->partition_count;
     }
     return deriver->all == NULL || modern_topic(deriver->all, name, &topic) ? topic.partition_count
@@ -187,7 +189,7 @@ static bool size_sinks(const struct deriver *deriver, bool needs_all)
         for (int32_t i = 0; i < at->repartition_sink_topics_count; i++) {
             struct internal_topic *sink =
                 topology_internal(deriver->topology, at->repartition_sink_topics[i]);
-            if (sink != NULL && sink->partition_count == 0) {
+            if (sink != NULL && sink->is_repartition && sink->partition_count == 0) {
                 widest = widest < 0 ? widest_input(deriver, at, needs_all) : widest;
                 sink->partition_count = widest;
                 has_progress |= widest > 0;
@@ -402,7 +404,9 @@ static bool size_tasks(const struct deriver *deriver)
             struct internal_topic *changelog =
                 topology_internal(topology, at->state_changelog_topics[i].name);
             assert(changelog != NULL);
-            changelog->partition_count = topology->task_counts[s];
+            if (!changelog->is_repartition) {
+                changelog->partition_count = topology->task_counts[s];
+            }
         }
     }
     return total <= TASKS_MAX || set_status(topology, STREAMS_INCORRECTLY_PARTITIONED_TOPICS,

@@ -20,9 +20,10 @@ enum streams_status {
 
 enum { TOPOLOGY_DETAIL_BYTES = 1024 };
 
-/* A repartition or changelog topic. */
+/* A repartition or changelog topic. A changelog may also be a source or repartition topic. */
 struct internal_topic {
     const struct TOPIC_INFO *info;
+    bool is_repartition;
     int32_t partition_count; /* that it must have; 0: not known */
     int32_t existing_count;  /* 0: it does not exist */
 };
