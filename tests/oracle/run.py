@@ -27,6 +27,7 @@ import mutations  # noqa: E402
 import quotas  # noqa: E402
 import records  # noqa: E402
 import tiers  # noqa: E402
+import topic_changes  # noqa: E402
 import topic_partitions  # noqa: E402
 import topic_settings  # noqa: E402
 import topics  # noqa: E402
@@ -77,6 +78,9 @@ SCENES = {
     group_settings.group_config_values: 1, group_settings.mutated_group_configs: 1,
     group_types.consumer_group: 1, group_types.share_group: 1, group_types.share_records: 1,
     group_types.streams_group: 1, group_types.other_group_types: 1,
+    topic_changes.classic_topic_changes: 1, topic_changes.consumer_topic_changes: 1,
+    topic_changes.share_topic_changes: 1, topic_changes.streams_topic_changes: 1,
+    topic_changes.streams_shared_topics: 1, topic_changes.group_intervals: 1,
     group_types.mutated_consumer_requests: 1, group_types.mutated_share_requests: 1,
     group_types.mutated_share_state_requests: 1, group_types.mutated_streams_requests: 1}
 

@@ -313,6 +313,8 @@ def list_transactions(world):
     states += [["Dead"], ["PrepareEpochFence"], ["PrepareCommit", "PrepareAbort"], ["Unknown"]]
     patterns = ["", "listed", "listed-.*", ".*(commit|abort)", "^listed-init$", r"\w+-[a-z]{4}"]
     patterns += ["(?i)LISTED-INIT", "(", "*", r"(l)\1", "(?=l).*"]
+    patterns += [r"([a-z]+-?)+t", r"[\w-.]+", r"\Qlisted-\E\pL{4}", "l{,3}.*", "l{2}{3}", "(?x)l.*"]
+    patterns += ["(?<n>l).*", r".*\binit", "[[:alpha:]-]+", r"listed\h?.*", "l{1001}", r".*\Z"]
     filters = [{}, *({"stateFilters": one} for one in states)]
     filters += [{"producerIdFilters": ids} for ids in ([producers[1].id], [UNKNOWN_PRODUCER], [-1])]
     filters += [{"producerIdFilters": [producers[0].id], "stateFilters": ["Ongoing"]}]
