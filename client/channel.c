@@ -210,7 +210,26 @@ static bool check_frame_start(struct channel *channel)
          load_be32(start + LENGTH_BYTES) != expected)) {
         return fail(channel, FAILURE_PROTOCOL, "the reply is not a Kafka response; check the port");
     }
+    const struct client_proxy *proxy = channel->config->proxy;
+    if (proxy != NULL && available >= LENGTH_BYTES &&
+        !proxy->admit_response(proxy->context, channel->pending[channel->first_pending].api,
+                               load_be32(start), &channel->failure)) {
+        channel_close(channel);
+        return false;
+    }
     return true;
+}
+
+/* A proxy's connections outlive the request whose memory their buffers were counted in. */
+static void release_buffers(struct channel *channel)
+{
+    if (channel->input_taken == channel->input.length && channel->input.length > READ_BYTES) {
+        buffer_free(&channel->input);
+        channel->input_taken = 0;
+    }
+    if (channel->output.length == 0 && channel->output.capacity > READ_BYTES) {
+        buffer_free(&channel->output);
+    }
 }
 
 static bool read_input(struct channel *channel)
@@ -345,6 +364,9 @@ bool channel_receive(struct channel *channel, uint64_t deadline, struct arena *a
     channel->first_pending = (channel->first_pending + 1) % CHANNEL_MAX_IN_FLIGHT;
     channel->in_flight--;
     channel->has_served |= pending.api != API_API_VERSIONS;
+    if (channel->config->proxy != NULL) {
+        release_buffers(channel);
+    }
     if (copy.data == NULL || decode(pending, copy, arena, response) != STATUS_OK) {
         return fail(channel, FAILURE_PROTOCOL, "malformed response");
     }

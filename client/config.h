@@ -2,6 +2,7 @@
 #ifndef OTTLA_CLIENT_CONFIG_H
 #define OTTLA_CLIENT_CONFIG_H
 
+#include "client/failure.h"
 #include "client/util/props.h"
 #include "security/sasl.h"
 
@@ -18,9 +19,11 @@ struct addresses {
 /* A client inside a broker, which acts for a client of the HTTP API. It prints nothing, and borrows
  * `tls` and `sasl`, which are those of the node's own connections. */
 struct client_proxy {
-    struct address self;                       /* this broker */
-    int (*connect_local)(const void *context); /* a socket to it that needs no login; or -1 */
-    const void *context;
+    struct address self;                 /* this broker */
+    int (*connect_local)(void *context); /* a socket to it that needs no login; or -1 */
+    /* Whether a response of this API and size may be read; if not, it sets the failure. */
+    bool (*admit_response)(void *context, int api, size_t bytes, struct last_failure *failure);
+    void *context;
     struct view user; /* for PeerActAs, to other brokers */
     struct view address;
 };

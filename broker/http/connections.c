@@ -1,13 +1,20 @@
 /* HTTP connections. evhttp reports a new connection only by asking for its bufferevent, so each
- * one is adopted right after that callback, before any of its bytes are read. */
+ * one is adopted right after that callback, before any of its bytes are read.
+ *
+ * A request beyond 32 KiB needs one of a few slots, and is not read further until it has one. When
+ * connections or slots run out, only a connection that waits for its client is closed. */
 #include "broker/http/connections.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <event2/buffer.h>
 #include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/listener.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,19 +22,35 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/http/response.h"
 #include "broker/http/security/tls_relay.h"
+#include "io/clock.h"
 
 enum {
     MAX_UNPARSED_BYTES = HTTP_MAX_BODY_BYTES + 4 * HTTP_MAX_HEADER_BYTES,
     MAX_SINGLE_WRITE_BYTES = 1024 * 1024,
     ALL_METHODS = 0xffff, /* the routes reject those that they do not take */
+    SMALL_REQUEST_BYTES = 2 * HTTP_MAX_HEADER_BYTES,
+    SLOTS_MIN = 2,
+    PROGRESS_BYTES = 4096, /* fewer do not keep a connection open */
+    TICK_US = 20000,
+    DRAIN_MS = 1000,
 };
+
+/* How long a connection is safe from eviction after each event. */
+enum { GRACE_MIN_MS = 250, GRACE_IDLE_MS = 500, GRACE_READING_MS = 2000, GRACE_WRITING_MS = 5000 };
 
 struct http_connections {
     struct evhttp *http;
     struct evconnlistener *listener;
     struct list all; /* least recently used first */
     int count;
+    bool is_adopting;
+    uint64_t blocked_since_ms; /* 0: it accepts connections */
+    size_t free_slots;
+    struct list paused;      /* connections that wait for a slot */
+    struct event *tick;      /* runs while something is short, and during the drain */
+    uint64_t drain_end_ms;   /* 0: it does not drain */
     struct tls_context *tls; /* null: none */
     struct list draining;    /* relays of closed connections */
     http_request_handler *handle;
@@ -44,6 +67,12 @@ struct http_connection {
     const void *parked_key;
     struct tls_relay *relay; /* null without TLS */
     char address[HTTP_ADDRESS_BYTES];
+    struct list_link paused_link;
+    size_t received_bytes; /* since the last response */
+    uint64_t grace_end_ms;
+    bool has_slot;
+    bool is_busy; /* from the end of a request until its response is sent */
+    bool has_served;
 };
 
 static struct http_connection *connection_of(struct list_link *link)
@@ -56,19 +85,141 @@ static struct http_connection *next_of(struct http_connection *connection)
     return connection_of(list_next(&connection->owner->all, &connection->link));
 }
 
+static struct bufferevent *stream_of(const struct http_connection *connection)
+{
+    return evhttp_connection_get_bufferevent(connection->evhttp);
+}
+
+static bool has_event(const struct http_connection *connection, short events)
+{
+    struct pollfd socket = {bufferevent_getfd(stream_of(connection)), events};
+    return poll(&socket, 1, 0) > 0;
+}
+
+static void set_deadline(struct http_connection *connection, int seconds)
+{
+    assert(connection->evhttp != NULL);
+    event_add(connection->timer, &(struct timeval){.tv_sec = seconds});
+}
+
+static void extend_grace(struct http_connection *connection, uint64_t ms)
+{
+    uint64_t end_ms = clock_monotonic_ms() + ms;
+    connection->grace_end_ms =
+        end_ms > connection->grace_end_ms ? end_ms : connection->grace_end_ms;
+}
+
+static void schedule_tick(struct http_connections *owner)
+{
+    if (!evtimer_pending(owner->tick, NULL)) {
+        evtimer_add(owner->tick, &(struct timeval){.tv_usec = TICK_US});
+    }
+}
+
+/* One connection beyond the limit is served, so that a health probe need not wait for room. */
+static void update_listener(struct http_connections *owner)
+{
+    if (owner->count > HTTP_MAX_CONNECTIONS) {
+        owner->blocked_since_ms =
+            owner->blocked_since_ms != 0 ? owner->blocked_since_ms : clock_monotonic_ms();
+        schedule_tick(owner);
+    } else if (owner->listener != NULL && !owner->is_adopting) {
+        owner->blocked_since_ms = 0;
+        evconnlistener_enable(owner->listener);
+    }
+}
+
+/* Slots --------------------------------------------------------------------------------------- */
+
+static void take_slot_or_pause(struct http_connection *connection)
+{
+    struct http_connections *owner = connection->owner;
+    if (owner->free_slots > 0) {
+        assert(list_is_empty(&owner->paused));
+        owner->free_slots--;
+        connection->has_slot = true;
+        return;
+    }
+    bufferevent_disable(stream_of(connection), EV_READ);
+    event_del(connection->timer);
+    if (!list_contains(&connection->paused_link)) {
+        list_push_back(&owner->paused, &connection->paused_link);
+    }
+    schedule_tick(owner);
+}
+
+static void stop_waiting_for_slot(struct http_connection *connection)
+{
+    if (list_contains(&connection->paused_link)) {
+        list_remove(&connection->paused_link);
+    }
+}
+
+static void release_slot(struct http_connection *connection)
+{
+    struct http_connections *owner = connection->owner;
+    struct list_link *link = connection->has_slot ? list_pop_front(&owner->paused) : NULL;
+    owner->free_slots += connection->has_slot && link == NULL;
+    connection->has_slot = false;
+    if (link != NULL) {
+        struct http_connection *next = container_of(link, struct http_connection, paused_link);
+        next->has_slot = true;
+        extend_grace(next, GRACE_READING_MS);
+        set_deadline(next, HTTP_NEXT_REQUEST_S);
+        bufferevent_enable(stream_of(next), EV_READ);
+    }
+}
+
+static void input_changed(struct evbuffer *input, const struct evbuffer_cb_info *change,
+                          void *argument)
+{
+    struct http_connection *connection = argument;
+    size_t before = connection->received_bytes;
+    (void)input;
+    if (change->n_added == 0) {
+        return;
+    }
+    connection->received_bytes += change->n_added;
+    if (before / PROGRESS_BYTES != connection->received_bytes / PROGRESS_BYTES) {
+        extend_grace(connection, GRACE_READING_MS);
+    } else if (before == 0) {
+        extend_grace(connection, connection->has_served ? GRACE_READING_MS : GRACE_MIN_MS);
+    }
+    if (connection->received_bytes > SMALL_REQUEST_BYTES && !connection->has_slot &&
+        !connection->is_busy) {
+        take_slot_or_pause(connection);
+    }
+}
+
+static void output_changed(struct evbuffer *output, const struct evbuffer_cb_info *change,
+                           void *connection)
+{
+    (void)output;
+    (void)change;
+    extend_grace(connection, GRACE_WRITING_MS);
+}
+
+/* Life cycle ---------------------------------------------------------------------------------- */
+
 static void forget(struct http_connection *connection)
 {
-    assert(connection->owner->count > 0);
-    connection->owner->count--;
+    struct http_connections *owner = connection->owner;
+    assert(owner->count > 0);
+    owner->count--;
     list_remove(&connection->link);
+    stop_waiting_for_slot(connection);
+    release_slot(connection);
     event_free(connection->timer);
     free(connection);
+    update_listener(owner);
 }
 
 static void closed(struct evhttp_connection *evhttp, void *argument)
 {
     struct http_connection *connection = argument;
     assert(connection->evhttp == evhttp);
+    evbuffer_remove_cb(bufferevent_get_input(stream_of(connection)), input_changed, connection);
+    evbuffer_remove_cb(bufferevent_get_output(stream_of(connection)), output_changed, connection);
     /* evhttp frees the request with the connection, unless it has detached it after an error. */
     if (connection->parked != NULL && evhttp_request_get_connection(connection->parked) != evhttp) {
         evhttp_request_free(connection->parked);
@@ -104,7 +255,7 @@ static void note_address(struct http_connection *connection)
 
 static bool add_relay(struct http_connection *connection)
 {
-    struct bufferevent *stream = evhttp_connection_get_bufferevent(connection->evhttp);
+    struct bufferevent *stream = stream_of(connection);
     short enabled = bufferevent_get_enabled(stream);
     bufferevent_disable(stream, EV_READ | EV_WRITE);
     connection->relay = tls_relay_new(bufferevent_get_base(stream), connection->owner->tls,
@@ -113,13 +264,36 @@ static bool add_relay(struct http_connection *connection)
     return connection->relay != NULL;
 }
 
-static void touch(struct http_connection *connection, int deadline_s)
+/* Time in the listen backlog counts, so that a queue of silent connections passes quickly. */
+static uint64_t first_grace_ms(const struct http_connection *connection)
 {
-    struct timeval wait = {.tv_sec = deadline_s};
-    assert(connection->evhttp != NULL);
-    event_add(connection->timer, &wait);
-    list_remove(&connection->link);
-    list_push_back(&connection->owner->all, &connection->link);
+    struct tcp_info info = {0};
+    socklen_t length = sizeof info;
+    (void)getsockopt(bufferevent_getfd(stream_of(connection)), IPPROTO_TCP, TCP_INFO, &info,
+                     &length);
+    return info.tcpi_last_data_recv < GRACE_READING_MS - GRACE_MIN_MS
+               ? GRACE_READING_MS - info.tcpi_last_data_recv
+               : GRACE_MIN_MS;
+}
+
+static bool waits_for_client(const struct http_connection *connection)
+{
+    return connection->evhttp != NULL && connection->parked == NULL &&
+           !list_contains(&connection->paused_link) &&
+           (connection->is_busy || !has_event(connection, POLLIN));
+}
+
+/* Closes the least recently used connection whose client has let its grace time pass. */
+static void evict(struct http_connections *owner, bool for_slot)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    for (struct http_connection *at = connection_of(list_first(&owner->all)); at != NULL;
+         at = next_of(at)) {
+        if ((at->has_slot || !for_slot) && now_ms >= at->grace_end_ms && waits_for_client(at)) {
+            evhttp_connection_free(at->evhttp);
+            return;
+        }
+    }
 }
 
 static void adopt(struct http_connection *connection)
@@ -129,23 +303,48 @@ static void adopt(struct http_connection *connection)
     assert(connection->evhttp == NULL && connection->parked == NULL);
     bufferevent_getcb(connection->stream, NULL, NULL, NULL, &evhttp);
     bufferevent_decref(connection->stream);
-    evconnlistener_enable(owner->listener);
+    owner->is_adopting = false;
     if (evhttp == NULL) { /* evhttp could not set it up */
         forget(connection);
         return;
     }
     connection->evhttp = evhttp;
     evhttp_connection_set_closecb(evhttp, closed, connection);
+    evbuffer_add_cb(bufferevent_get_input(stream_of(connection)), input_changed, connection);
+    evbuffer_add_cb(bufferevent_get_output(stream_of(connection)), output_changed, connection);
     note_address(connection);
+    extend_grace(connection, first_grace_ms(connection));
     if (owner->tls != NULL && !add_relay(connection)) {
         cut_off(connection);
         return;
     }
-    touch(connection, HTTP_FIRST_REQUEST_S);
-    struct http_connection *oldest = connection_of(list_first(&owner->all));
-    if (owner->count > HTTP_MAX_CONNECTIONS && oldest->evhttp != NULL) {
-        cut_off(oldest);
+    set_deadline(connection, HTTP_FIRST_REQUEST_S);
+    if (owner->count > HTTP_MAX_CONNECTIONS) {
+        evict(owner, false);
     }
+    update_listener(owner);
+}
+
+/* While connections are short, each response frees one. A client that is told so does not send its
+ * next request into a connection that is being closed. */
+static void prepare_response(struct http_connection *connection, struct evhttp_request *request,
+                             bool must_close)
+{
+    const struct http_connections *owner = connection->owner;
+    struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
+    set_deadline(connection, HTTP_NEXT_REQUEST_S);
+    if ((must_close || owner->count >= HTTP_MAX_CONNECTIONS || owner->drain_end_ms != 0) &&
+        evhttp_find_header(headers, "Connection") == NULL) {
+        evhttp_add_header(headers, "Connection", "close");
+    }
+}
+
+static struct evhttp_request *unpark(struct http_connection *connection)
+{
+    struct evhttp_request *request = connection->parked;
+    connection->parked = NULL;
+    prepare_response(connection, request, false);
+    return request;
 }
 
 static void timer_due(evutil_socket_t fd, short what, void *argument)
@@ -155,8 +354,48 @@ static void timer_due(evutil_socket_t fd, short what, void *argument)
     (void)what;
     if (connection->evhttp == NULL) {
         adopt(connection);
+    } else if (connection->parked != NULL) {
+        http_respond_error(unpark(connection), HTTP_SERVUNAVAIL, "The request has timed out.");
     } else {
         cut_off(connection);
+    }
+}
+
+static void drain(struct http_connections *owner)
+{
+    struct http_connection *next;
+    for (struct http_connection *at = connection_of(list_first(&owner->all)); at != NULL;
+         at = next) {
+        next = next_of(at);
+        if (at->parked != NULL) {
+            http_respond_error(unpark(at), HTTP_SERVUNAVAIL, "The node is stopping.");
+        } else if (!at->is_busy && at->received_bytes == 0 && waits_for_client(at)) {
+            evhttp_connection_free(at->evhttp);
+        }
+    }
+    if ((owner->count == 0 && list_is_empty(&owner->draining)) ||
+        clock_monotonic_ms() >= owner->drain_end_ms) {
+        event_base_loopbreak(event_get_base(owner->tick));
+    }
+}
+
+static void tick(evutil_socket_t fd, short what, void *argument)
+{
+    struct http_connections *owner = argument;
+    (void)fd;
+    (void)what;
+    if (owner->count > HTTP_MAX_CONNECTIONS) {
+        evict(owner, false);
+    }
+    if (!list_is_empty(&owner->paused)) {
+        evict(owner, true);
+    }
+    if (owner->drain_end_ms != 0) {
+        drain(owner);
+    }
+    if (owner->count > HTTP_MAX_CONNECTIONS || !list_is_empty(&owner->paused) ||
+        owner->drain_end_ms != 0) {
+        schedule_tick(owner);
     }
 }
 
@@ -172,6 +411,7 @@ static struct bufferevent *accepted(struct event_base *base, void *argument)
     bufferevent_set_max_single_write(connection->stream, MAX_SINGLE_WRITE_BYTES);
     list_push_back(&owner->all, &connection->link);
     owner->count++;
+    owner->is_adopting = true;
     evconnlistener_disable(owner->listener); /* one at a time, so that the limit holds */
     event_active(connection->timer, EV_TIMEOUT, 0);
     return connection->stream;
@@ -200,13 +440,30 @@ static bool has_unread_body(struct evhttp_request *request)
             evhttp_find_header(headers, "Transfer-Encoding") != NULL);
 }
 
+/* Pipelined bytes of the next request may be in the buffer already. */
+static void response_sent(struct evhttp_request *request, void *argument)
+{
+    struct http_connection *connection = argument;
+    (void)request;
+    connection->is_busy = false;
+    connection->has_served = true;
+    connection->received_bytes = evbuffer_get_length(bufferevent_get_input(stream_of(connection)));
+    connection->grace_end_ms = clock_monotonic_ms() + GRACE_IDLE_MS;
+    if (connection->received_bytes <= SMALL_REQUEST_BYTES) {
+        release_slot(connection);
+    }
+}
+
 static void request_received(struct evhttp_request *request, void *argument)
 {
     struct http_connections *connections = argument;
-    touch(find(connections, request), HTTP_NEXT_REQUEST_S);
-    if (has_unread_body(request)) {
-        evhttp_add_header(evhttp_request_get_output_headers(request), "Connection", "close");
-    }
+    struct http_connection *connection = find(connections, request);
+    connection->is_busy = true;
+    stop_waiting_for_slot(connection);
+    list_remove(&connection->link);
+    list_push_back(&connections->all, &connection->link);
+    evhttp_request_set_on_complete_cb(request, response_sent, connection);
+    prepare_response(connection, request, has_unread_body(request));
     connections->handle(connections->context, request);
 }
 
@@ -229,13 +486,17 @@ static void accept_failed(struct evconnlistener *listener, void *argument)
 }
 
 struct http_connections *http_connections_new(struct event_base *base, int fd,
-                                              struct tls_context *tls, http_request_handler *handle,
-                                              void *context)
+                                              struct tls_context *tls, size_t body_bytes,
+                                              http_request_handler *handle, void *context)
 {
     struct http_connections *connections = memory_new_zero(1, sizeof *connections);
     assert(fd >= 0 && handle != NULL);
     list_init(&connections->all);
     list_init(&connections->draining);
+    list_init(&connections->paused);
+    size_t slots = body_bytes / HTTP_MAX_BODY_BYTES;
+    connections->free_slots = slots > SLOTS_MIN ? slots : SLOTS_MIN;
+    connections->tick = evtimer_new(base, tick, connections);
     connections->tls = tls;
     connections->handle = handle;
     connections->context = context;
@@ -252,11 +513,24 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
     return connections;
 }
 
+void http_connections_drain(struct http_connections *connections)
+{
+    connections->drain_end_ms = clock_monotonic_ms() + DRAIN_MS;
+    event_active(connections->tick, EV_TIMEOUT, 0);
+}
+
+uint64_t http_connections_blocked_ms(const struct http_connections *connections)
+{
+    uint64_t since_ms = connections->blocked_since_ms;
+    return since_ms != 0 ? clock_monotonic_ms() - since_ms : 0;
+}
+
 void http_connections_free(struct http_connections *connections)
 {
     if (connections == NULL) {
         return;
     }
+    connections->listener = NULL; /* evhttp frees it before the connections */
     evhttp_free(connections->http);
     tls_relay_free_all(&connections->draining);
     struct http_connection *connection = connection_of(list_first(&connections->all));
@@ -268,6 +542,7 @@ void http_connections_free(struct http_connections *connections)
         connection = next;
     }
     assert(connections->count == 0);
+    event_free(connections->tick);
     free(connections);
 }
 
@@ -287,6 +562,7 @@ void http_request_park(struct http_connections *connections, struct evhttp_reque
     assert(connection->parked == NULL); /* evhttp reads the next request after the response */
     connection->parked = request;
     connection->parked_key = key;
+    set_deadline(connection, HTTP_PARKED_S);
 }
 
 static struct http_connection *find_parked(struct http_connections *connections, const void *key)
@@ -303,13 +579,15 @@ bool http_request_is_parked(struct http_connections *connections, const void *ke
     return find_parked(connections, key) != NULL;
 }
 
+/* evhttp does not read while a request waits for its response, so it notices no close. */
+bool http_request_is_abandoned(struct http_connections *connections, const void *key)
+{
+    const struct http_connection *connection = find_parked(connections, key);
+    return connection == NULL || has_event(connection, POLLRDHUP);
+}
+
 struct evhttp_request *http_request_unpark(struct http_connections *connections, const void *key)
 {
     struct http_connection *connection = find_parked(connections, key);
-    if (connection == NULL) {
-        return NULL;
-    }
-    struct evhttp_request *request = connection->parked;
-    connection->parked = NULL;
-    return request;
+    return connection != NULL ? unpark(connection) : NULL;
 }

@@ -4,6 +4,8 @@
 #define OTTLA_BROKER_HTTP_CONNECTIONS_H
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 struct event_base;
 struct evhttp_request;
@@ -13,11 +15,12 @@ struct tls_stream;
 
 enum {
     HTTP_ADDRESS_BYTES = 64,
-    HTTP_MAX_CONNECTIONS = 64, /* one more closes the least recently used, so probes get in */
+    HTTP_MAX_CONNECTIONS = 64, /* one more closes an idle one; without one, the next ones wait */
     HTTP_MAX_HEADER_BYTES = 16 * 1024,
     HTTP_MAX_BODY_BYTES = 1024 * 1024,
     HTTP_FIRST_REQUEST_S = 10, /* from the accept to the end of the first request */
-    HTTP_NEXT_REQUEST_S = 30,  /* from one request to the end of the next */
+    HTTP_NEXT_REQUEST_S = 30,  /* from one response to the end of the next request */
+    HTTP_PARKED_S = 60,        /* after that, a parked request gets status 503 */
 };
 
 /* Valid until the request has its response. */
@@ -29,10 +32,17 @@ struct http_origin {
 typedef void http_request_handler(void *context, struct evhttp_request *request);
 
 /* Accepts connections on the listening socket, which it takes over. With `tls`, they may be
- * TLS or plain ones. */
+ * TLS or plain ones. `body_bytes` bounds the large requests that are in memory at once. */
 struct http_connections *http_connections_new(struct event_base *base, int fd,
-                                              struct tls_context *tls, http_request_handler *handle,
-                                              void *context);
+                                              struct tls_context *tls, size_t body_bytes,
+                                              http_request_handler *handle, void *context);
+
+/* Rejects the parked requests, and ends the event loop once the responses are sent, or after a
+ * second. */
+void http_connections_drain(struct http_connections *connections);
+
+/* How long new connections have been waiting because all others are in use; 0 if they are not. */
+uint64_t http_connections_blocked_ms(const struct http_connections *connections);
 
 /* Closes the socket and all connections. Null is allowed. */
 void http_connections_free(struct http_connections *connections);
@@ -43,6 +53,10 @@ struct http_origin http_request_origin(struct http_connections *connections,
 
 /* Whether any request is parked with the key. */
 bool http_request_is_parked(struct http_connections *connections, const void *key);
+
+/* Whether that request's client has closed its side of the connection, or the request is gone. A
+ * client that has only finished sending may still read a response. */
+bool http_request_is_abandoned(struct http_connections *connections, const void *key);
 
 /* For a handler that responds later. The request is dropped if its connection closes first. */
 void http_request_park(struct http_connections *connections, struct evhttp_request *request,

@@ -15,7 +15,7 @@
 #include "broker/config/config.h"
 #include "broker/config/endpoint.h"
 
-enum { DEFAULT_PORT = 9404, BACKLOG = 128 };
+enum { DEFAULT_PORT = 9404, BACKLOG = 1024 };
 
 /* Returns an errno value. Accepted sockets inherit TCP_NODELAY. */
 static int bind_address(const struct addrinfo *address, int *fd)

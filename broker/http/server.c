@@ -26,6 +26,8 @@
 #include "broker/node.h"
 #include "broker/security/node_security.h"
 
+enum { BODY_PART = 32 }; /* of the memory budget, for requests as they arrive */
+
 struct http_server {
     struct broker *broker;
     struct event_base *base;
@@ -167,9 +169,11 @@ static void dispatch(void *context, struct evhttp_request *request)
 
 static void stop_requested(evutil_socket_t fd, short what, void *argument)
 {
+    struct http_server *server = argument;
     (void)fd;
     (void)what;
-    event_base_loopbreak(argument);
+    http_gateway_stop(server->gateway);
+    http_connections_drain(server->connections);
 }
 
 static void *thread_main(void *argument)
@@ -180,7 +184,8 @@ static void *thread_main(void *argument)
 }
 
 /* Takes over the socket. Returns an errno value. */
-static int start(struct http_server *server, const struct http_api *api, int socket_fd)
+static int start(struct http_server *server, const struct http_api *api, size_t budget_bytes,
+                 int socket_fd)
 {
     server->stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     server->base = server->stop_fd >= 0 ? event_base_new() : NULL;
@@ -189,16 +194,17 @@ static int start(struct http_server *server, const struct http_api *api, int soc
         return EMFILE;
     }
     assert(socket_fd >= 0 && !server->has_thread);
-    server->connections = http_connections_new(
-        server->base, socket_fd, http_gate_security(server->gate)->tls, dispatch, server);
+    server->connections =
+        http_connections_new(server->base, socket_fd, http_gate_security(server->gate)->tls,
+                             budget_bytes / BODY_PART, dispatch, server);
     server->scraper = scraper_new(server->broker, server->base, server->connections);
-    server->gateway = http_gateway_new(server->broker, server->base, server->connections, api);
+    server->gateway =
+        http_gateway_new(server->broker, server->base, server->connections, api, budget_bytes);
     if (server->scraper == NULL || server->gateway == NULL ||
         !http_gate_start(server->gate, server->base, server->connections, admitted, server)) {
         return EMFILE;
     }
-    server->stop_event =
-        event_new(server->base, server->stop_fd, EV_READ, stop_requested, server->base);
+    server->stop_event = event_new(server->base, server->stop_fd, EV_READ, stop_requested, server);
     event_add(server->stop_event, NULL);
     int error = pthread_create(&server->thread, NULL, thread_main, server);
     server->has_thread = error == 0;
@@ -209,7 +215,7 @@ static int start(struct http_server *server, const struct http_api *api, int soc
 }
 
 enum status http_server_start(struct broker *broker, const struct http_api *api,
-                              struct http_server **server)
+                              size_t budget_bytes, struct http_server **server)
 {
     int socket_fd = -1;
     *server = NULL;
@@ -236,7 +242,7 @@ enum status http_server_start(struct broker *broker, const struct http_api *api,
         (*server)->api_obstacle = view_copy_text(line);
         log_info("http", "%s", (*server)->api_obstacle);
     }
-    int error = start(*server, api, socket_fd);
+    int error = start(*server, api, budget_bytes, socket_fd);
     if (error != 0) {
         log_error("http",
                   "Cannot start the HTTP listener: %s. Raise the limits on open files and "
@@ -256,7 +262,6 @@ void http_server_stop(struct http_server *server)
         pthread_join(server->thread, NULL);
         server->has_thread = false;
     }
-    http_gateway_stop(server->gateway);
     http_gate_free(server->gate);
     server->gate = NULL;
     http_connections_free(server->connections);

@@ -3,6 +3,8 @@
 #ifndef OTTLA_BROKER_HTTP_SERVER_H
 #define OTTLA_BROKER_HTTP_SERVER_H
 
+#include <stddef.h>
+
 #include "base/status.h"
 
 struct broker;
@@ -11,9 +13,9 @@ struct http_server;
 
 /* Binds the port and serves from now on; the broker must be configured, but not open.
  * *server is null if the listener is off or the default port is taken. An error is logged,
- * and is to fail the start. */
+ * and is to fail the start. `budget_bytes` is the node's whole memory budget. */
 MUST_USE enum status http_server_start(struct broker *broker, const struct http_api *api,
-                                       struct http_server **server);
+                                       size_t budget_bytes, struct http_server **server);
 
 /* Ends the thread and closes all sockets; before the broker is freed. Null is allowed. */
 void http_server_stop(struct http_server *server);

@@ -284,9 +284,7 @@ static int buffer_bytes(const struct config *config, enum config_key key)
 static void read_limits(struct broker *broker)
 {
     const struct config *config = broker->config;
-    struct memory_budget *memory = &server_of(broker)->memory;
-    *memory = memory_budget_divide(
-        config, broker->threaded ? machine_memory_limit_bytes() : UINT64_MAX, broker->shard_count);
+    const struct memory_budget *memory = &server_of(broker)->memory;
     memory_cache_set_limit((size_t)memory->reuse_bytes);
     server_of(broker)->trimmers[0].ages_depot = true;
     uint64_t admitted = (uint64_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES) / ADMITTED_PART;
@@ -709,6 +707,9 @@ static enum status open_authorization(struct broker *broker)
 enum status broker_configure(struct broker *broker)
 {
     assert(broker->security == NULL);
+    server_of(broker)->memory = memory_budget_divide(
+        broker->config, broker->threaded ? machine_memory_limit_bytes() : UINT64_MAX,
+        broker->shard_count);
     enum status status = resolve_listeners(broker);
     if (status == STATUS_OK) {
         status = choose_directory(broker);

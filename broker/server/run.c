@@ -85,7 +85,7 @@ static int run_once(const struct config *config, const struct ready_listener *li
     struct http_server *http = NULL;
     enum status status = broker_configure(broker);
     if (status == STATUS_OK) {
-        status = http_server_start(broker, api, &http);
+        status = http_server_start(broker, api, server_of(broker)->memory.total_bytes, &http);
     }
     if (status == STATUS_OK) {
         status = broker_open(broker);

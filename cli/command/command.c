@@ -43,6 +43,14 @@ int command_client_error(const struct command *command)
     return command_error("%s", failure_text(command->arena, client_failure(command->client)));
 }
 
+void command_warn_if_partial(bool is_complete, const char *things)
+{
+    if (!is_complete) {
+        (void)command_error("WARN A coordinator is offline, so the list of %s may be incomplete.",
+                            things);
+    }
+}
+
 bool command_require(const struct command *command, const char *option)
 {
     return options_has(command->options, option) ||

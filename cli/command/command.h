@@ -65,6 +65,9 @@ int command_error(const char *format, ...) __attribute__((format(printf, 1, 2)))
 /* Prints the client's last failure on stderr, with its exception class. Returns 1. */
 int command_client_error(const struct command *command);
 
+/* Unless `is_complete`, warns on stderr that a list of `things` lacks those of a coordinator. */
+void command_warn_if_partial(bool is_complete, const char *things);
+
 /* Prints a usage error unless the option was given. */
 MUST_USE bool command_require(const struct command *command, const char *option);
 

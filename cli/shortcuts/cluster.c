@@ -42,20 +42,23 @@ static int64_t size_in(struct log_dir_infos dirs, const struct topic_partition *
     return bytes;
 }
 
-/* A broker that does not respond has no directories. */
+static bool responds(struct client *client, struct arena *arena, const struct node_info *node)
+{
+    enum { PROBE_MS = 5000 };
+    return !node->is_fenced && admin_probe_broker(client, arena, node->id, PROBE_MS);
+}
+
+/* None for a broker that is not up, or that does not describe them. */
 static struct log_dir_infos dirs_of(struct client *client, struct arena *arena,
-                                    const struct node_info *node)
+                                    const struct node_info *node, bool is_up)
 {
     struct log_dir_infos dirs;
-    struct node_versions versions;
-    bool is_known = !node->is_fenced &&
-                    admin_node_versions(client, arena, TO_NODE(node->id), false, &versions) &&
-                    admin_describe_log_dirs(client, arena, node->id, &dirs);
+    bool is_known = is_up && admin_describe_log_dirs(client, arena, node->id, &dirs);
     return is_known ? dirs : (struct log_dir_infos){0};
 }
 
 static json_t *broker_row(struct command *command, const struct node_info *node,
-                          struct topic_infos topics)
+                          struct topic_infos topics, bool is_up)
 {
     int replicas = 0;
     int leaders = 0;
@@ -65,8 +68,8 @@ static json_t *broker_row(struct command *command, const struct node_info *node,
             leaders += partition->leader == node->id;
         }
     }
-    struct log_dir_infos dirs = dirs_of(command->client, command->arena, node);
-    const char *state = node->is_fenced ? "fenced" : dirs.count > 0 ? "up" : "unreachable";
+    struct log_dir_infos dirs = dirs_of(command->client, command->arena, node, is_up);
+    const char *state = node->is_fenced ? "fenced" : is_up ? "up" : "unreachable";
     const char *address =
         text_format(command->arena, "%s:%d", node->address.host, node->address.port);
     return json_pack("{sisososssisisoso}", "broker", node->id, "address", json_of_string(address),
@@ -96,8 +99,9 @@ static int status(struct command *command)
     bool is_healthy = counts.under_replicated == 0 && counts.offline == 0;
     EACH(node, cluster.nodes) {
         people_progress("Asking broker %d", node->id);
-        json_array_append_new(rows, broker_row(command, node, topics));
-        is_healthy = is_healthy && !node->is_fenced;
+        bool is_up = responds(command->client, command->arena, node);
+        json_array_append_new(rows, broker_row(command, node, topics, is_up));
+        is_healthy = is_healthy && is_up;
     }
     people_progress("%s", "");
     report_print(command,
@@ -207,7 +211,8 @@ static json_t *read_reassignments(struct client *client, struct copy_progress *p
         admin_describe_cluster(client, &arena, false, &cluster)) {
         struct log_dir_infos *dirs = ARRAY_NEW(&arena, cluster.nodes.count, struct log_dir_infos);
         for (int32_t i = 0; i < cluster.nodes.count && all.count > 0; i++) {
-            dirs[i] = dirs_of(client, &arena, &cluster.nodes.items[i]);
+            const struct node_info *node = &cluster.nodes.items[i];
+            dirs[i] = dirs_of(client, &arena, node, responds(client, &arena, node));
         }
         rows = json_array();
         EACH(moving, all) {

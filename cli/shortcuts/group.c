@@ -54,8 +54,9 @@ static int list(struct command *command)
                       json_of_number(is_known ? admin_total_lag(&status) : -1)));
     }
     people_progress("%s", "");
-    report_print(command, rows, "No groups.");
-    return code;
+    report_print(command, rows, groups.is_complete ? "No groups." : "No groups are reachable.");
+    command_warn_if_partial(groups.is_complete, "groups");
+    return groups.is_complete ? code : 1;
 }
 
 /* Checks the words and connects. Returns 0, or the exit code. */

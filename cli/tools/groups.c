@@ -81,6 +81,7 @@ static int run(struct command *command)
         return command_client_error(command);
     }
     print_groups(command, groups);
+    command_warn_if_partial(groups.is_complete, "groups");
     return 0;
 }
 

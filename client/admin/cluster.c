@@ -3,7 +3,9 @@
 
 #include <assert.h>
 
+#include "io/clock.h"
 #include "messages/add_raft_voter.h"
+#include "messages/api_versions.h"
 #include "messages/describe_quorum.h"
 #include "messages/remove_raft_voter.h"
 #include "messages/unregister_broker.h"
@@ -56,6 +58,18 @@ bool admin_node_versions(struct client *client, struct arena *arena, struct targ
         }
     }
     return true;
+}
+
+bool admin_probe_broker(struct client *client, struct arena *arena, int32_t id, int32_t timeout_ms)
+{
+    enum { LAST_VERSION_WITHOUT_FIELDS = 2 };
+    struct api_versions_response response;
+    const struct call call = {
+        TO_NODE(id),
+        {API_API_VERSIONS, &api_versions_request_default, 0, LAST_VERSION_WITHOUT_FIELDS},
+        &response,
+        arena};
+    return client_call_once(client, &call, clock_monotonic_ms() + (uint64_t)timeout_ms);
 }
 
 bool admin_update_features(struct client *client, struct arena *arena,

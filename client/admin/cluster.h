@@ -83,6 +83,10 @@ MUST_USE bool admin_describe_cluster(struct client *client, struct arena *arena,
 MUST_USE bool admin_node_versions(struct client *client, struct arena *arena, struct target target,
                                   bool retries, struct node_versions *versions);
 
+/* Whether the broker responds to a request in time. An open connection does not show that. */
+MUST_USE bool admin_probe_broker(struct client *client, struct arena *arena, int32_t id,
+                                 int32_t timeout_ms);
+
 /* Changes finalized feature levels, and stores the result in each update. */
 MUST_USE bool admin_update_features(struct client *client, struct arena *arena,
                                     struct feature_updates updates, enum feature_change change,

@@ -21,7 +21,7 @@ bool admin_describe_load(struct client *client, struct arena *arena, struct brok
     uint64_t end = clock_monotonic_ms() + ADMIN_BROKERS_WAIT_MS;
     struct cluster_info cluster;
     *loads = (struct broker_loads){0};
-    if (!client_cluster(client, arena, &cluster)) {
+    if (!admin_describe_cluster(client, arena, true, &cluster)) {
         return false;
     }
     EACH(node, cluster.nodes) {
@@ -30,13 +30,14 @@ bool admin_describe_load(struct client *client, struct arena *arena, struct brok
                                   {API_DESCRIBE_LOAD, &describe_load_request_default},
                                   &load.figures,
                                   arena};
-        if (call_broker(client, &call, end)) {
+        if (!node->is_fenced && call_broker(client, &call, end)) {
             if (!client_check(client, load.figures.error_code, VIEW_NULL)) {
                 return false;
             }
             *ARRAY_PUSH(arena, *loads) = load;
         }
     }
+    loads->is_complete = loads->count == cluster.nodes.count;
     return true;
 }
 

@@ -14,6 +14,7 @@ struct broker_load {
 struct broker_loads {
     struct broker_load *items;
     int32_t count;
+    bool is_complete; /* every registered broker responded */
 };
 
 struct delayed_topic {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "client/admin/coordinators.h"
 #include "messages/consumer_group_describe.h"
 #include "messages/consumer_protocol.h"
 #include "messages/delete_groups.h"
@@ -28,15 +29,20 @@ static const char *capitalized(struct arena *arena, struct view word)
                            : text_format(arena, "%c%s", toupper((unsigned char)text[0]), text + 1);
 }
 
-bool admin_list_groups(struct client *client, struct arena *arena, bool only_consumers,
-                       struct group_listings *groups)
+struct listing {
+    struct client *client;
+    struct arena *arena;
+    bool only_consumers;
+    struct group_listings all;
+};
+
+static bool list_on(void *context, struct node_infos brokers)
 {
-    struct cluster_info cluster;
-    struct group_listings all = {0};
-    if (!client_cluster(client, arena, &cluster)) {
-        return false;
-    }
-    EACH(node, cluster.nodes) {
+    struct listing *listing = context;
+    struct client *client = listing->client;
+    struct arena *arena = listing->arena;
+    listing->all = (struct group_listings){0};
+    EACH(node, brokers) {
         struct list_groups_response response;
         if (!client_request(client, TO_NODE(node->id), API_LIST_GROUPS,
                             &list_groups_request_default, arena, &response) ||
@@ -44,16 +50,28 @@ bool admin_list_groups(struct client *client, struct arena *arena, bool only_con
             return false;
         }
         EACH_FIELD(group, response.groups) {
-            if (!only_consumers || is_consumer_protocol(group->protocol_type)) {
-                *ARRAY_PUSH(arena, all) = (struct group_listing){
+            if (!listing->only_consumers || is_consumer_protocol(group->protocol_type)) {
+                *ARRAY_PUSH(arena, listing->all) = (struct group_listing){
                     text_of(arena, group->group_id), capitalized(arena, group->group_type),
                     text_of(arena, group->protocol_type), text_of(arena, group->group_state)};
             }
         }
     }
-    /* Two brokers list a group while its coordinator moves. */
-    ARRAY_SORT(all, array_compare_names);
+    return true;
+}
+
+bool admin_list_groups(struct client *client, struct arena *arena, bool only_consumers,
+                       struct group_listings *groups)
+{
+    struct listing listing = {client, arena, only_consumers};
     *groups = (struct group_listings){0};
+    if (!admin_list_at_coordinators(client, arena, "__consumer_offsets", list_on, &listing,
+                                    &groups->is_complete)) {
+        return false;
+    }
+    /* Two brokers list a group while its coordinator moves. */
+    struct group_listings all = listing.all;
+    ARRAY_SORT(all, array_compare_names);
     EACH(group, all) {
         if (group == all.items || strcmp(group[-1].id, group->id) != 0) {
             *ARRAY_PUSH(arena, *groups) = *group;
@@ -125,7 +143,7 @@ static bool describe_consumer(struct client *client, struct arena *arena,
  * with the fields of version 0; a malformed assignment counts as empty. A topic is left out if
  * its name is too long, or if its partitions exceed the group's `room`. */
 static struct topic_partitions decode_assignment(struct arena *arena, struct view bytes,
-                                                 int32_t *room)
+                                                 int32_t *room, bool *lacks_partitions)
 {
     struct topic_partitions partitions = {0};
     struct consumer_protocol_assignment assignment;
@@ -139,6 +157,8 @@ static struct topic_partitions decode_assignment(struct arena *arena, struct vie
             if (topic->topic.length <= TOPIC_NAME_MAX_BYTES && topic->partitions_count <= *room) {
                 admin_add_partitions(arena, topic->topic, INTS_OF(topic->partitions), &partitions);
                 *room -= topic->partitions_count;
+            } else {
+                *lacks_partitions = true;
             }
         }
     }
@@ -175,7 +195,8 @@ static bool describe_classic(struct client *client, struct arena *arena, bool on
             text_of(arena, member->group_instance_id),
             text_of(arena, member->client_id),
             text_of(arena, member->client_host),
-            decode_assignment(arena, consumes ? member->member_assignment : VIEW_EMPTY, &room),
+            decode_assignment(arena, consumes ? member->member_assignment : VIEW_EMPTY, &room,
+                              &group->lacks_partitions),
             .protocol = -1,
         };
     }

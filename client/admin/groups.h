@@ -15,6 +15,7 @@ struct group_listing {
 struct group_listings {
     struct group_listing *items;
     int32_t count;
+    bool is_complete; /* false: a coordinator is offline, so groups may be missing */
 };
 
 struct group_member {
@@ -41,7 +42,8 @@ struct group_description {
     struct {
         struct group_member *items;
         int32_t count;
-    } members; /* sorted by id */
+    } members;             /* sorted by id */
+    bool lacks_partitions; /* a classic member's assignment is too large to show whole */
 };
 
 /* The groups of all brokers; with `only_consumers` those of the protocol "consumer" or none. */

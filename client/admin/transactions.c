@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "client/admin/coordinators.h"
 #include "messages/describe_producers.h"
 #include "messages/describe_transactions.h"
 #include "messages/init_producer_id.h"
@@ -17,13 +18,22 @@ static bool lacks_result(struct client *client, const char *api)
                        "The %s response lacks the requested entry.", api);
 }
 
-bool admin_list_transactions(struct client *client, struct arena *arena,
-                             const struct transaction_filter *filter,
-                             struct transaction_infos *transactions)
+struct listing {
+    struct client *client;
+    struct arena *arena;
+    const struct transaction_filter *filter;
+    struct transaction_infos *transactions;
+};
+
+static bool list_on(void *context, struct node_infos brokers)
 {
+    const struct listing *listing = context;
+    struct client *client = listing->client;
+    struct arena *arena = listing->arena;
+    const struct transaction_filter *filter = listing->filter;
+    struct transaction_infos *transactions = listing->transactions;
     struct list_transactions_request request = list_transactions_request_default;
     struct list_transactions_response response;
-    struct cluster_info cluster;
     request.producer_id_filters = filter->producer_ids;
     request.producer_id_filters_count = filter->producer_ids_count;
     request.duration_filter = filter->min_duration_ms < 0 ? -1 : filter->min_duration_ms;
@@ -33,10 +43,7 @@ bool admin_list_transactions(struct client *client, struct arena *arena,
                                : filter->min_duration_ms >= 0 ? VERSION_DURATION_FILTER
                                                               : 0;
     *transactions = (struct transaction_infos){0};
-    if (!client_cluster(client, arena, &cluster)) {
-        return false;
-    }
-    EACH(node, cluster.nodes) {
+    EACH(node, brokers) {
         call.target = TO_NODE(node->id);
         if (!client_call(client, &call) || !client_check(client, response.error_code, VIEW_NULL)) {
             return false;
@@ -49,6 +56,15 @@ bool admin_list_transactions(struct client *client, struct arena *arena,
     }
     ARRAY_SORT(*transactions, array_compare_names);
     return true;
+}
+
+bool admin_list_transactions(struct client *client, struct arena *arena,
+                             const struct transaction_filter *filter,
+                             struct transaction_infos *transactions)
+{
+    struct listing listing = {client, arena, filter, transactions};
+    return admin_list_at_coordinators(client, arena, "__transaction_state", list_on, &listing,
+                                      &transactions->is_complete);
 }
 
 bool admin_describe_transaction(struct client *client, struct arena *arena, const char *id,

@@ -26,6 +26,7 @@ struct transaction_info {
 struct transaction_infos {
     struct transaction_info *items;
     int32_t count;
+    bool is_complete; /* false: a coordinator is offline, so transactions may be missing */
 };
 
 /* A producer as one partition knows it. */

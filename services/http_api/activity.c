@@ -36,7 +36,8 @@ json_t *api_get_stats(struct exchange *exchange)
     EACH(load, loads) {
         json_array_append_new(brokers, load_of(load));
     }
-    return json_pack("{soso}", "bounds_ms", bounds, "brokers", brokers);
+    return json_pack("{sososb}", "bounds_ms", bounds, "brokers", brokers, "complete",
+                     loads.is_complete);
 }
 
 json_t *api_list_delayed(struct exchange *exchange)
@@ -52,9 +53,7 @@ json_t *api_list_delayed(struct exchange *exchange)
                                       (json_int_t)topic->waiting));
         }
     }
-    json_t *result = page_finish(&page);
-    json_object_set_new(result, "complete", json_boolean(topics.is_complete));
-    return result;
+    return page_finish_partial(&page, topics.is_complete);
 }
 
 json_t *api_get_rebalance(struct exchange *exchange)

@@ -8,6 +8,8 @@
 
 #include "base/memory.h"
 #include "broker/security/node_security.h"
+#include "services/http_api/body.h"
+#include "services/http_api/export.h"
 #include "services/http_api/routes.h"
 #include "client/util/text.h"
 #include "io/clock.h"
@@ -54,21 +56,6 @@ static void read_query(struct exchange *exchange)
             api_complain(exchange, "The parameter \"%s\" is given twice.", key);
         }
         at += length;
-    }
-}
-
-static void read_body(struct exchange *exchange)
-{
-    struct view body = exchange->call->body;
-    json_error_t error = {0};
-    exchange->body = body.length == 0 ? json_object()
-                                      : json_loadb((const char *)body.data, body.length,
-                                                   JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
-    if (exchange->body == NULL) {
-        api_complain(exchange, "The body is not valid JSON: %s, in line %d.", error.text,
-                     error.line);
-    } else if (!json_is_object(exchange->body)) {
-        api_complain(exchange, "The body must be a JSON object.");
     }
 }
 
@@ -133,8 +120,8 @@ static json_t *run(struct exchange *exchange)
         return error_of(call, HTTP_NOTFOUND, "NOT_FOUND",
                         "No such path; " HTTP_API_PREFIX "/openapi.json lists them.");
     }
-    api_handler *handler = route_handler(route, exchange->arena, call->method);
-    if (handler == NULL) {
+    const struct route_method *method = route_method(route, exchange->arena, call->method);
+    if (method == NULL) {
         call->allow = route->allow;
         return error_of(call, HTTP_BADMETHOD, "METHOD_NOT_ALLOWED",
                         text_format(exchange->arena, "This path takes %s.", route->allow));
@@ -152,24 +139,35 @@ static json_t *run(struct exchange *exchange)
                                     (int)((session->muted_until_ms - now_ms) / 1000)));
     }
     read_query(exchange);
-    read_body(exchange);
-    json_t *result = handler(exchange);
+    bool has_body = api_read_body(exchange, method->body, route->path);
+    json_t *result = has_body ? method->handle(exchange) : NULL;
     return result != NULL ? result : error_of_client(exchange);
 }
 
-static int append_bytes(const char *bytes, size_t length, void *buffer)
+static int connect_local(void *context)
 {
-    buffer_append(buffer, bytes, length);
-    return 0;
+    const struct exchange *exchange = context;
+    return exchange->call->connect_local(exchange->call);
 }
 
-static int connect_local(const void *call)
+/* A response is in the channel's buffer and in an arena. Except for records, it is also decoded
+ * and converted. A small one is always read, so that a change never loses its result. */
+static bool admit_response(void *context, int api, size_t bytes, struct last_failure *failure)
 {
-    return ((const struct http_api_call *)call)->connect_local(call);
+    enum { SMALL_BYTES = 16 * 1024, FETCH_FACTOR = 2, DECODED_FACTOR = 10 };
+    struct exchange *exchange = context;
+    exchange->frame_bytes = bytes * (api == API_FETCH ? FETCH_FACTOR : DECODED_FACTOR);
+    if (bytes <= SMALL_BYTES || api == API_PRODUCE || api_reserve(exchange, 0)) {
+        return true;
+    }
+    exchange->frame_bytes = 0;
+    *failure = *client_last_failure(exchange->client);
+    return false;
 }
 
-static struct client *open_client(struct http_api_call *call)
+static struct client *open_client(struct exchange *exchange)
 {
+    struct http_api_call *call = exchange->call;
     struct session *session = call->session;
     if (session == NULL) {
         session = call->session = memory_new_zero(1, sizeof *session);
@@ -189,11 +187,9 @@ static struct client *open_client(struct http_api_call *call)
                                                .interrupt_fd = call->interrupt_fd,
                                                .proxy = &session->proxy});
     }
-    session->proxy = (struct client_proxy){{call->host, call->port},
-                                           connect_local,
-                                           call,
-                                           call->principal.user,
-                                           call->principal.address};
+    session->proxy = (struct client_proxy){{call->host, call->port}, connect_local,
+                                           admit_response,           exchange,
+                                           call->principal.user,     call->principal.address};
     client_reset(session->client);
     client_settings(session->client)->end_ms = clock_monotonic_ms() + REQUEST_MAX_MS;
     return session->client;
@@ -209,12 +205,14 @@ static void handle(struct http_api_call *call)
 {
     struct arena arena;
     array_arena_init(&arena);
-    struct exchange exchange = {call, &arena, open_client(call), .taken = json_array()};
+    struct exchange exchange = {call, &arena, .taken = json_array()};
+    exchange.client = open_client(&exchange);
     call->status = HTTP_OK;
     json_t *result = run(&exchange);
     if (call->content_type == NULL) {
         call->content_type = "application/json";
-        json_dump_callback(result, append_bytes, &call->response, JSON_COMPACT);
+        buffer_free(&call->response); /* the records of a read that has failed */
+        export_json(result, &call->response);
         buffer_append(&call->response, "\n", 1);
     }
     call->delay_ms = client_throttle_ms(exchange.client);

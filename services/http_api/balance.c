@@ -54,6 +54,9 @@ json_t *api_plan_reassignments(struct exchange *exchange)
     }
     int32_t total = moves.count;
     moves.count = total < PLAN_MAX_ITEMS ? total : PLAN_MAX_ITEMS;
+    if (!api_hold(exchange, (size_t)moves.count * API_ITEM_BYTES)) {
+        return NULL;
+    }
     struct log_figures figures = figures_of(exchange, moves);
     json_t *items = json_array();
     EACH(move, moves) {

@@ -8,15 +8,18 @@
 #include "client/admin/replicas.h"
 #include "services/http_api/handlers.h"
 #include "client/util/text.h"
+#include "io/clock.h"
 
-/* Returns whether the broker takes a connection. */
+enum { PROBE_MS = 3000, LATE_PROBE_MS = 250 };
+
+/* Returns whether the broker responds. Once the request's time is up, each gets only a moment. */
 static bool add_state(struct exchange *exchange, const struct node_info *node, bool may_describe,
                       json_t *out)
 {
-    struct node_versions versions;
     struct log_dir_infos dirs = {0};
-    bool is_up = !node->is_fenced && admin_node_versions(exchange->client, exchange->arena,
-                                                         TO_NODE(node->id), false, &versions);
+    bool is_late = clock_monotonic_ms() + PROBE_MS > client_settings(exchange->client)->end_ms;
+    bool is_up = !node->is_fenced && admin_probe_broker(exchange->client, exchange->arena, node->id,
+                                                        is_late ? LATE_PROBE_MS : PROBE_MS);
     bool has_dirs = is_up && may_describe &&
                     admin_describe_log_dirs(exchange->client, exchange->arena, node->id, &dirs) &&
                     dirs.count > 0;

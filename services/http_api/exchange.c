@@ -66,6 +66,33 @@ bool api_ready(struct exchange *exchange)
     return exchange->complaint == NULL;
 }
 
+bool api_reserve(struct exchange *exchange, size_t bytes)
+{
+    enum { MIB = 1024 * 1024 };
+    struct http_api_call *call = exchange->call;
+    bytes += exchange->held_bytes + exchange->frame_bytes + exchange->arena->used_bytes +
+             call->response.length;
+    if (bytes > call->max_memory_bytes) {
+        api_fail(exchange, KAFKA_MESSAGE_TOO_LARGE,
+                 "The request needs at least %zu MiB of memory, and may have %zu MiB. Send or ask "
+                 "for less, or raise ottla.memory.bytes.",
+                 bytes / MIB + 1, call->max_memory_bytes / MIB);
+    } else if (!call->reserve(call, bytes)) {
+        api_fail(exchange, FAILURE_INTERRUPTED, "Other requests are using the API's memory.");
+    } else {
+        return true;
+    }
+    exchange->lacks_memory = true;
+    return false;
+}
+
+bool api_hold(struct exchange *exchange, size_t bytes)
+{
+    bool is_reserved = api_reserve(exchange, bytes);
+    exchange->held_bytes += is_reserved ? bytes : 0;
+    return is_reserved;
+}
+
 uint64_t api_limit_time(struct exchange *exchange, int ms)
 {
     uint64_t *end_ms = &client_settings(exchange->client)->end_ms;
@@ -214,7 +241,7 @@ json_t *api_json_partition(struct topic_partition key)
 
 struct page api_page(struct exchange *exchange)
 {
-    struct page page = {.limit = api_query_number(exchange, "limit", 1, PAGE_MAX, PAGE_DEFAULT)};
+    struct page page = {exchange, api_query_number(exchange, "limit", 1, PAGE_MAX, PAGE_DEFAULT)};
     const char *after = api_query(exchange, "after");
     char *decoded = after != NULL ? evhttp_uridecode(after, false, NULL) : NULL;
     page.after = text_or_null(exchange->arena, view_text(decoded));
@@ -241,7 +268,10 @@ bool page_takes(struct page *page, const char *name)
     if (page->after != NULL && strcmp(name, page->after) <= 0) {
         return false;
     }
-    page->has_more = (int64_t)json_array_size(page->items) >= page->limit;
+    /* Without memory the page ends early. Its first item is always taken. */
+    size_t count = json_array_size(page->items);
+    page->has_more = page->has_more || (int64_t)count >= page->limit ||
+                     (count > 0 && !api_hold(page->exchange, API_ITEM_BYTES + 2 * strlen(name)));
     page->last = page->has_more ? page->last : name;
     return !page->has_more;
 }
@@ -262,5 +292,12 @@ json_t *page_finish(struct page *page)
         json_pack("{sosIso}", "items", page->items != NULL ? page->items : json_array(), "total",
                   (json_int_t)page->total, "next", json_of_string(next));
     free(next);
+    return result;
+}
+
+json_t *page_finish_partial(struct page *page, bool is_complete)
+{
+    json_t *result = page_finish(page);
+    json_object_set_new(result, "complete", json_boolean(is_complete));
     return result;
 }

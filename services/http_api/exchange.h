@@ -10,6 +10,7 @@
 #include "client/util/json.h"
 
 enum { API_TIMEOUT_MS = 10000, API_DETAILS_MS = 3000 };
+enum { API_ITEM_BYTES = 2048 }; /* the memory of one item of a list, as a tree and as text */
 
 struct exchange {
     struct http_api_call *call;
@@ -20,6 +21,9 @@ struct exchange {
     json_t *body;          /* an object; its members are removed as they are read */
     json_t *taken;         /* keeps those alive */
     const char *complaint; /* about the first wrong parameter */
+    size_t held_bytes;     /* see api_hold */
+    size_t frame_bytes;    /* the memory of the last Kafka response */
+    bool lacks_memory;     /* a reservation has failed */
 };
 
 typedef json_t *api_handler(struct exchange *exchange);
@@ -37,6 +41,13 @@ bool api_check(struct exchange *exchange, struct failure failure);
 
 /* False if a parameter is wrong, or was given and not read. */
 MUST_USE bool api_ready(struct exchange *exchange);
+
+/* Reserves memory for a moment, beside the arena, the response and the bytes that are held. False
+ * after a failure: the request is too large for the budget, or others keep the memory. */
+MUST_USE bool api_reserve(struct exchange *exchange, size_t bytes);
+
+/* The same for memory that stays in use until the request ends. */
+MUST_USE bool api_hold(struct exchange *exchange, size_t bytes);
 
 /* Ends the retries of all later calls within this time, for figures that a response can do
  * without. Returns the monotonic time of that end. */
@@ -73,6 +84,7 @@ json_t *api_json_partition(struct topic_partition key);
 
 /* One page of a list that is sorted by name: `limit`, `after` and `search` in the query. */
 struct page {
+    struct exchange *exchange;
     int64_t limit;
     const char *after;
     const char *search;
@@ -94,5 +106,8 @@ void page_add(struct page *page, json_t *item);
 
 /* {"items", "total", "next"}. */
 json_t *page_finish(struct page *page);
+
+/* The same with "complete", for a list that may lack the items of a broker. */
+json_t *page_finish_partial(struct page *page, bool is_complete);
 
 #endif

@@ -6,20 +6,22 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void append_json(const json_t *value, struct buffer *out)
+static const char *const columns[] = {"topic", "partition",  "offset",       "timestamp", "key",
+                                      "value", "key_base64", "value_base64", "headers"};
+
+enum { COLUMNS = sizeof columns / sizeof *columns };
+
+static int append_bytes(const char *bytes, size_t length, void *buffer)
 {
-    char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
-    assert(text != NULL);
-    buffer_append(out, text, strlen(text));
-    free(text);
+    buffer_append(buffer, bytes, length);
+    return 0;
 }
 
-void export_json_lines(const json_t *records, struct buffer *out)
+void export_json(const json_t *value, struct buffer *out)
 {
-    for (size_t i = 0; i < json_array_size(records); i++) {
-        append_json(json_array_get(records, i), out);
-        buffer_append(out, "\n", 1);
-    }
+    int result = json_dump_callback(value, append_bytes, out, JSON_COMPACT | JSON_ENCODE_ANY);
+    assert(result == 0);
+    (void)result;
 }
 
 static void append_quoted(const char *text, size_t length, struct buffer *out)
@@ -38,7 +40,7 @@ static void append_field(const json_t *value, struct buffer *out)
     if (json_is_string(value)) {
         append_quoted(json_string_value(value), json_string_length(value), out);
     } else if (json_is_integer(value)) {
-        append_json(value, out);
+        export_json(value, out);
     } else if (json_array_size(value) > 0) {
         char *text = json_dumps(value, JSON_COMPACT);
         assert(text != NULL);
@@ -47,19 +49,33 @@ static void append_field(const json_t *value, struct buffer *out)
     }
 }
 
-void export_csv(const json_t *records, struct buffer *out)
+static void end_field(size_t column, struct buffer *out)
 {
-    static const char *const columns[] = {"topic", "partition",  "offset",       "timestamp", "key",
-                                          "value", "key_base64", "value_base64", "headers"};
-    enum { COLUMNS = sizeof columns / sizeof *columns };
-    for (size_t row = 0; row <= json_array_size(records); row++) {
-        for (size_t c = 0; c < COLUMNS; c++) {
-            if (row == 0) {
-                buffer_append(out, columns[c], strlen(columns[c]));
-            } else {
-                append_field(json_object_get(json_array_get(records, row - 1), columns[c]), out);
-            }
-            buffer_append(out, c + 1 < COLUMNS ? "," : "\r\n", c + 1 < COLUMNS ? 1 : 2);
-        }
+    buffer_append(out, column + 1 < COLUMNS ? "," : "\r\n", column + 1 < COLUMNS ? 1 : 2);
+}
+
+void export_start(enum export_format format, struct buffer *out)
+{
+    if (format == EXPORT_JSON) {
+        buffer_append(out, "{\"items\":[", strlen("{\"items\":["));
+    }
+    for (size_t c = 0; c < COLUMNS && format == EXPORT_CSV; c++) {
+        buffer_append(out, columns[c], strlen(columns[c]));
+        end_field(c, out);
+    }
+}
+
+void export_record(enum export_format format, const json_t *record, bool is_first,
+                   struct buffer *out)
+{
+    if (format != EXPORT_CSV) {
+        buffer_append(out, ",", format == EXPORT_JSON && !is_first);
+        export_json(record, out);
+        buffer_append(out, "\n", format == EXPORT_JSON_LINES);
+        return;
+    }
+    for (size_t c = 0; c < COLUMNS; c++) {
+        append_field(json_object_get(record, columns[c]), out);
+        end_field(c, out);
     }
 }

@@ -1,4 +1,4 @@
-/* Records as JSON Lines and as CSV. */
+/* Records as JSON, JSON Lines and CSV. */
 #ifndef OTTLA_SERVICES_HTTP_API_EXPORT_H
 #define OTTLA_SERVICES_HTTP_API_EXPORT_H
 
@@ -6,8 +6,16 @@
 
 #include "base/buffer.h"
 
-/* Append an array of records in the form of record_json.h. */
-void export_json_lines(const json_t *records, struct buffer *out);
-void export_csv(const json_t *records, struct buffer *out);
+enum export_format { EXPORT_JSON, EXPORT_JSON_LINES, EXPORT_CSV };
+
+/* Appends a value as compact JSON. */
+void export_json(const json_t *value, struct buffer *out);
+
+/* Appends what comes before the records. For JSON, that opens an object and its "items". */
+void export_start(enum export_format format, struct buffer *out);
+
+/* Appends a record in the form of record_json.h. */
+void export_record(enum export_format format, const json_t *record, bool is_first,
+                   struct buffer *out);
 
 #endif

@@ -45,7 +45,7 @@ json_t *api_list_groups(struct exchange *exchange)
             page_add(&page, item);
         }
     }
-    return page_finish(&page);
+    return page_finish_partial(&page, groups.is_complete);
 }
 
 /* Keeps the partitions of the topic, and returns whether there is one. */
@@ -77,7 +77,7 @@ json_t *api_list_topic_groups(struct exchange *exchange)
     }
     uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
     json_t *items = json_array();
-    bool is_complete = true;
+    bool is_complete = groups.is_complete;
     EACH(group, groups) {
         struct group_status status;
         struct arena arena;
@@ -132,6 +132,13 @@ json_t *api_get_group(struct exchange *exchange)
         return NULL;
     }
     const struct group_description *group = &status.group;
+    size_t item_count = (size_t)status.lags.count + (size_t)status.shared.count;
+    EACH(member, group->members) {
+        item_count += 2 + (size_t)member->assignment.count;
+    }
+    if (!api_hold(exchange, item_count * API_ITEM_BYTES / 2)) { /* they have few members */
+        return NULL;
+    }
     json_t *offsets = json_array();
     EACH(lag, status.lags) {
         add_offset(offsets, lag->key, lag->committed, admin_partition_lag(lag));
@@ -139,11 +146,12 @@ json_t *api_get_group(struct exchange *exchange)
     EACH(offset, status.shared) {
         add_offset(offsets, offset->key, offset->start, offset->lag);
     }
-    return json_pack("{sosssososisososo}", "id", json_of_string(group->id), "type",
+    return json_pack("{sosssososisosososb}", "id", json_of_string(group->id), "type",
                      admin_group_type_name(group->type), "state", json_of_string(group->state),
                      "assignor", json_of_string(group->assignor), "coordinator",
                      group->coordinator.id, "lag", json_of_number(admin_total_lag(&status)),
-                     "members", members_of(group), "offsets", offsets);
+                     "members", members_of(group), "offsets", offsets, "complete",
+                     !group->lacks_partitions);
 }
 
 json_t *api_delete_group(struct exchange *exchange)

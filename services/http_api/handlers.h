@@ -45,6 +45,11 @@ bool api_may_describe_cluster(struct exchange *exchange);
 /* configs.c: reads an object of settings. Null values go to `deleted`, if that is not null. */
 struct props api_settings(struct exchange *exchange, json_t *object, struct strings *deleted);
 
+/* topics.c: fails for an internal topic, whose partition count and records the coordinators rely
+ * on. `change` completes "It cannot be". */
+MUST_USE bool api_check_not_internal(struct exchange *exchange, const char *topic,
+                                     const char *change);
+
 /* topics.c: the topic of the path, or null. */
 const struct topic_info *api_topic(struct exchange *exchange);
 

@@ -24,6 +24,7 @@ from openapi_terms import (
     one_of,
     operation,
     page,
+    partial_page,
 )
 
 KNOWN_INT = nullable(INT)
@@ -90,6 +91,7 @@ def cluster_paths() -> Json:
     stats = members(
         bounds_ms=about(array({"type": "number"}), "The upper bounds of the latency buckets."),
         brokers=array(load),
+        complete=about(FLAG, "False if a broker did not respond, and is left out."),
     )
     return {
         "/openapi.json": {"get": operation("This document.", {"type": "object"})},
@@ -190,11 +192,14 @@ def topic_paths() -> Json:
                 "A topic and its partitions.",
                 members(**summary, id=TEXT, partitions=array(partition)),
             ),
-            "delete": operation("Deletes a topic."),
+            "delete": operation("Deletes a topic that is not internal."),
         },
         "/topics/{topic}/configs": configs("a topic"),
         "/topics/{topic}/partitions": {
-            "post": operation("Raises the partition count.", takes=body(total=between(1)))
+            "post": operation(
+                "Raises the partition count of a topic that is not internal.",
+                takes=body(total=between(1)),
+            )
         },
     }
 
@@ -290,9 +295,9 @@ def queue_paths() -> Json:
         other_groups=INT,
         complete=about(FLAG, "If false, repeat the request without `again`."),
     )
-    delayed = members(
-        **page(members(topic=TEXT, waiting=INT))["properties"],
-        complete=about(FLAG, "False if a broker did not respond; its partitions are not counted."),
+    delayed = partial_page(
+        members(topic=TEXT, waiting=INT),
+        "False if a broker did not respond; its partitions are not counted.",
     )
     return {
         "/topics/{topic}/replay": {
@@ -323,6 +328,7 @@ def group_paths() -> Json:
         lag=KNOWN_INT,
         members=array(member),
         offsets=array(members(**PARTITION, offset=KNOWN_INT, lag=KNOWN_INT)),
+        complete=about(FLAG, "False if members have more partitions than are shown."),
     )
     reset = body(
         to=one_of("earliest latest offset timestamp"),
@@ -334,13 +340,12 @@ def group_paths() -> Json:
     )
     readers = members(
         items=array(members(**summary, members=INT, lag=KNOWN_INT)),
-        complete=about(FLAG, "False if a group could not be checked within 3 s."),
+        complete=about(FLAG, "False if a coordinator is offline, or checking took over 3 s."),
     )
     listed = members(**summary, protocol=TEXT, members_=KNOWN_INT, lag_=KNOWN_INT)
+    groups = partial_page(listed, "False if a coordinator is offline; its groups are missing.")
     return {
-        "/groups": {
-            "get": operation("The groups.", page(listed), query={**PAGING, "details_": DETAILS})
-        },
+        "/groups": {"get": operation("The groups.", groups, query={**PAGING, "details_": DETAILS})},
         "/topics/{topic}/groups": {
             "get": operation("The groups that read a topic, with their lag on it.", readers)
         },
@@ -378,8 +383,9 @@ def transaction_paths() -> Json:
     )
     only_open = about(FLAG, "Only those with an open transaction.")
     query = {**PAGING, "open_": only_open, "details_": DETAILS}
+    listed = partial_page(whole, "False if a coordinator is offline; its ids are missing.")
     return {
-        "/transactions": {"get": operation("The transactional ids.", page(whole), query=query)},
+        "/transactions": {"get": operation("The transactional ids.", listed, query=query)},
         "/transactions/{transaction}": {"get": operation("A transactional id.", whole)},
         "/transactions/{transaction}/abort": {
             "post": operation("Fences the producer, which aborts its open transaction.")

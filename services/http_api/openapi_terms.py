@@ -77,6 +77,11 @@ def page(item: Json) -> Json:
     )
 
 
+def partial_page(item: Json, meaning: str) -> Json:
+    """One page of a list that may lack the items of a broker."""
+    return members(**page(item)["properties"], complete=about(FLAG, meaning))
+
+
 PAGING = {
     "limit_": {**between(1, 10000), "default": 100},
     "after_": about(TEXT, "`next` of the previous page."),

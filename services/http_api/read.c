@@ -24,13 +24,14 @@ enum {
     RESULT_MAX_BYTES = 4 * 1024 * 1024,
     RECORD_MAX_BYTES = 8 * 1024 * 1024,
     BATCH_MAX_BYTES = 32 * 1024 * 1024, /* decompressed */
+    FIRST_BATCH_BYTES = 128 * 1024,     /* the limit doubles from here, with its reservation */
+    RESULT_PART = 8,                    /* of the request's memory, if that is less */
+    FETCH_PART = 64,
     BROWSE_FETCH_BYTES = 128 * 1024,
     SEARCH_FETCH_BYTES = 2 * 1024 * 1024,
     LAST_FETCH_WITH_NAMES = 12,
     HEADER_BYTES = 256, /* counted for each header */
 };
-
-enum format { FORMAT_JSON, FORMAT_JSON_LINES, FORMAT_CSV };
 
 struct lane {
     int64_t position;
@@ -48,7 +49,8 @@ struct reading {
     struct lane *lanes;
     struct fetched fetched;
     uint64_t end_ms;
-    json_t *items;
+    enum export_format format;
+    int64_t count; /* of the records in the call's response */
     size_t result_bytes;
     int64_t scanned_records;
     int64_t scanned_bytes;
@@ -156,10 +158,22 @@ static bool seek(struct reading *reading, const struct start *start)
     return true;
 }
 
+static size_t within_memory(const struct reading *reading, size_t bytes, size_t part)
+{
+    size_t max_bytes = reading->exchange->call->max_memory_bytes / part;
+    return bytes < max_bytes ? bytes : max_bytes;
+}
+
 static bool is_full(const struct reading *reading)
 {
-    return (int64_t)json_array_size(reading->items) >= reading->limit ||
-           reading->result_bytes >= RESULT_MAX_BYTES;
+    return reading->count >= reading->limit ||
+           reading->result_bytes >= within_memory(reading, RESULT_MAX_BYTES, RESULT_PART);
+}
+
+static bool has_time(const struct reading *reading)
+{
+    return clock_monotonic_ms() < reading->end_ms &&
+           !atomic_load(&reading->exchange->call->is_abandoned);
 }
 
 /* The record's cost in a response. JSON takes six bytes for a control character. */
@@ -179,8 +193,17 @@ static bool take(struct reading *reading, struct lane *lane, const struct consum
     const struct record *record = &one->record;
     size_t bytes = estimate_bytes(record);
     if (bytes <= RECORD_MAX_BYTES) {
-        json_array_append_new(reading->items, record_json_of(one));
-    } else if (json_array_size(reading->items) > 0) {
+        size_t tree_bytes = 3 * (record->body.length + (size_t)record->header_count * HEADER_BYTES);
+        if (!api_reserve(reading->exchange, bytes + tree_bytes)) {
+            lane->position = record->offset;
+            reading->scanned_records--;
+            return false;
+        }
+        json_t *item = record_json_of(one);
+        export_record(reading->format, item, reading->count++ == 0,
+                      &reading->exchange->call->response);
+        json_decref(item);
+    } else if (reading->count > 0) {
         lane->position = record->offset;
     } else {
         api_fail(reading->exchange, KAFKA_MESSAGE_TOO_LARGE,
@@ -193,17 +216,39 @@ static bool take(struct reading *reading, struct lane *lane, const struct consum
     return true;
 }
 
+/* Raises the limit of a decompressed batch. A codec's window may take as much again. */
+static bool double_batch_limit(struct reading *reading)
+{
+    size_t *limit = &reading->fetched.max_batch_bytes;
+    size_t more = *limit > 0 ? *limit : FIRST_BATCH_BYTES;
+    bool is_held = api_hold(reading->exchange, 2 * more);
+    *limit += is_held ? more : 0;
+    return is_held;
+}
+
 /* Takes up to `share` matching records of a response. */
-static bool scan(struct reading *reading, int32_t index, int64_t share)
+static bool scan(struct reading *reading, int32_t index, int64_t share,
+                 struct fetch_response_partition_data *data)
 {
     enum { CLOCK_EVERY_BYTES = 64 * 1024 };
     struct lane *lane = &reading->lanes[index];
     struct consumed one = {reading->exchange->name, reading->partitions.items[index].partition};
     enum status status = STATUS_OK;
     int64_t checked_bytes = reading->scanned_bytes;
-    while (share > 0 && !is_full(reading) &&
-           (status = fetched_next(&reading->fetched, &lane->position, lane->until, &one.record)) ==
-               STATUS_OK) {
+    fetched_start(&reading->fetched, data, reading->reads_committed);
+    while (share > 0 && !is_full(reading)) {
+        status = fetched_next(&reading->fetched, &lane->position, lane->until, &one.record);
+        if (status == STATUS_LIMIT && reading->fetched.max_batch_bytes < BATCH_MAX_BYTES) {
+            if (!double_batch_limit(reading)) {
+                return false;
+            }
+            fetched_start(&reading->fetched, data, reading->reads_committed);
+            status = STATUS_OK;
+            continue;
+        }
+        if (status != STATUS_OK) {
+            break;
+        }
         reading->scanned_records++;
         reading->scanned_bytes += (int64_t)one.record.body.length;
         if (filter_matches(&reading->filter, &one.record)) {
@@ -214,7 +259,7 @@ static bool scan(struct reading *reading, int32_t index, int64_t share)
         }
         if (reading->scanned_bytes - checked_bytes >= CLOCK_EVERY_BYTES) {
             checked_bytes = reading->scanned_bytes;
-            share = clock_monotonic_ms() < reading->end_ms ? share : 0;
+            share = has_time(reading) ? share : 0;
         }
     }
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
@@ -235,9 +280,10 @@ static bool read_partition(struct reading *reading, int32_t index, int64_t share
     struct fetch_request_fetch_partition wanted = fetch_request_fetch_partition_default;
     wanted.partition = key.partition;
     wanted.fetch_offset = lane->position;
-    wanted.partition_max_bytes = filter_is_set(&reading->filter) || share > LIMIT_DEFAULT
-                                     ? SEARCH_FETCH_BYTES
-                                     : BROWSE_FETCH_BYTES;
+    wanted.partition_max_bytes =
+        filter_is_set(&reading->filter) || share > LIMIT_DEFAULT
+            ? (int32_t)within_memory(reading, SEARCH_FETCH_BYTES, FETCH_PART)
+            : BROWSE_FETCH_BYTES;
     struct fetch_request_fetch_topic topic = {
         .topic = view_text(key.topic), .partitions = &wanted, .partitions_count = 1};
     struct fetch_request request = fetch_request_default;
@@ -259,9 +305,10 @@ static bool read_partition(struct reading *reading, int32_t index, int64_t share
     if (!client_check(client, response.responses->partitions->error_code, VIEW_NULL)) {
         return false;
     }
-    fetched_start(&reading->fetched, response.responses->partitions, reading->reads_committed);
-    bool is_read = scan(reading, index, share);
-    lane->is_stuck = lane->position == wanted.fetch_offset && !is_full(reading);
+    bool is_read = filter_prepare(&reading->filter, reading->exchange) &&
+                   (reading->fetched.max_batch_bytes > 0 || double_batch_limit(reading)) &&
+                   scan(reading, index, share, response.responses->partitions);
+    lane->is_stuck = is_read && lane->position == wanted.fetch_offset && !is_full(reading);
     return is_read;
 }
 
@@ -272,7 +319,7 @@ static bool has_more(const struct lane *lane)
 
 static bool may_go_on(const struct reading *reading)
 {
-    return !is_full(reading) && clock_monotonic_ms() < reading->end_ms &&
+    return !is_full(reading) && has_time(reading) &&
            client_throttle_ms(reading->exchange->client) == 0;
 }
 
@@ -287,9 +334,7 @@ static bool read_available(struct reading *reading)
         EACH_OF(lane, reading->lanes, count) {
             open += has_more(lane);
         }
-        int64_t share =
-            open > 0 ? (reading->limit - (int64_t)json_array_size(reading->items) + open - 1) / open
-                     : 0;
+        int64_t share = open > 0 ? (reading->limit - reading->count + open - 1) / open : 0;
         for (int32_t i = 0; i < count && (is_first || may_go_on(reading)); i++) {
             if (!has_more(&reading->lanes[i])) {
                 continue;
@@ -299,8 +344,8 @@ static bool read_available(struct reading *reading)
             bool is_read = read_partition(reading, i, share, &arena);
             arena_free(&arena);
             is_first = false;
-            if (!is_read) {
-                return false;
+            if (!is_read) { /* without memory, a page that has made progress ends early */
+                return reading->exchange->lacks_memory && reading->scanned_records > 0;
             }
         }
     }
@@ -311,15 +356,16 @@ static bool read_available(struct reading *reading)
 static bool read_or_wait(struct reading *reading, int64_t wait_ms)
 {
     struct client *client = reading->exchange->client;
+    const struct http_api_call *call = reading->exchange->call;
     uint64_t until_ms = clock_monotonic_ms() + (uint64_t)wait_ms;
     while (read_available(reading)) {
-        if (json_array_size(reading->items) > 0 || client_throttle_ms(client) > 0 ||
+        if (reading->count > 0 || reading->exchange->lacks_memory ||
+            client_throttle_ms(client) > 0 || atomic_load(&call->is_abandoned) ||
             clock_monotonic_ms() + WAIT_STEP_MS > until_ms) {
             return true;
         }
         struct pollfd interrupt = {client_settings(client)->interrupt_fd, POLLIN};
-        if (poll(&interrupt, 1, WAIT_STEP_MS) > 0 ||
-            atomic_load(reading->exchange->call->is_crowded)) {
+        if (poll(&interrupt, 1, WAIT_STEP_MS) > 0 || call->is_crowded(call)) {
             return true;
         }
         if (!read_ends(reading)) {
@@ -329,7 +375,7 @@ static bool read_or_wait(struct reading *reading, int64_t wait_ms)
     return false;
 }
 
-static json_t *finish(struct reading *reading, enum format format)
+static json_t *finish(struct reading *reading)
 {
     struct exchange *exchange = reading->exchange;
     struct http_api_call *call = exchange->call;
@@ -344,15 +390,21 @@ static json_t *finish(struct reading *reading, enum format format)
         remaining += lane->position < lane->end && !is_held ? lane->end - lane->position : 0;
     }
     const char *cursor = strings_join(exchange->arena, pairs, ",");
-    if (format != FORMAT_JSON) {
-        (format == FORMAT_CSV ? export_csv : export_json_lines)(reading->items, &call->response);
-        call->content_type = format == FORMAT_CSV ? "text/csv; charset=utf-8" : "application/jsonl";
+    if (reading->format != EXPORT_JSON) {
+        call->content_type =
+            reading->format == EXPORT_CSV ? "text/csv; charset=utf-8" : "application/jsonl";
         call->next_cursor = memory_copy_text(cursor);
         call->remaining = remaining;
+        return json_object();
     }
-    return json_pack("{sOsssIsIsI}", "items", reading->items, "next", cursor, "remaining",
-                     (json_int_t)remaining, "scanned_records", (json_int_t)reading->scanned_records,
-                     "scanned_bytes", (json_int_t)reading->scanned_bytes);
+    const char *rest =
+        text_format(exchange->arena,
+                    "],\"next\":\"%s\",\"remaining\":%" PRId64 ",\"scanned_records\":%" PRId64
+                    ",\"scanned_bytes\":%" PRId64 "}\n",
+                    cursor, remaining, reading->scanned_records, reading->scanned_bytes);
+    buffer_append(&call->response, rest, strlen(rest));
+    call->content_type = "application/json";
+    return json_object();
 }
 
 json_t *api_read_records(struct exchange *exchange)
@@ -362,8 +414,8 @@ json_t *api_read_records(struct exchange *exchange)
     struct reading reading = {exchange, filter_read(exchange)};
     const struct start start = read_start(exchange);
     int64_t wait_ms = api_query_number(exchange, "wait_ms", 0, WAIT_MAX_MS, 0);
-    int format =
-        api_choice(exchange, "format", api_query(exchange, "format"), formats, FORMAT_JSON);
+    reading.format = (enum export_format)api_choice(
+        exchange, "format", api_query(exchange, "format"), formats, EXPORT_JSON);
     reading.limit = api_query_number(exchange, "limit", 1, LIMIT_MAX, LIMIT_DEFAULT);
     reading.reads_committed =
         api_choice(exchange, "isolation", api_query(exchange, "isolation"), isolations, 1) == 1;
@@ -376,12 +428,9 @@ json_t *api_read_records(struct exchange *exchange)
                         PARTITIONS_MAX);
     }
     reading.lanes = ARRAY_NEW(exchange->arena, reading.partitions.count, struct lane);
-    reading.items = json_array();
-    reading.fetched.max_batch_bytes = BATCH_MAX_BYTES;
-    json_t *result = seek(&reading, &start) && read_or_wait(&reading, wait_ms)
-                         ? finish(&reading, (enum format)format)
-                         : NULL;
-    json_decref(reading.items);
+    export_start(reading.format, &exchange->call->response);
+    json_t *result =
+        seek(&reading, &start) && read_or_wait(&reading, wait_ms) ? finish(&reading) : NULL;
     buffer_free(&reading.fetched.scratch);
     return result;
 }

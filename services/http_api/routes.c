@@ -8,41 +8,51 @@
 #include "client/util/text.h"
 
 static const struct route routes[] = {
-    {"/openapi.json", "GET", {api_get_openapi}},
-    {"/session", "GET", {api_get_session}},
-    {"/cluster", "GET", {api_get_cluster}},
-    {"/quorum", "GET", {api_get_quorum}},
-    {"/brokers/*/configs", "GET, PATCH", {api_get_broker_configs, api_change_broker_configs}},
-    {"/stats", "GET", {api_get_stats}},
+    {"/openapi.json", "GET", {{api_get_openapi}}},
+    {"/session", "GET", {{api_get_session}}},
+    {"/cluster", "GET", {{api_get_cluster}}},
+    {"/quorum", "GET", {{api_get_quorum}}},
+    {"/brokers/*/configs",
+     "GET, PATCH",
+     {{api_get_broker_configs}, {api_change_broker_configs, BODY_CONFIGURE_CLUSTER}}},
+    {"/stats", "GET", {{api_get_stats}}},
     {"/reassignments",
      "GET, POST, DELETE",
-     {api_list_reassignments, api_start_reassignments, api_cancel_reassignments}},
-    {"/reassignments/plan", "GET", {api_plan_reassignments}},
-    {"/elections", "POST", {api_elect_leaders}},
-    {"/topics", "GET, POST", {api_list_topics, api_create_topic}},
-    {"/topics/*", "GET, DELETE", {api_get_topic, api_delete_topic}},
-    {"/topics/*/configs", "GET, PATCH", {api_get_topic_configs, api_change_topic_configs}},
-    {"/topics/*/partitions", "POST", {api_add_partitions}},
+     {{api_list_reassignments},
+      {api_start_reassignments, BODY_ALTER_CLUSTER},
+      {api_cancel_reassignments}}},
+    {"/reassignments/plan", "GET", {{api_plan_reassignments}}},
+    {"/elections", "POST", {{api_elect_leaders}}},
+    {"/topics", "GET, POST", {{api_list_topics}, {api_create_topic, BODY_CREATE_TOPIC}}},
+    {"/topics/*", "GET, DELETE", {{api_get_topic}, {api_delete_topic}}},
+    {"/topics/*/configs",
+     "GET, PATCH",
+     {{api_get_topic_configs}, {api_change_topic_configs, BODY_CONFIGURE_TOPIC}}},
+    {"/topics/*/partitions", "POST", {{api_add_partitions, BODY_ALTER_TOPIC}}},
     {"/topics/*/records",
      "GET, POST, DELETE",
-     {api_read_records, api_produce_records, api_truncate_topic}},
-    {"/topics/*/groups", "GET", {api_list_topic_groups}},
-    {"/topics/*/replay", "POST", {api_replay}},
-    {"/delayed", "GET", {api_list_delayed}},
-    {"/groups", "GET", {api_list_groups}},
-    {"/groups/*", "GET, DELETE", {api_get_group, api_delete_group}},
-    {"/groups/*/configs", "GET, PATCH", {api_get_group_configs, api_change_group_configs}},
-    {"/groups/*/rebalance", "GET", {api_get_rebalance}},
-    {"/groups/*/reset", "POST", {api_reset_group}},
-    {"/transactions", "GET", {api_list_transactions}},
-    {"/transactions/*", "GET", {api_get_transaction}},
-    {"/transactions/*/abort", "POST", {api_abort_transaction}},
-    {"/users", "GET", {api_list_users}},
-    {"/users/*", "PUT, DELETE", {api_put_user, api_delete_user}},
-    {"/tokens", "GET, POST", {api_list_tokens, api_create_token}},
-    {"/tokens/*", "DELETE", {api_expire_token}},
-    {"/acls", "GET, POST, DELETE", {api_list_acls, api_create_acl, api_delete_acl}},
-    {"/quotas", "GET, PATCH", {api_list_quotas, api_change_quota}},
+     {{api_read_records}, {api_produce_records, BODY_WRITE_TOPIC}, {api_truncate_topic}}},
+    {"/topics/*/groups", "GET", {{api_list_topic_groups}}},
+    {"/topics/*/replay", "POST", {{api_replay, BODY_READ_TOPIC}}},
+    {"/delayed", "GET", {{api_list_delayed}}},
+    {"/groups", "GET", {{api_list_groups}}},
+    {"/groups/*", "GET, DELETE", {{api_get_group}, {api_delete_group}}},
+    {"/groups/*/configs",
+     "GET, PATCH",
+     {{api_get_group_configs}, {api_change_group_configs, BODY_CONFIGURE_GROUP}}},
+    {"/groups/*/rebalance", "GET", {{api_get_rebalance}}},
+    {"/groups/*/reset", "POST", {{api_reset_group, BODY_DESCRIBE_GROUP}}},
+    {"/transactions", "GET", {{api_list_transactions}}},
+    {"/transactions/*", "GET", {{api_get_transaction}}},
+    {"/transactions/*/abort", "POST", {{api_abort_transaction}}},
+    {"/users", "GET", {{api_list_users}}},
+    {"/users/*", "PUT, DELETE", {{api_put_user, BODY_ALTER_CLUSTER}, {api_delete_user}}},
+    {"/tokens", "GET, POST", {{api_list_tokens}, {api_create_token, BODY_LOGIN}}},
+    {"/tokens/*", "DELETE", {{api_expire_token}}},
+    {"/acls",
+     "GET, POST, DELETE",
+     {{api_list_acls}, {api_create_acl, BODY_ALTER_CLUSTER}, {api_delete_acl}}},
+    {"/quotas", "GET, PATCH", {{api_list_quotas}, {api_change_quota, BODY_CONFIGURE_CLUSTER}}},
 };
 
 const struct route *route_find(const char *path, struct view *name)
@@ -62,14 +72,15 @@ const struct route *route_find(const char *path, struct view *name)
     return NULL;
 }
 
-api_handler *route_handler(const struct route *route, struct arena *arena, const char *method)
+const struct route_method *route_method(const struct route *route, struct arena *arena,
+                                        const char *method)
 {
     struct strings methods = text_split(arena, route->allow, ',');
-    assert(methods.count <= (int32_t)(sizeof route->handlers / sizeof *route->handlers));
+    assert(methods.count <= (int32_t)(sizeof route->methods / sizeof *route->methods));
     for (int32_t i = 0; i < methods.count; i++) {
         if (strcmp(methods.items[i], method) == 0) {
-            assert(route->handlers[i] != NULL);
-            return route->handlers[i];
+            assert(route->methods[i].handle != NULL);
+            return &route->methods[i];
         }
     }
     return NULL;

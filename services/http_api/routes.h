@@ -2,18 +2,24 @@
 #ifndef OTTLA_SERVICES_HTTP_API_ROUTES_H
 #define OTTLA_SERVICES_HTTP_API_ROUTES_H
 
-#include "services/http_api/exchange.h"
+#include "services/http_api/body.h"
+
+struct route_method {
+    api_handler *handle;
+    enum body_right body;
+};
 
 struct route {
     const char *path; /* a `*` stands for one segment */
     const char *allow;
-    api_handler *handlers[3]; /* in the order of `allow` */
+    struct route_method methods[3]; /* in the order of `allow` */
 };
 
 /* The route of a path, or null. `name` gets the variable segment, which is not decoded. */
 const struct route *route_find(const char *path, struct view *name);
 
 /* Null if the route does not take the method. */
-api_handler *route_handler(const struct route *route, struct arena *arena, const char *method);
+const struct route_method *route_method(const struct route *route, struct arena *arena,
+                                        const char *method);
 
 #endif

@@ -2,6 +2,7 @@
 #include "client/admin/topics.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "client/admin/offsets.h"
 #include "client/admin/partition_counts.h"
@@ -61,6 +62,21 @@ json_t *api_list_topics(struct exchange *exchange)
     return page_finish(&page);
 }
 
+/* By name, because a topic that does not exist yet has no metadata. */
+bool api_check_not_internal(struct exchange *exchange, const char *topic, const char *change)
+{
+    static const char *const names[] = {"__consumer_offsets", "__transaction_state",
+                                        "__share_group_state"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (strcmp(topic, names[i]) == 0) {
+            api_fail(exchange, KAFKA_INVALID_TOPIC_EXCEPTION,
+                     "%s is an internal topic. It cannot be %s through this API.", topic, change);
+            return false;
+        }
+    }
+    return true;
+}
+
 json_t *api_create_topic(struct exchange *exchange)
 {
     json_t *body = exchange->body;
@@ -70,7 +86,8 @@ json_t *api_create_topic(struct exchange *exchange)
         (int16_t)api_number(exchange, body, "replication_factor", 1, INT16_MAX, -1);
     topic.configs =
         api_settings(exchange, api_member(exchange, body, "configs", JSON_OBJECT, false), NULL);
-    if (!api_ready(exchange) || !admin_create_topic(exchange->client, exchange->arena, &topic)) {
+    if (!api_ready(exchange) || !api_check_not_internal(exchange, topic.name, "created") ||
+        !admin_create_topic(exchange->client, exchange->arena, &topic)) {
         return NULL;
     }
     exchange->call->status = HTTP_CREATED;
@@ -121,7 +138,7 @@ bool api_topic_partitions(struct exchange *exchange, const char *list,
 json_t *api_get_topic(struct exchange *exchange)
 {
     const struct topic_info *found = api_ready(exchange) ? api_topic(exchange) : NULL;
-    if (found == NULL) {
+    if (found == NULL || !api_hold(exchange, (size_t)found->partitions.count * API_ITEM_BYTES)) {
         return NULL;
     }
     struct topic_info topic = *found;
@@ -146,8 +163,9 @@ json_t *api_get_topic(struct exchange *exchange)
 
 json_t *api_delete_topic(struct exchange *exchange)
 {
-    return api_ready(exchange) && admin_delete_topics(exchange->client, exchange->arena,
-                                                      (struct strings){&exchange->name, 1})
+    return api_ready(exchange) && api_check_not_internal(exchange, exchange->name, "deleted") &&
+                   admin_delete_topics(exchange->client, exchange->arena,
+                                       (struct strings){&exchange->name, 1})
                ? json_object()
                : NULL;
 }
@@ -158,8 +176,10 @@ json_t *api_add_partitions(struct exchange *exchange)
     if (total < 0) {
         api_complain(exchange, "\"total\" is missing.");
     }
-    return api_ready(exchange) && admin_create_partitions(exchange->client, exchange->arena,
-                                                          exchange->name, total, NULL)
+    return api_ready(exchange) &&
+                   api_check_not_internal(exchange, exchange->name, "given more partitions") &&
+                   admin_create_partitions(exchange->client, exchange->arena, exchange->name, total,
+                                           NULL)
                ? json_object()
                : NULL;
 }
@@ -172,7 +192,8 @@ json_t *api_truncate_topic(struct exchange *exchange)
     if (before == INT64_MIN) {
         api_complain(exchange, "\"before\" is missing: an offset, or -1 for all records.");
     }
-    if (!api_topic_partitions(exchange, api_query(exchange, "partition"), &partitions)) {
+    if (!api_check_not_internal(exchange, exchange->name, "truncated") ||
+        !api_topic_partitions(exchange, api_query(exchange, "partition"), &partitions)) {
         return NULL;
     }
     EACH(key, partitions) {

@@ -48,7 +48,7 @@ json_t *api_list_transactions(struct exchange *exchange)
             page_add(&page, is_described ? description_of(&whole) : summary_of(one));
         }
     }
-    return page_finish(&page);
+    return page_finish_partial(&page, all.is_complete);
 }
 
 json_t *api_get_transaction(struct exchange *exchange)

@@ -319,6 +319,7 @@ def test_a_hostile_assignment_is_left_out_and_odd_group_ids_are_paged():
         fields = {"groupId": "g", "generationId": joined["generationId"], **member}
         client.call("SyncGroup", 1, **fields, assignments=[{**member, "assignment": assignment}])
         assert api.get("/groups/g")["members"][0]["partitions"] == [{"topic": "t", "partition": 0}]
+        assert api.get("/groups/g")["complete"] is False
         found, query = [], {"limit": 1}
         while query.get("after", "") is not None and len(found) < 9:
             page = api.get("/groups", **query)

@@ -8,7 +8,14 @@ from workload import produce
 
 from client import wait_for
 
-FAILING = Mode(settings={"broker.rack": MARKUP})
+FAILING = Mode(
+    settings={
+        "broker.rack": MARKUP,
+        "transaction.state.log.num.partitions": 3,
+        "transaction.state.log.replication.factor": 1,
+        "transaction.state.log.min.isr": 1,
+    }
+)
 
 
 def table(tab, name):
@@ -63,15 +70,21 @@ def test_a_stopped_broker_shows_on_the_overview_and_on_its_topics(tab):
     cluster.create_on("spread", [1, 2, 3])
     cluster.create_on("lonely", [1], [3])
     produce(cluster, "lonely", ["reachable"], partition=0)
+    with cluster.connect() as client:
+        key = {"key": "any", "keyType": 1}
+        wait_for("a coordinator", lambda: not client.call("FindCoordinator", 1, **key)["errorCode"])
     page = tab.open("/")
     expect(tab.row(MARKUP)).to_have_count(3)
     cluster.stop(3)
     health = page.get_by_role("status", name="Health")
     expect(health).to_contain_text("Partitions offline")
-    expect(health.locator("p")).to_contain_text(["1 broker is down", "1 partition has no leader"])
+    expect(health.locator("p")).to_contain_text(["1 broker is down", "2 partitions have no leader"])
     expect(page.get_by_role("group", name="Brokers up")).to_contain_text("2 of 3")
+    expect(page.get_by_text("its traffic is not counted")).to_be_visible()
     tab.screenshot("overview-degraded")
 
+    tab.goto("/transactions")
+    expect(page.get_by_text("A coordinator is offline")).to_be_visible()
     tab.goto("/topics")
     expect(tab.row("spread", "1 under-replicated")).to_be_visible()
     expect(tab.row("lonely", "1 offline")).to_be_visible()

@@ -192,5 +192,15 @@ def test_a_user_sees_what_the_acls_allow(tab):
     expect(tab.dialog.get_by_role("alert")).to_contain_text("uthoriz")
 
 
+@flow(OPEN)
+def test_an_internal_topic_has_no_actions(tab):
+    fill(tab.cluster, "read", 1)
+    commit(tab.cluster, "reader", "read", 1)
+    page = tab.open("/topics/__consumer_offsets/partitions")
+    expect(page.get_by_text("Internal", exact=True)).to_be_visible()
+    for label in ("Add partitions", "Truncate", "Delete"):
+        expect(tab.button(label)).to_have_count(0)
+
+
 if __name__ == "__main__":
     main(globals())

@@ -1,4 +1,5 @@
-/* The API's search by JSON field: its search of the bytes never hides a value that matches. */
+/* The API's search by JSON field: its search of the bytes never hides a value that matches, and its
+ * scanner finds every member that Jansson finds. */
 #include <assert.h>
 #include <string.h>
 
@@ -16,16 +17,40 @@ static const char *take_text(struct arena *arena, struct view *rest)
     return text;
 }
 
+static bool reserve(struct http_api_call *call, size_t bytes)
+{
+    return bytes <= call->max_memory_bytes;
+}
+
+static void compare_with_jansson(const struct filter *filter, struct view value)
+{
+    json_t *root = json_loadb((const char *)value.data, value.length, JSON_ALLOW_NUL, NULL);
+    const json_t *at = root;
+    EACH_OF(step, filter->field, filter->step_count) {
+        at = json_is_array(at) ? json_array_get(at, (size_t)step->index)
+                               : json_object_get(at, (const char *)step->name.data);
+    }
+    struct view found = json_scan_find(value, filter->field, filter->step_count);
+    assert(root == NULL || (at != NULL) == (found.data != NULL));
+    json_decref(root);
+}
+
 /* The input is `field`, `equals` and the value, with zero bytes between them. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct arena arena;
     array_arena_init(&arena);
-    struct exchange exchange = {.arena = &arena, .taken = json_array()};
+    struct http_api_call call = {.reserve = reserve, .max_memory_bytes = SIZE_MAX};
+    struct exchange exchange = {&call, &arena, .taken = json_array()};
     struct record record = {.value = size > 0 ? (struct view){data, size} : VIEW_EMPTY};
     props_set(&arena, &exchange.query, "field", take_text(&arena, &record.value));
     props_set(&arena, &exchange.query, "equals", take_text(&arena, &record.value));
     struct filter filter = filter_read(&exchange);
+    bool is_prepared = filter_prepare(&filter, &exchange);
+    assert(is_prepared);
+    if (filter.field != NULL) {
+        compare_with_jansson(&filter, record.value);
+    }
     struct filter only_parsing = filter;
     only_parsing.plain_name = VIEW_EMPTY;
     assert(filter_matches(&filter, &record) == filter_matches(&only_parsing, &record));

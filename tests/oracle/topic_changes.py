@@ -231,6 +231,11 @@ def streams_group(world, *subtopologies):
     return Group(world, STREAMS, "", topology={"epoch": 0, "subtopologies": numbered})
 
 
+def has_topic(side, name):
+    topics = side.conn("main").call("Metadata", 12, topics=None)["topics"]
+    return any(one["name"] == name for one in topics)
+
+
 def changelogs(*names):
     return {"stateChangelogTopics": [{"name": name} for name in names]}
 
@@ -281,6 +286,8 @@ def streams_shared_topics(world):
     group = streams_group(world, of_wide | changelogs(other))
     group.compare("a changelog", 3)
     delete(world, other)
+    for member in group.members:
+        wait_for("the changelog's return", lambda m=member: m.beat() or has_topic(m.side, other))
     group.compare("a deleted changelog", 3)
     world.pair.settle()
     group.leave()

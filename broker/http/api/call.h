@@ -20,7 +20,19 @@ struct http_api_call {
     struct view body;
     struct principal principal;
     bool is_read_only;
-    const atomic_bool *is_crowded; /* other requests wait for a thread */
+    atomic_bool is_abandoned; /* the client has closed its connection, or the node stops */
+    /* Whether other requests wait for a thread or for memory. */
+    bool (*is_crowded)(const struct http_api_call *call);
+
+    /* Raises the request's reservation of memory, to at most max_memory_bytes. It may wait, and is
+     * false if other requests hold the memory for too long. */
+    bool (*reserve)(struct http_api_call *call, size_t bytes);
+    size_t max_memory_bytes;
+
+    /* Whether this node's ACLs allow the operation; a denial is audited under `route`. The null
+     * name stands for any resource of the type, or the cluster. */
+    bool (*authorize)(const struct http_api_call *call, const char *route,
+                      enum acl_operation operation, enum acl_resource resource, struct view name);
 
     /* The way into the cluster: the brokers' addresses on one listener. */
     const char *host; /* of this node */

@@ -16,16 +16,23 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "broker/authorizer/authorizer.h"
+#include "broker/http/api/memory_pool.h"
 #include "broker/http/api/session_pool.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
+#include "broker/security/audit.h"
+#include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
+#include "io/clock.h"
 
 enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 1024 * 1024 };
-enum { UNSENT_MAX_BYTES = 64 * 1024 * 1024, SMALL_RESPONSE_BYTES = 64 * 1024 };
-enum { DELAY_MAX_MS = 10000 }; /* below the deadline of the HTTP connection */
+enum { UNSENT_PART = 8, SMALL_RESPONSE_BYTES = 64 * 1024 }; /* of the memory budget */
+/* With the handler's own time, these stay below HTTP_PARKED_S. */
+enum { QUEUE_MAX_MS = 20000, DELAY_MAX_MS = 10000 };
+enum { BLOCKED_MAX_MS = 1000, WATCH_US = 50000 };
 
 struct http_gateway {
     struct broker *broker;
@@ -40,7 +47,11 @@ struct http_gateway {
     struct list started;
     int running;
     atomic_bool is_crowded;
+    bool is_stopped;
+    struct memory_pool memory;
     size_t unsent_bytes; /* of responses */
+    size_t unsent_max_bytes;
+    struct event *watch; /* runs while there are jobs */
     unsigned next_shard;
     int done_fd;
     int interrupt_fd;
@@ -57,6 +68,8 @@ struct job {
     bool has_thread;
     atomic_bool is_done;
     struct event *delay; /* null: none */
+    uint64_t arrival_ms;
+    struct memory_account memory;
 };
 
 /* A socket on its way to a shard. */
@@ -103,11 +116,47 @@ static int connect_local(const struct http_api_call *call)
     return ends[0];
 }
 
+static bool is_crowded(const struct http_api_call *call)
+{
+    const struct http_gateway *gateway = ((const struct job *)call)->gateway;
+    return atomic_load(&gateway->is_crowded) || atomic_load(&gateway->memory.waiter_count) > 0;
+}
+
+static bool reserve(struct http_api_call *call, size_t bytes)
+{
+    struct job *job = (struct job *)call;
+    return memory_pool_reserve(&job->gateway->memory, &job->memory, bytes, &call->is_abandoned);
+}
+
+static bool authorize(const struct http_api_call *call, const char *route,
+                      enum acl_operation operation, enum acl_resource resource, struct view name)
+{
+    const struct broker *broker = ((const struct job *)call)->gateway->broker;
+    enum acl_policy policy = authorizer_policy(broker->authorizer, call->principal.user);
+    if (policy == ACL_POLICY_UNRESTRICTED) {
+        return true;
+    }
+    struct record_table *acls = credentials_acls(node_security_credentials(broker->security));
+    const struct acl_question question = {acls, &call->principal, policy, resource};
+    const struct acl_question of_cluster = {acls, &call->principal, policy, ACL_CLUSTER};
+    uint32_t allowed = name.data != NULL ? acl_allowed_operations(&question, name)
+                                         : acl_allowed_operations(&of_cluster, ACL_CLUSTER_NAME);
+    bool is_allowed = (allowed & 1U << operation) != 0 ||
+                      (name.data == NULL && acl_allows_any(&question, operation));
+    record_table_unref(acls);
+    if (!is_allowed) {
+        audit_denial(&call->principal, route, operation, resource,
+                     name.data != NULL ? name : VIEW_LITERAL("*"));
+    }
+    return is_allowed;
+}
+
 static void *run_job(void *argument)
 {
     struct job *job = argument;
     int done_fd = job->gateway->done_fd;
     job->gateway->api->handle(&job->call);
+    memory_pool_release(&job->gateway->memory, &job->memory);
     atomic_store(&job->is_done, true);
     eventfd_write(done_fd, 1);
     return NULL;
@@ -121,6 +170,7 @@ static void free_job(struct job *job)
     if (job->delay != NULL) {
         event_free(job->delay);
     }
+    job->gateway->unsent_bytes -= job->call.response.length;
     buffer_free(&job->call.response);
     free(job->call.next_cursor);
     arena_free(&job->arena);
@@ -149,7 +199,6 @@ static void send_result(struct job *job, struct evhttp_request *request)
             (const char *)arena_format(&job->arena, "%" PRId64, call->remaining).data);
     }
     if (call->response.length > 0) {
-        job->gateway->unsent_bytes += call->response.length;
         evbuffer_add_reference(evhttp_request_get_output_buffer(request), call->response.data,
                                call->response.length, body_sent, job->gateway);
         call->response = (struct buffer){0};
@@ -159,20 +208,31 @@ static void send_result(struct job *job, struct evhttp_request *request)
 
 static void respond(struct job *job)
 {
-    const struct http_api_call *call = &job->call;
     struct evhttp_request *request = http_request_unpark(job->gateway->connections, job);
-    bool has_room = job->gateway->unsent_bytes < UNSENT_MAX_BYTES ||
-                    call->response.length < SMALL_RESPONSE_BYTES ||
-                    strcmp(call->method, "GET") != 0;
-    if (request != NULL && call->status == 0) {
-        http_respond_error(request, HTTP_SERVUNAVAIL, "The node cannot start another thread.");
-    } else if (request != NULL && !has_room) {
-        http_respond_error(request, HTTP_SERVUNAVAIL,
-                           "Other clients have not read their responses yet.");
-    } else if (request != NULL) {
+    if (request != NULL) {
         send_result(job, request);
     }
     free_job(job);
+}
+
+static void reject(struct job *job, const char *reason)
+{
+    struct evhttp_request *request = http_request_unpark(job->gateway->connections, job);
+    if (request != NULL) {
+        http_respond_error(request, HTTP_SERVUNAVAIL, reason);
+    }
+    free_job(job);
+}
+
+/* A write is not cancelled by its client, which may only have finished sending. */
+static void check_abandoned(struct job *job)
+{
+    const struct http_gateway *gateway = job->gateway;
+    if (gateway->is_stopped || atomic_load(&gateway->broker->stopping) ||
+        (strcmp(job->call.method, "GET") == 0 &&
+         http_request_is_abandoned(gateway->connections, job))) {
+        atomic_store(&job->call.is_abandoned, true);
+    }
 }
 
 static bool start_thread(struct job *job)
@@ -181,6 +241,7 @@ static bool start_thread(struct job *job)
     if (job->call.session == NULL) {
         job->call.session = session_pool_take(job->gateway->sessions, &job->call.principal);
     }
+    check_abandoned(job);
     pthread_attr_init(&attributes);
     pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
     job->has_thread = pthread_create(&job->thread, &attributes, run_job, job) == 0;
@@ -188,27 +249,52 @@ static bool start_thread(struct job *job)
     return job->has_thread;
 }
 
-/* Drops the waiting requests whose clients are gone, and starts others. */
+/* A request gives way when it has waited long, or keeps new connections such as probes out. */
+static bool must_give_way(const struct job *job)
+{
+    uint64_t waited_ms = clock_monotonic_ms() - job->arrival_ms;
+    return waited_ms > QUEUE_MAX_MS ||
+           (waited_ms > BLOCKED_MAX_MS &&
+            http_connections_blocked_ms(job->gateway->connections) > BLOCKED_MAX_MS);
+}
+
+/* Starts or rejects the waiting requests, as far as that is due. */
 static void start_waiting(struct http_gateway *gateway)
 {
     struct list_link *next;
-    bool is_crowded = false;
     for (struct list_link *at = list_first(&gateway->waiting); at != NULL; at = next) {
         struct job *job = container_of(at, struct job, link);
         next = list_next(&gateway->waiting, at);
         if (!http_request_is_parked(gateway->connections, job)) {
             free_job(job);
+        } else if (gateway->is_stopped || atomic_load(&gateway->broker->stopping)) {
+            reject(job, "The node is stopping. The request was not run.");
         } else if (gateway->running < THREADS_MAX && start_thread(job)) {
             list_remove(at);
             list_push_back(&gateway->started, at);
             gateway->running++;
         } else if (gateway->running == 0) {
-            respond(job);
-        } else {
-            is_crowded = true;
+            reject(job, "The node cannot start another thread.");
+        } else if (must_give_way(job)) {
+            reject(job, "The node is busy. The request was not run.");
         }
     }
-    atomic_store(&gateway->is_crowded, is_crowded);
+    atomic_store(&gateway->is_crowded, !list_is_empty(&gateway->waiting));
+    if (gateway->running > 0 && !evtimer_pending(gateway->watch, NULL)) {
+        evtimer_add(gateway->watch, &(struct timeval){.tv_usec = WATCH_US});
+    }
+}
+
+static void watch(evutil_socket_t fd, short what, void *argument)
+{
+    struct http_gateway *gateway = argument;
+    (void)fd;
+    (void)what;
+    for (struct list_link *at = list_first(&gateway->started); at != NULL;
+         at = list_next(&gateway->started, at)) {
+        check_abandoned(container_of(at, struct job, link));
+    }
+    start_waiting(gateway);
 }
 
 static void join(struct job *job)
@@ -229,9 +315,20 @@ static void delay_over(evutil_socket_t fd, short what, void *job)
 /* A Kafka client is muted for its throttle time. Here the response waits for it. */
 static void finish(struct job *job)
 {
-    int32_t delay_ms = job->call.delay_ms < DELAY_MAX_MS ? job->call.delay_ms : DELAY_MAX_MS;
+    struct http_gateway *gateway = job->gateway;
+    const struct http_api_call *call = &job->call;
     join(job);
-    if (delay_ms <= 0 || !http_request_is_parked(job->gateway->connections, job)) {
+    int32_t delay_ms = call->delay_ms < DELAY_MAX_MS ? call->delay_ms : DELAY_MAX_MS;
+    bool has_room = gateway->unsent_bytes < gateway->unsent_max_bytes ||
+                    call->response.length < SMALL_RESPONSE_BYTES ||
+                    strcmp(call->method, "GET") != 0;
+    gateway->unsent_bytes += call->response.length;
+    if (!has_room) {
+        reject(job, "Other clients have not read their responses yet.");
+        return;
+    }
+    if (delay_ms <= 0 || gateway->is_stopped ||
+        !http_request_is_parked(gateway->connections, job)) {
         respond(job);
         return;
     }
@@ -261,10 +358,13 @@ static void jobs_done(evutil_socket_t fd, short what, void *argument)
 
 struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *base,
                                       struct http_connections *connections,
-                                      const struct http_api *api)
+                                      const struct http_api *api, size_t budget_bytes)
 {
     struct http_gateway *gateway = memory_new_zero(1, sizeof *gateway);
     *gateway = (struct http_gateway){broker, base, connections, api, session_pool_new(base, api)};
+    memory_pool_init(&gateway->memory, budget_bytes);
+    gateway->unsent_max_bytes = budget_bytes / UNSENT_PART;
+    gateway->watch = evtimer_new(base, watch, gateway);
     list_init(&gateway->waiting);
     list_init(&gateway->started);
     gateway->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -343,7 +443,10 @@ static void fill_call(struct job *job, struct evhttp_request *request,
         .principal = {arena_copy(&job->arena, principal->user),
                       arena_copy(&job->arena, principal->address)},
         .is_read_only = config_bool(gateway->broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY),
-        .is_crowded = &gateway->is_crowded,
+        .is_crowded = is_crowded,
+        .reserve = reserve,
+        .max_memory_bytes = gateway->memory.request_bytes,
+        .authorize = authorize,
         .host = gateway->host,
         .port = gateway->listener.advertised_port != 0 ? gateway->listener.advertised_port
                                                        : gateway->listener.port,
@@ -356,7 +459,7 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
                           const struct principal *principal)
 {
     struct broker *broker = gateway->broker;
-    if (!atomic_load(&broker->serving) || atomic_load(&broker->stopping)) {
+    if (gateway->is_stopped || !atomic_load(&broker->serving) || atomic_load(&broker->stopping)) {
         http_respond_error(request, HTTP_SERVUNAVAIL, "The node is starting or stopping.");
         return;
     }
@@ -371,6 +474,7 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
     }
     struct job *job = memory_new_zero(1, sizeof *job);
     job->gateway = gateway;
+    job->arrival_ms = clock_monotonic_ms();
     job->shard = &broker->shards[gateway->next_shard++ % (unsigned)broker->shard_count];
     arena_init(&job->arena, SIZE_MAX / 2);
     fill_call(job, request, principal);
@@ -381,21 +485,12 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
 
 void http_gateway_stop(struct http_gateway *gateway)
 {
-    if (gateway == NULL) {
-        return;
-    }
+    gateway->is_stopped = true;
     eventfd_write(gateway->interrupt_fd, 1);
-    struct list *lists[] = {&gateway->waiting, &gateway->started};
-    for (size_t i = 0; i < 2; i++) {
-        struct list_link *next;
-        for (struct list_link *at = list_first(lists[i]); at != NULL; at = next) {
-            struct job *job = container_of(at, struct job, link);
-            next = list_next(lists[i], at);
-            if (job->has_thread) {
-                join(job);
-            }
-            free_job(job);
-        }
+    watch(-1, 0, gateway);
+    while (!list_is_empty(&gateway->started)) {
+        struct job *job = container_of(list_first(&gateway->started), struct job, link);
+        (job->has_thread ? finish : respond)(job);
     }
     session_pool_free(gateway->sessions);
     gateway->sessions = NULL;
@@ -417,6 +512,8 @@ void http_gateway_free(struct http_gateway *gateway)
         }
     }
     session_pool_free(gateway->sessions);
+    event_free(gateway->watch);
+    memory_pool_destroy(&gateway->memory);
     free(gateway->host);
     free(gateway);
 }

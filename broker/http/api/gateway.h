@@ -9,16 +9,16 @@
 struct broker;
 struct http_gateway;
 
-/* Null if the system has no descriptor left. */
+/* It takes its shares of the node's memory budget. Null if the system has no descriptor left. */
 struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *base,
                                       struct http_connections *connections,
-                                      const struct http_api *api);
+                                      const struct http_api *api, size_t budget_bytes);
 
 /* Takes an authenticated request below HTTP_API_PREFIX, and responds later. */
 void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *request,
                           const struct principal *principal);
 
-/* Interrupts the running requests and waits for their threads. Null is allowed. */
+/* Interrupts the running requests and waits for their threads. Every request gets a response. */
 void http_gateway_stop(struct http_gateway *gateway);
 
 /* After that, and after the broker is freed, whose connections refer to it. Null is allowed. */

@@ -16,6 +16,7 @@ static bool list_groups(struct client *client, struct arena *arena, struct strin
     if (!admin_list_groups(client, arena, false, &groups)) {
         return false;
     }
+    command_warn_if_partial(groups.is_complete, "groups");
     *is_complete = admin_list_config_resources(client, arena, ADMIN_GROUP, names);
     int code = *is_complete ? KAFKA_NONE : client_failure(client).code;
     EACH(group, groups) {

@@ -106,6 +106,7 @@ static int list_groups(struct command *command)
     if (!admin_list_groups(command->client, command->arena, true, &groups)) {
         return consumer_groups_fail(command, true);
     }
+    command_warn_if_partial(groups.is_complete, "groups");
     if (!options_has(command->options, "state|type")) {
         EACH(group, groups) {
             puts(group->id);
@@ -237,6 +238,7 @@ static int run(struct command *command)
     if (groups.count == 0 && !admin_list_groups(command->client, command->arena, true, &all)) {
         return consumer_groups_fail(command, true);
     }
+    command_warn_if_partial(groups.count > 0 || all.is_complete, "groups");
     EACH(group, all) {
         strings_add(command->arena, &groups, group->id);
     }

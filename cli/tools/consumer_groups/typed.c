@@ -40,7 +40,8 @@ bool typed_listings(struct command *command, const struct typed_tool *tool,
     if (!admin_list_groups(command->client, command->arena, false, &all)) {
         return false;
     }
-    *groups = (struct group_listings){0};
+    command_warn_if_partial(all.is_complete, "groups");
+    *groups = (struct group_listings){.is_complete = all.is_complete};
     EACH(group, all) {
         if (strcasecmp(group->type, tool->type) == 0) {
             *ARRAY_PUSH(command->arena, *groups) = *group;

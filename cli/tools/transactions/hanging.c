@@ -47,6 +47,9 @@ static bool check_coordinator(struct command *command, const struct producer_inf
     if (!admin_list_transactions(command->client, command->arena, &filter, &listed)) {
         return false;
     }
+    if (listed.count == 0 && !listed.is_complete) { /* an offline coordinator may know it */
+        return client_check(command->client, KAFKA_COORDINATOR_NOT_AVAILABLE, VIEW_NULL);
+    }
     EACH(one, listed) {
         struct transaction_info transaction;
         if (admin_describe_transaction(command->client, command->arena, one->id, &transaction)) {

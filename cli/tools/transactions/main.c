@@ -92,6 +92,7 @@ static int list(struct command *command)
     if (!admin_list_transactions(command->client, arena, &filter, &transactions)) {
         return transactions_error(command, "Failed to list transactions");
     }
+    command_warn_if_partial(transactions.is_complete, "transactions");
     struct columns table =
         transactions_table(arena, "TransactionalId Coordinator ProducerId TransactionState");
     EACH(one, transactions) {

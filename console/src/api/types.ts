@@ -3,6 +3,8 @@ export interface Page<T> {
   items: T[];
   total: number;
   next: string | null;
+  /** False if a broker's items are missing; only some lists have it. */
+  complete?: boolean;
 }
 
 export interface Session {

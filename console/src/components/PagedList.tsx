@@ -10,7 +10,7 @@ import { Button } from "./Button";
 import { Card } from "./Layout";
 import { Pager } from "./Pager";
 import { SearchBox } from "./SearchBox";
-import { Empty, Loaded } from "./States";
+import { Empty, Loaded, Notice } from "./States";
 import { Table, type TableProps } from "./Table";
 
 const PAGE_SIZE = 50;
@@ -37,6 +37,8 @@ interface PagedListProps<T> extends Pick<TableProps<T>, "columns" | "rowKey"> {
   needs?: string;
   /** Shown when there is nothing even without a search. */
   empty: ComponentChildren;
+  /** Shown above a list that is not complete. */
+  partial?: string;
   /** Controls beside the search box. */
   toolbar?: ComponentChildren;
 }
@@ -63,8 +65,13 @@ export function PagedList<T>(props: PagedListProps<T>) {
         {props.toolbar}
       </div>
       <Loaded load={list} what={`the ${plural}`} needs={props.needs}>
-        {({ items, total, next }) => (
+        {({ items, total, next, complete }) => (
           <div aria-busy={list.loading}>
+            {complete === false && (
+              <Notice tone="warn">
+                {props.partial ?? `A coordinator is offline, so some ${plural} may be missing.`}
+              </Notice>
+            )}
             <Table
               label={plural}
               columns={props.columns}

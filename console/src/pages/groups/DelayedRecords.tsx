@@ -1,6 +1,6 @@
 import { TopicLink } from "../../components/links";
 import { PagedList, usePagedList } from "../../components/PagedList";
-import { Empty, Notice } from "../../components/States";
+import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { formatNumber } from "../../lib/format";
 
@@ -18,29 +18,24 @@ const COLUMNS: Column<Delayed>[] = [
 
 export function DelayedRecords() {
   const list = usePagedList<Delayed>("/delayed", { pollMs: POLL_MS });
-  const isPartial = list.data !== undefined && "complete" in list.data && !list.data.complete;
   return (
-    <>
-      {isPartial && (
-        <Notice tone="warn">A broker did not respond, so more records may be waiting.</Notice>
-      )}
-      <PagedList
-        list={list}
-        noun="topic"
-        columns={COLUMNS}
-        rowKey={({ topic }) => topic}
-        toolbar={
-          <span class="field-hint push">
-            A record gets its offset, and counts as lag, when it is due.
-          </span>
-        }
-        empty={
-          <Empty title="No delayed records are waiting">
-            To delay a record, set <code>ottla.delayed.delivery.enable</code> on its topic and
-            produce it with the header <code>ottla-delay-ms</code> or <code>ottla-deliver-at</code>.
-          </Empty>
-        }
-      />
-    </>
+    <PagedList
+      list={list}
+      noun="topic"
+      partial="A broker did not respond, so more records may be waiting."
+      columns={COLUMNS}
+      rowKey={({ topic }) => topic}
+      toolbar={
+        <span class="field-hint push">
+          A record gets its offset, and counts as lag, when it is due.
+        </span>
+      }
+      empty={
+        <Empty title="No delayed records are waiting">
+          To delay a record, set <code>ottla.delayed.delivery.enable</code> on its topic and produce
+          it with the header <code>ottla-delay-ms</code> or <code>ottla-deliver-at</code>.
+        </Empty>
+      }
+    />
   );
 }

@@ -2,7 +2,7 @@ import { byTopic, partitionKey, type TopicPartition } from "../../api/partitions
 import { Badge } from "../../components/Badge";
 import { Card, Name } from "../../components/Layout";
 import { LongTable } from "../../components/Pager";
-import { Empty } from "../../components/States";
+import { Empty, Notice } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { formatNumber, sumOf } from "../../lib/format";
 import type { Group, Member } from "./types";
@@ -62,6 +62,9 @@ export function Members({ group }: { group: Group }) {
   );
   return (
     <Card>
+      {!group.complete && (
+        <Notice tone="warn">The members have more partitions than can be shown.</Notice>
+      )}
       <LongTable
         label="Members"
         // The members of a share group have no lag of their own.

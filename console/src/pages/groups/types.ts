@@ -35,6 +35,8 @@ export interface Group {
   lag: number | null;
   members: Member[];
   offsets: GroupOffset[];
+  /** False if members have more partitions than are shown. */
+  complete: boolean;
 }
 
 export interface Rebalance {

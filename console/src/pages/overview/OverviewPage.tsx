@@ -1,7 +1,7 @@
 import "./overview.css";
 import type { Cluster, Quorum } from "../../api/types";
 import { PageHeader } from "../../components/Layout";
-import { Loaded } from "../../components/States";
+import { Loaded, Notice } from "../../components/States";
 import { useApi } from "../../lib/load";
 import { Health } from "./Health";
 import { Brokers, MetadataQuorum } from "./Nodes";
@@ -29,6 +29,9 @@ export function OverviewPage() {
       <Loaded load={cluster} what="the cluster" framed>
         {(data) => <Health cluster={data} />}
       </Loaded>
+      {traffic.data?.at(-1)?.complete === false && (
+        <Notice tone="warn">A broker did not respond, so its traffic is not counted.</Notice>
+      )}
       <Loaded load={traffic} what="the traffic" needs="Describe on the cluster" framed>
         {(samples) => <TrafficCharts samples={samples} />}
       </Loaded>

@@ -25,7 +25,7 @@ function diskSeries(samples: Sample[]): Series[] {
 }
 
 export function TrafficCharts({ samples }: { samples: Sample[] }) {
-  const line = (label: string, name: Exclude<keyof Sample, "brokers">): Series => ({
+  const line = (label: string, name: Exclude<keyof Sample, "brokers" | "complete">): Series => ({
     label,
     values: samples.map((sample) => sample[name]),
   });

@@ -23,10 +23,13 @@ export interface BrokerCounters {
 interface Counters {
   bounds_ms: number[];
   brokers: BrokerCounters[];
+  complete: boolean;
 }
 
 export interface Sample {
   timeMs: number;
+  /** False if a broker did not respond. */
+  complete: boolean;
   brokers: BrokerCounters[];
   /** Per second, for the whole cluster; null without an earlier reading. */
   recordsIn: number | null;
@@ -72,6 +75,7 @@ function sampleOf(timeMs: number, counters: Counters, earlier: BrokerCounters[])
   );
   return {
     timeMs,
+    complete: counters.complete,
     brokers: counters.brokers,
     recordsIn: rate("records_in"),
     bytesIn: rate("bytes_in"),
@@ -90,7 +94,7 @@ async function takeSample(signal: AbortSignal): Promise<Sample[]> {
   samples = samples.filter(({ timeMs }) => timeMs > nowMs - KEPT_MS && timeMs < nowMs - 1);
   const last = samples.at(-1);
   if (last && nowMs - last.timeMs > GAP_MS) {
-    samples.push(sampleOf(nowMs - 1, { bounds_ms: [], brokers: [] }, []));
+    samples.push(sampleOf(nowMs - 1, { bounds_ms: [], brokers: [], complete: true }, []));
   }
   samples.push(sampleOf(nowMs, counters, samples.at(-1)?.brokers ?? []));
   return samples;

@@ -74,6 +74,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
         description={data && summaryOf(data)}
         actions={
           data &&
+          !data.internal &&
           ACTIONS.map(({ label, Dialog, ...look }) => (
             <DialogButton
               key={label}
