@@ -48,7 +48,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct filter filter = filter_read(&exchange);
     bool is_prepared = filter_prepare(&filter, &exchange);
     assert(is_prepared);
-    if (filter.field != NULL) {
+    /* Jansson skips a zero byte after a number or a word, which is not valid JSON. */
+    if (filter.field != NULL && memchr(record.value.data, 0, record.value.length) == NULL) {
         compare_with_jansson(&filter, record.value);
     }
     struct filter only_parsing = filter;
