@@ -20,7 +20,9 @@ SCOPES = {
     "quota-user-client": ("QUOTA", "QUOTA_CONFIG_"),
     "quota-ip": ("QUOTA", "QUOTA_CONFIG_"),
 }
-UPDATES = {"read-only": "RESTART", "per-broker": "PER_BROKER", "cluster-wide": "CLUSTER_WIDE"}
+# read-only-here: per-broker in Kafka, and so in DescribeConfigs, but Ottla reads it only at startup.
+UPDATES = {"read-only": "RESTART", "read-only-here": "PER_BROKER", "per-broker": "PER_BROKER",
+           "cluster-wide": "CLUSTER_WIDE"}
 STATUSES = ("supported", "ignored", "rejected")
 IMPORTANCE = {"high": 0, "medium": 1, "low": 2}
 LIMITS = {"int": (-2**31, 2**31 - 1), "short": (-2**15, 2**15 - 1), "long": (-2**63, 2**63 - 1)}
@@ -179,7 +181,7 @@ def supported_table(keys):
             about.append("Defaults to " + ", ".join(
                 f"`{word}`" for word in key["broker_synonyms"].split(",")) + ".")
         words = [f"`{key['name']}`", key["type"], f"`{key['default']}`",
-                 key["check"][5] or "", key["update"], " ".join(about)]
+                 key["check"][5] or "", key["update"].replace("-here", "\\*"), " ".join(about)]
         print("| " + " | ".join(cell(word) for word in words) + " |")
 
 
@@ -261,15 +263,20 @@ ignored or unknown.
 | ignored | It is validated and shown by DescribeConfigs, but has no effect. One log line lists the ignored keys that are set: at startup, and when they are set dynamically or for a topic or group. |
 | rejected | It asks for protection or a feature that this version lacks. A broker key stops the start unless its value is empty or the default, also in the form `listener.name.NAME.key`. Setting a rejected key through the admin API fails, except `remote.storage.enable=false`. |
 
-Names that are not on this page are listed in the log as unknown. The `sasl.*` keys are
-ignored because they apply only to SASL listeners, and such a listener stops the start.
+Names that are not on this page are listed in the log as unknown.
 
 ## Dynamic changes
 
-Keys with the update mode `cluster-wide` can be changed while brokers run, for one broker or for
-all, and so can `cordoned.log.dirs` for one broker. Topic keys take effect at once. All other keys
-are read at startup. `max.connections` and `max.connections.per.ip` cannot be set below 10
-dynamically, because a tool needs some connections to undo that.
+| update mode | meaning |
+|---|---|
+| cluster-wide | It can be changed while brokers run, for one broker or for all. |
+| per-broker | It can be changed while brokers run, for one broker. |
+| per-topic, per-group, per-entity | A change takes effect at once. |
+| read-only | It is read at startup, and a dynamic change is rejected. |
+| read-only\\* | The same. Kafka can change it at run time, and DescribeConfigs does not mark it as read-only. Key and trust stores are [reloaded when their files change](tls.md#replace-a-certificate). |
+
+`max.connections` and `max.connections.per.ip` cannot be set below 10 dynamically, because a tool
+needs some connections to undo that.
 
 ## Group configs
 
@@ -277,7 +284,7 @@ A consumer, share or streams group can have values of its own, which may be set 
 stay when it is deleted:
 
 ```
-kafka-configs --bootstrap-server localhost:9092 --alter --group workers \\
+ottla kafka-configs --bootstrap-server localhost:9092 --alter --group workers \\
     --add-config share.auto.offset.reset=earliest
 ```
 
