@@ -32,10 +32,6 @@ enum {
     MAX_UNSENT_BYTES = 8 * 1024 * 1024,  /* answers waiting before reading stops */
     PEER_UNSENT_BYTES = 64 * 1024 * 1024,
     PEER_UNACKNOWLEDGED_MS = 4000,       /* then the kernel gives up */
-    PEER_SILENT_MS = 10000,              /* a node that is silent for so long has gone */
-    STALLED_FRAME_MS = 30000,            /* no byte of a frame under way for so long */
-    CONTENDED_FRAME_MS = 5000,           /* the same while other frames wait for memory */
-    QUIET_MS = 100,                      /* at a stop: no answer to end with is waited for longer */
     READS_PER_TURN = 8,                  /* then others have their turn */
     WORKS_ELSEWHERE = 32,                /* requests in a row for another shard: there it belongs */
 };
@@ -266,8 +262,7 @@ static bool is_between(const struct connection *connection)
            evbuffer_get_length(connection->out) == 0;
 }
 
-/* And nothing waits to be read. */
-static bool is_idle(const struct connection *connection)
+bool connection_is_idle(const struct connection *connection)
 {
     return is_between(connection) && transport_peek(connection->transport) == TRANSPORT_NO_INPUT;
 }
@@ -300,20 +295,13 @@ static void could_not_write(struct connection *connection, int error)
     close_for_error(connection, file_range_failed(connection, error) ? 0 : error);
 }
 
-/* A client's kernel may hold requests back until the one before is acknowledged (Nagle, RFC 896),
- * which ours would do with the answer: too late when the connection ends with that. */
-static void acknowledge_now(const struct connection *connection)
-{
-    transport_acknowledge_now(connection->transport);
-}
-
 /* If nothing else is under way, the answer that is corked and the end of the connection leave in
  * one segment: who has read the one sees the other, and sends no request that would be lost.
  * Returns whether it has ended. */
 static bool end_with_answer(struct connection *connection)
 {
     assert(connection->closing_when_idle);
-    if (!is_idle(connection)) {
+    if (!connection_is_idle(connection)) {
         transport_cork(connection->transport, false);
         return false;
     }
@@ -662,7 +650,9 @@ static void readable(void *argument)
         update_reading(connection);
     }
     if (!connection->closed && connection->closing_when_idle) {
-        acknowledge_now(connection);
+        /* A client's kernel may hold requests back until the previous one is acknowledged (Nagle,
+         * RFC 896). The response would do that too late, because the connection ends with it. */
+        transport_acknowledge_now(connection->transport);
     }
     if (!connection->closed && connection->peer != NULL) {
         handler_of(connection)->peer_heard(connection->peer, connection->active_ms);
@@ -715,80 +705,4 @@ struct connection *connection_open(struct shard *shard, struct transport *transp
         unauthenticated_add(connection);
     }
     return connection;
-}
-
-/* Why it should be closed; null: it is used. */
-static const char *why_stale(const struct connection *connection, uint64_t now_ms,
-                             uint64_t max_idle_ms)
-{
-    uint64_t quiet_ms = now_ms > connection->active_ms ? now_ms - connection->active_ms : 0;
-    if (list_contains(&connection->paused)) {
-        return NULL; /* it waits for the broker */
-    }
-    if (connection->frame.length > 0 && connection->reading && quiet_ms > STALLED_FRAME_MS) {
-        return "an incomplete request made no progress for 30 s";
-    }
-    if (connection->frame.charge.bytes > FRAME_EXEMPT_BYTES && connection->reading &&
-        quiet_ms > CONTENDED_FRAME_MS && !list_is_empty(&connection->shard->connections->paused)) {
-        return "an incomplete request made no progress for 5 s while others wait for memory";
-    }
-    if (connection->peer != NULL) {
-        bool has_gone =
-            handler_of(connection)->peer_silent_ms(connection->peer, now_ms) > PEER_SILENT_MS;
-        return has_gone ? "its node has sent nothing for 10 s" : NULL;
-    }
-    bool is_idle = connection->request_count == 0 && max_idle_ms > 0 && quiet_ms > max_idle_ms;
-    return is_idle ? "it was idle for longer than connections.max.idle.ms" : NULL;
-}
-
-/* When this process stood still, what came meanwhile was not read yet. */
-static bool has_unread(const struct connection *connection)
-{
-    return connection->reading && transport_peek(connection->transport) == TRANSPORT_HAS_BYTES;
-}
-
-void connections_tick(struct shard *shard, uint64_t now_ms)
-{
-    struct connections *connections = shard->connections;
-    unauthenticated_tick(shard, now_ms);
-    struct list_link *link = list_first(&connections->all);
-    while (link != NULL) {
-        struct list_link *next = list_next(&connections->all, link);
-        struct connection *connection = container_of(link, struct connection, link);
-        const char *why = why_stale(connection, now_ms, limits_of(connection)->max_idle_ms);
-        if (why != NULL && !has_unread(connection)) {
-            connection_close(connection, why);
-        } else if (why == NULL && now_ms - connection->active_ms < 1000) {
-            break; /* all that follow were active later */
-        }
-        link = next;
-    }
-}
-
-bool connections_drain(struct shard *shard, bool all)
-{
-    uint64_t now_ms = clock_monotonic_ms();
-    assert(atomic_load(&shard->broker->stopping));
-    struct list_link *next;
-    for (struct list_link *link = list_first(&shard->connections->all); link != NULL; link = next) {
-        struct connection *connection = container_of(link, struct connection, link);
-        next = list_next(&shard->connections->all, link);
-        if (connection->peer != NULL || (connection->came_late && !all)) {
-            continue;
-        }
-        connection->closing_when_idle = true;
-        acknowledge_now(connection);
-        if (connection->active_ms + QUIET_MS <= now_ms && is_idle(connection)) {
-            connection_close(connection, NULL);
-        }
-    }
-    return connection_register_is_empty(shard->broker->connection_register);
-}
-
-void connections_close_all(struct shard *shard)
-{
-    struct list_link *link;
-    while ((link = list_first(&shard->connections->all)) != NULL) {
-        connection_close(container_of(link, struct connection, link), NULL);
-    }
 }

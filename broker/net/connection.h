@@ -183,6 +183,9 @@ void connection_mute(struct connection *connection, int32_t duration_ms);
 /* Returns a frame's charge to the shard's budget. */
 void connection_release_frame(struct connection *connection, struct frame_charge *charge);
 
+/* Whether it has no request in flight, and no byte to read or write. */
+bool connection_is_idle(const struct connection *connection);
+
 /* Closes idle connections, resumes paused ones; called at each tick of the shard. */
 void connections_tick(struct shard *shard, uint64_t now_ms);
 

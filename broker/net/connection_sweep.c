@@ -1,0 +1,92 @@
+/* Passes over all connections of a shard: timeouts, draining at shutdown, and the final close. */
+#include <assert.h>
+
+#include "broker/net/acceptor.h"
+#include "broker/net/connection.h"
+#include "broker/net/transport.h"
+#include "broker/node.h"
+#include "io/clock.h"
+
+enum {
+    PEER_SILENT_MS = 10000,    /* without a byte from a node, on any connection */
+    STALLED_FRAME_MS = 30000,  /* without a byte of an incomplete frame */
+    CONTENDED_FRAME_MS = 5000, /* the same while other frames wait for memory */
+    QUIET_MS = 100,            /* at shutdown, before an idle connection closes */
+};
+
+/* The reason to close the connection, or null. */
+static const char *why_stale(const struct connection *connection, uint64_t now_ms,
+                             uint64_t max_idle_ms)
+{
+    uint64_t quiet_ms = now_ms > connection->active_ms ? now_ms - connection->active_ms : 0;
+    if (list_contains(&connection->paused)) {
+        return NULL; /* it waits for the broker */
+    }
+    if (connection->frame.length > 0 && connection->reading && quiet_ms > STALLED_FRAME_MS) {
+        return "an incomplete request made no progress for 30 s";
+    }
+    if (connection->frame.charge.bytes > FRAME_EXEMPT_BYTES && connection->reading &&
+        quiet_ms > CONTENDED_FRAME_MS && !list_is_empty(&connection->shard->connections->paused)) {
+        return "an incomplete request made no progress for 5 s while others wait for memory";
+    }
+    if (connection->peer != NULL) {
+        const struct connection_handler *handler = connection->shard->broker->connection_handler;
+        bool has_gone = handler->peer_silent_ms(connection->peer, now_ms) > PEER_SILENT_MS;
+        return has_gone ? "its node has sent nothing for 10 s" : NULL;
+    }
+    bool is_idle = connection->request_count == 0 && max_idle_ms > 0 && quiet_ms > max_idle_ms;
+    return is_idle ? "it was idle for longer than connections.max.idle.ms" : NULL;
+}
+
+/* After a pause of this process, bytes that arrived meanwhile are still unread. */
+static bool has_unread(const struct connection *connection)
+{
+    return connection->reading && transport_peek(connection->transport) == TRANSPORT_HAS_BYTES;
+}
+
+void connections_tick(struct shard *shard, uint64_t now_ms)
+{
+    struct connections *connections = shard->connections;
+    unauthenticated_tick(shard, now_ms);
+    struct list_link *link = list_first(&connections->all);
+    while (link != NULL) {
+        struct list_link *next = list_next(&connections->all, link);
+        struct connection *connection = container_of(link, struct connection, link);
+        const char *why =
+            why_stale(connection, now_ms, shard->broker->connection_limits->max_idle_ms);
+        if (why != NULL && !has_unread(connection)) {
+            connection_close(connection, why);
+        } else if (why == NULL && now_ms - connection->active_ms < 1000) {
+            break; /* all that follow were active later */
+        }
+        link = next;
+    }
+}
+
+bool connections_drain(struct shard *shard, bool all)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    assert(atomic_load(&shard->broker->stopping));
+    struct list_link *next;
+    for (struct list_link *link = list_first(&shard->connections->all); link != NULL; link = next) {
+        struct connection *connection = container_of(link, struct connection, link);
+        next = list_next(&shard->connections->all, link);
+        if (connection->peer != NULL || (connection->came_late && !all)) {
+            continue;
+        }
+        connection->closing_when_idle = true;
+        transport_acknowledge_now(connection->transport);
+        if (connection->active_ms + QUIET_MS <= now_ms && connection_is_idle(connection)) {
+            connection_close(connection, NULL);
+        }
+    }
+    return connection_register_is_empty(shard->broker->connection_register);
+}
+
+void connections_close_all(struct shard *shard)
+{
+    struct list_link *link;
+    while ((link = list_first(&shard->connections->all)) != NULL) {
+        connection_close(container_of(link, struct connection, link), NULL);
+    }
+}
