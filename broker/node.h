@@ -82,6 +82,7 @@ struct broker {
     struct meeting_places *meeting_places; /* the bootstrap servers */
     struct only_voter *only_voter;
     struct node_level *node_level;
+    struct histories *histories; /* null in single-node mode */
     struct directory *directory;
     const struct peer_listener *peer_listener;
 

@@ -128,7 +128,9 @@ static bool send_version(struct channel *channel, const struct channel_request *
     enum status status = message_encode_to(
         &request_header_type, api_request_header_version(api, version), &header, output);
     assert(status == STATUS_OK);
-    status = message_encode_to(api->request, version, request->body, output);
+    /* PeerActAs has a body of version 1 behind a header of version 0 (peer-controller.schema). */
+    status = message_encode_to(api->request, api->key == API_PEER_ACT_AS ? 1 : version,
+                               request->body, output);
     if (status != STATUS_OK) {
         output->length = start;
         return status == STATUS_UNSUPPORTED
@@ -404,7 +406,7 @@ static bool negotiate(struct channel *channel, uint64_t deadline)
 static bool act_as(struct channel *channel, uint64_t deadline)
 {
     const struct client_proxy *proxy = channel->config->proxy;
-    const struct peer_act_as_request body = {proxy->user, proxy->address};
+    const struct peer_act_as_request body = {proxy->user, proxy->address, proxy->incarnation};
     struct peer_act_as_response response = {KAFKA_UNKNOWN_SERVER_ERROR};
     if (send_version(channel, &(struct channel_request){API_PEER_ACT_AS, &body}, 0) &&
         channel_receive(channel, deadline, &channel->arena, &response) &&
@@ -456,9 +458,14 @@ bool channel_connect(struct channel *channel, struct addresses addresses, uint64
     if (is_local) {
         return negotiate(channel, deadline);
     }
-    return (config->tls == NULL ||
-            client_socket_secure(&channel->socket, config->tls, &channel->address, deadline,
-                                 config->interrupt_fd, &channel->failure)) &&
-           negotiate(channel, deadline) && (config->sasl == NULL || login_run(channel, deadline)) &&
-           (config->proxy == NULL || act_as(channel, deadline));
+    if (config->tls != NULL &&
+        !client_socket_secure(&channel->socket, config->tls, &channel->address, deadline,
+                              config->interrupt_fd, &channel->failure)) {
+        return false;
+    }
+    /* PeerActAs goes as early as it can, because it lifts the limits on connections. */
+    return (config->sasl == NULL ||
+            (negotiate(channel, deadline) && login_run(channel, deadline))) &&
+           (config->proxy == NULL || act_as(channel, deadline)) &&
+           (config->sasl != NULL || negotiate(channel, deadline));
 }

@@ -3,6 +3,7 @@
 #define OTTLA_CLIENT_CONFIG_H
 
 #include "client/failure.h"
+#include "base/uuid.h"
 #include "client/util/props.h"
 #include "security/sasl.h"
 
@@ -26,6 +27,7 @@ struct client_proxy {
     void *context;
     struct view user; /* for PeerActAs, to other brokers */
     struct view address;
+    struct uuid incarnation; /* of this broker's process */
 };
 
 struct client_config {

@@ -313,6 +313,10 @@ static void dispatch(struct request *request)
         request_refuse(request, what);
         return;
     }
+    if (is_private && !peer_access_allows_request(request)) {
+        request_refuse(request, "partition data is not served on a controller listener");
+        return;
+    }
     request_identify(request);
     if (service->changes && !service->is_routine && audit_output_is_on()) {
         request->audit = change_audit;

@@ -6,6 +6,7 @@
 
 #include <assert.h>
 
+#include "broker/api/peer/peer_access.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/handlers.h"
@@ -155,7 +156,8 @@ void peer_forward_handle(struct request *request)
                              message->api_key <= API_READ_SHARE_GROUP_STATE_SUMMARY);
     if (!is_for_partition && !controller_is_here(request->home->broker)) {
         answer_not_controller(request);
-    } else if (!request_run_inside(request->home, &inside)) {
+    } else if ((is_for_partition && !peer_access_allows_partitions(request->connection)) ||
+               !request_run_inside(request->home, &inside)) {
         struct peer_forward_response response = peer_forward_response_default;
         response.error_code = KAFKA_INVALID_REQUEST;
         response.body = VIEW_EMPTY;

@@ -169,8 +169,7 @@ static enum status look_up_map(struct resolver *to, struct listener *listener, b
     return STATUS_OK;
 }
 
-/* Kafka gives controller listeners PLAINTEXT while the map is not set (KIP-631); here that holds
- * whenever the map leaves one out. */
+/* A controller listener that the map omits is PLAINTEXT, unless check_unmapped objects. */
 static enum status resolve_protocol(struct resolver *to, struct listener *listener)
 {
     bool found = false;
@@ -222,6 +221,75 @@ enum status listener_of_name(const struct config *config, struct view name, stru
     return resolve_protocol(&to, listener);
 }
 
+/* Whether a listener of this name, on any node, has TLS or SASL. */
+static bool is_secured_name(struct resolver *to, struct view name)
+{
+    struct listener listener = {.name = upper_case(to->arena, name), .is_controller = true};
+    return name.length > 0 && resolve_protocol(to, &listener) == STATUS_OK &&
+           listener.protocol != SECURITY_PLAINTEXT;
+}
+
+static bool has_secured_listener(struct resolver *to)
+{
+    const struct config *config = to->config;
+    bool found = is_secured_name(to, config_text(config, CONFIG_INTER_BROKER_LISTENER_NAME)) ||
+                 is_secured_name(to, config_text(config, CONFIG_SECURITY_INTER_BROKER_PROTOCOL));
+    uint32_t count = 0;
+    const struct view *names = config_list(config, CONFIG_CONTROLLER_LISTENER_NAMES, &count);
+    for (uint32_t i = 0; i < count; i++) {
+        found |= is_secured_name(to, names[i]);
+    }
+    for (int i = 0; i < to->listeners->count; i++) {
+        found |= to->listeners->items[i].protocol != SECURITY_PLAINTEXT;
+    }
+    /* A controller-only node sees the brokers' listeners only in the map. */
+    struct view *items = NULL;
+    if (!config_is_controller_only(config) ||
+        config_origin(config, CONFIG_LISTENER_SECURITY_PROTOCOL_MAP) == CONFIG_ORIGIN_DEFAULT ||
+        config_list_split(config_text(config, CONFIG_LISTENER_SECURITY_PROTOCOL_MAP), to->arena,
+                          &items, &count) != STATUS_OK) {
+        return found;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const uint8_t *colon = memchr(items[i].data, ':', items[i].length);
+        size_t at = colon == NULL ? 0 : (size_t)(colon - items[i].data);
+        found |= is_secured_name(to, config_trim(view_slice(items[i], 0, at)));
+    }
+    return found;
+}
+
+/* As in Kafka, a controller listener does not default to PLAINTEXT beside TLS or SASL. A name
+ * that this node neither binds nor dials does no harm. */
+static enum status check_unmapped(struct resolver *to)
+{
+    const struct config *config = to->config;
+    uint32_t count = 0;
+    const struct view *names = config_list(config, CONFIG_CONTROLLER_LISTENER_NAMES, &count);
+    uint32_t voters = 0;
+    uint32_t servers = 0;
+    config_list(config, CONFIG_CONTROLLER_QUORUM_VOTERS, &voters);
+    config_list(config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS, &servers);
+    bool is_dialed = !config_has_role(config, "controller") && voters + servers > 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct listener listener = {.name = upper_case(to->arena, names[i])};
+        bool is_mapped = listener.name.length == 0 ||
+                         protocol_of(listener.name, &listener.protocol);
+        enum status status = is_mapped ? STATUS_OK : look_up_map(to, &listener, &is_mapped);
+        if (status != STATUS_OK) {
+            return status;
+        }
+        if (!is_mapped && (is_dialed || find(to->listeners, listener.name) != NULL) &&
+            has_secured_listener(to)) {
+            return REFUSE(to, STATUS_INVALID,
+                          "listener.security.protocol.map: has no entry for the controller "
+                          "listener %.*s, which would have no TLS or login beside listeners that "
+                          "do. Add its protocol, or %.*s:PLAINTEXT if only nodes can reach it",
+                          VIEW_PRINT(listener.name), VIEW_PRINT(listener.name));
+        }
+    }
+    return STATUS_OK;
+}
+
 static enum status resolve_roles(struct resolver *to)
 {
     enum status status = check_controller_protocols(to);
@@ -230,7 +298,7 @@ static enum status resolve_roles(struct resolver *to)
         listener->is_controller = is_controller_name(to->config, to->arena, listener->name);
         status = resolve_protocol(to, listener);
     }
-    return status;
+    return status == STATUS_OK ? check_unmapped(to) : status;
 }
 
 /* The host to advertise for a listener that is bound without one. A newcomer's broker without any

@@ -21,6 +21,9 @@
 #define CLUSTER_BATCH_FEATURE "ottla.batch.limit"
 enum { CLUSTER_BATCH_UNIT_BYTES = 64 * 1024 };
 
+/* A broker registers this feature if it speaks version 3 of the peer protocol or a later one. */
+#define CLUSTER_DATA_LINKS_FEATURE "ottla.data.links"
+
 /* One advertised listener of a broker. */
 struct cluster_endpoint {
     struct view name;            /* of the listener, upper case */
@@ -38,6 +41,7 @@ struct cluster_broker {
     bool is_stopping;            /* in controlled shutdown */
     bool is_cordoned;            /* takes no new replicas (KIP-1066) */
     bool is_cordoned_itself;     /* as it says itself; a setting made while it runs counts more */
+    bool is_legacy;              /* lacks CLUSTER_DATA_LINKS_FEATURE: release 0.2.0 or older */
     int64_t leader_rate;         /* replication throttles, bytes a second
                                   * (replica/reassignment/throttle.h); 0: */
     int64_t follower_rate;       /* without limit */

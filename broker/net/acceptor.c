@@ -20,6 +20,7 @@
 #include "base/memory.h"
 #include "broker/net/connection.h"
 #include "broker/net/connection_quota.h"
+#include "broker/net/probation.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
 #include "io/clock.h"
@@ -30,6 +31,7 @@ enum {
     PAUSE_MS = 100,
     SOCKETS_PER_LISTENER = 8,    /* addresses of one host name */
     THROTTLE_LOG_MS = 60000,
+    MAX_DELAY_MS = 30000,        /* of a client on probation; its request has timed out by then */
     MAX_HELD = 128,              /* throttled sockets of a listener; more are closed at once */
     FILES_KEPT = 4096,           /* of the limit of open files, or half of it, for all else */
 };
@@ -48,7 +50,7 @@ struct acceptor {
     struct event *resume;
     int fd_count;
     unsigned next_shard;
-    bool is_rate_limited;        /* max.connection.creation.rate applies */
+    bool is_for_clients;         /* max.connections and the connection rates apply */
     uint64_t throttle_logged_ms;
     struct list held;
     int held_count;
@@ -65,7 +67,8 @@ struct held_socket {
 struct arrival {
     struct mail mail;
     int fd;
-    bool is_over_rate;
+    bool is_over_limit;          /* and not counted */
+    uint32_t delay_ms;           /* by max.connection.creation.rate */
     const struct listener *listener;
     char address[CONNECTION_ADDRESS_BYTES];
 };
@@ -150,9 +153,11 @@ bool acceptor_bans(struct broker *broker, const char *address)
 }
 
 /* Null when it may come in, else which bound it would pass; none holds where only nodes come in. */
-static const char *admit(struct broker *broker, const struct sockaddr_storage *peer,
-                         const char *address, bool bounded)
+static const char *admit(const struct acceptor *acceptor, const struct sockaddr_storage *peer,
+                         const char *address)
 {
+    struct broker *broker = acceptor->broker;
+    bool bounded = !acceptor->listener->is_controller;
     struct connection_register *reg = broker->connection_register;
     uint32_t override = 0;
     bool has_override = connection_quota_override(broker->connection_quota,
@@ -163,7 +168,7 @@ static const char *admit(struct broker *broker, const struct sockaddr_storage *p
     const char *refused = NULL;
     struct address_count *entry = find_address(reg, host);
     uint32_t from_address = entry != NULL ? entry->count : 0;
-    if (bounded && reg->count >= reg->limit) {
+    if (acceptor->is_for_clients && reg->count >= reg->limit) {
         refused = "max.connections";
     } else if (bounded && reg->count >= files_for_connections()) {
         refused = "their share of the limit on open files (ulimit -n)";
@@ -215,11 +220,18 @@ static void arrived(struct shard *shard, struct mail *mail)
     struct arrival *arrival = container_of(mail, struct arrival, mail);
     if (atomic_load(&shard->broker->closing)) {
         close(arrival->fd);
-        acceptor_connection_gone(shard->broker, arrival->address);
+        if (!arrival->is_over_limit) {
+            acceptor_connection_gone(shard->broker, arrival->address);
+        }
     } else {
         struct connection *connection = connection_open(shard, transport_from_socket(arrival->fd),
                                                         arrival->listener, arrival->address);
-        connection->is_over_rate = arrival->is_over_rate;
+        connection->counted = !arrival->is_over_limit;
+        if (arrival->is_over_limit) {
+            probation_begin(connection);
+        } else if (arrival->delay_ms > 0) {
+            probation_delay(connection, arrival->delay_ms);
+        }
     }
     free(arrival);
 }
@@ -292,23 +304,63 @@ static int32_t charge_address(const struct acceptor *acceptor, const struct sock
     return verdict.throttle_ms;
 }
 
+/* Whether other nodes connect through this listener, beside clients. */
+static bool takes_nodes(const struct acceptor *acceptor)
+{
+    const struct broker *broker = acceptor->broker;
+    bool found = acceptor->listener->is_inter_broker;
+    for (int i = 0; i < broker->voter_count; i++) {
+        found |= broker->voters[i].node_id == broker->node_id &&
+                 broker->voters[i].port == acceptor->listener->port;
+    }
+    return found && broker->in_cluster;
+}
+
+static void log_throttling(struct acceptor *acceptor)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    if (acceptor->throttle_logged_ms == 0 ||
+        now_ms - acceptor->throttle_logged_ms >= THROTTLE_LOG_MS) {
+        acceptor->throttle_logged_ms = now_ms;
+        log_warn("net", "Listener %.*s is throttling new connections: max.connection.creation.rate "
+                 "is reached.", VIEW_PRINT(acceptor->listener->name));
+    }
+}
+
+/* Charges a connection to max.connection.creation.rate, unless its delay is above the maximum.
+ * Returns that delay, which is 0 on a listener that pauses instead. */
+static uint32_t charge_rate(struct acceptor *acceptor)
+{
+    struct connection_quota *quota = acceptor->broker->connection_quota;
+    uint64_t now_ns = clock_monotonic_ns();
+    uint32_t delay_ms = connection_quota_delay_ms(quota, now_ns);
+    if (delay_ms > 0) {
+        log_throttling(acceptor);
+    }
+    if (delay_ms <= MAX_DELAY_MS) {
+        connection_quota_charge(quota, now_ns);
+    }
+    return delay_ms;
+}
+
 static void hand_over(struct acceptor *acceptor, int fd, const struct sockaddr_storage *peer)
 {
     struct broker *broker = acceptor->broker;
     struct arrival *arrival = memory_new_zero(1, sizeof *arrival);
+    int32_t throttle_ms = 0;
     print_address(peer, arrival->address);
-    int32_t throttle_ms =
-        acceptor->is_rate_limited ? charge_address(acceptor, peer, arrival->address) : 0;
-    /* Where nodes and clients share the listener, only the first request tells them apart. */
-    arrival->is_over_rate = throttle_ms > 0;
-    if (arrival->is_over_rate && !(broker->in_cluster && acceptor->listener->is_inter_broker)) {
-        close_later(acceptor, fd, throttle_ms);
-        free(arrival);
-        return;
+    if (acceptor->is_for_clients) {
+        arrival->delay_ms = charge_rate(acceptor);
+        throttle_ms = charge_address(acceptor, peer, arrival->address);
     }
-    bool bounded = !acceptor->listener->is_controller;
-    if (admit(broker, peer, arrival->address, bounded) != NULL) {
-        close(fd);
+    arrival->is_over_limit = throttle_ms > 0 || arrival->delay_ms > MAX_DELAY_MS ||
+                             admit(acceptor, peer, arrival->address) != NULL;
+    if (arrival->is_over_limit && !takes_nodes(acceptor)) {
+        if (throttle_ms > 0) {
+            close_later(acceptor, fd, throttle_ms);
+        } else {
+            close(fd);
+        }
         free(arrival);
         return;
     }
@@ -350,18 +402,12 @@ static void resume_accepting(evutil_socket_t fd, short what, void *argument)
 static bool throttle(struct acceptor *acceptor, bool is_waited_for)
 {
     const struct connection_quota *quota = acceptor->broker->connection_quota;
-    uint32_t delay_ms =
-        acceptor->is_rate_limited ? connection_quota_delay_ms(quota, clock_monotonic_ns()) : 0;
+    bool may_pause = acceptor->is_for_clients && !takes_nodes(acceptor);
+    uint32_t delay_ms = may_pause ? connection_quota_delay_ms(quota, clock_monotonic_ns()) : 0;
     if (delay_ms == 0 || !is_waited_for) {
         return delay_ms > 0;
     }
-    uint64_t now_ms = clock_monotonic_ms();
-    if (acceptor->throttle_logged_ms == 0 ||
-        now_ms - acceptor->throttle_logged_ms >= THROTTLE_LOG_MS) {
-        acceptor->throttle_logged_ms = now_ms;
-        log_warn("net", "Listener %.*s is throttling new connections: max.connection.creation.rate "
-                 "is reached.", VIEW_PRINT(acceptor->listener->name));
-    }
+    log_throttling(acceptor);
     pause_accepting(acceptor, delay_ms);
     return true;
 }
@@ -375,9 +421,6 @@ static void acceptable(evutil_socket_t fd, short what, void *argument)
         socklen_t length = sizeof peer;
         int accepted = accept4(fd, (struct sockaddr *)&peer, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (accepted >= 0) {
-            if (acceptor->is_rate_limited) {
-                connection_quota_charge(acceptor->broker->connection_quota, clock_monotonic_ns());
-            }
             hand_over(acceptor, accepted, &peer);
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM) {
             log_warn("net", "Cannot accept a connection: %s. Retrying in %d ms; raise the limit on "
@@ -502,9 +545,9 @@ static enum status bind_listener(struct acceptor *acceptor, struct listener *lis
     return error == 0 ? STATUS_OK : error == EADDRINUSE ? STATUS_BUSY : STATUS_IO;
 }
 
-/* As in Kafka, controller listeners are exempt from the connection rate, and so is the inter-broker
- * listener of a broker that has another one for clients. */
-static bool is_rate_limited(const struct listeners *listeners, const struct listener *listener)
+/* As in Kafka, controller listeners are exempt from max.connections and the connection rate, and
+ * so is the inter-broker listener of a broker that has another one for clients. */
+static bool is_for_clients(const struct listeners *listeners, const struct listener *listener)
 {
     int for_clients = 0;
     for (int i = 0; i < listeners->count; i++) {
@@ -520,7 +563,7 @@ enum status acceptor_open(struct broker *broker, struct listener *listener, stru
     acceptor->broker = broker;
     acceptor->listener = listener;
     list_init(&acceptor->held);
-    acceptor->is_rate_limited = is_rate_limited(&broker->listeners, listener);
+    acceptor->is_for_clients = is_for_clients(&broker->listeners, listener);
     enum status status = bind_listener(acceptor, listener);
     if (status != STATUS_OK) {
         free(acceptor);

@@ -4,6 +4,7 @@
  * the log says so, at most once a second. Out of descriptors, accepting pauses for a moment.
  * Above max.connection.creation.rate it pauses too, and new connections wait in the backlog.
  * A connection above the connection_creation_rate of its address is closed after a delay.
+ * A listener that other nodes use accepts all these connections on probation (probation.h).
  */
 #ifndef OTTLA_BROKER_NET_ACCEPTOR_H
 #define OTTLA_BROKER_NET_ACCEPTOR_H

@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/file_range.h"
+#include "broker/net/probation.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
 #include "io/clock.h"
@@ -53,6 +54,7 @@ void connections_init(struct connections *connections)
     *connections = (struct connections){0};
     list_init(&connections->all);
     list_init(&connections->paused);
+    list_init(&connections->over_limit);
     unauthenticated_set_init(&connections->unauthenticated);
     list_init(&connections->parked);
     list_init(&connections->leaderless);
@@ -173,6 +175,7 @@ void connection_uncount(struct connection *connection)
         connection->counted = false;
         acceptor_connection_gone(connection->shard->broker, connection->address);
     }
+    probation_end(connection);
 }
 
 void connection_authenticated(struct connection *connection, struct view principal)
@@ -187,8 +190,8 @@ void connection_becomes_peer(struct connection *connection, struct liveness_node
 {
     assert(!connection->closed && node != NULL);
     assert(connection->peer == NULL);
-    connection_uncount(connection);
     connection->peer = node;
+    connection_uncount(connection);
     connection->moves_to = home == connection->shard ? NULL : home;
     /* Connections from a vanished host must not count as the node's when it is back. */
     transport_detect_dead_host(connection->transport, PEER_UNACKNOWLEDGED_MS);
@@ -247,8 +250,8 @@ void connection_close(struct connection *connection, const char *reason)
     drop_frame(connection);
     transport_close(connection->transport);
     connection->transport = NULL;
+    handler_of(connection)->closed(connection); /* cancels the requests that probation holds */
     connection_uncount(connection);
-    handler_of(connection)->closed(connection);
     /* The caller may be in the middle of this connection: it is freed at the end of the turn, or
      * after its last request. */
     connection_answered(connection);

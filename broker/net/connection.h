@@ -24,6 +24,7 @@
 struct fetch_session;
 struct listener;
 struct liveness_node;
+struct probation;
 struct sasl_login;
 struct transport;
 
@@ -61,7 +62,6 @@ struct connection {
     bool closing_when_idle;      /* with the answer behind which nothing is under way */
     bool came_late;              /* while the broker stops */
     bool counted;                /* in the process's register of connections */
-    bool is_over_rate;           /* beyond its address's connection rate: only a node may stay */
     bool spliced;                /* a file range is among what is still to be written */
     bool has_bare_frames;        /* SASL tokens come without a request header */
     bool has_unreadable;         /* a file range could not be read: the connection is to close */
@@ -70,6 +70,7 @@ struct connection {
     bool is_acting;              /* its principal is from PeerActAs, not from its login */
     bool is_delegated;           /* it logged in with a delegation token */
     struct sasl_login *login;    /* broker/api/security/sasl_login.h; null before a handshake */
+    struct probation *probation; /* broker/net/probation.h; null: within the limits */
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */
     struct shard *works_for;     /* the shard that all its last requests went to, if another one */
     unsigned worked_for;         /* how many those are */
@@ -120,6 +121,7 @@ struct connection_handler {
 struct connections {
     struct list all;             /* least recently active first */
     struct list paused;          /* waiting for frame memory, oldest first */
+    struct list over_limit;      /* struct probation, oldest first */
     struct unauthenticated_set unauthenticated;
     struct frame_budget budget;
     struct shard_task resume;    /* gives freed memory to the paused ones */
@@ -198,7 +200,7 @@ bool connections_drain(struct shard *shard, bool all);
 /* Closes all connections of the shard, at the end. */
 void connections_close_all(struct shard *shard);
 
-/* Takes the connection out of the limits on connections, for one that a node has opened. */
+/* Takes the connection out of the limits and ends its probation, for one that a node has opened. */
 void connection_uncount(struct connection *connection);
 
 #endif

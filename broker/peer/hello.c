@@ -34,7 +34,7 @@ void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *bo
         .max_format_level = FORMAT_LEVEL_LATEST,
     };
     enum status status =
-        message_encode_to(&peer_hello_request_type, HELLO_BODY_FORMAT_LEVELS, &hello, body);
+        message_encode_to(&peer_hello_request_type, HELLO_BODY_DATA_LINKS, &hello, body);
     assert(status == STATUS_OK);
     (void)status;
 }
@@ -42,11 +42,13 @@ void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *bo
 enum status hello_read_response(struct view body, struct arena *arena,
                                 struct peer_hello_response *response)
 {
-    struct view rest = body;
-    enum status status = message_decode(&peer_hello_response_type, 0, &rest, arena, response);
-    if (status == STATUS_OK && rest.length > 0) {
-        status = message_decode(&peer_hello_response_type, HELLO_BODY_FORMAT_LEVELS, &body, arena,
-                                response);
+    enum status status = STATUS_OK;
+    for (int16_t version = 0; version <= HELLO_BODY_DATA_LINKS; version++) {
+        struct view rest = body;
+        status = message_decode(&peer_hello_response_type, version, &rest, arena, response);
+        if (status != STATUS_OK || rest.length == 0) {
+            break;
+        }
     }
     return status;
 }

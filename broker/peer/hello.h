@@ -17,15 +17,18 @@ struct shard;
 /* Versions of peer.schema that this program speaks with other nodes. Who changes that page raises
  * the last one, and goes on speaking the one before with nodes that know no better: so a cluster is
  * upgraded node by node. */
-enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 2 };
+enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 3 };
 
 /* The protocol version that added format levels, and the message version of its PeerHello. */
 enum { HELLO_VERSION_FORMAT_LEVELS = 2, HELLO_BODY_FORMAT_LEVELS = 1 };
 
+/* Likewise for data links and histories. */
+enum { HELLO_VERSION_DATA_LINKS = 3, HELLO_BODY_DATA_LINKS = 2 };
+
 /* Appends the body of this shard's hello to node `wanted_id`, or LINK_ANYBODY. */
 void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *body);
 
-/* Decodes the body of a response of either message version. */
+/* Decodes the body of a response of any message version. */
 MUST_USE enum status hello_read_response(struct view body, struct arena *arena,
                                          struct peer_hello_response *response);
 

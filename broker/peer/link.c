@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "broker/net/connection.h"
 #include "broker/node.h"
+#include "broker/peer/data_link.h"
 #include "broker/peer/hello.h"
 #include "broker/peer/link_login.h"
 #include "broker/peer/liveness.h"
@@ -60,9 +61,21 @@ static void say(struct peer_link *link, const char *why)
     }
     snprintf(link->said, sizeof link->said, "%s", why);
     link->said_ms = now_ms;
-    log_at(link->shard->number == 0 ? LOG_WARN : LOG_DEBUG, "peer",
-           "No connection to node %d at %s:%u: %s. Retrying.", link->node, link->place.host,
-           link->place.port, why);
+    if (link->main == NULL) {
+        log_at(link->shard->number == 0 ? LOG_WARN : LOG_DEBUG, "peer",
+               "No connection to node %d at %s:%u: %s. Retrying.", link->node, link->place.host,
+               link->place.port, why);
+        return;
+    }
+    /* A node that stops closes its listeners before its links, which is no fault. */
+    bool is_lasting = link->backoff_ms == BACKOFF_MOST_MS && link->main->state == LINK_UP;
+    if (!is_lasting) {
+        link->said[0] = '\0';
+    }
+    log_at(link->shard->number == 0 && is_lasting ? LOG_WARN : LOG_DEBUG, "peer",
+           "No connection to the inter-broker listener of node %d at %s:%u: %s. Partitions cannot "
+           "replicate to that node; check its advertised.listeners and the network. Retrying.",
+           link->node, link->place.host, link->place.port, why);
 }
 
 static void forget_answer(struct peer_link *link)
@@ -105,6 +118,9 @@ static void broken_for(struct peer_link *link, const char *why, uint64_t wait_ms
 {
     bool was_up = link->state == LINK_UP;
     disconnect(link);
+    if (link->main != NULL && wait_ms == BACKOFF_REFUSED_MS) {
+        link->backoff_ms = BACKOFF_MOST_MS;
+    }
     say(link, why);
     arm(link, wait_ms);
     if (!was_up) {
@@ -238,7 +254,9 @@ static void come_up(struct peer_link *link)
     link->said[0] = '\0';
     shard_timer_stop(&link->timer);
     log_at(link->shard->number == 0 ? LOG_INFO : LOG_DEBUG, "peer",
-           "Connected to node %d at %s:%u.", link->node, link->place.host, link->place.port);
+           "Connected to %snode %d at %s:%u.",
+           link->main != NULL ? "the inter-broker listener of " : "", link->node, link->place.host,
+           link->place.port);
     peers_link_up(link);
 }
 
@@ -272,6 +290,9 @@ static void hello_answered(struct peer_link *link, struct slice frame)
         link->version = hello.version;
         link->max_format_level = hello.max_format_level;
         come_up(link);
+        if (link->main == NULL) {
+            data_link_update(link, &hello);
+        }
     }
     arena_free(&arena);
 }

@@ -47,6 +47,8 @@ struct peer_link {
     struct list_link due;        /* in the shard's links with something to send */
     struct shard *shard;
     int32_t node;
+    struct peer_link *data;      /* of a main link: its data link, or null (data_link.h) */
+    struct peer_link *main;      /* of a data link; null: this is a main link */
     struct places places;
     struct place place;          /* the one being tried, or where it is up */
     enum link_state state;

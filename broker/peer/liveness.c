@@ -186,6 +186,15 @@ bool liveness_join(struct broker *broker, struct liveness_node *node, struct uui
     return may_join;
 }
 
+bool liveness_knows_process(struct liveness *liveness, int32_t node, struct uuid incarnation)
+{
+    const struct liveness_node *found = liveness_find(liveness, node);
+    pthread_mutex_lock(&liveness->lock);
+    bool is_known = found != NULL && uuid_equal(found->incarnation, incarnation);
+    pthread_mutex_unlock(&liveness->lock);
+    return is_known && !uuid_is_zero(incarnation);
+}
+
 void liveness_is_controller(struct liveness *liveness, struct liveness_node *node,
                             struct uuid directory)
 {

@@ -93,6 +93,10 @@ void liveness_heard(struct liveness_node *node, uint64_t now_ms);
 MUST_USE bool liveness_join(struct broker *broker, struct liveness_node *node,
                             struct uuid incarnation, uint64_t now_ms);
 
+/* Whether this process of the node is the one that last completed a PeerHello, in either direction.
+ * Any thread. */
+bool liveness_knows_process(struct liveness *liveness, int32_t node, struct uuid incarnation);
+
 /* What the node said at hello: the data directory of a controller, or zero. Any thread. */
 void liveness_is_controller(struct liveness *liveness, struct liveness_node *node,
                             struct uuid directory);

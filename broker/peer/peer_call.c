@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "broker/peer/data_link.h"
 #include "broker/peer/peer_table.h"
 #include "io/clock.h"
 #include "messages/header.h"
@@ -17,6 +18,7 @@ static void end(struct peer_call *call, enum status status, struct slice body)
 void peers_call(struct shard *shard, struct peer_call *call, struct view body)
 {
     struct peer_link *link = peers_link(shard, call->node);
+    link = call->is_metadata ? link : data_link_of(link);
     assert(call->done != NULL && call->node != RAFT_NO_NODE);
     assert(call->timeout_ms > 0);
     call->link = (struct list_link){0};

@@ -21,8 +21,11 @@ struct peers {
     uint64_t beat_ms;            /* the last one */
 };
 
-/* The link to the node, or null. */
+/* The main link to the node, or null. */
 struct peer_link *peers_link(const struct shard *shard, int32_t node);
+
+/* Ends the link's calls, and frees it and its data link at the end of this turn. */
+void peers_leave(struct peer_link *link);
 
 /* The link has something to send, or has to be looked at, at the end of this turn. */
 void peers_due(struct peer_link *link);
@@ -42,7 +45,7 @@ void peers_link_broken(struct peer_link *link);
 void peers_met(const struct peer_link *link, int32_t node, struct view cluster_id);
 
 /* Whether the link has nothing to look for now: it is one that meets others, and who leads the
- * metadata is known. */
+ * metadata is known. A data link rests while its main link is down. */
 bool peers_rests(const struct peer_link *link);
 
 /* Where the link may meet any controller; null: nowhere. One link a node looks for it there. */

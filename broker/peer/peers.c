@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "broker/node.h"
+#include "broker/peer/data_link.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
@@ -23,7 +24,7 @@ struct peer_link *peers_link(const struct shard *shard, int32_t node)
     for (struct list_link *at = list_first(&peers->links); at != NULL;
          at = list_next(&peers->links, at)) {
         struct peer_link *link = container_of(at, struct peer_link, link);
-        if (link->node == node) {
+        if (link->node == node && link->main == NULL) {
             return link;
         }
     }
@@ -58,14 +59,25 @@ static void flush(struct shard_task *task)
     free_leaving(peers);
 }
 
+/* The first main link at or behind `at`, or null. */
+static struct peer_link *main_from(const struct peers *peers, struct list_link *at)
+{
+    while (at != NULL && container_of(at, struct peer_link, link)->main != NULL) {
+        at = list_next(&peers->links, at);
+    }
+    return at != NULL ? container_of(at, struct peer_link, link) : NULL;
+}
+
 static void beat(struct shard_timer *timer)
 {
     struct peers *peers = container_of(timer, struct peers, beat);
     uint64_t now_ms = clock_monotonic_ms();
-    struct list_link *next;
-    for (struct list_link *at = list_first(&peers->links); at != NULL; at = next) {
-        next = list_next(&peers->links, at); /* one that breaks may leave the list */
-        link_beat(container_of(at, struct peer_link, link));
+    struct peer_link *next;
+    for (struct peer_link *link = main_from(peers, list_first(&peers->links)); link != NULL;
+         link = next) {
+        /* One that breaks may leave the list, with its data link. */
+        next = main_from(peers, list_next(&peers->links, &link->link));
+        link_beat(link);
     }
     if (now_ms - peers->beat_ms < LATE_CHECK_MS) {
         liveness_check(peers->shard->broker, now_ms);
@@ -139,6 +151,9 @@ void peers_meet(struct shard *shard)
 bool peers_rests(const struct peer_link *link)
 {
     const struct broker *broker = link->shard->broker;
+    if (link->main != NULL) {
+        return link->main->state != LINK_UP;
+    }
     return link->node == LINK_ANYBODY &&
            directory_get(broker->directory, METADATA_GROUP_ID).leader >= 0;
 }
@@ -151,11 +166,24 @@ static void leave(struct peers *peers, struct peer_link *link)
     shard_defer(peers->shard, &peers->flush);
 }
 
+void peers_leave(struct peer_link *link)
+{
+    struct peers *peers = link->shard->peers;
+    if (link->data != NULL) {
+        leave(peers, link->data); /* first, so that it is freed first */
+        link->data = NULL;
+    }
+    if (link->main != NULL) {
+        link->main->data = NULL;
+    }
+    leave(peers, link);
+}
+
 void peers_drop(struct shard *shard, int32_t node)
 {
     struct peer_link *link = peers_link(shard, node);
     if (link != NULL) {
-        leave(shard->peers, link);
+        peers_leave(link);
     }
 }
 
@@ -175,7 +203,7 @@ void peers_close(struct shard *shard)
         return;
     }
     while ((at = list_first(&peers->links)) != NULL) {
-        leave(peers, container_of(at, struct peer_link, link));
+        peers_leave(container_of(at, struct peer_link, link));
     }
     peer_calls_fail(peers);
     free_leaving(peers);
@@ -195,7 +223,8 @@ void peers_send(struct shard *shard, uint64_t group, const struct raft_message *
     assert(message->to != shard->broker->node_id);
     assert(message->from == shard->broker->node_id);
     if (link != NULL) {
-        link_send_raft(link, group, message, place);
+        link_send_raft(group == METADATA_GROUP_ID ? link : data_link_of(link), group, message,
+                       place);
     }
 }
 
@@ -208,9 +237,9 @@ static struct peer_leaders_request_leader leads(uint64_t group, int32_t epoch, u
 static void tell_all(struct shard *shard, const struct peer_leaders_request_leader *leader)
 {
     struct peers *peers = shard->peers;
-    for (struct list_link *at = list_first(&peers->links); at != NULL;
-         at = list_next(&peers->links, at)) {
-        link_send_leader(container_of(at, struct peer_link, link), leader);
+    for (struct peer_link *link = main_from(peers, list_first(&peers->links)); link != NULL;
+         link = main_from(peers, list_next(&peers->links, &link->link))) {
+        link_send_leader(link, leader);
     }
 }
 
@@ -231,16 +260,17 @@ void peers_tell_end(struct shard *shard, uint64_t group, int32_t epoch)
 const struct meeting_places *peers_meeting(const struct peer_link *link)
 {
     assert(link->shard->broker != NULL);
-    return link->shard->number == 0 ? link->shard->broker->meeting_places : NULL;
+    return link->shard->number == 0 && link->main == NULL ? link->shard->broker->meeting_places
+                                                          : NULL;
 }
 
 void peers_link_broken(struct peer_link *link)
 {
     const struct broker *broker = link->shard->broker;
     assert(link->state != LINK_UP);
-    if (link->node != LINK_ANYBODY && link->places.recorded.port == 0 &&
+    if (link->node != LINK_ANYBODY && link->main == NULL && link->places.recorded.port == 0 &&
         !peers_is_alive(broker, link->node)) {
-        leave(link->shard->peers, link);
+        peers_leave(link);
     }
 }
 
@@ -297,7 +327,7 @@ void peers_met(const struct peer_link *link, int32_t node, struct view cluster_i
 {
     struct broker *broker = link->shard->broker;
     bool is_other = view_is(cluster_id, broker->cluster_id) && node != link->node &&
-                    node != broker->node_id && node >= 0 && node < INT32_MAX;
+                    node != broker->node_id && node >= 0 && node < INT32_MAX && link->main == NULL;
     for (int i = 0; i < broker->shard_count && is_other; i++) {
         tell_place(broker, i, node, &link->place, false);
     }
@@ -312,6 +342,10 @@ static void tell_led(void *context, uint64_t group, int32_t epoch, uint64_t lag)
 void peers_link_up(struct peer_link *link)
 {
     assert(link->state == LINK_UP);
+    if (link->main != NULL) { /* partition groups may have given up on the node meanwhile */
+        link->shard->broker->peer_listener->node_back(link->shard, link->node);
+        return;
+    }
     link->shard->broker->peer_listener->each_led(link->shard, tell_led, link);
     link->leaders_are_all = true;
     peers_due(link);

@@ -67,6 +67,7 @@ struct peer_call {
     int16_t api_key;
     int16_t api_version;
     uint64_t timeout_ms;
+    bool is_metadata;            /* not partition traffic: it takes the main link (data_link.h) */
     /* Once, on the shard, never inside peers_call. `body` is what follows the answer's header;
      * its block may be referenced to keep it. Status: STATUS_CLOSED no link, or it broke,
      * STATUS_TIMEOUT; then it is not known whether the request had an effect. */

@@ -157,6 +157,7 @@ static void ask_peer(struct controller_call *call, int32_t node)
                                     .api_key = API_PEER_FORWARD,
                                     .api_version = version,
                                     .timeout_ms = CONTROLLER_CALL_ANSWER_MS,
+                                    .is_metadata = true,
                                     .done = peer_done};
     list_push_back(&calls->asked, &call->link);
     set_timer(call->shard, TRY_AGAIN_MS);

@@ -188,12 +188,13 @@ static void encode(struct registration *registration)
     request.incarnation_id = self->incarnation;
     request.listeners = listeners;
     request.listeners_count = self->endpoint_count;
-    struct broker_registration_request_feature batch_limit = {
-        .name = VIEW_LITERAL(CLUSTER_BATCH_FEATURE),
-        .max_supported_version =
-            (int16_t)(batch_limit_replicated_bytes(broker->journal) / CLUSTER_BATCH_UNIT_BYTES)};
-    request.features = &batch_limit;
-    request.features_count = 1;
+    struct broker_registration_request_feature features[] = {
+        {.name = VIEW_LITERAL(CLUSTER_BATCH_FEATURE),
+         .max_supported_version =
+             (int16_t)(batch_limit_replicated_bytes(broker->journal) / CLUSTER_BATCH_UNIT_BYTES)},
+        {.name = VIEW_LITERAL(CLUSTER_DATA_LINKS_FEATURE), .max_supported_version = 1}};
+    request.features = features;
+    request.features_count = sizeof features / sizeof features[0];
     request.rack = self->rack;
     request.log_dirs = &directory;
     request.log_dirs_count = 1;

@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 
 #include "broker/net/connection.h"
+#include "broker/net/probation.h"
 #include "broker/node.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
@@ -30,9 +31,51 @@ static bool is_early(const struct request *request)
            request->api_key == API_API_VERSIONS;
 }
 
+static void start_all(struct list *parked)
+{
+    struct list_link *link;
+    while ((link = list_pop_front(parked)) != NULL) {
+        struct request *request = container_of(link, struct request, parked);
+        request->cancel = NULL;
+        request_start(request);
+    }
+}
+
+/* The requests with which a node proves itself. Only its HTTP API sends ApiVersions, to log in. */
+static bool may_be_from_node(const struct request *request, const struct probation *probation)
+{
+    bool is_logging_in = unauthenticated_is_pending(&request->connection->unauthenticated);
+    if (request->api_key == API_API_VERSIONS) {
+        return is_logging_in && probation->is_over_limit;
+    }
+    return is_logging_in || api_is_for_peers(request->api_key);
+}
+
+static bool probation_takes(struct request *request)
+{
+    struct probation *probation = request->connection->probation;
+    if (probation == NULL || may_be_from_node(request, probation)) {
+        return false;
+    }
+    if (probation->is_over_limit) {
+        request->silent = true;
+        request->answered = true;
+        connection_close(request->connection, NULL); /* the acceptor has logged the limit */
+        connection_answered(request->connection);
+        return true;
+    }
+    request->cancel = client_gone;
+    probation->start_held = start_all;
+    list_push_back(&probation->held, &request->parked);
+    return true;
+}
+
 bool parking_takes(struct request *request)
 {
     struct shard *shard = request->home;
+    if (probation_takes(request)) {
+        return true;
+    }
     if (is_early(request) || atomic_load_explicit(&shard->broker->serving, memory_order_relaxed)) {
         return false;
     }
@@ -43,11 +86,6 @@ bool parking_takes(struct request *request)
 
 void parking_end(struct shard *shard)
 {
-    struct list_link *link;
     assert(atomic_load(&shard->broker->serving));
-    while ((link = list_pop_front(&shard->connections->parked)) != NULL) {
-        struct request *request = container_of(link, struct request, parked);
-        request->cancel = NULL;
-        request_start(request);
-    }
+    start_all(&shard->connections->parked);
 }

@@ -1,6 +1,7 @@
 /* Requests of clients that come before a broker of a cluster can serve them: they wait, within the
  * bounds on connections and memory that hold for all requests. Peers, ApiVersions and the question
- * to a controller for the voters (DescribeCluster) do not. */
+ * to a controller for the voters (DescribeCluster) do not. Requests on a connection that is on
+ * probation (broker/net/probation.h) wait here too, or close it. */
 #ifndef OTTLA_BROKER_REQUEST_PARKING_H
 #define OTTLA_BROKER_REQUEST_PARKING_H
 

@@ -80,13 +80,6 @@ bool request_quota_begin(struct request *request)
         is_handshake(request->api_key)) {
         return true;
     }
-    if (connection->is_over_rate) {
-        request->silent = true;
-        request->answered = true;
-        connection_close(connection, NULL);
-        connection_answered(connection);
-        return false;
-    }
     if (!quota_rules_find(shard->replicas->cluster->security.quotas, user, request->client_id,
                           limits)) {
         return true;

@@ -5,6 +5,7 @@ import atexit
 import functools
 import json
 import os
+import re
 import socket
 import ssl
 import sys
@@ -16,7 +17,7 @@ import cases
 import metrics
 from certificates import Authority
 from client import Client, wait_for
-from cluster import Cluster
+from cluster import Cluster, log_bytes
 from deployment import ADMIN, GUEST, Deployment
 from http_api import Api
 from ottla import Broker, free_port
@@ -201,12 +202,20 @@ def test_an_address_without_connections_is_kept_out():
         assert api.error("GET", "/topics") == FORBIDDEN
 
 
-def act_as(client, user):
+def act_as(client, user, incarnation=b""):
     """The error code of PeerActAs as bytes; none if the connection was closed."""
     body = b"".join(len(text).to_bytes(2, "big") + text for text in (user, b"127.0.0.9:1"))
-    frame = b"\x03\xfe\0\0\0\0\0\x01\xff\xff" + body
+    frame = b"\x03\xfe\0\0\0\0\0\x01\xff\xff" + body + incarnation
     client.socket.sendall(len(frame).to_bytes(4, "big") + frame)
     return client.socket.recv(100)[8:]
+
+
+def incarnation_of(cluster, node):
+    """From the node's last RegisterBrokerRecord: its id, a flag, and the incarnation."""
+    log = log_bytes(cluster[1].data_dir, "__cluster_metadata", 0)
+    head = re.escape(node.to_bytes(4, "big")) + b"\0"
+    found = re.findall(b"\x01\0[\x02-\x09]" + head + b"(.{16})", log, re.DOTALL)
+    return found and found[-1]
 
 
 def test_only_a_node_may_act_as_another_user():
@@ -216,14 +225,20 @@ def test_only_a_node_may_act_as_another_user():
             users.secure(broker).overrides |= {"inter.broker.listener.name": "SSL"}
             broker.overrides["super.users"] = "User:ANONYMOUS;User:broker"
         with cluster:
-            for user, result in (("broker", b"\0\0"), ("guest", b"")):
+            proof = wait_for("the registration", lambda: incarnation_of(cluster, 2))
+            for user, incarnation, result in (
+                ("broker", proof, b"\0\0"),
+                ("broker", b"", b""),  # ClusterAction is not enough
+                ("broker", b"x" * 16, b""),
+                ("guest", proof, b""),
+            ):
                 with users.connect(cluster[1], user) as client:
-                    assert act_as(client, b"admin") == result
+                    assert act_as(client, b"admin", incarnation) == result, (user, incarnation)
             with Client(cluster[1].port) as client:
-                assert act_as(client, b"admin") == b""
+                assert act_as(client, b"admin", proof) == b""
             (line,) = wait_for("the audit", lambda: audited(cluster[1], "change", "PeerActAs"))
             assert line["user"] == "broker" and line["address"].startswith("127.0.0.1:"), line
-            assert line["request"]["user"] == "admin", line
+            assert line["request"] == {"user": "admin", "address": "127.0.0.9:1"}, line
 
 
 def test_an_expiring_login_between_nodes_is_replaced():
@@ -245,7 +260,8 @@ def test_an_expiring_login_between_nodes_is_replaced():
         cluster.create_on("t", [2])
         assert Api(cluster[1], GUEST).items("/topics/t/records", wait_ms=5000) == []
         with session(cluster[2].sasl_port, GUEST) as client:
-            assert act_as(client, b"ANONYMOUS") == b"\0\0"
+            proof = wait_for("the registration", lambda: incarnation_of(cluster, 1))
+            assert act_as(client, b"ANONYMOUS", proof) == b"\0\0"
             assert client.call("SaslHandshake", 1, mechanism="PLAIN")["errorCode"] == ILLEGAL_STATE
 
 

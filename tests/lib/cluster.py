@@ -29,6 +29,9 @@ from client import LOST, Client, wait_for
 from ottla import Broker, free_port
 
 NO_LEADER = -1
+# Kafka's default and the controller listener, so that a test can add a secured listener.
+PROTOCOL_MAP = ("PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL,"
+                "CONTROLLER:PLAINTEXT")
 
 
 def new_cluster_id():
@@ -76,6 +79,7 @@ class Cluster:
             port, (host, prefix) = free_port(), place[node]
             settings = {"node.id": node, "cluster.id": self.cluster_id,
                         "controller.quorum.voters": quorum,
+                        "listener.security.protocol.map": PROTOCOL_MAP,
                         "listeners": "PLAINTEXT://%s:%d" % (host, port)}
             if node in ports:
                 settings["listeners"] += ",CONTROLLER://%s:%d" % (host, ports[node])

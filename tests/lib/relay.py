@@ -13,6 +13,7 @@ class Relay:
         self.port = self.listener.getsockname()[1]
         self.target_port = None
         self.accepted = 0
+        self.streams = None  # set it to a list to record the bytes of each direction
         self.is_cut = False
         self.sockets = []
         self.lock = threading.Lock()
@@ -36,10 +37,17 @@ class Relay:
                 sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 threading.Thread(target=self.copy, args=(source, sink), daemon=True).start()
 
-    @staticmethod
-    def copy(source, sink):
+    def has_carried(self, text):
+        return any(text in stream for stream in self.streams)
+
+    def copy(self, source, sink):
+        stream = bytearray()
+        if self.streams is not None:
+            self.streams.append(stream)
         with contextlib.suppress(OSError):
             while data := source.recv(65536):
+                if self.streams is not None:
+                    stream += data
                 sink.sendall(data)
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_RDWR)

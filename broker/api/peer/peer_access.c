@@ -5,12 +5,16 @@
 #include <assert.h>
 
 #include "broker/config/listeners.h"
+#include "broker/net/connection.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/node_level.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
+#include "broker/request/request.h"
+#include "messages/api_keys.h"
+#include "messages/peer_install.h"
 
 /* This node's entry in controller.quorum.voters, or null. */
 static const struct quorum_voter *static_voter(const struct broker *broker)
@@ -47,15 +51,24 @@ static bool is_former_default(const struct broker *broker, const struct listener
            config_text(broker->config, CONFIG_INTER_BROKER_LISTENER_NAME).length == 0;
 }
 
+static bool is_quorum_listener(const struct broker *broker, const struct listener *listener)
+{
+    const struct quorum_voter *voter = static_voter(broker);
+    return listener->is_controller || (voter != NULL && voter->port == listener->port);
+}
+
+/* A voter of a static quorum gets only data links on its inter-broker listener. */
+static bool is_only_for_data(const struct broker *broker, const struct listener *listener)
+{
+    return !is_quorum_listener(broker, listener) && static_voter(broker) != NULL &&
+           has_controller_listener(&broker->listeners);
+}
+
 bool peer_access_allows_listener(const struct broker *broker, const struct listener *listener)
 {
     assert(listener != NULL);
-    const struct quorum_voter *voter = static_voter(broker);
-    if (listener->is_controller || (voter != NULL && voter->port == listener->port)) {
-        return true;
-    }
-    return (listener->is_inter_broker || is_former_default(broker, listener)) &&
-           (voter == NULL || !has_controller_listener(&broker->listeners));
+    return is_quorum_listener(broker, listener) || listener->is_inter_broker ||
+           (is_former_default(broker, listener) && !is_only_for_data(broker, listener));
 }
 
 /* An unregistered broker takes part in its partition groups until they are reassigned. */
@@ -81,13 +94,67 @@ static bool lacks_metadata(const struct broker *broker)
            (broker->changes_voters && !peers_is_alive(broker, controller));
 }
 
-bool peer_access_allows_node(struct shard *shard, const struct listener *listener, int32_t node)
+bool peer_access_allows_hello(struct broker *broker, const struct listener *listener, int32_t node,
+                              struct uuid incarnation)
+{
+    return !is_only_for_data(broker, listener) ||
+           liveness_knows_process(broker->liveness, node, incarnation);
+}
+
+bool peer_access_allows_node(struct shard *shard, const struct listener *listener, int32_t node,
+                             struct uuid incarnation)
 {
     const struct broker *broker = shard->broker;
-    const struct quorum_voter *voter = static_voter(broker);
     assert(peer_access_allows_listener(broker, listener));
-    return listener->is_controller || voter != NULL || lacks_metadata(broker) ||
+    return listener->is_controller || static_voter(broker) != NULL || lacks_metadata(broker) ||
+           liveness_knows_process(broker->liveness, node, incarnation) ||
            replicas_knows_node(shard->replicas, node) || holds_replica(shard->replicas, node);
+}
+
+bool peer_access_allows_partitions(const struct connection *connection)
+{
+    const struct replicas *replicas = connection->shard->replicas;
+    assert(connection->peer != NULL);
+    if (!connection->listener->is_controller || connection->listener->is_inter_broker) {
+        return true;
+    }
+    int32_t node = liveness_id(connection->peer);
+    const struct cluster_broker *sender = cluster_image_find(replicas->cluster, node);
+    return sender != NULL
+               ? sender->is_legacy
+               : !atomic_load(&connection->shard->broker->serving) || holds_replica(replicas, node);
+}
+
+bool peer_access_allows_group(const struct connection *connection, int64_t group)
+{
+    return group == METADATA_GROUP_ID || peer_access_allows_partitions(connection) ||
+           !replicas_knows_node(connection->shard->replicas, liveness_id(connection->peer));
+}
+
+bool peer_access_allows_request(const struct request *request)
+{
+    int64_t group = METADATA_GROUP_ID;
+    if (request->api_key == API_PEER_INSTALL) {
+        group = ((const struct peer_install_request *)request->message)->group;
+    } else if (request->api_key == API_PEER_READ) {
+        group = ((const struct peer_read_request *)request->message)->group;
+    } else if (request->api_key == API_PEER_CLEAN) {
+        group = ((const struct peer_clean_request *)request->message)->group;
+    }
+    return peer_access_allows_group(request->connection, group);
+}
+
+bool peer_access_allows_acting(const struct shard *shard, struct uuid incarnation)
+{
+    const struct cluster_image *cluster = shard->replicas->cluster;
+    for (int32_t i = 0; i < cluster->broker_count; i++) {
+        const struct cluster_broker *other = &cluster->brokers[i];
+        if (uuid_is_zero(incarnation) ? other->is_legacy && peers_is_alive(shard->broker, other->id)
+                                      : uuid_equal(incarnation, other->incarnation)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool peer_access_allows_level(const struct broker *broker, const struct liveness_node *peer)

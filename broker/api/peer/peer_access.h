@@ -5,19 +5,43 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/uuid.h"
+
 struct broker;
+struct connection;
 struct listener;
 struct liveness_node;
+struct request;
 struct shard;
 
-/* Whether other nodes connect through this listener. They reach a voter of a static quorum on its
- * controller listener alone, and any other node on its inter-broker listener too. */
+/* Whether other nodes connect through this listener: a controller or the inter-broker listener. */
 bool peer_access_allows_listener(const struct broker *broker, const struct listener *listener);
+
+/* Whether a PeerHello gets a response. The inter-broker listener of a voter of a static quorum
+ * gives one only to a process that has connected to the controller listener. */
+bool peer_access_allows_hello(struct broker *broker, const struct listener *listener, int32_t node,
+                              struct uuid incarnation);
 
 /* Whether the node may open a link through the listener. A controller listener takes any node of
  * the cluster id, because brokers register there. The inter-broker listener, which clients may
- * share, takes only nodes that the metadata names. */
-bool peer_access_allows_node(struct shard *shard, const struct listener *listener, int32_t node);
+ * share, takes only nodes that the metadata names, and processes that have connected before. */
+bool peer_access_allows_node(struct shard *shard, const struct listener *listener, int32_t node,
+                             struct uuid incarnation);
+
+/* Whether the peer of this connection may read and write partitions through it. On a controller
+ * listener, only a broker of release 0.2.0 or older may. */
+bool peer_access_allows_partitions(const struct connection *connection);
+
+/* The same for the traffic of one partition group. A sender that the metadata does not name is left
+ * to the group, which rejects it with a reason (replicas_knows_sender). */
+bool peer_access_allows_group(const struct connection *connection, int64_t group);
+
+/* The same for a decoded catch-up or compaction request; true for any other. */
+bool peer_access_allows_request(const struct request *request);
+
+/* Whether the sender of a PeerActAs is a registered broker. Release 0.2.0 sends no incarnation,
+ * which is accepted only while a broker of that release runs. */
+bool peer_access_allows_acting(const struct shard *shard, struct uuid incarnation);
 
 /* Whether the peer of a connection still reads this node's format level, which may have risen since
  * PeerHello. True for a client, whose `peer` is null. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/api/handlers.h"
+#include "broker/api/peer/peer_access.h"
 #include "broker/node.h"
 #include "broker/request/authorize.h"
 #include "messages/errors.h"
@@ -22,6 +23,16 @@ static bool is_address(struct view text)
     return is_valid;
 }
 
+/* The header says version 0 whatever the body has. Zero if the body has no incarnation. */
+static struct uuid read_incarnation(struct request *request)
+{
+    struct peer_act_as_request longer;
+    struct view body = request->body;
+    enum status status =
+        message_decode(&peer_act_as_request_type, 1, &body, &request->arena, &longer);
+    return status == STATUS_OK ? longer.incarnation : (struct uuid){0};
+}
+
 void peer_act_as_handle(struct request *request)
 {
     const struct peer_act_as_request *message = request->message;
@@ -29,7 +40,8 @@ void peer_act_as_handle(struct request *request)
     assert(connection != NULL);
     if (!request->home->broker->in_cluster || !connection->listener->is_inter_broker ||
         connection->peer != NULL || connection->is_acting || connection->request_count != 1 ||
-        !is_address(message->address) ||
+        request->api_version != 0 || !is_address(message->address) ||
+        !peer_access_allows_acting(request->home, read_incarnation(request)) ||
         memchr(message->user.data, 0, message->user.length) != NULL) {
         request_refuse(request,
                        "PeerActAs is for a node's own connection to the inter-broker listener");

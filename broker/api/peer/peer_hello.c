@@ -65,7 +65,7 @@ static void judge(struct request *request, const struct peer_hello_request *hell
             arena, "node %d is in single-node mode: set controller.quorum.voters on it",
             broker->node_id);
     } else if (!peer_access_allows_node(request->home, request->connection->listener,
-                                        hello->node_id)) {
+                                        hello->node_id, hello->incarnation)) {
         response->error_code = KAFKA_BROKER_NOT_AVAILABLE; /* the metadata here may lag */
         response->error_message = arena_format(
             arena, "node %d is neither a voter nor a registered broker", hello->node_id);
@@ -105,14 +105,36 @@ static const struct peer_hello_request *read_hello(struct request *request)
 {
     struct peer_hello_request *hello = request->message;
     struct peer_hello_request longer;
-    struct view body = request->body;
-    if (hello->last_version >= HELLO_VERSION_FORMAT_LEVELS &&
-        message_decode(&peer_hello_request_type, HELLO_BODY_FORMAT_LEVELS, &body, &request->arena,
-                       &longer) == STATUS_OK) {
-        *hello = longer;
-        request->api_version = HELLO_BODY_FORMAT_LEVELS;
+    int16_t version = hello->last_version >= HELLO_VERSION_DATA_LINKS ? HELLO_BODY_DATA_LINKS
+                      : hello->last_version >= HELLO_VERSION_FORMAT_LEVELS
+                          ? HELLO_BODY_FORMAT_LEVELS
+                          : 0;
+    for (; version > 0; version--) {
+        struct view body = request->body;
+        if (message_decode(&peer_hello_request_type, version, &body, &request->arena, &longer) ==
+            STATUS_OK) {
+            *hello = longer;
+            request->api_version = version;
+            break;
+        }
     }
     return hello;
+}
+
+/* A link that did not come through the inter-broker listener learns where partition data goes. */
+static void offer_data_link(const struct request *request, struct peer_hello_response *response)
+{
+    const struct broker *broker = request->home->broker;
+    const struct listener *listener = listeners_inter_broker(&broker->listeners);
+    const struct cluster_endpoint *endpoint =
+        listener != NULL ? cluster_broker_endpoint(&broker->self, listener->name) : NULL;
+    if (endpoint != NULL && listener != request->connection->listener &&
+        !config_is_controller_only(broker->config)) {
+        response->data_listener = endpoint->name;
+        response->data_host = endpoint->host;
+        response->data_port = endpoint->port;
+        response->data_protocol = endpoint->security_protocol;
+    }
 }
 
 void peer_hello_handle(struct request *request)
@@ -121,6 +143,12 @@ void peer_hello_handle(struct request *request)
     const struct peer_hello_request *hello = read_hello(request);
     struct peer_hello_response response = peer_hello_response_default;
     assert(request->api_key == API_PEER_HELLO);
+    if (!peer_access_allows_hello(request->home->broker, request->connection->listener,
+                                  hello->node_id, hello->incarnation)) {
+        request_refuse(request,
+                       "this API key is for nodes, which start on the controller listener");
+        return;
+    }
     response.error_message = VIEW_NULL;
     response.cluster_id = view_text(broker->cluster_id);
     response.node_id = broker->node_id;
@@ -136,6 +164,7 @@ void peer_hello_handle(struct request *request)
     }
     if (response.error_code == KAFKA_NONE) {
         response.incarnation = broker->self.incarnation;
+        offer_data_link(request, &response);
     } else {
         bool is_wrong = hello->shard == 0 && hello->wanted_id == broker->node_id &&
                         response.error_code != KAFKA_BROKER_NOT_AVAILABLE;

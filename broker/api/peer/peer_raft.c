@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "broker/api/handlers.h"
+#include "broker/api/peer/peer_access.h"
 #include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/replica/replicas.h"
@@ -98,6 +99,26 @@ static void fill_legs(const struct broker *broker, const struct request *request
     }
 }
 
+/* Drops the messages of partition groups if this connection may not carry them. */
+static void drop_forbidden(struct request *request)
+{
+    struct peer_raft_request *wire = request->message;
+    int32_t kept = 0;
+    while (kept < wire->messages_count && wire->messages[kept].group == METADATA_GROUP_ID) {
+        kept++;
+    }
+    if (kept == wire->messages_count ||
+        peer_access_allows_group(request->connection, wire->messages[kept].group)) {
+        return;
+    }
+    for (int32_t i = kept; i < wire->messages_count; i++) {
+        if (wire->messages[i].group == METADATA_GROUP_ID) {
+            wire->messages[kept++] = wire->messages[i];
+        }
+    }
+    wire->messages_count = kept;
+}
+
 void peer_raft_handle(struct request *request)
 {
     struct shard *home = request->home;
@@ -106,6 +127,7 @@ void peer_raft_handle(struct request *request)
     struct raft_leg *legs[SHARDS_MAX];
     assert(request->connection->peer != NULL);
     assert(broker->shard_count <= SHARDS_MAX);
+    drop_forbidden(request);
     if (wire->messages_count == 0) {
         request_finish_silently(request, home, false);
         return;

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
+#include "base/uuid.h"
 #include "broker/http/response.h"
 #include "broker/security/acl.h"
 
@@ -37,6 +38,7 @@ struct http_api_call {
     /* The way into the cluster: the brokers' addresses on one listener. */
     const char *host; /* of this node */
     int32_t port;
+    struct uuid incarnation; /* proves to other nodes that the caller is this one */
     /* A new non-blocking socket to this node, whose requests run as the principal; or -1. */
     int (*connect_local)(const struct http_api_call *call);
     const struct dial_security *dial; /* to other nodes, as this node; null: PLAINTEXT */

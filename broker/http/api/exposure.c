@@ -153,6 +153,16 @@ const char *exposure_obstacle(const struct broker *broker, const struct listener
     return has_equal ? NULL : obstacle;
 }
 
+bool exposure_of_metrics(const struct broker *broker, const struct listener_security *http)
+{
+    bool is_secured = broker->authorizer != NULL;
+    for (int i = 0; i < broker->listeners.count; i++) {
+        is_secured |= broker->listeners.items[i].protocol != SECURITY_PLAINTEXT;
+    }
+    return is_secured && http->sasl == NULL && !http->requires_certificate &&
+           !is_loopback(bound_host(broker));
+}
+
 static bool is_own_name(const struct broker *broker, struct view host)
 {
     struct in6_addr address;

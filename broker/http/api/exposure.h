@@ -16,6 +16,10 @@ struct listener_security exposure_api_security(const struct broker *broker,
  * lets in the same clients, and it has a login if any Kafka listener has one. */
 const char *exposure_obstacle(const struct broker *broker, const struct listener_security *api);
 
+/* Whether /metrics needs no login and is reachable from other hosts, on a node that restricts its
+ * Kafka clients. */
+bool exposure_of_metrics(const struct broker *broker, const struct listener_security *http);
+
 /* Null, or the objection to a Host header that DNS rebinding could give. */
 const char *exposure_check_host(const struct broker *broker, struct evhttp_request *request);
 

@@ -450,6 +450,7 @@ static void fill_call(struct job *job, struct evhttp_request *request,
         .host = gateway->host,
         .port = gateway->listener.advertised_port != 0 ? gateway->listener.advertised_port
                                                        : gateway->listener.port,
+        .incarnation = gateway->broker->self.incarnation,
         .connect_local = connect_local,
         .dial = gateway->dial,
         .interrupt_fd = gateway->interrupt_fd};

@@ -68,6 +68,11 @@ enum status http_gate_open(struct broker *broker, struct http_gate **gate)
     (*gate)->broker = broker;
     enum status status = read_security(broker, *gate);
     (*gate)->api = exposure_api_security(broker, &(*gate)->security);
+    if (status == STATUS_OK && exposure_of_metrics(broker, &(*gate)->security)) {
+        log_warn("http", "/metrics names all topics and groups without a login, and "
+                         "ottla.http.listener is not on loopback. Set ottla.http.listener.name to "
+                         "a listener with a login, or restrict access to the port.");
+    }
     return status;
 }
 

@@ -160,6 +160,7 @@ void install_send(struct group *group, int32_t node)
     list_push_back(&group->installs, &sending->link);
     replicas->installs_sent++;
     encode(group, &body);
+    sending->call.is_metadata = group->id == METADATA_GROUP_ID;
     peers_call(group->shard, &sending->call, buffer_view(&body));
     buffer_free(&body);
 }

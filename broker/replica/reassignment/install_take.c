@@ -381,6 +381,7 @@ static void read_more(struct install *install, const struct partition *partition
                                        .api_version = version,
                                        .timeout_ms = READ_MS,
                                        .done = read_done};
+    install->call.is_metadata = install->group->id == METADATA_GROUP_ID;
     peers_call(install->group->shard, &install->call, buffer_view(&body));
     buffer_free(&body);
 }

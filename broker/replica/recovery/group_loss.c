@@ -285,6 +285,7 @@ static void ask(struct group_loss *loss, int32_t leader)
     enum status status = message_encode_to(&peer_confirm_request_type, 0, &request, &body);
     assert(status == STATUS_OK);
     (void)status;
+    loss->call.is_metadata = loss->group->id == METADATA_GROUP_ID;
     peers_call(loss->group->shard, &loss->call, buffer_view(&body));
     buffer_free(&body);
 }

@@ -174,6 +174,28 @@ START_TEST(security_is_refused_clearly)
 }
 END_TEST
 
+START_TEST(an_unmapped_controller_listener_is_refused_beside_security)
+{
+    const char *text = "listener.security.protocol.map: has no entry for the controller listener "
+                       "CONTROLLER, which would have no TLS or login beside listeners that do. Add "
+                       "its protocol, or CONTROLLER:PLAINTEXT if only nodes can reach it";
+    refused(SETTINGS("listeners=SSL://:1,CONTROLLER://:2"), STATUS_INVALID, text);
+    refused(SETTINGS("listeners=A://:1,CONTROLLER://:2",
+                     "listener.security.protocol.map=A:SASL_PLAINTEXT"), STATUS_INVALID, text);
+    refused(SETTINGS("process.roles=broker", "listeners=SASL_SSL://:1",
+                     "controller.quorum.voters=1@a:2"), STATUS_INVALID, text);
+    refused(SETTINGS("process.roles=controller", "listeners=CONTROLLER://:2",
+                     "listener.security.protocol.map=A:SSL"), STATUS_INVALID, text);
+    refused(SETTINGS("listeners=PLAINTEXT://:1,SSL://:2,CONTROLLER://:3",
+                     "controller.listener.names=SSL,CONTROLLER"), STATUS_INVALID, text);
+    resolved(SETTINGS("listeners=SSL://:1"));
+    resolved(SETTINGS("listeners=A://:1,CONTROLLER://:2",
+                      "listener.security.protocol.map=A:PLAINTEXT,SSL:SSL"));
+    resolved(SETTINGS("listeners=SSL://:1,CONTROLLER://:2",
+                      "listener.security.protocol.map=SSL:SSL,CONTROLLER:PLAINTEXT"));
+}
+END_TEST
+
 START_TEST(a_controller_alone_needs_no_listener_for_clients)
 {
     resolved(SETTINGS("process.roles=controller", "listeners=CONTROLLER://:9093"));
@@ -265,6 +287,7 @@ int main(void)
     tcase_add_test(tests, ipv6_addresses);
     tcase_add_test(tests, unreachable_or_broken_addresses_stop_the_start);
     tcase_add_test(tests, security_is_refused_clearly);
+    tcase_add_test(tests, an_unmapped_controller_listener_is_refused_beside_security);
     tcase_add_test(tests, a_controller_alone_needs_no_listener_for_clients);
     tcase_add_test(tests, settings_for_the_other_role_are_accepted);
     tcase_add_test(tests, the_default_inter_broker_listener_is_plaintext);
