@@ -13,6 +13,7 @@
 #include "broker/api/security/sasl_login.h"
 #include "broker/api/share/handlers.h"
 #include "broker/config/listeners.h"
+#include "broker/peer/liveness.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/parking.h"
@@ -298,6 +299,10 @@ static void dispatch(struct request *request)
     }
     if (!peer_access_allows_level(request->home->broker, request->connection->peer)) {
         request_refuse(request, "this node cannot read the cluster format level");
+        return;
+    }
+    if (request->connection->peer != NULL && atomic_load(&request->connection->peer->is_foreign)) {
+        request_refuse(request, "this node's metadata log has another history");
         return;
     }
     if (request->api_version < api->first_version ||

@@ -33,6 +33,8 @@ void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *bo
         .format_level = level,
         .max_format_level = FORMAT_LEVEL_LATEST,
     };
+    const struct history_claim claim = histories_own_claim(broker->histories);
+    HELLO_SET_CLAIM(&hello, claim);
     enum status status =
         message_encode_to(&peer_hello_request_type, HELLO_BODY_DATA_LINKS, &hello, body);
     assert(status == STATUS_OK);
@@ -68,6 +70,36 @@ const char *hello_level_objection(const struct broker *broker, int32_t node, int
     return text;
 }
 
+/* For a response of the wanted node in this cluster. Either side may be the one that can see the
+ * conflict; the responder reports it as INCONSISTENT_CLUSTER_ID. */
+static const char *history_objection(struct broker *broker,
+                                     const struct peer_hello_response *answer, char *text,
+                                     size_t size)
+{
+    bool is_rejected = answer->error_code == KAFKA_INCONSISTENT_CLUSTER_ID;
+    if (answer->error_code != KAFKA_NONE && !is_rejected) {
+        return NULL;
+    }
+    if (!only_voter_is_known(broker, answer->node_id, answer->controller_directory_id)) {
+        snprintf(text, size, "%s", ONLY_VOTER_LOST);
+        return text;
+    }
+    const struct history_claim claim = HELLO_CLAIM(answer);
+    const char *reason = histories_conflict(broker->histories, &claim);
+    histories_set_verdict(
+        broker->histories, answer->node_id,
+        (struct history_verdict){is_rejected || reason != NULL, answer->led_voters});
+    if (is_rejected) {
+        snprintf(text, size, "%.*s", VIEW_PRINT(answer->error_message));
+    } else if (reason != NULL) {
+        snprintf(text, size, HELLO_FOREIGN ": %s", reason);
+    } else {
+        histories_accept(broker->histories, answer->node_id, &claim);
+        return NULL;
+    }
+    return text;
+}
+
 const char *hello_objection(struct broker *broker, int32_t wanted_id,
                             const struct peer_hello_response *answer, char *text, size_t size)
 {
@@ -79,6 +111,10 @@ const char *hello_objection(struct broker *broker, int32_t wanted_id,
     if (is_ours && answer->node_id == wanted_id &&
         hello_level_objection(broker, wanted_id, answer->format_level, answer->max_format_level,
                               text, size) != NULL) {
+        return text;
+    }
+    if (is_ours && answer->node_id == wanted_id &&
+        history_objection(broker, answer, text, size) != NULL) {
         return text;
     }
     if (answer->error_code != KAFKA_NONE) {
@@ -93,10 +129,6 @@ const char *hello_objection(struct broker *broker, int32_t wanted_id,
     }
     if (answer->version < HELLO_VERSION_LEAST || answer->version > HELLO_VERSION_LAST) {
         snprintf(text, size, "it chose the unsupported peer protocol version %d", answer->version);
-        return text;
-    }
-    if (!only_voter_is_known(broker, wanted_id, answer->controller_directory_id)) {
-        snprintf(text, size, "%s", ONLY_VOTER_LOST);
         return text;
     }
     return NULL;

@@ -8,6 +8,7 @@
 #include "base/arena.h"
 #include "base/buffer.h"
 #include "base/status.h"
+#include "broker/peer/histories.h"
 #include "messages/peer.h"
 
 struct broker;
@@ -24,6 +25,25 @@ enum { HELLO_VERSION_FORMAT_LEVELS = 2, HELLO_BODY_FORMAT_LEVELS = 1 };
 
 /* Likewise for data links and histories. */
 enum { HELLO_VERSION_DATA_LINKS = 3, HELLO_BODY_DATA_LINKS = 2 };
+
+/* The history claim in a PeerHello request or response. */
+#define HELLO_CLAIM(hello)                                                                         \
+    ((struct history_claim){{(hello)->history_first_timestamp == -1 ? -1 : 0,                      \
+                             (hello)->history_first_timestamp,                                     \
+                             (uint32_t)(hello)->history_first_crc},                                \
+                            {(hello)->history_last_offset, (hello)->history_last_timestamp,        \
+                             (uint32_t)(hello)->history_last_crc},                                 \
+                            (hello)->history_term})
+
+/* Sets it. */
+#define HELLO_SET_CLAIM(hello, claim)                                                              \
+    ((hello)->history_first_timestamp = (claim).first.offset ? -1 : (claim).first.timestamp_ms,    \
+     (hello)->history_first_crc = (int32_t)(claim).first.crc,                                      \
+     (hello)->history_last_offset = (claim).last.offset,                                           \
+     (hello)->history_last_timestamp = (claim).last.timestamp_ms,                                  \
+     (hello)->history_last_crc = (int32_t)(claim).last.crc, (hello)->history_term = (claim).term)
+
+#define HELLO_FOREIGN "the metadata logs of the two nodes have different histories"
 
 /* Appends the body of this shard's hello to node `wanted_id`, or LINK_ANYBODY. */
 void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *body);

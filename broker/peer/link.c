@@ -147,6 +147,11 @@ static void write_out(struct peer_link *link)
         broken_for(link, text, BACKOFF_REFUSED_MS);
         return;
     }
+    const struct liveness_node *node = liveness_find(link->shard->broker->liveness, link->node);
+    if (link->state == LINK_UP && node != NULL && atomic_load(&node->is_foreign)) {
+        broken(link, HELLO_FOREIGN);
+        return;
+    }
     while (evbuffer_get_length(link->out) > 0) {
         int sent = transport_write(link->transport, link->out, false);
         if (sent <= 0 && (errno == EAGAIN || errno == EINTR)) {
@@ -487,6 +492,10 @@ static void resolved(struct shard *shard, struct mail *mail)
 
 static void try_now(struct peer_link *link)
 {
+    if (!histories_are_loaded(link->shard->broker->histories)) {
+        arm(link, 1);
+        return;
+    }
     if (peers_rests(link)) {
         arm(link, BACKOFF_MOST_MS);
         return;

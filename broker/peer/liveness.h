@@ -46,6 +46,7 @@ struct liveness_node {
     atomic_int metadata;         /* enum liveness_metadata */
     _Atomic int16_t max_format_level; /* from its last accepted PeerHello; 0: there was none */
     atomic_bool alive;           /* not lost since it was last heard */
+    atomic_bool is_foreign;      /* its metadata log has another history (histories.h) */
     atomic_bool back_told;       /* and the shards were told so */
     uint32_t silent_ms;          /* nothing came for so long: it is lost */
     struct uuid incarnation;     /* of the process that said hello; guarded by the lock */

@@ -18,6 +18,7 @@
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/fencing.h"
 #include "broker/quorum/first_start.h"
+#include "broker/quorum/history_guard.h"
 #include "broker/quorum/leftovers.h"
 #include "broker/quorum/metadata_members.h"
 #include "broker/quorum/metadata_state.h"
@@ -181,6 +182,7 @@ static void start_over(struct metadata_log *log)
 static void metadata_applied(struct group *group, struct partition *partition, struct view batch)
 {
     struct metadata_log *log = group->machine_state;
+    history_guard_update(log->history, group);
     if (!log->ready) {
         return; /* read together with what is in the log already */
     }
@@ -206,6 +208,7 @@ static void metadata_led(struct group *group, bool leads)
 {
     struct metadata_log *log = group->machine_state;
     assert(log->group == group);
+    history_guard_update(log->history, group);
     if (!leads) {
         metadata_commands_refuse(log);
     } else if (!log->ready) {
@@ -263,6 +266,7 @@ static void open_group(struct shard *shard, struct mail *mail)
     free(members);
     free(latest);
     log->opened_index = raft_last_index(log->group->raft);
+    history_guard_open(log->history, log->group);
     if (log->group->storage != STATUS_OK) {
         log_error("metadata", "This node cannot serve clients while __cluster_metadata is offline. "
                   "Restore the data directory from a backup.");
@@ -279,6 +283,7 @@ void metadata_log_start(struct broker *broker)
     list_init(&log->voter_waits);
     metadata_rounds_init(log);
     fencing_init(&log->fencing);
+    log->history = history_guard_new(broker);
     log->start.run = open_group;
     broker->metadata = log;
     shard_post(&broker->shards[0], &log->start);
@@ -300,6 +305,7 @@ void metadata_log_tick(struct broker *broker, uint64_t now_ms)
     struct metadata_log *log = broker->metadata;
     if (log->group != NULL) {
         keep_history(log);
+        history_guard_tick(log->history, log->group, now_ms);
         first_start_tick(log, now_ms);
         consider_begin(log);
         quorum_times_tick(&log->times, log->group->raft, now_ms);
@@ -328,6 +334,7 @@ void metadata_log_free(struct metadata_log *log)
     metadata_rounds_free(log);
     image_free(log->image);
     fencing_free(&log->fencing);
+    history_guard_free(log->history);
     voter_address_free(log);
     voter_join_free(log);
     log_reader_free(&log->reader);

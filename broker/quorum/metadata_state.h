@@ -89,6 +89,7 @@ struct metadata_log {
     struct metadata_command *current;    /* its records are not committed yet */
     struct append append;                /* of the current command */
 
+    struct history_guard *history;       /* null in single-node mode */
     struct format_upgrade upgrade;
     struct fencing fencing;
     struct quorum_times times;           /* of the other members */

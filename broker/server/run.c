@@ -14,6 +14,7 @@
 #include "broker/http/server.h"
 #include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
+#include "broker/quorum/history_guard.h"
 #include "broker/server/hardening/capabilities.h"
 #include "broker/server/hardening/seccomp.h"
 #include "broker/server/storage_watch.h"
@@ -50,6 +51,9 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals)
         if (got > 0) {
             log_info("server", "Shutting down on signal: %s.", strsignal(got));
             return 0;
+        }
+        if (history_guard_must_stop(broker)) {
+            return 1;
         }
         if (seconds % LOG_EVENT_PERIOD_S == 0) {
             log_events_end_period();

@@ -75,6 +75,25 @@ static void judge(struct request *request, const struct peer_hello_request *hell
     }
 }
 
+static void judge_history(struct request *request, const struct peer_hello_request *hello,
+                          struct peer_hello_response *response)
+{
+    struct histories *histories = request->home->broker->histories;
+    const struct history_claim claim = HELLO_CLAIM(hello);
+    bool is_loaded = histories_are_loaded(histories);
+    const struct history_claim own = histories_own_claim(histories);
+    const char *reason = histories_conflict(histories, &claim);
+    HELLO_SET_CLAIM(response, own);
+    response->led_voters = histories_led_voters(histories);
+    if (!is_loaded) {
+        response->error_code = KAFKA_BROKER_NOT_AVAILABLE;
+        response->error_message = VIEW_LITERAL("it is still reading its metadata log");
+    } else if (reason != NULL) {
+        response->error_code = KAFKA_INCONSISTENT_CLUSTER_ID;
+        response->error_message = arena_format(&request->arena, HELLO_FOREIGN ": %s", reason);
+    }
+}
+
 static void let_in(struct request *request, const struct peer_hello_request *hello,
                    struct peer_hello_response *response)
 {
@@ -91,6 +110,7 @@ static void let_in(struct request *request, const struct peer_hello_request *hel
             &request->arena, "another process with node.id %d is connected", hello->node_id);
         return;
     }
+    histories_accept(broker->histories, hello->node_id, &HELLO_CLAIM(hello));
     liveness_set_max_format_level(broker->liveness, hello->node_id, hello->max_format_level);
     node_level_raise(broker, hello->format_level);
     liveness_is_controller(broker->liveness, node, hello->controller_directory_id);
@@ -159,6 +179,9 @@ void peer_hello_handle(struct request *request)
     response.format_level = node_level(broker);
     response.max_format_level = FORMAT_LEVEL_LATEST;
     judge(request, hello, &response);
+    if (response.error_code == KAFKA_NONE) {
+        judge_history(request, hello, &response);
+    }
     if (response.error_code == KAFKA_NONE) {
         let_in(request, hello, &response);
     }

@@ -355,6 +355,13 @@ static void watch_storage(void *context, uint64_t life)
     bool again = storage_watch_recovered(node->broker) || cluster_is_joined(node->broker);
     bool failed = atomic_load(&node->broker->storage_failure) == STATUS_IO;
     leave();
+    for (int i = 0; i < LIVENESS_NODES; i++) {
+        const struct liveness_node *other = &node->broker->liveness->nodes[i];
+        if (atomic_load(&other->is_foreign)) {
+            world_fail("node %d takes the metadata log of node %d for another history", node->id,
+                       liveness_id(other));
+        }
+    }
     if (again) {
         world_say("node %d starts again: its disk takes writes, or it is alone no more", node->id);
         end_process(node, false, failed && world_chance(2));

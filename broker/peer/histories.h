@@ -1,0 +1,89 @@
+/* Comparison of this node's metadata log with those of other nodes.
+ *
+ * A quorum that restarts from empty or restored directories under the same cluster id writes a
+ * second history, with the same indexes and terms as the first. Raft cannot tell them apart, so
+ * PeerHello carries a claim: the checksums of the first and of the last committed batch. Committed
+ * batches never change, so a claim stays true, and is compared again as the local log grows. Nodes
+ * whose histories conflict have no link.
+ *
+ * All functions are safe from every thread. Those that a link calls accept null, which a node in
+ * single-node mode has.
+ */
+#ifndef OTTLA_BROKER_PEER_HISTORIES_H
+#define OTTLA_BROKER_PEER_HISTORIES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct histories;
+struct liveness;
+
+/* A committed batch of the metadata log. */
+struct history_mark {
+    int64_t offset; /* its base offset; -1: there is no such batch, or it is unknown */
+    int64_t timestamp_ms;
+    uint32_t crc;
+};
+
+struct history_claim {
+    struct history_mark first; /* at offset 0 */
+    struct history_mark last;
+    int64_t term; /* of the last */
+};
+
+/* A node's response to this node's last PeerHello. */
+struct history_verdict {
+    bool is_foreign;
+    int32_t led_voters; /* the size of its quorum if it is the active controller; else 0 */
+};
+
+/* Starts with an empty log that is not loaded. A conflict is flagged in the node's liveness. */
+struct histories *histories_new(struct liveness *liveness);
+
+/* Releases it. */
+void histories_free(struct histories *histories);
+
+/* The local log has been read; until then there is no link. */
+void histories_set_loaded(struct histories *histories);
+
+/* Whether histories_set_loaded was called. */
+bool histories_are_loaded(struct histories *histories);
+
+/* Sets the batch at offset 0, which the log may not hold any more. */
+void histories_set_first(struct histories *histories, struct history_mark first);
+
+/* Adds a committed batch, unless it is known. `follows`: no batch lies between the last and it. */
+void histories_add(struct histories *histories, struct history_mark mark, int64_t term,
+                   bool follows);
+
+/* Forgets the batches below the log start offset, except the last. */
+void histories_trim(struct histories *histories, int64_t start_offset);
+
+/* This node is the active controller of so many voters, or with 0 it is not. No batch of that term
+ * or an earlier one has a base offset above `next_offset`. */
+void histories_set_leader(struct histories *histories, int32_t voters, int64_t term,
+                          int64_t next_offset);
+
+/* The `voters` of histories_set_leader. */
+int32_t histories_led_voters(struct histories *histories);
+
+/* This node's claim. */
+struct history_claim histories_own_claim(struct histories *histories);
+
+/* Null, or why the claim cannot be of this node's history. */
+const char *histories_conflict(struct histories *histories, const struct history_claim *claim);
+
+/* Keeps the claim of a node whose PeerHello has succeeded. */
+void histories_accept(struct histories *histories, int32_t node, const struct history_claim *claim);
+
+/* The claim that was kept; empty if there is none or it conflicts. */
+struct history_claim histories_claim_of(struct histories *histories, int32_t node);
+
+/* Records the outcome of this node's PeerHello to the node. */
+void histories_set_verdict(struct histories *histories, int32_t node,
+                           struct history_verdict verdict);
+
+/* That outcome; all zero if there is none. */
+struct history_verdict histories_verdict(struct histories *histories, int32_t node);
+
+#endif

@@ -1,0 +1,245 @@
+/* A mark that cannot be read is left out: a corrupt log or file must not look like another history.
+ */
+#include "broker/quorum/history_guard.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/peer/histories.h"
+#include "broker/quorum/cluster.h"
+#include "broker/quorum/metadata_state.h"
+#include "io/file_whole.h"
+#include "messages/errors.h"
+#include "protocol/crc32c.h"
+#include "storage/log_dir.h"
+
+/* The file has the first batch's timestamp and CRC, and a CRC-32C of both; all big endian. */
+#define HISTORY_FILE "metadata.history"
+
+enum { FILE_BYTES = 16, CHECKED_BYTES = 12, READ_STEP_BYTES = 1024 * 1024, RETRY_MS = 10000 };
+
+struct history_guard {
+    struct broker *broker;
+    int64_t next_offset;        /* behind the last batch that was added */
+    int64_t read_end;           /* the log end offset at the last read, also if that failed */
+    struct history_mark stored; /* in the file */
+    uint64_t retry_ms;          /* after a failed write; monotonic */
+    atomic_bool must_stop;
+};
+
+struct history_guard *history_guard_new(struct broker *broker)
+{
+    assert(broker->histories == NULL);
+    if (!broker->in_cluster) {
+        return NULL;
+    }
+    struct history_guard *guard = memory_new_zero(1, sizeof *guard);
+    guard->broker = broker;
+    guard->stored.offset = -1;
+    broker->histories = histories_new(broker->liveness);
+    return guard;
+}
+
+void history_guard_free(struct history_guard *guard)
+{
+    if (guard != NULL) {
+        histories_free(guard->broker->histories);
+        guard->broker->histories = NULL;
+        free(guard);
+    }
+}
+
+static void path_of(const struct history_guard *guard, char path[FILE_PATH_MAX])
+{
+    int length =
+        snprintf(path, FILE_PATH_MAX, "%s/" HISTORY_FILE, log_dir_path(guard->broker->log_dir));
+    assert(length > 0 && length < FILE_PATH_MAX);
+}
+
+static void read_file(struct history_guard *guard)
+{
+    char path[FILE_PATH_MAX];
+    struct buffer bytes = {0};
+    path_of(guard, path);
+    enum status status = file_read_whole(path, FILE_BYTES, &bytes);
+    if (status == STATUS_OK && bytes.length == FILE_BYTES &&
+        crc32c((struct view){bytes.data, CHECKED_BYTES}) == load_be32(bytes.data + CHECKED_BYTES)) {
+        guard->stored =
+            (struct history_mark){0, (int64_t)load_be64(bytes.data), load_be32(bytes.data + 8)};
+        histories_set_first(guard->broker->histories, guard->stored);
+    } else if (status != STATUS_NOT_FOUND) {
+        log_warn("cluster", "Cannot read %s: %s. It is rebuilt from the metadata log.", path,
+                 status_text(status == STATUS_OK ? STATUS_CORRUPT : status));
+    }
+    buffer_free(&bytes);
+}
+
+static void write_file(struct history_guard *guard, struct history_mark first, uint64_t now_ms)
+{
+    char path[FILE_PATH_MAX];
+    uint8_t bytes[FILE_BYTES];
+    path_of(guard, path);
+    store_be64(bytes, (uint64_t)first.timestamp_ms);
+    store_be32(bytes + 8, first.crc);
+    store_be32(bytes + CHECKED_BYTES, crc32c((struct view){bytes, CHECKED_BYTES}));
+    enum status status = file_replace(path, (struct view){bytes, sizeof bytes}, true);
+    if (status == STATUS_OK) {
+        guard->stored = first;
+        return;
+    }
+    if (guard->retry_ms == 0) {
+        log_warn("cluster", "Cannot write %s: %s. Retrying.", path, status_text(status));
+    }
+    guard->retry_ms = now_ms + RETRY_MS;
+}
+
+static void add_batch(struct history_guard *guard, const struct batch_header *header)
+{
+    if (header->base_offset >= guard->next_offset) {
+        const struct history_mark mark = {header->base_offset, header->max_timestamp, header->crc};
+        histories_add(guard->broker->histories, mark, header->leader_epoch,
+                      header->base_offset == guard->next_offset);
+        guard->next_offset = batch_last_offset(header) + 1;
+    }
+}
+
+/* The reader has checked the batch's CRC and offset. */
+static void add_record(void *context, const struct batch_header *header,
+                       const struct record *record)
+{
+    (void)record;
+    add_batch(context, header);
+}
+
+static void read_log(struct history_guard *guard, struct partition_log *log)
+{
+    struct log_reader reader;
+    if (partition_log_end(log) == guard->read_end) {
+        return;
+    }
+    guard->read_end = partition_log_end(log);
+    log_reader_start(&reader, log, add_record, guard);
+    reader.offset = guard->next_offset > reader.offset ? guard->next_offset : reader.offset;
+    while (log_reader_step(&reader, READ_STEP_BYTES) == STATUS_OK) {
+    }
+    log_reader_free(&reader);
+    histories_trim(guard->broker->histories, partition_log_start(log));
+}
+
+/* After a crash, the commit index is unknown and the latest batches are only in the Raft log. The
+ * controller proposes a batch when the previous one is committed, so all but the last one are. */
+static void read_raft_log(struct history_guard *guard, const struct raft *raft)
+{
+    struct batch_header previous = {.base_offset = -1};
+    for (uint64_t index = raft_start_index(raft) + 1; index <= raft_last_index(raft); index++) {
+        const struct raft_entry *entry = raft_entry_at(raft, index);
+        struct view payload = slice_view(entry->payload);
+        struct batch_header header;
+        if (entry->kind != RAFT_ENTRY_DATA || payload.length <= GROUP_PAYLOAD_PREFIX ||
+            payload.data[0] != PAYLOAD_BATCH) {
+            continue;
+        }
+        payload = view_slice(payload, GROUP_PAYLOAD_PREFIX, payload.length - GROUP_PAYLOAD_PREFIX);
+        if (batch_validate(payload, &header) != STATUS_OK) {
+            return;
+        }
+        add_batch(guard, &previous);
+        previous = header;
+    }
+}
+
+void history_guard_update(struct history_guard *guard, struct group *group)
+{
+    if (guard == NULL) {
+        return;
+    }
+    struct partition *partition = group->partitions[0];
+    int voters = 0;
+    assert(group->id == METADATA_GROUP_ID);
+    if (group->storage == STATUS_OK && group->leads) {
+        cluster_voters(group->shard, &voters);
+    }
+    histories_set_leader(guard->broker->histories, voters, (int64_t)raft_term(group->raft),
+                         partition->next_offset > guard->next_offset ? partition->next_offset
+                                                                     : guard->next_offset);
+    if (group->storage == STATUS_OK && partition->log != NULL) {
+        read_log(guard, partition->log);
+    }
+}
+
+void history_guard_open(struct history_guard *guard, struct group *group)
+{
+    if (guard != NULL) {
+        read_file(guard);
+        history_guard_update(guard, group);
+        read_raft_log(guard, group->raft);
+        histories_set_loaded(guard->broker->histories);
+    }
+}
+
+/* A node that has joined after a snapshot takes the first mark from the active controller. */
+static void keep_first(struct history_guard *guard, const struct group *group, uint64_t now_ms)
+{
+    struct histories *histories = guard->broker->histories;
+    struct history_mark first = histories_own_claim(histories).first;
+    if (first.offset < 0 && guard->broker->metadata->ready) {
+        first = histories_claim_of(histories, raft_leader(group->raft)).first;
+        if (first.offset == 0) {
+            histories_set_first(histories, first);
+        }
+    }
+    bool is_stored = guard->stored.offset == 0 && guard->stored.crc == first.crc &&
+                     guard->stored.timestamp_ms == first.timestamp_ms;
+    if (first.offset == 0 && !is_stored && now_ms >= guard->retry_ms) {
+        write_file(guard, first, now_ms);
+    }
+}
+
+/* A voter that shows the quorum to have another history, or -1. That takes a majority, or the
+ * active controller of as many voters: a single voter that has started over stops nobody. */
+static int32_t find_witness(const struct history_guard *guard)
+{
+    int count;
+    const struct quorum_voter *voters = cluster_voters(&guard->broker->shards[0], &count);
+    int foreign = 0;
+    for (int i = 0; i < count; i++) {
+        struct history_verdict verdict =
+            histories_verdict(guard->broker->histories, voters[i].node_id);
+        foreign += verdict.is_foreign ? 1 : 0;
+        if (verdict.is_foreign && (verdict.led_voters >= count || foreign * 2 > count)) {
+            return voters[i].node_id;
+        }
+    }
+    return -1;
+}
+
+void history_guard_tick(struct history_guard *guard, struct group *group, uint64_t now_ms)
+{
+    if (guard == NULL || atomic_load(&guard->must_stop)) {
+        return;
+    }
+    history_guard_update(guard, group);
+    keep_first(guard, group, now_ms);
+    int32_t witness = find_witness(guard);
+    if (witness >= 0) {
+        log_error(
+            "cluster",
+            "Stopping: the metadata log in %s has another history than that of the controller "
+            "quorum (node %d), under the same cluster id. The controllers have probably lost "
+            "their data directories, or were restored from a backup. Nothing was deleted. "
+            "Restore the controllers' latest directories, or move this one aside to join "
+            "without its data (docs/operations.md, When the controllers start over).",
+            log_dir_path(guard->broker->log_dir), witness);
+        atomic_store(&guard->must_stop, true);
+    }
+}
+
+bool history_guard_must_stop(const struct broker *broker)
+{
+    const struct history_guard *guard = broker->metadata->history;
+    return guard != NULL && atomic_load(&guard->must_stop);
+}
