@@ -93,10 +93,12 @@ def failure(mutant, tree):
     )
     if build.returncode != 0:
         raise ValueError("it does not build: " + " ".join(build.stdout.splitlines()[-8:]))
+    # The failures that a planted bug causes are not results of the run.
+    env = {key: value for key, value in os.environ.items() if key != "OTTLA_RESULTS_TSV"}
     done = subprocess.run(
         shlex.split(mutant.command),
         cwd=tree,
-        env={**os.environ, "OTTLA_BIN": str(tree / "build" / "ottla")},
+        env={**env, "OTTLA_BIN": str(tree / "build" / "ottla")},
         capture_output=True,
         text=True,
         errors="replace",
