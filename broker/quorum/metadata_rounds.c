@@ -218,7 +218,10 @@ void metadata_rounds_take(struct metadata_log *log)
 {
     struct image_changes *changes = &log->changes;
     struct list_link *last = list_last(&log->updates);
-    struct metadata_update *update = last == NULL ? NULL : update_of(last);
+    /* The first round opens the groups that the search for stray logs has kept. A group that a
+     * later change took out of it would never be closed, and would keep its files. */
+    bool is_first = !log->announced && log->update == NULL && last == list_first(&log->updates);
+    struct metadata_update *update = last == NULL || is_first ? NULL : update_of(last);
     if (update == NULL && (changes->count > 0 || changes->brokers_changed)) {
         update = update_add(log);
     }
