@@ -15,8 +15,10 @@
 #define DEFAULT_SHARD_BYTES (64 * MIB)
 #define QUIET_BYTES MIB        /* received in a second */
 #define HEAVY_BYTES (16 * MIB) /* received since the last trim */
+#define FREED_BYTES (4 * MIB)  /* growth of the free heap since the last trim */
 
 enum {
+    FREED_SECONDS = 3,
     FRAME_PART = 4,
     DEFAULT_FRAME_PART = 8, /* leaves room for the frames of other nodes */
     TAIL_PART = 6,          /* a quarter, with the room for unwritten batches */
@@ -102,6 +104,19 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
     };
 }
 
+/* Deletions and expirations free memory without traffic. The heap's free bytes include the pages
+ * that were returned, so only their growth counts. */
+static void trim_if_freed(struct memory_trimmer *trimmer)
+{
+    size_t free_bytes = mallinfo2().fordblks;
+    if (free_bytes >= trimmer->free_bytes + FREED_BYTES) {
+        malloc_trim(0);
+        trimmer->free_bytes = mallinfo2().fordblks;
+    } else if (free_bytes < trimmer->free_bytes) {
+        trimmer->free_bytes = free_bytes;
+    }
+}
+
 void memory_trimmer_tick(struct memory_trimmer *trimmer, uint64_t received_bytes, uint64_t now_ms)
 {
     if (now_ms < trimmer->next_ms) {
@@ -127,5 +142,8 @@ void memory_trimmer_tick(struct memory_trimmer *trimmer, uint64_t received_bytes
         if (trimmer->ages_depot) {
             memory_cache_trim(false);
         }
+    }
+    if (trimmer->ages_depot && is_quiet && trimmer->seconds % FREED_SECONDS == 0) {
+        trim_if_freed(trimmer);
     }
 }

@@ -31,6 +31,7 @@ struct memory_trimmer {
     uint64_t next_ms;
     uint64_t seen_bytes;    /* received, at the last look */
     uint64_t trimmed_bytes; /* received, at the last trim of a quiet period */
+    size_t free_bytes;      /* in the heap: the least since the last trim */
     unsigned quiet_seconds;
     unsigned seconds;
     bool ages_depot; /* one shard frees what none of them has reused */
