@@ -202,6 +202,27 @@ def test_a_deleted_key_stays_deleted_on_a_replica_that_was_away():
         assert "Discarding" not in cluster[3].log_tail(1000)
 
 
+def test_a_tombstone_stays_until_every_follower_has_compacted():
+    shared = {"log.cleaner.backoff.ms": 100, "auto.leader.rebalance.enable": "false"}
+    with Cluster(3, shared, {3: {"log.cleaner.enable": "false"}}) as cluster:
+        cluster.create_topic("t", 1, 3, **EAGER)
+        cluster.give_lead("t", 0, 1)
+        write(cluster, [(b"deleted", b"value")])
+        write(cluster, [(b"deleted", None)])
+        for number in range(8):  # each round waits for a cleaning on the leader
+            for value in (b"old%d" % number, b"new%d" % number):
+                write(cluster, [(b"filler", value * 1250)])
+            replaced = (b"filler", b"old%d" % number * 1250)
+
+            def is_cleaned(replaced=replaced):
+                write(cluster, [(b"filler", b"x" * 5000)])
+                return replaced not in (records_on(cluster, 1) or [replaced])
+
+            wait_for("a cleaning", is_cleaned, 40, 0.2)
+        assert (b"deleted", b"value") in records_on(cluster, 3)
+        assert (b"deleted", None) in records_on(cluster, 1)
+
+
 def test_a_replica_that_missed_a_purge_is_copied_again():
     with started(3) as cluster:
         cluster.create_topic("t", **EAGER)
