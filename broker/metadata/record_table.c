@@ -206,6 +206,7 @@ static void insert_slot(struct record_table *table, size_t at, struct slot slot)
 
 static void insert_entry(struct record_table *table, size_t index, struct entry *entry)
 {
+    assert(table != NULL && index <= table->count);
     if (table->slot_count == 0) {
         insert_slot(table, 0, (struct slot){chunk_copy(NULL, 0, 0), 0});
     }
@@ -230,6 +231,7 @@ static void insert_entry(struct record_table *table, size_t index, struct entry 
 
 static void remove_entry(struct record_table *table, size_t index)
 {
+    assert(table != NULL && index < table->count);
     size_t at = slot_of(table, index);
     struct chunk *chunk = own_chunk(&table->slots[at], table->slots[at].chunk->count);
     size_t place = index - table->slots[at].first;

@@ -140,7 +140,9 @@ def test_max_connections_exempts_a_separate_inter_broker_listener():
         "inter.broker.listener.name": "INTERNAL",
         "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT",
     })  # fmt: skip
-    broker.overrides["listeners"] = f"PLAINTEXT://{broker.bootstrap},INTERNAL://127.0.0.1:{internal}"
+    broker.overrides["listeners"] = (
+        f"PLAINTEXT://{broker.bootstrap},INTERNAL://127.0.0.1:{internal}"
+    )
     with broker, contextlib.ExitStack() as stack:
         assert len(fill(stack, broker.port, 15)) <= 10
         assert len(fill(stack, internal, 15)) == 15

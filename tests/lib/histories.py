@@ -99,7 +99,7 @@ def check_kept(cluster, topics):
 
 
 def controllers_start_over(cluster, old, new, end):
-    """Writes `old` topics, ends the broker with `end`, and writes `new` ones in a second history."""
+    """Writes `old` topics, ends the broker with `end`, and writes `new` ones in a new history."""
     topics = names("old", old)
     cluster.write(topics, b"old")
     end(BROKER)

@@ -16,14 +16,19 @@ def tapped_cluster(count=3, voters=3, **settings):
         cluster.controller, cluster.internal = {}, {}
         for node in cluster:
             bound = advertised = f"PLAINTEXT://{cluster[node].bootstrap}"
-            for name, relays in (("INTERNAL", cluster.internal), ("CONTROLLER", cluster.controller)):
+            for name, relays in (
+                ("INTERNAL", cluster.internal),
+                ("CONTROLLER", cluster.controller),
+            ):
                 if name == "INTERNAL" or node <= voters:
                     relay = relays[node] = stack.enter_context(Relay())
                     relay.streams, relay.target_port = [], free_port()
                     bound += f",{name}://127.0.0.1:{relay.target_port}"
                     advertised += f",{name}://127.0.0.1:{relay.port}"
             cluster[node].overrides |= {"listeners": bound, "advertised.listeners": advertised}
-        quorum = ",".join(f"{node}@127.0.0.1:{one.port}" for node, one in cluster.controller.items())
+        quorum = ",".join(
+            f"{node}@127.0.0.1:{one.port}" for node, one in cluster.controller.items()
+        )
         for node in cluster:
             cluster[node].overrides |= {
                 "controller.quorum.voters": quorum,

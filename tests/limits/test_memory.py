@@ -15,6 +15,7 @@ from cluster import Cluster
 from faulty import Faulty
 from hostile import MIB, Watched, framed, header
 from large_batches import zero_batch
+from ottla import Broker
 
 BUDGET_MIB = 256
 BUDGET = {"ottla.memory.bytes": BUDGET_MIB * MIB}
@@ -59,6 +60,19 @@ def test_every_broker_of_a_cluster_stays_within_the_budget():
         peaks = [memory_mib(cluster[node], "VmHWM") for node in cluster]
         assert max(peaks) < BUDGET_MIB, peaks
         return "peaks %s MiB" % peaks
+
+
+def test_memory_is_returned_after_topics_are_deleted():
+    with Broker({"log.segment.delete.delay.ms": 0}) as broker, Client(broker.port) as client:
+        names = [f"t{number}" for number in range(6000)]
+        chunks = [names[at : at + 500] for at in range(0, len(names), 500)]
+        for chunk in chunks:
+            topics = [{"name": name, "numPartitions": 1, "replicationFactor": 1} for name in chunk]
+            client.call("CreateTopics", 7, topics=topics, timeoutMs=30000)
+        full = memory_mib(broker, "RssAnon")
+        for chunk in chunks:
+            client.delete_topics(chunk)
+        wait_for("the memory", lambda: memory_mib(broker, "RssAnon") < full / 2, 20)
 
 
 def test_producers_wait_for_a_slow_log_writer():

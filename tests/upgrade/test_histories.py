@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A broker's directory of a release is recognized as another history than that of new controllers."""
+"""A broker's directory of a release has another history than controllers that start over."""
 
 import os
 import sys

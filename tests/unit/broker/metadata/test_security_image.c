@@ -4,6 +4,7 @@
 #include <check.h>
 #include <string.h>
 
+#include "messages/ottla_records.h"
 #include "tests/unit/broker/controller/world.h"
 #include "tests/unit/runner.h"
 
@@ -103,12 +104,63 @@ START_TEST(a_snapshot_has_every_table)
 }
 END_TEST
 
+enum { MODEL_KEYS = 2000 };
+
+static int compare_ids(const void *record, const void *other)
+{
+    return ((const struct remove_voter_record *)record)->voter_id -
+           ((const struct remove_voter_record *)other)->voter_id;
+}
+
+static void matches_model(const struct record_table *table, const bool *model)
+{
+    size_t index = 0;
+    bool is_same = true;
+    for (int32_t id = 0; id < MODEL_KEYS; id++) {
+        const struct remove_voter_record key = {id};
+        is_same &= record_table_lower_bound(table, &key) == index &&
+                   (record_table_find(table, &key) != NULL) == model[id];
+        index += model[id] ? 1 : 0;
+    }
+    ck_assert(is_same && record_table_count(table) == index);
+}
+
+/* The table fills and drains in turn, so chunks split and vanish while an older table has them. */
+START_TEST(a_large_table_and_its_shared_past_follow_a_model)
+{
+    static const struct record_order order = {&remove_voter_record_type, compare_ids};
+    struct record_table *table = NULL;
+    bool model[MODEL_KEYS] = {false};
+    bool past_model[MODEL_KEYS];
+    uint64_t state = 29;
+    for (int round = 0; round < 80; round++) {
+        struct record_table *past = record_table_ref(table);
+        memcpy(past_model, model, sizeof model);
+        for (int step = 0; step < 1000; step++) {
+            state = state * 6364136223846793005U + 1442695040888963407U;
+            const struct remove_voter_record key = {(int32_t)((state >> 33) % MODEL_KEYS)};
+            model[key.voter_id] = round % 20 < 6;
+            if (model[key.voter_id]) {
+                record_table_put(&table, &order, &key);
+            } else {
+                record_table_remove(&table, &key);
+            }
+        }
+        matches_model(table, model);
+        matches_model(past, past_model);
+        record_table_unref(past);
+    }
+    record_table_unref(table);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("security_image");
     TCase *tests = tcase_create("security_image");
     tcase_add_test(tests, a_shared_image_keeps_its_records);
     tcase_add_test(tests, a_snapshot_has_every_table);
+    tcase_add_test(tests, a_large_table_and_its_shared_past_follow_a_model);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
