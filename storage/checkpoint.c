@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/arena.h"
+#include "base/base64.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/file.h"
@@ -32,9 +34,18 @@ static json_t *partition_json(const struct checkpoint_partition *partition)
     char topic_id[UUID_TEXT_LENGTH + 1];
     assert(partition->next_offset >= partition->log_start); /* or it could not be read */
     uuid_text(partition->topic_id, topic_id);
-    return json_pack("{s:s, s:i, s:I, s:I}", "topic_id", topic_id, "partition",
+    json_t *json = json_pack("{s:s, s:i, s:I, s:I}", "topic_id", topic_id, "partition",
         (int)partition->partition, "next_offset", (json_int_t)partition->next_offset, "log_start",
         (json_int_t)partition->log_start);
+    if (partition->checksums.length > 0) {
+        struct buffer text = {0};
+        base64_encode(buffer_view(&partition->checksums), &text);
+        int failed = json_object_set_new(json, "checksums",
+            json_stringn((const char *)text.data, text.length));
+        assert(failed == 0);
+        buffer_free(&text);
+    }
+    return json;
 }
 
 static void add_members(json_t *root, const struct checkpoint *checkpoint)
@@ -102,6 +113,20 @@ enum status checkpoint_write(const char *groups_directory, const struct checkpoi
     return status;
 }
 
+/* Releases up to 0.2.0 write none. */
+static bool read_checksums(const char *text, struct checkpoint_partition *partition)
+{
+    struct arena arena;
+    struct view bytes = VIEW_EMPTY;
+    arena_init(&arena, (size_t)2 * CHECKPOINT_BYTES_MAX);
+    bool is_valid = text == NULL || base64_decode(&arena, view_text(text), &bytes);
+    if (is_valid && bytes.length > 0) {
+        buffer_append(&partition->checksums, bytes.data, bytes.length);
+    }
+    arena_free(&arena);
+    return is_valid;
+}
+
 static bool read_partition(const json_t *json, struct checkpoint_partition *partition)
 {
     const char *topic_id;
@@ -117,7 +142,8 @@ static bool read_partition(const json_t *json, struct checkpoint_partition *part
     *partition = (struct checkpoint_partition){.partition = (int32_t)number,
         .next_offset = next_offset, .log_start = log_start};
     return uuid_parse(view_text(topic_id), &partition->topic_id) == STATUS_OK && number >= 0
-        && number <= INT32_MAX && log_start >= 0 && next_offset >= log_start;
+        && number <= INT32_MAX && log_start >= 0 && next_offset >= log_start
+        && read_checksums(json_string_value(json_object_get(json, "checksums")), partition);
 }
 
 /* Old files, and those of groups with one member, have none. */
@@ -251,6 +277,9 @@ enum status checkpoint_remove(const char *groups_directory, uint64_t group)
 
 void checkpoint_free(struct checkpoint *checkpoint)
 {
+    for (size_t i = 0; i < checkpoint->partition_count; i++) {
+        buffer_free(&checkpoint->partitions[i].checksums);
+    }
     free(checkpoint->partitions);
     free(checkpoint->members);
     *checkpoint = (struct checkpoint){0};

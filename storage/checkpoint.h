@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buffer.h"
 #include "base/status.h"
 #include "base/uuid.h"
 #include "io/file_whole.h"
@@ -21,6 +22,7 @@ struct checkpoint_partition {
     int32_t partition;
     int64_t next_offset; /* the log is synced up to here */
     int64_t log_start;   /* first offset that may be read */
+    struct buffer checksums; /* of storage/verify/log_checksums.h; checkpoint_free frees them */
 };
 
 /* A member of the group; ids and flags are the caller's business. */

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "storage/log_content.h"
+#include "storage/verify/log_checksums.h"
 
 enum { ENTRY_VERSION = 0, ENTRIES_PER_READ = 120 };
 
@@ -30,6 +31,13 @@ bool aborted_txn_decode(const uint8_t *bytes, struct aborted_txn *txn)
     return load_be16(bytes) == ENTRY_VERSION && txn->producer_id >= 0 && txn->first_offset >= 0 &&
            txn->first_offset < txn->last_offset && txn->last_stable_offset >= 0 &&
            txn->last_stable_offset - 1 <= txn->last_offset;
+}
+
+void log_aborted_add(struct log_segment *segment, const struct aborted_txn *txn)
+{
+    aborted_txn_encode(txn, &segment->aborted.pending);
+    aborted_txn_encode(txn, &segment->aborted_checksum.uncovered);
+    segment->aborted_below = txn->last_offset + 1;
 }
 
 /* Lookup ------------------------------------------------------------------------------------ */
@@ -89,8 +97,10 @@ static enum status visit_segment(struct lookup *lookup, struct log_segment *segm
     struct log_index *index = &segment->aborted;
     size_t number = 0;
     log_content_path(lookup->log, segment->base_offset, LOG_FILE_TXN_INDEX, lookup->path);
-    enum status status =
-        segment->base_offset < lookup->from ? find_first(lookup, index, &number) : STATUS_OK;
+    enum status status = log_checksums_check_aborted(lookup->log, segment);
+    if (status == STATUS_OK && segment->base_offset < lookup->from) {
+        status = find_first(lookup, index, &number);
+    }
     while (status == STATUS_OK && number < log_index_count(index) && !lookup->is_complete) {
         uint8_t bytes[ENTRIES_PER_READ * LOG_ABORTED_ENTRY_BYTES];
         size_t count = ENTRIES_PER_READ;

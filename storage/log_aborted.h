@@ -28,6 +28,9 @@ void aborted_txn_encode(const struct aborted_txn *txn, struct buffer *out);
 /* False if the bytes are not a valid entry. */
 bool aborted_txn_decode(const uint8_t *bytes, struct aborted_txn *txn);
 
+/* Appends an entry to the segment's index, in memory. */
+void log_aborted_add(struct log_segment *segment, const struct aborted_txn *txn);
+
 /* Recovery, for a segment that is not replayed and has the file: reads its length. */
 MUST_USE enum status log_aborted_trust(struct partition_log *log, struct log_segment *segment);
 

@@ -20,12 +20,24 @@
 #include "storage/log_tail.h"
 #include "storage/partition_log.h"
 
+/* Of a segment's .txnindex; see storage/verify/log_checksums.h. */
+struct aborted_checksum {
+    uint64_t length_bytes;     /* of the entries that the CRC covers */
+    struct buffer uncovered;   /* the entries after those */
+    uint32_t crc;
+    bool is_unverified;        /* the file has left the page cache since it was last compared */
+    bool is_corrupt;
+};
+
 struct log_segment {
     int64_t base_offset;
     uint64_t size_bytes;       /* with what is not in the file yet */
     uint64_t written_bytes;    /* in the file */
     uint64_t synced_bytes;     /* on the disk */
     uint64_t placed_unsynced;  /* past synced_bytes, but durable since they were placed */
+    uint64_t unverified_bytes; /* the bytes after these were written by this process */
+    struct segment_check *check; /* storage/verify/segment_check.h; null until it is needed */
+    struct aborted_checksum aborted_checksum;
     struct log_handle log;
     struct log_index offsets;
     struct log_index times;
@@ -75,6 +87,8 @@ struct log_content {
     struct log_tail tail;
     struct log_epochs epochs;
     bool epochs_changed;       /* the file does not have them yet */
+    bool has_unordered_epochs; /* a batch's epoch is below an earlier one's, so `epochs` lacks it */
+    bool has_had_corruption;   /* some segment may have a corrupt range */
     uint64_t size_bytes;
     uint64_t unwritten_bytes;
     int64_t written_offset;    /* batches below are in files */
@@ -221,7 +235,8 @@ void log_segment_scan(const struct partition_log *log, const struct log_segment 
     struct file *file, uint64_t position, struct log_scan *scan);
 
 /* Finds the batch that holds the offset, or the next one of the segment; its header and position.
- * Looks only at what is in the file. STATUS_NOT_FOUND: the segment has none. */
+ * Looks only at what is in the file. STATUS_NOT_FOUND: the segment has none. STATUS_CORRUPT: the
+ * offset is in a corrupt range. */
 MUST_USE enum status log_segment_locate(struct partition_log *log, struct log_segment *segment,
     int64_t offset, uint64_t *position, struct batch_header *header);
 

@@ -14,6 +14,7 @@
 #include "io/file.h"
 #include "io/file_whole.h"
 #include "io/random.h"
+#include "storage/verify/sealed_text.h"
 
 enum { PROPERTIES_MAX = 1024 * 1024, TOPIC_NAME_MAX = 249, PROBE_BYTES = 4096 };
 enum { META_PROPERTIES_VERSION = 1 };
@@ -130,7 +131,7 @@ static enum status write_identity(const struct log_dir *dir)
         directory_id, (int)dir->identity.node_id);
     assert(length > 0 && (size_t)length < sizeof text);
     inside(dir->path, "meta.properties", path);
-    return file_replace(path, view_text(text), true);
+    return sealed_text_write(path, view_text(text));
 }
 
 /* Compares what the directory says with what the broker is. */
@@ -206,7 +207,7 @@ static enum status read_identity(const char *directory, struct log_dir_identity 
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
     inside(directory, "meta.properties", path);
-    enum status status = file_read_whole(path, PROPERTIES_MAX, &bytes);
+    enum status status = sealed_text_read(path, PROPERTIES_MAX, &bytes);
     if (status == STATUS_OK) {
         char *text = view_copy_text(buffer_view(&bytes));
         if (!log_dir_check_version(path, text, META_PROPERTIES_VERSION)) {

@@ -15,6 +15,9 @@
 #include "storage/log_content.h"
 #include "storage/log_dir.h"
 #include "storage/log_recover.h"
+#include "storage/verify/log_checksums.h"
+#include "storage/verify/open_check.h"
+#include "storage/verify/small_files.h"
 
 enum { SMALL_FILE_MAX = 64 * 1024 * 1024 };
 
@@ -32,6 +35,7 @@ struct listing {
     struct offsets snapshots;
     struct offsets indexes;
     struct offsets txn_indexes;
+    bool rebuilds_epochs;
     bool rebuilds_producers; /* from the first segment on, without a snapshot */
     bool has_metadata;
     bool has_gaps;
@@ -147,79 +151,7 @@ static enum status remove_stray_txn_indexes(const struct listing *listing)
     return status;
 }
 
-/* Small files ------------------------------------------------------------------------------- */
-
-/* The topic id in a text like partition.metadata's; false when there is none, as after a crash that
- * tore the file. */
-static bool parse_metadata(struct view bytes, struct uuid *topic_id)
-{
-    char *text = view_copy_text(bytes);
-    const char *id = strstr(text, "topic_id: ");
-    bool good = false;
-    if (id != NULL) {
-        id += strlen("topic_id: ");
-        struct view value = {(const uint8_t *)id, strcspn(id, "\r\n")};
-        good = uuid_parse(value, topic_id) == STATUS_OK;
-    }
-    free(text);
-    return good;
-}
-
-/* A torn file, which lacks the first line, has no version to judge. */
-static bool is_newer_metadata(const char *path, struct view bytes)
-{
-    static const char prefix[] = "version: ";
-    char *text = view_copy_text(bytes);
-    bool has_version = strncmp(text, prefix, strlen(prefix)) == 0
-        && strspn(text + strlen(prefix), "0123456789") > 0;
-    bool is_newer = has_version && !log_dir_check_version(path, text, 0);
-    free(text);
-    return is_newer;
-}
-
-/* Compares the topic id in partition.metadata with the one expected. A file that has none counts as
- * missing: it is written again. */
-static enum status check_metadata(const struct partition_log *log, struct listing *listing)
-{
-    char path[FILE_PATH_MAX];
-    struct buffer text = {0};
-    struct uuid topic_id;
-    snprintf(path, sizeof path, "%.4000s/partition.metadata", listing->directory);
-    enum status status = file_read_whole(path, SMALL_FILE_MAX, &text);
-    if (status == STATUS_OK && is_newer_metadata(path, buffer_view(&text))) {
-        status = STATUS_UNSUPPORTED;
-    } else if (status == STATUS_OK && !parse_metadata(buffer_view(&text), &topic_id)) {
-        log_warn("log", "%s has no topic id; rewriting it.", path);
-        listing->has_metadata = false;
-    } else if (status == STATUS_OK && !uuid_equal(topic_id, log->identity.topic_id)
-        && !uuid_is_zero(log->identity.topic_id)) {
-        log_error("log", "Cannot open %s: it belongs to another topic with the same name. Move it "
-                  "out of the data directory.", listing->directory);
-        status = STATUS_INVALID;
-    }
-    buffer_free(&text);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
-/* Loads leader-epoch-checkpoint; `*loaded` is false when it is missing or broken. */
-static enum status load_epochs(struct partition_log *log, const struct listing *listing,
-    bool *loaded)
-{
-    char path[FILE_PATH_MAX];
-    struct buffer text = {0};
-    snprintf(path, sizeof path, "%.4000s/leader-epoch-checkpoint", listing->directory);
-    enum status status = file_read_whole(path, SMALL_FILE_MAX, &text);
-    if (status == STATUS_OK) {
-        status = log_epochs_load(&log->content->epochs, buffer_view(&text));
-    }
-    if (status == STATUS_UNSUPPORTED) {
-        log_error("log", "%s has a version that is not supported; this build reads version 0. "
-            "Rebuilding the leader epochs from the log.", path);
-    }
-    buffer_free(&text);
-    *loaded = status == STATUS_OK;
-    return is_transient(status) ? status : STATUS_OK;
-}
+/* Producer snapshots ------------------------------------------------------------------------ */
 
 static enum status load_snapshot_at(struct partition_log *log, const struct listing *listing,
     int64_t offset)
@@ -339,6 +271,7 @@ static enum status load_segments(struct partition_log *log, const struct listing
             return status;
         }
         segment->written_bytes = segment->size_bytes;
+        segment->unverified_bytes = segment->size_bytes;
         segment->has_aborted_file = has_offset(&listing->txn_indexes, segment->base_offset);
         log->content->size_bytes += segment->size_bytes;
     }
@@ -415,32 +348,25 @@ static bool note_gap(struct log_recover *recover, size_t number, int64_t end_off
 static enum status trust_segment(struct log_recover *recover, size_t number, bool *damaged)
 {
     struct log_segment *segment = recover->log->content->segments[number];
-    int64_t end_offset;
-    enum status status = log_recover_trust(recover, segment);
-    if (status != STATUS_OK) {
-        return status;
-    }
     uint64_t interval = (uint64_t)recover->log->settings->index_interval_bytes;
-    if ((log_index_count(&segment->offsets) == 0 && segment->size_bytes > 2 * interval)
-        || (log_index_count(&segment->times) == 0 && segment->size_bytes > 0)) {
-        enum log_recover_case result; /* an index is lost: read the segment again */
-        log_handle_close(recover->log->shard, &segment->offsets.handle);
-        log_handle_close(recover->log->shard, &segment->times.handle);
-        recover->expected = segment->base_offset;
-        status = log_recover_segment(recover, segment, false, &result);
-        if (status == STATUS_OK) {
-            status = log_recover_save_indexes(recover, segment);
-        }
-        segment->finished = true;
-        *damaged = status == STATUS_OK && result != LOG_RECOVER_WHOLE;
+    bool is_consistent = false;
+    enum status status = log_recover_trust(recover, segment);
+    if (status == STATUS_OK) {
+        status = open_check_end(recover->log, segment, &recover->expected, &is_consistent);
+    }
+    bool has_lost_index =
+        (log_index_count(&segment->offsets) == 0 && segment->size_bytes > 2 * interval)
+        || (log_index_count(&segment->times) == 0 && segment->size_bytes > 0);
+    if (status != STATUS_OK || (is_consistent && !has_lost_index)) {
         return status;
     }
-    status = log_recover_end_offset(recover, segment, &end_offset);
-    if (status == STATUS_CORRUPT) {
-        end_offset = segment->base_offset;
-        status = STATUS_OK;
-    }
-    recover->expected = end_offset;
+    enum log_recover_case result = LOG_RECOVER_WHOLE;
+    recover->expected = segment->base_offset;
+    status = is_consistent ? STATUS_OK : open_check_drop_indexes(recover->log, segment);
+    status = status == STATUS_OK ? log_recover_segment(recover, segment, false, &result) : status;
+    status = status == STATUS_OK ? log_recover_save_indexes(recover, segment) : status;
+    segment->finished = true;
+    *damaged = status == STATUS_OK && result != LOG_RECOVER_WHOLE;
     return status;
 }
 
@@ -494,14 +420,14 @@ static enum status recover_segments(struct log_recover *recover, const struct li
 /* The log as a whole ------------------------------------------------------------------------ */
 
 /* From where headers must be read again, by what else is there to start from. */
-static enum status plan(struct log_recover *recover, const struct listing *listing)
+static enum status plan(struct log_recover *recover, struct listing *listing)
 {
     struct partition_log *log = recover->log;
     bool broken = false;
     int64_t first = log->content->segment_count == 0 ? 0 : log->content->segments[0]->base_offset;
     bool epochs = false;
     int64_t snapshot = -1;
-    enum status status = load_epochs(log, listing, &epochs);
+    enum status status = leader_epochs_load(log, listing->directory, recover->given, &epochs);
     if (status == STATUS_OK) {
         status = load_snapshot(log, listing, recover->recovery_point, &broken, &snapshot);
     }
@@ -516,7 +442,10 @@ static enum status plan(struct log_recover *recover, const struct listing *listi
                                                                           : recover->scan_from;
     }
     recover->scan_from = epochs ? recover->scan_from : first;
-    log_epochs_cut_back(&log->content->epochs, recover->scan_from); /* they are read again */
+    listing->rebuilds_epochs = !epochs && recover->given->checksums.length > 0;
+    recover->has_true_epochs = epochs && recover->given->checksums.length > 0;
+    log_epochs_cut_back(&log->content->epochs,
+        recover->has_true_epochs ? recover->recovery_point : recover->scan_from);
     return STATUS_OK;
 }
 
@@ -622,7 +551,8 @@ static enum status remove_cleaner_checkpoint(const struct listing *listing)
 static bool has_lost_indexes(const struct listing *listing, int64_t recovery_point)
 {
     bool has_lost = false;
-    for (size_t i = 0; i < listing->segments.count && listing->snapshots.count > 0; i++) {
+    bool may_have_producers = listing->snapshots.count > 0 || listing->indexes.count == 0;
+    for (size_t i = 0; i < listing->segments.count && may_have_producers; i++) {
         int64_t base_offset = listing->segments.values[i];
         has_lost |= base_offset < recovery_point && !has_offset(&listing->indexes, base_offset);
     }
@@ -661,6 +591,9 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     enum status status = load_segments(log, listing, clock_wall_ms());
     listing->rebuilds_producers |= has_lost_indexes(listing, given->next_offset);
     status = status == STATUS_OK ? load_cleaner_checkpoint(log, listing) : status;
+    if (status == STATUS_OK) {
+        status = log_checksums_match_aborted(log, given, &listing->rebuilds_producers);
+    }
     status = status == STATUS_OK ? plan(&recover, listing) : status;
     if (status == STATUS_OK) {
         status = recover_segments(&recover, listing);
@@ -682,6 +615,10 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     if (listing->rebuilds_producers) {
         status = save_rebuilt_producers(log, listing);
     }
+    if (listing->rebuilds_epochs) {
+        leader_epochs_save(log, listing->directory);
+    }
+    status = status == STATUS_OK ? log_checksums_load(log) : status;
     if (status == STATUS_OK) {
         keep_snapshots(log, listing);
     }
@@ -722,7 +659,7 @@ static enum status try_load(struct partition_log *log, const struct log_recovery
     sort_offsets(&listing.indexes);
     sort_offsets(&listing.txn_indexes);
     if (status == STATUS_OK && listing.has_metadata) {
-        status = check_metadata(log, &listing);
+        status = partition_metadata_check(log, listing.directory, &listing.has_metadata);
     }
     if (status == STATUS_OK) {
         status = remove_stray_txn_indexes(&listing);
@@ -763,6 +700,7 @@ enum status partition_log_open(struct log_shard *shard, const struct log_identit
     }
     if (log->content != NULL && log->content->damage.file[0] != '\0') {
         *damage = log->content->damage;
+        shard->stats.corruptions++;
     }
     *result = log;
     return STATUS_OK;

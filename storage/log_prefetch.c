@@ -16,6 +16,8 @@ enum { MIN_READAHEAD_BYTES = 64 * 1024, MAX_READAHEAD_BYTES = 8 * 1024 * 1024 };
 struct log_load {
     struct log_job job;
     struct log_prefetch *prefetch; /* null after log_prefetch_cancel */
+    struct log_prefetch_task *task; /* null for a plain load */
+    struct file *file;              /* if the task keeps it */
     enum status status;
     uint64_t position;
     size_t length; /* 0: only the path lookup missed */
@@ -27,9 +29,11 @@ struct log_load {
 static enum status run_load(struct log_job *job)
 {
     struct log_load *load = container_of(job, struct log_load, job);
-    struct file *file;
-    enum status status = file_open(load->path, FILE_READ, &file);
-    if (status == STATUS_OK && load->length > 0) {
+    struct file *file = load->file == NULL ? NULL : file_ref(load->file);
+    enum status status = file != NULL ? STATUS_OK : file_open(load->path, FILE_READ, &file);
+    if (status == STATUS_OK && load->task != NULL) {
+        status = load->task->run(load->task, file, load->readahead_bytes);
+    } else if (status == STATUS_OK && load->length > 0) {
         status = file_load(file, load->position, load->length, load->readahead_bytes);
     }
     file_unref(file);
@@ -40,6 +44,10 @@ static void load_done(struct log_job *job, enum status status)
 {
     struct log_load *load = container_of(job, struct log_load, job);
     struct log_prefetch *prefetch = load->prefetch;
+    file_unref(load->file);
+    if (load->task != NULL) {
+        load->task->done(load->task, status);
+    }
     if (prefetch == NULL) {
         free(load);
         return;
@@ -172,4 +180,22 @@ enum status log_prefetch_require(struct log_prefetch *prefetch, struct file *fil
     return file_is_cached(file, position, length)
                ? STATUS_OK
                : note_miss(prefetch, file_path(file), position, length);
+}
+
+enum status log_prefetch_run(struct log_prefetch *prefetch, struct file *file, uint64_t position,
+                             size_t length, struct log_prefetch_task *task)
+{
+    assert(length > 0);
+    enum status status = may_block(prefetch) ? STATUS_OK : STATUS_BUSY;
+    if (status == STATUS_BUSY && prefetch->miss == NULL) {
+        status = note_miss(prefetch, file_path(file), position, length);
+        if (status == STATUS_BUSY) {
+            prefetch->miss->task = task;
+            prefetch->miss->file = task->keeps_file ? file_ref(file) : NULL;
+            return status;
+        }
+    }
+    status = status == STATUS_OK ? task->run(task, file, 0) : status;
+    task->done(task, status);
+    return status;
 }

@@ -56,4 +56,18 @@ MUST_USE enum status log_prefetch_read(struct log_prefetch *prefetch, struct fil
 MUST_USE enum status log_prefetch_require(struct log_prefetch *prefetch, struct file *file,
                                           uint64_t position, size_t length);
 
+/* Work on a range of a file that takes the place of loading it. */
+struct log_prefetch_task {
+    /* On a reader thread, or inside log_prefetch_run with no readahead if the read blocks. */
+    enum status (*run)(struct log_prefetch_task *task, struct file *file, size_t readahead_bytes);
+    /* Once, on the shard, before the next attempt; also if `run` was skipped. */
+    void (*done)(struct log_prefetch_task *task, enum status status);
+    bool keeps_file; /* the file cannot be opened again by its path */
+};
+
+/* STATUS_BUSY, as for a miss; or the result of the task if the read blocks. */
+MUST_USE enum status log_prefetch_run(struct log_prefetch *prefetch, struct file *file,
+                                      uint64_t position, size_t length,
+                                      struct log_prefetch_task *task);
+
 #endif

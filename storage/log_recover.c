@@ -12,6 +12,7 @@
 #include "protocol/crc32c.h"
 #include "storage/log_aborted.h"
 #include "storage/bypass/log_places.h"
+#include "storage/verify/open_check.h"
 
 enum { INDEX_BYTES_MAX = 256 * 1024 * 1024, SEARCH_WINDOW_BYTES = 1024 * 1024 };
 
@@ -77,23 +78,33 @@ static size_t good_time_entries(const struct log_segment *segment, const struct 
     return good;
 }
 
-/* Whether the batch that an entry points to ends with the entry's offset. */
-static enum status entry_fits(struct log_recover *recover, struct log_segment *segment,
-    struct log_offset_entry entry, bool *fits)
+static struct log_offset_entry offset_entry(const struct buffer *bytes, size_t number)
 {
-    struct file *file;
-    struct log_scan scan;
-    struct batch_header header;
-    enum status status = log_segment_file(recover->log, segment, &file);
-    if (status != STATUS_OK) {
-        return status;
+    return log_index_load_offset(bytes->data + number * LOG_OFFSET_ENTRY_BYTES);
+}
+
+/* Keeps the time entries up to the first `*good` offset entries. Where time entries are lost, so
+ * that the max timestamp may be, the offset entries after the last one are given up too. */
+static void load_times(struct log_segment *segment, const struct buffer *offsets,
+    const struct buffer *times, size_t *good)
+{
+    segment->last_index_offset = *good == 0 ? -1 : offset_entry(offsets, *good - 1).offset;
+    size_t count = good_time_entries(segment, times);
+    struct log_time_entry last = {-1, -1};
+    if (count > 0) {
+        last = log_index_load_time(times->data + (count - 1) * LOG_TIME_ENTRY_BYTES);
+        segment->max_timestamp_offset = segment->base_offset + last.offset;
     }
-    log_scan_start(&scan, file, (uint64_t)entry.position, segment->size_bytes);
-    status = log_scan_header(&scan, &header);
-    log_scan_free(&scan);
-    *fits = status == STATUS_OK
-        && batch_last_offset(&header) - segment->base_offset == entry.offset;
-    return status == STATUS_IO ? status : STATUS_OK;
+    segment->times.written_bytes = count * LOG_TIME_ENTRY_BYTES;
+    segment->max_timestamp = last.timestamp_ms;
+    segment->last_time_entry = last.timestamp_ms;
+    bool has_lost = count == 0 || segment->times.written_bytes < times->length;
+    while (has_lost && *good > 0
+        && (count == 0 || (*good > 1 && offset_entry(offsets, *good - 2).offset >= last.offset))) {
+        (*good)--;
+    }
+    segment->last_index_offset = *good == 0 ? -1 : offset_entry(offsets, *good - 1).offset;
+    segment->offsets.written_bytes = *good * LOG_OFFSET_ENTRY_BYTES;
 }
 
 /* Keeps what fits of both indexes; the rest of the files goes. `*start` is a position from which
@@ -103,39 +114,32 @@ static enum status load_indexes(struct log_recover *recover, struct log_segment 
 {
     struct buffer offsets = {0};
     struct buffer times = {0};
-    bool fits = false;
-    size_t good = 0;
+    bool fits = true;
     *start = 0;
     enum status status = read_index(recover, segment, LOG_FILE_INDEX, &offsets);
     if (status == STATUS_OK) {
         status = read_index(recover, segment, LOG_FILE_TIME_INDEX, &times);
     }
-    if (status == STATUS_OK) {
-        good = good_offset_entries(recover, segment, &offsets);
+    size_t good = status == STATUS_OK ? good_offset_entries(recover, segment, &offsets) : 0;
+    load_times(segment, &offsets, &times, &good);
+    size_t first = good;
+    while (first > 0
+        && segment->base_offset + offset_entry(&offsets, first - 1).offset > recover->scan_from) {
+        first--;
     }
     if (good > 0) {
-        status = entry_fits(recover, segment, log_index_load_offset(
-            offsets.data + (good - 1) * LOG_OFFSET_ENTRY_BYTES), &fits);
+        status = open_check_entry(recover->log, segment, offset_entry(&offsets, good - 1), &fits);
     }
-    good = fits ? good : 0;
-    for (size_t i = 0; i < good; i++) {
-        struct log_offset_entry entry =
-            log_index_load_offset(offsets.data + i * LOG_OFFSET_ENTRY_BYTES);
-        segment->last_index_offset = entry.offset;
-        if (segment->base_offset + entry.offset <= recover->scan_from) {
-            *start = (uint64_t)entry.position;
-        }
+    if (status == STATUS_OK && fits && first > 0 && first < good) {
+        status = open_check_entry(recover->log, segment, offset_entry(&offsets, first - 1), &fits);
     }
-    assert(*start < segment->size_bytes || good == 0);
-    segment->offsets.written_bytes = good * LOG_OFFSET_ENTRY_BYTES;
-    size_t good_times = good_time_entries(segment, &times);
-    segment->times.written_bytes = good_times * LOG_TIME_ENTRY_BYTES;
-    if (good_times > 0) {
-        struct log_time_entry last =
-            log_index_load_time(times.data + (good_times - 1) * LOG_TIME_ENTRY_BYTES);
-        segment->max_timestamp = last.timestamp_ms;
-        segment->max_timestamp_offset = segment->base_offset + last.offset;
-        segment->last_time_entry = last.timestamp_ms;
+    if (status == STATUS_OK && fits) {
+        status = open_check_max_timestamp(recover->log, segment, &fits);
+    }
+    if (status == STATUS_OK && !fits) {
+        status = open_check_drop_indexes(recover->log, segment);
+    } else if (first > 0) {
+        *start = (uint64_t)offset_entry(&offsets, first - 1).position;
     }
     buffer_free(&offsets);
     buffer_free(&times);
@@ -250,11 +254,12 @@ static bool offsets_fit(const struct log_recover *recover, const struct log_segm
 
 /* One batch: its header is read. A control batch, or one above the recovery point, is checked
  * whole and returned in `bytes`. */
-static enum status check_batch(struct log_recover *recover, const struct log_segment *segment,
+static enum status check_batch(struct log_recover *recover, struct log_segment *segment,
     struct log_scan *scan, struct batch_header *header, struct view *bytes)
 {
     *bytes = VIEW_NULL;
-    enum status status = log_scan_header(scan, header);
+    enum status status = open_check_skip(recover, segment, scan);
+    status = status == STATUS_OK ? log_scan_header(scan, header) : status;
     if (status != STATUS_OK) {
         return status;
     }
@@ -443,6 +448,9 @@ enum status log_recover_segment(struct log_recover *recover, struct log_segment 
         status = load_first_timestamp(recover, segment);
     }
     if (status == STATUS_OK) {
+        status = open_check_batches(recover, segment, start);
+    }
+    if (status == STATUS_OK) {
         status = scan_batches(recover, segment, start, is_last, result);
     }
     if (status == STATUS_OK) {
@@ -457,6 +465,7 @@ enum status log_recover_segment(struct log_recover *recover, struct log_segment 
             from < recover->expected ? from : recover->expected);
     }
     segment->written_bytes = segment->size_bytes;
+    segment->unverified_bytes = segment->size_bytes;
     segment->on_disk = true;
     return status;
 }
@@ -542,18 +551,4 @@ enum status log_recover_trust(struct log_recover *recover, struct log_segment *s
     segment->on_disk = true;
     segment->finished = true;
     return status;
-}
-
-enum status log_recover_end_offset(struct log_recover *recover, struct log_segment *segment,
-    int64_t *end_offset)
-{
-    struct batch_header header;
-    uint64_t position = 0;
-    *end_offset = segment->base_offset;
-    enum status status = log_segment_locate(recover->log, segment, INT64_MAX, &position, &header);
-    if (status != STATUS_NOT_FOUND || segment->size_bytes == 0) {
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    }
-    *end_offset = batch_last_offset(&header) + 1;
-    return STATUS_OK;
 }

@@ -26,6 +26,8 @@ struct log_recover {
     int64_t producers_from; /* batches from here on count for the producer state */
     int64_t expected;       /* next offset, by what was read so far */
     bool expected_is_exact; /* false: a batch may start above it */
+    bool has_true_epochs;   /* they match the checkpoint's checksum */
+    uint64_t unknown_from;  /* of the segment: where corruption of unknown extent starts */
     const struct log_recovery *given;
 };
 
@@ -52,9 +54,5 @@ MUST_USE enum status log_recover_segment(struct log_recover *recover, struct log
 /* Writes index entries that were made again, now. */
 MUST_USE enum status log_recover_save_indexes(struct log_recover *recover,
     struct log_segment *segment);
-
-/* The offset behind the last batch of a trusted segment. */
-MUST_USE enum status log_recover_end_offset(struct log_recover *recover,
-    struct log_segment *segment, int64_t *end_offset);
 
 #endif

@@ -5,9 +5,9 @@
 
 #include "protocol/record_stream.h"
 #include "storage/log_content.h"
+#include "storage/verify/segment_check.h"
 
-enum { UNPACK_LIMIT_BYTES = 256 * 1024 * 1024 };
-
+enum { UNPACK_LIMIT_BYTES = 256 * 1024 * 1024, VERIFIED_STEP_BYTES = 64 * 1024 };
 
 /* The first record of the batch that is at or after the time, and not below the log's start. */
 static enum status find_record(struct partition_log *log, struct view batch,
@@ -53,9 +53,10 @@ static enum status find_in_tail(struct partition_log *log, int64_t offset, int64
     return STATUS_NOT_FOUND;
 }
 
-/* Looks through the batches of a file from `position` on. */
+/* Looks through the batches of a file from `from` on. Each step of the verification is twice as
+ * long as the one before, because each may repeat the search. */
 static enum status find_in_file(struct partition_log *log, struct log_segment *segment,
-    uint64_t position, int64_t timestamp_ms, struct log_time_offset *found)
+    struct batch_place from, int64_t timestamp_ms, struct log_time_offset *found)
 {
     struct file *file;
     struct log_scan scan;
@@ -64,61 +65,98 @@ static enum status find_in_file(struct partition_log *log, struct log_segment *s
     if (status != STATUS_OK) {
         return status;
     }
-    log_segment_scan(log, segment, file, position, &scan);
-    while ((status = log_scan_header(&scan, &header)) == STATUS_OK) {
-        if (header.max_timestamp >= timestamp_ms
-            && batch_last_offset(&header) >= log->start_offset) {
-            struct view bytes;
-            status = log_scan_batch(&scan, &header, &bytes);
-            if (status == STATUS_OK) {
-                status = find_record(log, bytes, &header, timestamp_ms, found);
-            }
-            if (status != STATUS_NOT_FOUND) {
-                break;
-            }
+    uint64_t verified = from.position;
+    uint64_t step_bytes = VERIFIED_STEP_BYTES;
+    log_segment_scan(log, segment, file_ref(file), from.position, &scan);
+    status = STATUS_NOT_FOUND;
+    while (status == STATUS_NOT_FOUND && scan.position < scan.end) {
+        status = STATUS_OK;
+        if (scan.position >= verified) {
+            verified = scan.end - scan.position < step_bytes ? scan.end
+                                                             : scan.position + step_bytes;
+            step_bytes *= 2;
+            from.position = scan.position;
+            status = segment_require(log, segment, from, &verified);
         }
+        status = status == STATUS_OK ? log_scan_header(&scan, &header) : status;
+        if (status != STATUS_OK) {
+            break;
+        }
+        struct view bytes;
+        bool may_have_it = header.max_timestamp >= timestamp_ms
+            && batch_last_offset(&header) >= log->start_offset;
+        status = may_have_it ? log_scan_batch(&scan, &header, &bytes) : STATUS_NOT_FOUND;
+        if (status == STATUS_OK) {
+            status = find_record(log, bytes, &header, timestamp_ms, found);
+        }
+        from.offset = batch_last_offset(&header) + 1;
         log_scan_skip(&scan, &header);
     }
     log_scan_free(&scan);
+    file_unref(file);
     bool answered = status == STATUS_OK || status == STATUS_NOT_FOUND || status == STATUS_IO
         || status == STATUS_BUSY;
     return answered ? status : STATUS_CORRUPT;
 }
 
-/* Where in the file to begin: behind the last time entry that is below the wanted time. */
+/* Whether the batch that ends with this offset is in memory, and has this max timestamp. */
+static bool is_in_tail(const struct partition_log *log, int64_t offset, int64_t timestamp_ms)
+{
+    const struct log_tail *tail = &log->content->tail;
+    struct batch_header header;
+    size_t number = log_tail_find(tail, offset);
+    return number < tail->count
+        && batch_read_header(slice_view(log_tail_at(tail, number)->slice), &header) == STATUS_OK
+        && batch_last_offset(&header) == offset && header.max_timestamp == timestamp_ms;
+}
+
+/* Where in the file to begin: at the batch of the last time entry that is below the wanted time. An
+ * entry that is not that batch's max timestamp is not followed. */
 static enum status start_position(struct partition_log *log, struct log_segment *segment,
-    int64_t timestamp_ms, uint64_t *position)
+    int64_t timestamp_ms, struct batch_place *from)
 {
     char path[FILE_PATH_MAX];
     struct log_time_entry entry;
-    struct log_offset_entry place;
-    *position = 0;
+    struct batch_header header;
+    uint64_t position;
+    *from = (struct batch_place){0, segment->base_offset};
     log_content_path(log, segment->base_offset, LOG_FILE_TIME_INDEX, path);
     if (timestamp_ms <= 0) {
         return STATUS_OK;
     }
     enum status status = log_index_find_time(log->shard, &segment->times, path, timestamp_ms - 1,
         &entry);
-    if (status == STATUS_OK) {
-        log_content_path(log, segment->base_offset, LOG_FILE_INDEX, path);
-        status = log_index_find_offset(log->shard, &segment->offsets, path, entry.offset, &place);
+    if (status == STATUS_NOT_FOUND) {
+        return STATUS_OK;
+    }
+    int64_t bound = segment_written_bound(log->content, segment);
+    int64_t offset = status == STATUS_OK ? segment->base_offset + entry.offset : -1;
+    if (offset >= bound && is_in_tail(log, offset, entry.timestamp_ms)) {
+        return STATUS_NOT_FOUND; /* all written batches are older */
     }
     if (status == STATUS_OK) {
-        *position = (uint64_t)place.position < segment->written_bytes ? (uint64_t)place.position
-                                                                      : segment->written_bytes;
+        status = offset < segment->base_offset || offset >= bound ? STATUS_NOT_FOUND
+            : log_segment_locate(log, segment, offset, &position, &header);
     }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (status == STATUS_OK && batch_last_offset(&header) == offset
+        && header.max_timestamp == entry.timestamp_ms) {
+        *from = (struct batch_place){position, header.base_offset};
+    } else if (status == STATUS_OK || status == STATUS_NOT_FOUND || status == STATUS_CORRUPT) {
+        segment_rebuild_indexes(log, segment);
+        status = STATUS_OK;
+    }
+    return status;
 }
 
 static enum status find_in_segment(struct partition_log *log, struct log_segment *segment,
     int64_t timestamp_ms, struct log_time_offset *found)
 {
-    uint64_t position;
+    struct batch_place from;
     if (segment->written_bytes == 0) {
         return STATUS_NOT_FOUND;
     }
-    enum status status = start_position(log, segment, timestamp_ms, &position);
-    return status == STATUS_OK ? find_in_file(log, segment, position, timestamp_ms, found) : status;
+    enum status status = start_position(log, segment, timestamp_ms, &from);
+    return status == STATUS_OK ? find_in_file(log, segment, from, timestamp_ms, found) : status;
 }
 
 enum status partition_log_find_time(struct partition_log *log, int64_t timestamp_ms,
@@ -132,7 +170,8 @@ enum status partition_log_find_time(struct partition_log *log, int64_t timestamp
     }
     for (size_t i = 0; i < content->segment_count && status == STATUS_NOT_FOUND; i++) {
         struct log_segment *segment = content->segments[i];
-        if (segment->max_timestamp >= timestamp_ms) {
+        if (segment->max_timestamp >= timestamp_ms
+            || (segment->check != NULL && segment->check->lacks_timestamps)) {
             status = find_in_segment(log, segment, timestamp_ms, found);
         }
     }
@@ -149,6 +188,10 @@ enum status partition_log_find_max_time(struct partition_log *log, struct log_ti
     *found = (struct log_time_offset){-1, -1, -1};
     for (size_t i = 0; content != NULL && i < content->segment_count; i++) {
         int64_t segment = content->segments[i]->max_timestamp;
+        const struct segment_check *check = content->segments[i]->check;
+        if (check != NULL && check->lacks_timestamps) {
+            return STATUS_CORRUPT;
+        }
         largest = segment > largest ? segment : largest;
     }
     return largest < 0 ? STATUS_OK : partition_log_find_time(log, largest, found);

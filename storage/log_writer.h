@@ -174,6 +174,10 @@ struct log_shard_stats {
     uint64_t compacted_rolls; /* segments of compacted logs that were finished */
     uint64_t cleaner_read_bytes;
     uint64_t cleaner_written_bytes;
+    uint64_t corruptions;     /* ranges and files that were found corrupt */
+    uint64_t repairs;         /* ranges that were overwritten with good batches */
+    uint64_t index_rebuilds;
+    uint64_t verified_bytes;
 };
 
 /* A snapshot of the counters. */

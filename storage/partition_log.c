@@ -20,6 +20,7 @@
 #include "storage/log_aborted.h"
 #include "storage/log_content.h"
 #include "storage/bypass/log_places.h"
+#include "storage/verify/segment_check.h"
 
 enum { DEFAULT_PRODUCER_LIMIT = 100000 };
 
@@ -110,6 +111,8 @@ void log_segment_free(struct log_shard *shard, struct log_segment *segment)
     log_index_free(shard, &segment->offsets);
     log_index_free(shard, &segment->times);
     log_index_free(shard, &segment->aborted);
+    buffer_free(&segment->aborted_checksum.uncovered);
+    segment_check_free(segment);
     free(segment);
 }
 
@@ -325,6 +328,10 @@ void log_note_batch(struct partition_log *log, struct log_segment *segment, uint
     if (log_epochs_note(&content->epochs, header->leader_epoch, header->base_offset)) {
         content->epochs_changed = true;
     }
+    if (header->leader_epoch != partition_log_latest_epoch(log)
+        && !batch_has_epoch(&content->epochs, header)) {
+        content->has_unordered_epochs = true;
+    }
 }
 
 /* The cleaner may have removed the marker's record, after all data of its transaction. */
@@ -349,8 +356,7 @@ static void note_marker(struct producer_state *producers, struct log_segment *se
     int64_t open = producer_state_first_open_offset(producers);
     struct aborted_txn txn = {header->producer_id, before.transaction_first_offset, offset,
         open < 0 || open > offset ? offset + 1 : open};
-    aborted_txn_encode(&txn, &segment->aborted.pending);
-    segment->aborted_below = offset + 1;
+    log_aborted_add(segment, &txn);
 }
 
 void log_note_producer(struct partition_log *log, struct log_segment *segment,
@@ -565,6 +571,11 @@ uint64_t partition_log_position(const struct partition_log *log)
 {
     const struct log_segment *active = log->content == NULL ? NULL : log_active(log->content);
     return active == NULL ? 0 : active->size_bytes;
+}
+
+bool partition_log_may_have_gaps(const struct partition_log *log)
+{
+    return log_may_have_gaps(log);
 }
 
 size_t partition_log_segment_count(const struct partition_log *log)

@@ -14,15 +14,15 @@
  * files and of headers of old batches are small reads on that thread; storage/log_prefetch.h makes
  * them, and the file range that is returned, non-blocking.
  *
- * Damage (storage rules of docs/internals/storage.md): at open the log is checked from the
- * recovery
- * point on. What is not whole above it was never synced and is cut: the journal has it. What is not
- * whole below it, or without a recovery point before something that is whole, is damage: the log is
- * opened, can be read below the damage, takes no appends, and nothing is cut. The caller then looks
- * whether the journal holds every batch from damage.offset on (always so when the group never wrote
- * a checkpoint: a power cut leaves holes in what was not synced). If it does, it calls
- * partition_log_cut_damage and appends them again; if not, the group stops serving and is repaired
- * from its peers.
+ * Data that comes from the disk is verified before it is read, and a corrupt range fails only the
+ * reads that need it; see storage/verify/log_repair.h.
+ *
+ * At open, invalid data above the recovery point was never synced and is truncated: the journal has
+ * it. A log_damage is corruption that the log cannot be opened around: missing files or bytes below
+ * the recovery point, a corrupt batch that the producer state depends on, or, without a recovery
+ * point, any invalid batch before a valid one. The log can then be read below the damage, takes no
+ * appends, and nothing is truncated. A caller that has every batch from damage.offset on calls
+ * partition_log_cut_damage and appends them again.
  */
 #ifndef OTTLA_STORAGE_PARTITION_LOG_H
 #define OTTLA_STORAGE_PARTITION_LOG_H
@@ -84,6 +84,7 @@ struct log_recovery {
     /* The file of this segment keeps so many bytes, even past the log end (log_place.h). */
     int64_t placed_segment;
     uint64_t placed_bytes;
+    struct view checksums; /* from log_checksums_save; may be empty */
 };
 
 struct log_damage {
@@ -169,6 +170,9 @@ uint64_t partition_log_size_bytes(const struct partition_log *log);
 
 /* Where in its segment's file the next batch will lie, if no new segment begins. */
 uint64_t partition_log_position(const struct partition_log *log);
+
+/* Whether offsets may be missing between batches: the log is compacted, or once was. */
+bool partition_log_may_have_gaps(const struct partition_log *log);
 
 /* How many segments there are; 0 before the first append. */
 size_t partition_log_segment_count(const struct partition_log *log);

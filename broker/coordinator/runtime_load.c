@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "broker/coordinator/hosted.h"
+#include "broker/replica/group_members.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/replicas.h"
@@ -40,7 +41,8 @@ static void load_failed(struct hosted *hosted, enum status status)
               hosted->type->topic, hosted->partition->number, status_text(status),
               hosted->type->subjects);
     hosted_stop(hosted);
-    if (status == STATUS_IO && !planted(PLANT_UNREAD_STAYS)) {
+    bool is_repairable = status == STATUS_CORRUPT && group_is_replicated(hosted->partition->group);
+    if ((status == STATUS_IO || is_repairable) && !planted(PLANT_UNREAD_STAYS)) {
         reload_after(hosted, UNREAD_EVERY_MS);
         unread_log(hosted->partition->group, status);
     }

@@ -13,6 +13,7 @@
 #include "broker/node.h"
 #include "io/file_whole.h"
 #include "storage/log_dir.h"
+#include "storage/verify/sealed_text.h"
 
 #define LEVEL_KEY "ottla.format.level"
 
@@ -54,7 +55,7 @@ enum status node_level_read(const char *directory, int16_t *level)
     struct buffer text = {0};
     int64_t found = FORMAT_LEVEL_FIRST;
     path_of(directory, path);
-    enum status status = file_read_whole(path, PROPERTIES_MAX_BYTES, &text);
+    enum status status = sealed_text_read(path, PROPERTIES_MAX_BYTES, &text);
     if (status != STATUS_OK) {
         log_error("storage", "Cannot read %s: %s. Check the disk.", path, status_text(status));
     } else if (!parse_level(buffer_view(&text), &found)) {
@@ -104,12 +105,12 @@ enum status node_level_write(const char *directory, int16_t level)
     struct buffer after = {0};
     assert(level > FORMAT_LEVEL_FIRST && level <= FORMAT_LEVEL_LATEST);
     path_of(directory, path);
-    enum status status = file_read_whole(path, PROPERTIES_MAX_BYTES, &before);
+    enum status status = sealed_text_read(path, PROPERTIES_MAX_BYTES, &before);
     if (status == STATUS_OK) {
         buffer_append(&after, GUARD_LINE "\n", sizeof GUARD_LINE);
         copy_other_lines(buffer_view(&before), &after);
         buffer_append(&after, line, (size_t)snprintf(line, sizeof line, LEVEL_KEY "=%d\n", level));
-        status = file_replace(path, buffer_view(&after), true);
+        status = sealed_text_write(path, buffer_view(&after));
     }
     buffer_free(&before);
     buffer_free(&after);

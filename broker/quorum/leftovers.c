@@ -14,6 +14,7 @@
 #include "broker/replica/reassignment/group_removal.h"
 #include "broker/replica/replicas.h"
 #include "storage/log_dir.h"
+#include "storage/verify/small_files.h"
 
 /* A partition that lives elsewhere now. */
 struct stray {
@@ -82,7 +83,7 @@ static void check_partition(void *context, const struct log_dir_partition *found
     struct topic_image *topic = image_topic(discard->image, name);
     /* Without an id nothing was written yet; another id is that of an earlier topic of the name. */
     bool is_of_topic = topic != NULL && (uuid_is_zero(found->topic_id) ||
-                                         uuid_equal(found->topic_id, topic->id));
+                                         topic_id_matches(found->topic_id, topic->id));
     if (!is_of_topic || !topic_image_has(topic, found->partition)) {
         discard_partition(discard, found->topic, found->partition);
         return;

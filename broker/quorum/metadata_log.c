@@ -11,8 +11,10 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/config/topic_name.h"
 #include "broker/net/acceptor.h"
 #include "broker/replica/recovery/boot.h"
+#include "broker/replica/repair/repair.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/quorum/cluster.h"
@@ -26,6 +28,7 @@
 #include "broker/quorum/voters/voter_join.h"
 #include "broker/quorum/voters/voter_wait.h"
 #include "messages/errors.h"
+#include "storage/log_dir.h"
 
 enum { READ_STEP_BYTES = 1024 * 1024 };
 
@@ -90,6 +93,15 @@ static void read_on(struct metadata_log *log)
     enum status status;
     while ((status = log_reader_step(&log->reader, READ_STEP_BYTES)) == STATUS_OK) {
     }
+    if (status == STATUS_CORRUPT && !log->ready && log->group->member_count > 0 &&
+        repair_has_corruption(log->group)) {
+        log->awaits_repair = true;
+        image_changes_free(&log->changes);
+        image_free(log->image);
+        log->image = image_new(log->broker->config);
+        log->broker->groups_before = UINT64_MAX;
+        return;
+    }
     if (status != STATUS_NOT_FOUND) {
         log_error("metadata", "Cannot read __cluster_metadata: %s. Check the disk.",
                   status_text(status));
@@ -129,8 +141,10 @@ static void leftovers_gone(void *context)
 static void begin(struct metadata_log *log)
 {
     assert(!log->ready);
-    read_from_start(log);
-    if (log->group->storage != STATUS_OK) {
+    if (!log->awaits_repair) {
+        read_from_start(log);
+    }
+    if (log->group->storage != STATUS_OK || log->awaits_repair) {
         return;
     }
     begin_with_image(log);
@@ -240,9 +254,8 @@ static enum status begin_with_latest(void *machine_state)
     return cluster_begin_with_voters(log->broker);
 }
 
-static void open_group(struct shard *shard, struct mail *mail)
+static void open_group_with(struct metadata_log *log, struct shard *shard, bool is_discarded)
 {
-    struct metadata_log *log = container_of(mail, struct metadata_log, start);
     size_t member_count;
     size_t latest_count;
     struct raft_member *members = metadata_members_at_start(log->broker, &member_count);
@@ -252,13 +265,14 @@ static void open_group(struct shard *shard, struct mail *mail)
         .id = METADATA_GROUP_ID,
         .machine = &metadata_machine,
         .machine_state = log,
-        .boot = boot_find(log->broker->boot, METADATA_GROUP_ID),
+        .boot = is_discarded ? NULL : boot_find(log->broker->boot, METADATA_GROUP_ID),
         .members = members,
         .member_count = member_count,
         .latest = latest,
         .latest_count = latest_count,
         .begin_with_latest = latest_count > 0 ? begin_with_latest : NULL,
         .existed = true, /* as long as nobody knows better (first_start.h) */
+        .is_discarded = is_discarded,
     };
     enum status status = group_open(shard, &start, &log->group);
     assert(status == STATUS_OK);
@@ -268,8 +282,50 @@ static void open_group(struct shard *shard, struct mail *mail)
     log->opened_index = raft_last_index(log->group->raft);
     history_guard_open(log->history, log->group);
     if (log->group->storage != STATUS_OK) {
-        log_error("metadata", "This node cannot serve clients while __cluster_metadata is offline. "
-                  "Restore the data directory from a backup.");
+        log_error("metadata", "This node cannot serve clients while __cluster_metadata is offline. %s",
+                  log->group->member_count > 0 ? "Waiting for a good copy on the other nodes."
+                                               : "Restore the data directory from a backup.");
+    }
+}
+
+static void open_group(struct shard *shard, struct mail *mail)
+{
+    open_group_with(container_of(mail, struct metadata_log, start), shard, false);
+}
+
+/* The node serves nothing yet, so this may block. A failure takes the directory offline. */
+static void reopen_group(struct metadata_log *log, enum repair_action action)
+{
+    struct shard *shard = log->group->shard;
+    struct log_dir *dir = log->broker->log_dir;
+    enum status status = STATUS_OK;
+    log_reader_free(&log->reader);
+    group_close(log->group, false);
+    if (action == REPAIR_RESET_ALL) {
+        status = checkpoint_remove(log_dir_groups_path(dir), METADATA_GROUP_ID);
+        status = status == STATUS_OK ? log_dir_discard_partition(dir, TOPIC_CLUSTER_METADATA, 0)
+                                     : status;
+    }
+    if (status != STATUS_OK) {
+        log_writer_fail(shard->replicas->writer, status);
+        return;
+    }
+    log->closed = false;
+    open_group_with(log, shard, true);
+}
+
+/* No image is made from a corrupt log. It is read again from its start once it is repaired. */
+static void follow_repair(struct metadata_log *log)
+{
+    struct group *group = log->group;
+    enum repair_action action = repair_action_of(group);
+    if (action != REPAIR_WAIT && group->io_pending == 0) {
+        reopen_group(log, action);
+    } else if (log->awaits_repair && !repair_has_corruption(group)) {
+        log->awaits_repair = false;
+        if (group->leads) {
+            begin(log);
+        }
     }
 }
 
@@ -303,6 +359,9 @@ static void keep_history(struct metadata_log *log)
 void metadata_log_tick(struct broker *broker, uint64_t now_ms)
 {
     struct metadata_log *log = broker->metadata;
+    if (log->group != NULL && !log->ready) {
+        follow_repair(log);
+    }
     if (log->group != NULL) {
         keep_history(log);
         history_guard_tick(log->history, log->group, now_ms);

@@ -71,6 +71,7 @@ struct metadata_log {
     enum first_start first_start;
     uint64_t first_start_ms;             /* when the group was first looked at */
     bool is_loss_told;                   /* that most voters lost their disks */
+    bool awaits_repair;                  /* the log has a corrupt range; the image is empty */
     bool has_skipped_records;            /* invalid ones, since this process started */
     bool clearing;                       /* leftovers go first: no round begins (leftovers.h) */
     bool is_history_kept;                /* single-node mode: the first checkpoint was started */

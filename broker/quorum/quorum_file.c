@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "io/file.h"
 #include "io/file_whole.h"
+#include "storage/verify/sealed_text.h"
 
 enum { FILE_MOST_BYTES = 64 * 1024, VOTER_BYTES = 350 };
 
@@ -75,7 +76,7 @@ enum status quorum_file_read(const char *directory, struct arena *arena,
     struct buffer bytes = {0};
     assert(first != NULL && now != NULL);
     path_of(directory, path);
-    enum status status = file_read_whole(path, FILE_MOST_BYTES, &bytes);
+    enum status status = sealed_text_read(path, FILE_MOST_BYTES, &bytes);
     if (status == STATUS_OK) {
         struct view text = arena_copy(arena, buffer_view(&bytes));
         status = read_list(line_after(text, "first="), arena, first);
@@ -119,7 +120,7 @@ enum status quorum_file_write(const char *directory, struct quorum_list first,
     struct buffer bytes = {0};
     path_of(directory, path);
     add_lists(&bytes, first, now);
-    enum status status = file_replace(path, buffer_view(&bytes), true);
+    enum status status = sealed_text_write(path, buffer_view(&bytes));
     buffer_free(&bytes);
     return status;
 }
@@ -134,7 +135,7 @@ struct quorum_write {
 static enum status write_it(struct log_job *job)
 {
     struct quorum_write *write = container_of(job, struct quorum_write, job);
-    return file_replace(write->path, buffer_view(&write->bytes), true);
+    return sealed_text_write(write->path, buffer_view(&write->bytes));
 }
 
 static void written(struct log_job *job, enum status status)

@@ -36,6 +36,7 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/bypass/placed_boot.h"
 #include "broker/replica/proposals.h"
+#include "broker/replica/repair/repair.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/unread.h"
@@ -484,10 +485,17 @@ static void begin(struct group *group)
 static void could_not_open(struct group *group)
 {
     enum status status = group->storage;
+    /* A version that is too new may be a flipped bit. */
+    bool is_corrupt = status == STATUS_CORRUPT || status == STATUS_UNSUPPORTED;
     log_error("replica", "Cannot open the replica of %s: %s. %s", GROUP_LABEL(group),
               status_text(status),
               group->is_unread ? "It is offline and keeps its data; retrying."
-                               : "It stays offline; see the errors above for the cause.");
+              : is_corrupt && group->member_count > 0
+                  ? "It is offline until it is repaired from other replicas."
+                  : "It stays offline; see the errors above for the cause.");
+    if (is_corrupt) {
+        repair_offline_group(group);
+    }
     if (group->is_unread && group->topic == NULL) {
         unread_metadata(group, status);
     } else if (status != STATUS_CORRUPT &&
@@ -555,7 +563,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
         status = kept;
     }
     group_members_begin(group, start, &checkpoint);
-    bool checkpoint_is_lost = start->is_discarded || group_loss_of_checkpoint(group, start, status);
+    bool checkpoint_is_lost = group_loss_of_checkpoint(group, start, status);
     boot = checkpoint_is_lost ? NULL : boot;
     if (placed_boot_read(group, boot, checkpoint.index) != STATUS_OK) {
         group->storage = STATUS_IO;
@@ -620,6 +628,7 @@ void group_close(struct group *group, bool deleted)
     group_move_end(group);
     group_loss_end(group);
     unread_end(group);
+    repair_end(group);
     keep_time(group, false);
     install_cancel(group);
     if (group->machine != NULL) {

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "broker/replica/batch_limit.h"
+#include "storage/verify/log_repair.h"
 
 enum { UNPACKED_BATCH_BYTES = BATCH_LIMIT_MAX_BYTES };
 
@@ -58,22 +59,6 @@ static enum status take_batches(struct log_reader *reader, struct view bytes)
     return status == STATUS_NOT_FOUND || status == STATUS_TRUNCATED ? STATUS_OK : STATUS_CORRUPT;
 }
 
-static enum status take_part(struct log_reader *reader, const struct log_part *part)
-{
-    if (part->slice.block != NULL) {
-        return take_batches(reader, slice_view(part->slice));
-    }
-    reader->bytes.length = 0;
-    size_t got;
-    uint8_t *bytes = buffer_extend(&reader->bytes, part->length_bytes);
-    enum status status = file_read(part->file, part->position, bytes, part->length_bytes, &got);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    return got == part->length_bytes ? take_batches(reader, (struct view){bytes, got})
-                                     : STATUS_CORRUPT;
-}
-
 enum status log_reader_step(struct log_reader *reader, size_t bytes)
 {
     if (reader->offset >= partition_log_end(reader->log)) {
@@ -88,10 +73,10 @@ enum status log_reader_step(struct log_reader *reader, size_t bytes)
     if (status != STATUS_OK) {
         return status == STATUS_OUT_OF_RANGE ? STATUS_CORRUPT : status;
     }
-    for (size_t i = 0; i < read.part_count && status == STATUS_OK; i++) {
-        status = take_part(reader, &read.parts[i]);
-    }
+    reader->bytes.length = 0;
+    status = log_read_copy(reader->log, &read, &reader->bytes);
     log_read_release(&read);
+    status = status == STATUS_OK ? take_batches(reader, buffer_view(&reader->bytes)) : status;
     if (status == STATUS_OK && reader->offset == before) {
         return STATUS_CORRUPT; /* bytes below the end that hold no batch */
     }

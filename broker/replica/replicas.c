@@ -23,6 +23,7 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/unread.h"
+#include "broker/replica/repair/repair.h"
 #include "io/clock.h"
 #include "storage/pending_deletions.h"
 
@@ -170,6 +171,7 @@ void replicas_close(struct replicas *replicas)
     assert(replicas->groups == NULL);
     replicas->listener->close(replicas->shard);
     topic_traffic_free(replicas);
+    repair_free(replicas);
     topic_index_free(&replicas->topics_by_name);
     topic_index_free(&replicas->topics_by_id);
     cluster_image_unref(replicas->cluster);
@@ -456,6 +458,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     run_retention(replicas, now_ms);
     cleaner_tick(replicas, now_ms);
     unread_tick(replicas, now_ms, replicas_open_group);
+    repair_tick(replicas, now_ms);
 }
 
 void replicas_checkpoint_all(struct replicas *replicas)

@@ -85,6 +85,7 @@ struct replicas {
     struct elections elections;
     struct lingering linger;
     struct list unread;               /* groups that are to be opened again (unread.h) */
+    struct repairs *repairs;          /* repair/repair.h; null until something is corrupt */
     struct list moving;               /* groups that move to other replicas (group_move.h) */
     uint64_t next_balance_ms;         /* of leaders; 0: the time has not begun */
     bool is_struck_off;               /* was registered, and is not any more (UnregisterBroker) */

@@ -12,6 +12,7 @@
 #include "broker/replica/replicas.h"
 #include "protocol/records.h"
 #include "storage/log_dir.h"
+#include "storage/verify/log_checksums.h"
 
 /* Small, so that what a snapshot replaces leaves the disk. */
 enum { METADATA_SEGMENT_BYTES = 1024 * 1024 };
@@ -165,6 +166,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     struct log_recovery recovery = {
         .next_offset = known == NULL ? unlisted : known->next_offset,
         .log_start = known == NULL ? unlisted : known->log_start,
+        .checksums = known == NULL ? VIEW_EMPTY : buffer_view(&known->checksums),
     };
     placed_boot_keep(boot, partition->number, &recovery);
     *damage = (struct log_damage){.file = ""};
@@ -174,6 +176,9 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         is_nested ? &partition->delay->settings : &group->log_settings;
     enum status status =
         partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);
+    if (status == STATUS_INVALID && known != NULL) {
+        return STATUS_CORRUPT; /* the checkpoint says that this topic has written to it */
+    }
     if (status == STATUS_INVALID) {
         /* The directory is that of an earlier topic of this name: a crash cut its deletion off. */
         status = is_nested ? log_subdirectory_remove(&identity)
@@ -201,13 +206,15 @@ static struct checkpoint_partition checkpoint_of(const struct partition *partiti
     int64_t synced = partition_log_synced(partition->log);
     int64_t start = partition_log_start(partition->log);
     assert(synced <= partition_log_end(partition->log));
-    return (struct checkpoint_partition){
+    struct checkpoint_partition made = {
         .topic_id = topic_log_id(partition->group),
         .partition = partition->number,
         .next_offset = synced,
         /* It may have been raised since the sync, by an entry that comes again. */
         .log_start = start < synced ? start : synced,
     };
+    log_checksums_save(partition->log, made.log_start, synced, &made.checksums);
+    return made;
 }
 
 size_t topic_log_checkpoint_partitions(const struct group *group,

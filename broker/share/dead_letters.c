@@ -22,6 +22,7 @@
 #include "messages/create_topics.h"
 #include "messages/produce.h"
 #include "protocol/records.h"
+#include "storage/verify/log_repair.h"
 
 enum { PRODUCE_VERSION = 9, CREATE_TOPICS_VERSION = 7, TIMEOUT_MS = 30000 };
 enum { RETRY_MS = 250, WARNING_INTERVAL_MS = 60000 };
@@ -189,21 +190,12 @@ struct originals {
 
 static void range_loaded(struct log_prefetch *prefetch);
 
-static enum status copy_read(struct originals *originals, const struct log_read *read)
+static enum status copy_read(struct originals *originals, struct partition_log *log,
+                             const struct log_read *read)
 {
-    for (size_t i = 0; i < read->part_count; i++) {
-        const struct log_part *part = &read->parts[i];
-        uint8_t *bytes = buffer_extend(&originals->bytes, part->length_bytes);
-        size_t got = part->length_bytes;
-        enum status status = STATUS_OK;
-        if (part->slice.block != NULL) {
-            memcpy(bytes, part->slice.data, got);
-        } else {
-            status = file_read(part->file, part->position, bytes, part->length_bytes, &got);
-        }
-        if (status != STATUS_OK || got != part->length_bytes) {
-            return status != STATUS_OK ? status : STATUS_CORRUPT;
-        }
+    enum status status = log_read_copy(log, read, &originals->bytes);
+    if (status != STATUS_OK) {
+        return status;
     }
     originals->left = buffer_view(&originals->bytes);
     struct view rest = originals->left;
@@ -228,7 +220,7 @@ static enum status read_originals(struct dead_letters *job, struct originals *or
     enum status status = partition_log_read(log, from, BATCH_MAX_BYTES, true, &read);
     bool has_missed = log_prefetch_submit(&job->prefetch);
     if (status == STATUS_OK) {
-        status = has_missed ? STATUS_OK : copy_read(originals, &read);
+        status = has_missed ? STATUS_OK : copy_read(originals, log, &read);
         log_read_release(&read);
     }
     if (has_missed) {

@@ -20,6 +20,7 @@
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_rewrite.h"
 #include "storage/log_content.h"
+#include "storage/verify/log_repair.h"
 
 enum { FIRST_RETRY_MS = 1000, MAX_RETRY_MS = 60000, THROTTLE_BURST_MS = 250 };
 
@@ -74,8 +75,8 @@ static void note_failure(struct partition_log *log, enum status status)
     state->retry_ms = is_permanent ? UINT64_MAX : clock_monotonic_ms() + state->backoff_ms;
     log_error("cleaner", "Cannot compact the log of %s-%d: %s. %s", log->identity.topic,
               (int)log->identity.partition, status_text(status),
-              is_permanent ? "It stays readable, but is not compacted until the broker restarts. "
-                             "Check its segments with ottla dump-log."
+              is_permanent ? "It stays readable, but is not compacted until it is repaired or "
+                             "the broker restarts. Check its segments with ottla dump-log."
                            : "Retrying within a minute.");
 }
 
@@ -92,6 +93,9 @@ static void cleaned_up(struct log_job *job, enum status status)
             log->content->cleaner->backoff_ms = 0;
         } else if (cleaning->result.status != STATUS_CLOSED) {
             note_failure(log, cleaning->result.status);
+        }
+        if (cleaning->result.status == STATUS_CORRUPT && cleaning->segments != NULL) {
+            log_verify_segment(log, cleaning->segments[cleaning->rewrite.number].base_offset);
         }
         log_drop_below_start(log, log->shard->now_ms);
     } else {

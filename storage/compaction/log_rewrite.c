@@ -161,8 +161,7 @@ static bool keep_aborted(void *context, const struct aborted_txn *txn)
     struct log_rewrite *rewrite = context;
     struct log_segment *segment = rewrite->output.segment;
     if (txn->last_offset >= rewrite->filter.end_offset) {
-        aborted_txn_encode(txn, &segment->aborted.pending);
-        segment->aborted_below = txn->last_offset + 1;
+        log_aborted_add(segment, txn);
     }
     return true;
 }

@@ -3,24 +3,11 @@
 #include "storage/delay/run_reader.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "protocol/records.h"
+#include "storage/verify/log_repair.h"
 
 enum { CHUNK_BYTES = 32 * 1024 };
-
-static enum status copy_part(const struct log_part *part, struct buffer *chunk)
-{
-    assert(part->slice.block != NULL || part->file != NULL);
-    uint8_t *bytes = buffer_extend(chunk, part->length_bytes);
-    if (part->slice.block != NULL) {
-        memcpy(bytes, part->slice.data, part->length_bytes);
-        return STATUS_OK;
-    }
-    size_t got = 0;
-    enum status status = file_read(part->file, part->position, bytes, part->length_bytes, &got);
-    return status == STATUS_OK && got != part->length_bytes ? STATUS_CORRUPT : status;
-}
 
 enum status log_read_chunk(struct partition_log *log, int64_t offset, size_t max_bytes,
                            struct buffer *chunk)
@@ -32,9 +19,7 @@ enum status log_read_chunk(struct partition_log *log, int64_t offset, size_t max
     if (status != STATUS_OK) {
         return status == STATUS_OUT_OF_RANGE ? STATUS_CORRUPT : status;
     }
-    for (size_t i = 0; i < read.part_count && status == STATUS_OK; i++) {
-        status = copy_part(&read.parts[i], chunk);
-    }
+    status = log_read_copy(log, &read, chunk);
     log_read_release(&read);
     return status == STATUS_OK && chunk->length == 0 ? STATUS_CORRUPT : status;
 }

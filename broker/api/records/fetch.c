@@ -20,6 +20,7 @@
 #include "broker/request/request_quota.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/replica/group_members.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/recovery/unread.h"
 #include "io/clock.h"
@@ -130,7 +131,10 @@ static int16_t read_log(struct fetch_part *part, struct partition *partition,
         return fetch_replica_out_of_range(part, partition);
     default:
         *failure = status;
-        return KAFKA_KAFKA_STORAGE_ERROR;
+        /* Clients retry a storage error in silence, which helps only if there is another copy. */
+        return status == STATUS_CORRUPT && !group_is_replicated(partition->group)
+                   ? KAFKA_CORRUPT_MESSAGE
+                   : KAFKA_KAFKA_STORAGE_ERROR;
     }
 }
 

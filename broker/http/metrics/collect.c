@@ -19,6 +19,7 @@
 #include "broker/replica/in_sync.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/repair/repair.h"
 #include "broker/replica/replicas.h"
 #include "storage/producer_state.h"
 
@@ -281,6 +282,8 @@ static bool shard_slice(struct shard_job *job)
     sample->connections = atomic_load(&job->shard->connections->count);
     sample->raft_log_bytes = job->shard->replicas->window_bytes;
     sample->cleaner = cleaner_read_stats(job->shard->replicas);
+    log_shard_read_stats(job->shard->replicas->logs, &sample->logs);
+    sample->corrupt_groups = repair_count(job->shard->replicas);
     sample->share = share_stats_of(job->shard);
     return false;
 }

@@ -39,6 +39,9 @@ void render_quotas(struct exposition *out, const struct snapshot *snapshot);
 /* Topics and partitions, and their totals. */
 void render_topics(struct exposition *out, const struct snapshot *snapshot);
 
+/* Data verification and repair. */
+void render_corruption(struct exposition *out, const struct snapshot *snapshot);
+
 /* The log cleaner. */
 void render_cleaner(struct exposition *out, const struct snapshot *snapshot);
 

@@ -73,6 +73,7 @@ static void respond_to_all(struct scraper *scraper)
     if (scraper->snapshot != NULL) {
         render_node(&out, scraper->snapshot);
         render_cleaner(&out, scraper->snapshot);
+        render_corruption(&out, scraper->snapshot);
         render_load(&out, scraper->snapshot, &scraper->load);
         render_quotas(&out, scraper->snapshot);
         render_topics(&out, scraper->snapshot);

@@ -19,6 +19,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/net/shard.h"
 #include "broker/replica/compaction/cleaner.h"
+#include "storage/log_writer.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "raft/raft.h"
 
@@ -103,6 +104,8 @@ struct shard_sample {
     uint64_t connections;
     uint64_t raft_log_bytes;
     struct cleaner_stats cleaner;
+    struct log_shard_stats logs;
+    size_t corrupt_groups;
     struct share_stats share;
 };
 

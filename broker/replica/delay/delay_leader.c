@@ -146,9 +146,7 @@ static void report_failure(struct delay_store *store, enum status status)
                                            "journal.size.bytes on all brokers"
                                          : status_text(status));
     }
-    if (status == STATUS_IO || status == STATUS_CORRUPT) {
-        unread_log(group, STATUS_IO); /* another replica may have a good copy */
-    }
+    unread_log(group, status); /* another replica may have a good copy */
 }
 
 /* A catch-up that reads the logs would have to start again if their start passed it. */

@@ -22,6 +22,7 @@
 #include "messages/peer_install.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
+#include "storage/verify/log_repair.h"
 
 enum {
     SENDINGS_MAX = 16,           /* of a shard, at a time */
@@ -188,18 +189,6 @@ uint64_t install_needed(const struct group *group)
     return needed;
 }
 
-static enum status copy_part(const struct log_part *part, struct buffer *out)
-{
-    uint8_t *bytes = buffer_extend(out, part->length_bytes);
-    if (part->slice.block != NULL) {
-        memcpy(bytes, part->slice.data, part->length_bytes);
-        return STATUS_OK;
-    }
-    size_t got;
-    enum status status = file_read(part->file, part->position, bytes, part->length_bytes, &got);
-    return status == STATUS_OK && got != part->length_bytes ? STATUS_CORRUPT : status;
-}
-
 int16_t install_read(struct group *group, int32_t number, int64_t offset, size_t max_bytes,
                      struct buffer *out)
 {
@@ -218,9 +207,7 @@ int16_t install_read(struct group *group, int32_t number, int64_t offset, size_t
                                              : KAFKA_KAFKA_STORAGE_ERROR;
     }
     assert(max_bytes > 0);
-    for (size_t i = 0; i < read.part_count && status == STATUS_OK; i++) {
-        status = copy_part(&read.parts[i], out);
-    }
+    status = log_read_copy(partition->log, &read, out);
     log_read_release(&read);
     unread_log(group, status);
     return status == STATUS_OK ? KAFKA_NONE : KAFKA_KAFKA_STORAGE_ERROR;

@@ -218,6 +218,21 @@ static bool begin_anew(struct partition *partition, int64_t log_start, struct vi
     return start == end_offset || partition_restart(partition, start) == STATUS_OK;
 }
 
+/* No CRC covers a base offset, and a leader of release 0.2.0 checks only the first one. */
+static bool are_in_order(struct view batches)
+{
+    struct view batch;
+    struct batch_header header;
+    int64_t last_offset = -1;
+    while (batch_next(&batches, &batch, &header) == STATUS_OK) {
+        if (header.base_offset <= last_offset) {
+            return false;
+        }
+        last_offset = batch_last_offset(&header);
+    }
+    return true;
+}
+
 /* Appends what the log lacks, up to where the order says, or one batch further if the leader has
  * compacted the last ones away. False when the bytes are not good. */
 static bool take_batches(struct install *install, struct partition *partition, struct slice batches)
@@ -233,6 +248,12 @@ static bool take_batches(struct install *install, struct partition *partition, s
             continue;
         }
         if (end_offset >= wanted->end_offset) {
+            return true;
+        }
+        /* The topic may have been compacted once. If so, the leader confirms the gap by starting
+         * its next response with this batch. */
+        if (header.base_offset > end_offset && batch.data != batches.data &&
+            !partition_log_may_have_gaps(partition->log)) {
             return true;
         }
         struct slice slice = {batches.block, batch.data, batch.length};
@@ -288,7 +309,8 @@ static void take_response(struct install *install, struct partition *partition,
 {
     int64_t log_start = install->order->partitions[install->at].log_start;
     int64_t before = partition_log_end(partition->log);
-    if (before < log_start && !begin_anew(partition, log_start, slice_view(batches))) {
+    if (!are_in_order(slice_view(batches)) ||
+        (before < log_start && !begin_anew(partition, log_start, slice_view(batches)))) {
         end(install, KAFKA_CORRUPT_MESSAGE);
         return;
     }

@@ -182,7 +182,9 @@ void boot_replay(void *context, const struct journal_record *record)
         break;
     case JOURNAL_ANEW:
         boot_forget(boot, record->group);
-        apply_vote(part_of(boot, record->group), record);
+        part = part_of(boot, record->group);
+        part->damaged = false; /* whatever was lost before this record is void */
+        apply_vote(part, record);
         break;
     }
 }
@@ -198,8 +200,8 @@ void boot_damage(void *context, const struct journal_damage *damage)
 {
     struct boot *boot = context;
     log_error("journal", "Journal file %s is corrupt at position %" PRIu64 " (%" PRIu64 " bytes "
-              "lost), which takes %s offline. Restore the file from a backup, or empty the data "
-              "directory if other nodes have replicas of its partitions.", damage->file,
+              "lost), which takes %s offline. Replicas on other nodes repair it; without any, "
+              "restore the file from a backup.", damage->file,
               damage->position, damage->length_bytes,
               damage->group_known ? partition_label(NULL, damage->group).text : "all partitions");
     if (damage->group_known) {

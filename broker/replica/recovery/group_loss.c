@@ -55,7 +55,8 @@ static bool has_several_voters(const struct group *group)
  * caught up; a journal alone that was removed shows by holding nothing. */
 static bool has_lost(const struct broker *broker)
 {
-    return log_dir_is_incomplete(broker->log_dir) || broker->boot->groups == NULL;
+    return log_dir_is_incomplete(broker->log_dir) || broker->boot->groups == NULL ||
+           broker->boot->all_damaged;
 }
 
 /* Whoever finds the voters by asking does so in a cluster that is not new: the only voter can only
@@ -102,6 +103,12 @@ bool group_loss_of_checkpoint(struct group *group, const struct group_start *sta
 {
     struct journal_boot *boot = start->boot;
     assert(group->raft == NULL && group->loss == NULL);
+    if (start->is_discarded) {
+        if (status == STATUS_NOT_FOUND && start->begin_with_latest != NULL) {
+            group->storage = begin_with_latest(group, start);
+        }
+        return true;
+    }
     bool is_broken = status == STATUS_CORRUPT;
     bool is_missing = status == STATUS_NOT_FOUND && boot_lacks_entries(boot);
     if ((!is_broken && !is_missing) || (boot != NULL && boot->damaged)) {

@@ -101,7 +101,8 @@ void unread_log(struct group *group, enum status status)
     uint64_t now_ms = clock_monotonic_ms();
     assert(!group->closed && now_ms >= group->unread_ms);
     bool is_due = group->unread_ms == 0 || now_ms - group->unread_ms >= HAND_OVER_EVERY_MS;
-    if (status != STATUS_IO || !is_due || !group->leads || !group_is_replicated(group)) {
+    bool is_local = status == STATUS_IO || status == STATUS_CORRUPT;
+    if (!is_local || !is_due || !group->leads || !group_is_replicated(group)) {
         return;
     }
     group->unread_ms = now_ms;

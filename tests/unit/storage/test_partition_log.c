@@ -285,7 +285,7 @@ START_TEST(foreign_topic_id_is_refused)
 {
     struct fixture f;
     struct partition_log *other;
-    struct log_identity identity = {NULL, "topic", 3, {{9}}};
+    struct log_identity identity = {NULL, "topic", 3, {{9, 9, 9, 9}}};
     struct log_recovery recovery = {-1, -1};
     start(&f, NULL);
     append_many(&f, 1, 1, 10);
@@ -403,7 +403,7 @@ START_TEST(a_directory_of_another_topic_stays)
     support_pass(&f.support, 1000);
     partition_log_close(f.log);
     struct log_identity identity = identity_of(&f);
-    identity.topic_id.bytes[0]++;
+    memset(identity.topic_id.bytes, 0x77, UUID_BYTES);
     struct log_recovery recovery = {-1, -1};
     ck_assert_int_eq(partition_log_open(f.support.shard, &identity, &f.settings, &recovery,
         &f.log, &f.damage), STATUS_INVALID);

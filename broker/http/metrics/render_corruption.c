@@ -1,0 +1,26 @@
+/* The metrics of data verification and repair. */
+#include "broker/http/metrics/render.h"
+
+void render_corruption(struct exposition *out, const struct snapshot *snapshot)
+{
+    struct log_shard_stats all = {0};
+    size_t corrupt_groups = 0;
+    for (int i = 0; i < snapshot->shard_count; i++) {
+        const struct log_shard_stats *shard = &snapshot->shards[i].logs;
+        all.corruptions += shard->corruptions;
+        all.repairs += shard->repairs;
+        all.index_rebuilds += shard->index_rebuilds;
+        all.verified_bytes += shard->verified_bytes;
+        corrupt_groups += snapshot->shards[i].corrupt_groups;
+    }
+    metric_gauge(out, "ottla_corrupt_partition_groups", (double)corrupt_groups,
+                 "Partition groups whose replica on this node is corrupt and not repaired yet.");
+    metric_counter(out, "ottla_log_corruptions_total", (double)all.corruptions,
+                   "Corrupt ranges and files that were found in logs.");
+    metric_counter(out, "ottla_log_repairs_total", (double)all.repairs,
+                   "Corrupt ranges that were overwritten with another replica's batches.");
+    metric_counter(out, "ottla_log_index_rebuilds_total", (double)all.index_rebuilds,
+                   "Rebuilds of indexes or leader epochs that did not match their log.");
+    metric_counter(out, "ottla_log_verified_bytes_total", (double)all.verified_bytes,
+                   "Bytes of batches that were verified for reads from segment files.");
+}

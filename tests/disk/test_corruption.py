@@ -1,0 +1,235 @@
+#!/usr/bin/env python3
+"""Corrupt logs, indexes and journals: never served, copied or acted on, and repaired from other
+replicas where there are any."""
+
+import os
+import shutil
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+from account import log_says
+from client import NONE, batch, wait_for
+from cluster import log_bytes
+from journal_dump import FRAME
+from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, flip, frames
+
+CORRUPT_MESSAGE = 2
+# Positions in a batch. The CRC covers only the last two.
+FIELDS = {"offset": 7, "length": 9, "epoch": 15, "magic": 16, "last offset": 26, "value": 100}
+SHARED = {}
+
+
+def known_data(count):
+    """Stopped, and as it was before any corruption. The cases share it, because it takes seconds."""
+    if count not in SHARED:
+        SHARED[count] = KnownData(count)
+    SHARED[count].restore()
+    return SHARED[count]
+
+
+def flip_batch(broker, directory, segment, number, field="value"):
+    """Returns the file, and for topic plain the batch's offset."""
+    path = files(broker, directory, ".log")[segment]
+    positions = batch_positions(path)
+    flip(path, positions[number] + FIELDS[field])
+    return path, int(os.path.basename(path)[:-4]) + number % len(positions)
+
+
+def read(path):
+    with open(path, "rb") as file:
+        return file.read()
+
+
+def good_copy(data, node, path):
+    data_dir = data.cluster[node].data_dir
+    return read(path.replace(data_dir, data_dir + ".good", 1))
+
+
+def evict(path):
+    with open(path, "rb") as file:
+        os.fsync(file.fileno())
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def unanswered_fetches(data):
+    wait_for("a leader", lambda: data.is_answered("end of plain"))
+    return [n for n in range(PLAIN_BATCHES) if not data.is_answered(f"plain at {n}")]
+
+
+def test_a_sole_replica_names_the_offsets_and_serves_the_rest():
+    data = known_data(1)
+    broker = data.cluster[1]
+    # In the middle, and where the start reads: at the end of a closed and of the active segment.
+    for segment, number in (1, 3), (0, -1), (-1, -1):
+        for field in FIELDS:
+            data.restore()
+            path, offset = flip_batch(broker, "plain-0", segment, number, field)
+            corrupt = read(path)
+            broker.start()
+            assert unanswered_fetches(data) == [offset], (segment, field)
+            log_says(broker, "ERROR", path, f"Offsets {offset} to {offset} ")
+            assert read(path) == corrupt
+            with data.cluster.connect(1) as client:
+                assert client.fetch("plain", 0, offset).error == CORRUPT_MESSAGE
+                assert client.produce("plain", 0, batch([b"more"])) == (NONE, PLAIN_BATCHES)
+    assert data.metric(1, "ottla_log_corruptions_total") == 1
+    wait_for("the gauge", lambda: data.metric(1, "ottla_corrupt_partition_groups") == 1)
+
+
+def test_data_is_verified_once_and_again_after_it_left_the_page_cache():
+    data = known_data(1)
+    broker = data.cluster[1].start()
+    assert unanswered_fetches(data) == []
+    verified = data.metric(1, "ottla_log_verified_bytes_total")
+    assert verified >= len(data.whole_log)
+    assert unanswered_fetches(data) == []
+    assert data.metric(1, "ottla_log_verified_bytes_total") == verified
+    path, offset = flip_batch(broker, "plain-0", 1, 20)
+    evict(path)
+    assert unanswered_fetches(data) == [offset]
+
+
+def test_corrupt_metadata_is_not_acted_on():
+    data = known_data(1)
+    broker = data.cluster[1]
+    (path,) = files(broker, "__cluster_metadata-0", ".log")
+    flip(path, read(path).index(RETENTION_MS.encode()), 0)
+    broker.spawn()
+    log_says(broker, "ERROR", "is corrupt in", path)
+    log_says(broker, "ERROR", "Cannot read __cluster_metadata")
+    assert log_bytes(broker.data_dir, "plain", 0) == data.whole_log
+
+
+def test_a_coordinator_does_not_load_a_corrupt_log():
+    data = known_data(1)
+    broker = data.cluster[1]
+    (path,) = files(broker, "__consumer_offsets-0", ".log")
+    flip(path, read(path).rindex((59).to_bytes(8, "big") + b"\xff") + 7)  # the committed offset
+    broker.start()
+    log_says(broker, "ERROR", "Cannot load __consumer_offsets-0")
+    assert not data.is_answered("committed")
+
+
+def test_missing_indexes_are_rebuilt():
+    data = known_data(1)
+    broker = data.cluster[1]
+    for directory, suffix in ("txn-0", ".txnindex"), ("plain-0", ".index"), ("plain-0", ".timeindex"):
+        for segment in 0, -1:
+            data.restore()
+            path = files(broker, directory, suffix)[segment]
+            os.unlink(path)
+            broker.start()
+            data.wait_answered()
+            wait_for(path, lambda p=path: os.path.exists(p) and read(p) == good_copy(data, 1, p))
+
+
+def test_corrupt_indexes_are_rebuilt():
+    data = known_data(1)
+    broker = data.cluster[1]
+    flips = (
+        ("txn-0", ".txnindex", 9, 0),  # a producer id
+        ("plain-0", ".index", 5 * 8 + 6, 0),  # a position in the middle
+        ("plain-0", ".timeindex", 5 * 12 + 5, 7),
+        ("plain-0", ".timeindex", -10, 0),  # the max timestamp, which would expire the segment
+        ("plain-0", "leader-epoch-checkpoint", -2, 0),
+        ("plain-0", "partition.metadata", -5, 0),
+        ("", "meta.properties", -30, 0),
+    )
+    for directory, suffix, position, bit in flips:
+        data.restore()
+        path = files(broker, directory, suffix)[0]
+        if suffix == "partition.metadata":  # to another valid id
+            text = read(path)
+            with open(path, "wb") as file:
+                file.write(text[:-5] + (b"B" if text[-5:-4] == b"A" else b"A") + text[-4:])
+        else:
+            flip(path, position % os.path.getsize(path), bit)
+        broker.start()
+        wait_for(
+            f"the rebuild of {path}",
+            lambda p=path: not data.unanswered() and read(p) == good_copy(data, 1, p),
+        )
+
+
+def test_a_corrupt_leader_steps_down_and_repairs_itself():
+    data = known_data(3)
+    broker = data.cluster[1]
+    path = files(broker, "plain-0", ".log")[1]
+    for position, field in zip(batch_positions(path)[::3], FIELDS.values()):
+        flip(path, position + field)
+    flip_batch(broker, "plain-0", -1, -1)
+    flip_batch(broker, "__cluster_metadata-0", 0, 1, "last offset")
+    flip_batch(broker, "__consumer_offsets-0", 0, 1, "last offset")
+    flip_batch(broker, "later-0/delay-schedule", -1, -1, "last offset")
+    data.cluster.start_all()
+    data.wait_healed(1)
+    log_says(broker, "WARN", "Cannot read the log of plain-0", "transferring")
+    for directory in "__cluster_metadata-0", "__consumer_offsets-0", "delay-schedule":
+        log_says(broker, "WARN", "Repaired offsets", directory)
+
+
+def test_replicas_that_are_all_corrupt_repair_each_other_and_discard_nothing():
+    data = known_data(3)
+    for node in data.cluster:
+        flip_batch(data.cluster[node], "plain-0", 1, 4 * node)
+        path, lost = flip_batch(data.cluster[node], "plain-0", 0, 5)
+    corrupt = read(path)
+    data.cluster.start_all()
+    for offset in set(range(PLAIN_BATCHES)) - {lost}:
+        wait_for(f"offset {offset}", lambda o=offset: data.is_answered(f"plain at {o}"), 60)
+    assert not data.is_answered(f"plain at {lost}")
+    for node in data.cluster:
+        log_says(data.cluster[node], "ERROR", f"Offsets {lost} to {lost} ")
+    assert read(path) == corrupt
+
+
+def test_a_new_replica_does_not_copy_corruption():
+    data = known_data(3)
+    for node in 1, 2:  # whichever of them leads
+        flip_batch(data.cluster[node], "plain-0", 1, 4 * node, "offset")
+    shutil.rmtree(data.cluster[3].data_dir)
+    data.cluster.start_all()
+    wait_for("the copy", lambda: log_bytes(data.cluster[3].data_dir, "plain", 0) == data.whole_log, 60)
+
+
+def test_a_replica_that_cannot_open_is_copied_again_once_good_copies_exist():
+    data = known_data(3)
+    broker = data.cluster[1]
+    for directory in "plain-0", "__cluster_metadata-0":
+        path = files(broker, directory, ".log")[-1]
+        os.truncate(path, os.path.getsize(path) // 2)
+    truncated = read(path)
+    data.cluster.start(1, wait=False)
+    log_says(broker, "ERROR", "__cluster_metadata is offline")
+    data.cluster.start(2, wait=False)
+    log_says(broker, "WARN", "Cannot repair", "keeps its data")
+    assert read(path) == truncated
+    data.cluster.start(3, wait=False)
+    data.wait_healed(1)
+
+
+def test_a_corrupt_journal_is_given_up_for_the_other_replicas():
+    data = known_data(3)
+    broker = data.cluster[1]
+    data.cluster.start_all()
+    data.wait_answered()
+    data.cluster.kill(1)
+    # The header of a record: nobody can tell whose it was.
+    newest = max(files(broker, "journal", ".journal"), key=lambda p: (FRAME.unpack_from(read(p))[3]))
+    with_records = [at for at, length in frames(newest) if length > FRAME.size]
+    flip(newest, with_records[len(with_records) // 2] + FRAME.size + 8)
+    data.cluster.start(1, wait=False)
+    log_says(broker, "ERROR", "all partitions")
+    data.wait_healed(1)
+    assert log_bytes(broker.data_dir, "plain", 0) == data.whole_log
+
+
+OPTIONS = None
+if __name__ == "__main__":
+    try:
+        cases.main("disk", globals())
+    finally:
+        for shared in SHARED.values():
+            shared.cluster.close(failed=sys.exc_info()[1].args != (0,))
