@@ -282,7 +282,8 @@ static void open_group_with(struct metadata_log *log, struct shard *shard, bool 
     log->opened_index = raft_last_index(log->group->raft);
     history_guard_open(log->history, log->group);
     if (log->group->storage != STATUS_OK) {
-        log_error("metadata", "This node cannot serve clients while __cluster_metadata is offline. %s",
+        log_error("metadata", "This node cannot serve clients while __cluster_metadata is offline. "
+                  "%s",
                   log->group->member_count > 0 ? "Waiting for a good copy on the other nodes."
                                                : "Restore the data directory from a backup.");
     }

@@ -30,6 +30,7 @@ static struct window window_new(const struct batch_check *check, uint64_t expect
 /* The bytes from `position` on: at least `min_bytes`, or none if the file ends before. */
 static struct view bytes_at(struct window *window, uint64_t position, size_t min_bytes)
 {
+    assert(min_bytes > 0 && min_bytes <= window->capacity);
     uint64_t end = window->check->end;
     if (position + min_bytes > end || window->failure != STATUS_OK) {
         return VIEW_EMPTY;
@@ -55,6 +56,7 @@ static bool read_header(struct window *window, uint64_t position, struct batch_h
 
 static bool has_crc(struct window *window, uint64_t position, uint64_t end, uint32_t expected)
 {
+    assert(position + BATCH_HEADER_BYTES <= end && end <= window->check->end);
     uint32_t crc = 0;
     for (position += CRC_FROM; position < end;) {
         struct view bytes = bytes_at(window, position, 1);
@@ -85,6 +87,7 @@ bool batch_has_epoch(const struct log_epochs *epochs, const struct batch_header 
 static bool overlaps_next(struct window *window, uint64_t next_position,
                           const struct batch_header *header)
 {
+    assert(window->check->has_gaps && next_position <= window->check->end);
     struct batch_header next;
     bool is_last = batch_last_offset(header) + 1 == window->check->end_offset;
     return !(is_last && window->check->has_tail) && read_header(window, next_position, &next) &&
@@ -94,6 +97,7 @@ static bool overlaps_next(struct window *window, uint64_t next_position,
 /* Null for a valid batch, else the reason. `*next` is where the next valid one may start. */
 static const char *find_fault(struct window *window, struct batch_header *header, uint64_t *next)
 {
+    assert(window->check->position < window->check->end);
     const struct batch_check *check = window->check;
     *next = check->position;
     if (!read_header(window, check->position, header)) {
@@ -120,6 +124,7 @@ static const char *find_fault(struct window *window, struct batch_header *header
  * That also rejects a batch that is the value of a record. */
 static bool resumes_at(struct window *window, uint64_t position, int64_t *offset)
 {
+    assert(position > window->check->position);
     const struct batch_check *check = window->check;
     struct batch_header header;
     struct batch_header next;
@@ -142,6 +147,7 @@ static bool resumes_at(struct window *window, uint64_t position, int64_t *offset
 
 static void find_extent(struct window *window, uint64_t next, struct log_corruption *found)
 {
+    assert(next >= window->check->position && next <= window->check->end);
     const struct batch_check *check = window->check;
     uint64_t at = next;
     int64_t offset = check->end_offset;
@@ -199,6 +205,7 @@ enum status batch_check_run(struct batch_check *check, uint64_t stop, struct log
 
 bool batch_check_is_last(const struct batch_check *check)
 {
+    assert(check->position <= check->end);
     struct window window = window_new(check, check->end - check->position);
     struct view header = bytes_at(&window, check->position, BATCH_HEADER_BYTES);
     bool is_last = false;

@@ -34,6 +34,8 @@ static uint32_t epochs_crc(const struct log_epochs *epochs, int64_t log_start, i
 
 static void cover_below(struct aborted_checksum *checksum, int64_t next_offset)
 {
+    assert(checksum->length_bytes % LOG_ABORTED_ENTRY_BYTES == 0);
+    assert(checksum->uncovered.length % LOG_ABORTED_ENTRY_BYTES == 0);
     struct view entries = buffer_view(&checksum->uncovered);
     struct aborted_txn txn;
     size_t length = 0;
@@ -101,6 +103,7 @@ static enum status compare_file(struct file *file, uint64_t length, uint32_t exp
 enum status log_checksums_match_aborted(struct partition_log *log, const struct log_recovery *given,
                                         bool *has_mismatch)
 {
+    assert(log->content->segment_count > 0);
     const struct log_content *content = log->content;
     for (size_t at = HEADER_BYTES; at + SEGMENT_BYTES <= given->checksums.length && !*has_mismatch;
          at += SEGMENT_BYTES) {
@@ -135,6 +138,7 @@ enum status log_checksums_match_aborted(struct partition_log *log, const struct 
 
 enum status log_checksums_load(struct partition_log *log)
 {
+    assert(log->content->flying == NULL);
     enum status status = STATUS_OK;
     for (size_t i = 0; i < log->content->segment_count && status == STATUS_OK; i++) {
         struct log_segment *segment = log->content->segments[i];
@@ -153,6 +157,7 @@ enum status log_checksums_load(struct partition_log *log)
 
 enum status log_checksums_check_aborted(struct partition_log *log, struct log_segment *segment)
 {
+    assert(segment->aborted_checksum.length_bytes <= segment->aborted.written_bytes);
     struct aborted_checksum *checksum = &segment->aborted_checksum;
     char path[FILE_PATH_MAX];
     struct file *file;

@@ -1,4 +1,4 @@
-/* Checksums of the files of a log that have none in Kafka's format, and that cannot be compared with
+/* Checksums of the files of a log that have none in Kafka's format, and cannot be compared with
  * the batches cheaply: leader-epoch-checkpoint and each .txnindex. The partition group's checkpoint
  * stores them. A file that does not match at the next open is rebuilt from the log. */
 #ifndef OTTLA_STORAGE_VERIFY_LOG_CHECKSUMS_H
@@ -15,7 +15,7 @@ struct log_recovery;
 struct log_segment;
 struct partition_log;
 
-/* Appends the checksums for a checkpoint with these offsets. The log is synced up to next_offset. */
+/* Appends the checksums for a checkpoint with these offsets. It is synced up to next_offset. */
 void log_checksums_save(struct partition_log *log, int64_t log_start, int64_t next_offset,
                         struct buffer *out);
 

@@ -16,6 +16,7 @@
 static bool are_valid(const struct partition_log *log, struct view batches, int64_t *offset,
                       bool *have_epochs)
 {
+    assert(log->content != NULL);
     struct view batch;
     struct batch_header header;
     enum status status;
@@ -33,6 +34,7 @@ static bool are_valid(const struct partition_log *log, struct view batches, int6
 
 static enum status copy_part(const struct log_part *part, struct buffer *out)
 {
+    assert((part->slice.block == NULL) != (part->file == NULL));
     size_t got = 0;
     if (part->slice.block != NULL) {
         buffer_append(out, part->slice.data, part->length_bytes);
@@ -122,6 +124,8 @@ static bool is_recorded(const struct log_segment *segment, const struct log_corr
 static void note_repaired(struct partition_log *log, struct log_segment *segment,
                           const struct repair *repair)
 {
+    assert(is_recorded(segment, &repair->range));
+    assert(repair->batches.length == repair->range.length_bytes);
     struct segment_check *check = segment->check;
     const struct log_corruption *range = &repair->range;
     size_t number = (size_t)(segment_corruption_from(segment, range->position) - check->corrupt);
@@ -157,6 +161,7 @@ enum status log_repair(struct partition_log *log, const struct log_corruption *c
                        struct view batches, void (*done)(void *context, enum status status),
                        void *context)
 {
+    assert(done != NULL);
     struct log_content *content = log->content;
     if (partition_log_segment_count(log) == 0) {
         return STATUS_NOT_FOUND;

@@ -34,6 +34,7 @@ static int64_t next_base_offset(const struct log_content *content,
 enum status open_check_batches(struct log_recover *recover, struct log_segment *segment,
                                uint64_t start)
 {
+    assert(start == 0 || start < segment->size_bytes);
     struct partition_log *log = recover->log;
     int64_t next_base = next_base_offset(log->content, segment);
     struct batch_check check = {.segment = segment->base_offset,
@@ -96,6 +97,7 @@ static bool is_one_batch_without_producer(struct file *file, const struct log_co
 enum status open_check_skip(struct log_recover *recover, struct log_segment *segment,
                             struct log_scan *scan)
 {
+    assert(scan->position <= segment->size_bytes);
     const struct log_corruption *range = segment_corruption_from(segment, scan->position);
     if (range != NULL && range->position == scan->position) {
         recover->expected = range->offset;
@@ -138,6 +140,7 @@ struct walk {
 static enum status walk_to(struct partition_log *log, struct log_segment *segment, int64_t offset,
                            struct walk *walk)
 {
+    assert(offset >= segment->base_offset);
     char path[FILE_PATH_MAX];
     struct log_offset_entry entry = {0};
     struct file *file;
@@ -191,6 +194,7 @@ enum status open_check_max_timestamp(struct partition_log *log, struct log_segme
 enum status open_check_end(struct partition_log *log, struct log_segment *segment,
                            int64_t *end_offset, bool *is_consistent)
 {
+    assert(segment != log_active(log->content));
     struct walk walk;
     int64_t next_base = next_base_offset(log->content, segment);
     enum status status = walk_to(log, segment, INT64_MAX, &walk);
@@ -206,6 +210,7 @@ enum status open_check_end(struct partition_log *log, struct log_segment *segmen
 
 enum status open_check_drop_indexes(struct partition_log *log, struct log_segment *segment)
 {
+    assert(segment->offsets.flying.length == 0 && segment->times.flying.length == 0);
     char path[FILE_PATH_MAX];
     enum status status = STATUS_OK;
     for (int kind = LOG_FILE_INDEX; kind <= LOG_FILE_TIME_INDEX && status == STATUS_OK; kind++) {

@@ -1,11 +1,11 @@
-/* The checks of an opening log below its recovery point. They record corrupt ranges, so that the log
+/* The checks of an opening log below its recovery point. They record corrupt ranges, so the log
  * opens around them, and find indexes that do not match the batches. All functions block. */
 #ifndef OTTLA_STORAGE_VERIFY_OPEN_CHECK_H
 #define OTTLA_STORAGE_VERIFY_OPEN_CHECK_H
 
 #include "storage/log_recover.h"
 
-/* For a segment that is replayed from `start`, the position of a true index entry or 0: verifies its
+/* For a segment replayed from `start`, the position of a true index entry or 0: verifies its
  * batches from there to the recovery point. */
 MUST_USE enum status open_check_batches(struct log_recover *recover, struct log_segment *segment,
                                         uint64_t start);

@@ -34,6 +34,7 @@ enum status sealed_text_write(const char *path, struct view lines)
 
 static bool is_sealed(const struct buffer *text)
 {
+    assert(text->length > SEAL_BYTES);
     char seal[SEAL_BYTES + 1];
     size_t length = text->length - SEAL_BYTES;
     make_seal((struct view){text->data, length}, seal);
@@ -42,6 +43,7 @@ static bool is_sealed(const struct buffer *text)
 
 static bool correct_one_bit(struct buffer *text)
 {
+    assert(!is_sealed(text));
     for (size_t bit = 0; bit < text->length * 8 && text->length <= MAX_CORRECTED_BYTES; bit++) {
         uint8_t mask = (uint8_t)(1U << bit % 8);
         text->data[bit / 8] ^= mask;

@@ -41,6 +41,7 @@ void segment_user_add(struct segment_user *user, struct partition_log *log,
 
 struct log_segment *segment_user_remove(struct segment_user *user)
 {
+    assert((user->segment != NULL) == list_contains(&user->link));
     if (user->segment != NULL) {
         list_remove(&user->link);
     }
@@ -49,6 +50,7 @@ struct log_segment *segment_user_remove(struct segment_user *user)
 
 int64_t segment_written_bound(const struct log_content *content, const struct log_segment *segment)
 {
+    assert(content->segment_count > 0);
     size_t next = log_segment_at(content, segment->base_offset) + 1;
     int64_t bound =
         next < content->segment_count ? content->segments[next]->base_offset : INT64_MAX;
@@ -58,6 +60,7 @@ int64_t segment_written_bound(const struct log_content *content, const struct lo
 struct batch_check segment_check_start(const struct partition_log *log,
                                        const struct log_segment *segment, struct batch_place from)
 {
+    assert(from.position <= segment->written_bytes);
     const struct log_content *content = log->content;
     struct batch_check check = {.segment = segment->base_offset,
                                 .position = from.position,
@@ -95,6 +98,7 @@ const struct log_corruption *segment_corruption_from(const struct log_segment *s
 
 static void join(struct log_corruption *range, const struct log_corruption *other)
 {
+    assert(range->segment == other->segment);
     uint64_t end = end_of(other) > end_of(range) ? end_of(other) : end_of(range);
     range->position = other->position < range->position ? other->position : range->position;
     range->length_bytes = end - range->position;
@@ -106,6 +110,7 @@ static void join(struct log_corruption *range, const struct log_corruption *othe
 void segment_add_corruption(struct partition_log *log, struct log_segment *segment,
                             const struct log_corruption *found)
 {
+    assert(found->segment == segment->base_offset && found->reason != NULL);
     struct segment_check *check = segment_check_of(segment);
     size_t first = 0;
     while (first < check->corrupt_count && end_of(&check->corrupt[first]) < found->position) {
@@ -144,6 +149,8 @@ void segment_add_corruption(struct partition_log *log, struct log_segment *segme
 
 static void add_verified(struct segment_check *check, struct verified_range added)
 {
+    assert(added.start < added.end.position);
+    assert(check->range_count <= MAX_VERIFIED_RANGES);
     size_t kept = 0;
     size_t shortest = 0;
     for (size_t i = 0; i < check->range_count; i++) {
@@ -177,6 +184,7 @@ static struct batch_place verified_end(const struct log_segment *segment, struct
 
 static void forget_from(struct log_segment *segment, struct batch_place from)
 {
+    assert(from.position <= segment->written_bytes);
     struct segment_check *check = segment->check;
     segment->unverified_bytes = segment->written_bytes;
     for (size_t i = check == NULL ? 0 : check->range_count; i > 0; i--) {
@@ -238,6 +246,7 @@ static void check_done(struct log_prefetch_task *task, enum status status)
 static enum status verify(struct partition_log *log, struct log_segment *segment, struct file *file,
                           struct batch_place from, uint64_t stop, bool is_cached)
 {
+    assert(from.position < stop && stop <= segment->written_bytes);
     struct range_check *check = memory_new_zero(1, sizeof *check);
     /* During the cleaner's swap, the segment's name still belongs to the old file. */
     check->task = (struct log_prefetch_task){

@@ -30,6 +30,7 @@ static struct segment_scan *scan_of(struct log_job *job)
 
 static void end_scan(struct segment_scan *scan)
 {
+    assert(scan->user.segment == NULL || scan->user.segment->check->is_verifying);
     struct log_segment *segment = segment_user_remove(&scan->user);
     if (segment != NULL) {
         segment->check->is_verifying = false;
@@ -46,6 +47,8 @@ static void end_scan(struct segment_scan *scan)
  * it has the segment's max timestamp. */
 static void fit_entries(struct log_index *index, uint64_t length_bytes)
 {
+    assert(length_bytes % index->entry_bytes == 0);
+    assert(index->written_bytes == 0);
     struct buffer *entries = &index->pending;
     struct buffer last = {0};
     if (entries->length == 0) {
@@ -64,6 +67,7 @@ static void fit_entries(struct log_index *index, uint64_t length_bytes)
 
 static enum status write_indexes(struct log_job *job)
 {
+    assert(!scan_of(job)->is_incomplete);
     struct segment_scan *scan = scan_of(job);
     enum status status = STATUS_OK;
     for (int kind = LOG_FILE_INDEX; kind <= LOG_FILE_TIME_INDEX && status == STATUS_OK; kind++) {
@@ -100,6 +104,7 @@ static void indexes_written(struct log_job *job, enum status status)
 
 static void note_batch(void *context, uint64_t position, const struct batch_header *header)
 {
+    assert(position <= INT32_MAX);
     struct segment_scan *scan = context;
     bool is_last = position + batch_size_bytes(header) == scan->batches.end;
     bool needs_entry = is_last && scan->rebuilt->last_index_offset < 0;
@@ -114,6 +119,7 @@ static void note_batch(void *context, uint64_t position, const struct batch_head
 
 static enum status run_step(struct log_job *job)
 {
+    assert(scan_of(job)->batches.position < scan_of(job)->batches.end);
     struct segment_scan *scan = scan_of(job);
     char path[FILE_PATH_MAX];
     log_file_path(scan->directory, scan->batches.segment, LOG_FILE_LOG, path);

@@ -1,6 +1,7 @@
 /* Neither file has a checksum in Kafka's format. */
 #include "storage/verify/small_files.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +47,7 @@ static bool is_newer(const char *path, const char *text)
 
 static bool rewrite_metadata(const char *path, struct uuid topic_id)
 {
+    assert(!uuid_is_zero(topic_id));
     char id[UUID_TEXT_LENGTH + 1];
     char text[64];
     uuid_text(topic_id, id);
@@ -56,6 +58,7 @@ static bool rewrite_metadata(const char *path, struct uuid topic_id)
 enum status partition_metadata_check(const struct partition_log *log, const char *directory,
                                      bool *is_present)
 {
+    assert(*is_present);
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
     struct uuid found;
@@ -93,6 +96,7 @@ static void epochs_path(const char *directory, char path[FILE_PATH_MAX])
 enum status leader_epochs_load(struct partition_log *log, const char *directory,
                                const struct log_recovery *given, bool *is_loaded)
 {
+    assert(log->content->epochs.count == 0);
     char path[FILE_PATH_MAX];
     struct buffer text = {0};
     epochs_path(directory, path);

@@ -88,6 +88,14 @@ def test_data_is_verified_once_and_again_after_it_left_the_page_cache():
     assert data.metric(1, "ottla_log_verified_bytes_total") == verified
     path, offset = flip_batch(broker, "plain-0", 1, 20)
     evict(path)
+    with open(path, "rb") as file:
+        try:
+            os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT)
+        except BlockingIOError:
+            file.read()  # waits for the readahead
+        except OSError as error:
+            raise cases.Skip(f"TMPDIR has no page cache to miss: {error}") from error
+    evict(path)
     assert unanswered_fetches(data) == [offset]
 
 

@@ -1,6 +1,7 @@
 /* A pass names its group by id and looks it up at each step, because it may close meanwhile. */
 #include "broker/replica/repair/patch.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
@@ -37,6 +38,7 @@ static struct group *group_of(const struct patch *patch)
 
 static void free_patch(struct patch *patch)
 {
+    assert(!patch->is_writing);
     buffer_free(&patch->batches);
     free(patch);
 }
@@ -60,6 +62,7 @@ static bool find_next_range(struct patch *patch, struct group *group)
 
 static void read_from(struct patch *patch, int64_t offset)
 {
+    assert(patch->batches.length <= patch->range.length_bytes);
     uint64_t missing = patch->range.length_bytes - patch->batches.length;
     patch->read.offset = offset;
     patch->read.max_bytes = missing < READ_BYTES ? (int32_t)missing + 1 : READ_BYTES;
@@ -85,6 +88,8 @@ static bool ask_next_member(struct patch *patch, struct group *group)
 
 static void advance(struct patch *patch)
 {
+    assert(patch->handle != NULL && *patch->handle == patch);
+    assert(!patch->is_writing);
     struct group *group = group_of(patch);
     while (group != NULL && group->storage == STATUS_OK) {
         if (ask_next_member(patch, group)) {
@@ -118,6 +123,7 @@ static void written(void *context, enum status status)
 
 static void write_range(struct patch *patch)
 {
+    assert(!patch->is_writing);
     struct group *group = group_of(patch);
     struct partition *partition = group == NULL ? NULL : group_log(group, patch->read.log, false);
     enum status status = STATUS_NOT_FOUND;
@@ -160,6 +166,7 @@ static void batches_read(struct peer_read *read, int16_t error, struct view batc
 void patch_start(struct group *group, struct patch **handle,
                  void (*done)(void *context, struct patch_result result), void *context)
 {
+    assert(*handle == NULL && done != NULL);
     struct patch *patch = memory_new_zero(1, sizeof *patch);
     patch->read =
         (struct peer_read){.shard = group->shard, .group = group->id, .done = batches_read};
@@ -173,6 +180,7 @@ void patch_start(struct group *group, struct patch **handle,
 
 void patch_cancel(struct patch *patch)
 {
+    assert(*patch->handle == patch);
     peer_read_cancel(&patch->read);
     *patch->handle = NULL;
     patch->handle = NULL;

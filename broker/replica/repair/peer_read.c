@@ -43,6 +43,8 @@ static void responded(struct peer_call *call, enum status status, struct slice b
 
 void peer_read_start(struct peer_read *read)
 {
+    assert(read->done != NULL && read->max_bytes > 0);
+    assert(!list_contains(&read->call.link));
     struct peer_read_request request = {.group = (int64_t)read->group,
                                         .partition_index = read->log,
                                         .offset = read->offset,
@@ -58,6 +60,7 @@ void peer_read_start(struct peer_read *read)
                                     .api_version = version,
                                     .timeout_ms = TIMEOUT_MS,
                                     .done = responded};
+    read->call.is_metadata = read->group == METADATA_GROUP_ID;
     peers_call(read->shard, &read->call, buffer_view(&body));
     buffer_free(&body);
 }

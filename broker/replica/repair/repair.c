@@ -65,6 +65,7 @@ static struct repairs *repairs_of(struct replicas *replicas)
 
 static void add_repair(struct group *group)
 {
+    assert(!group->closed);
     struct repairs *repairs = repairs_of(group->shard->replicas);
     if (find_repair(group) == NULL) {
         struct repair *repair = memory_new_zero(1, sizeof *repair);
@@ -172,6 +173,7 @@ static void checked(void *context, bool has_sources)
 
 static void check_sources(struct repair *repair)
 {
+    assert(repair->patch == NULL && repair->check == NULL);
     struct group *group = repair->group;
     repair->check_started_ms = clock_monotonic_ms();
     if (repair->check_started_ms < repair->next_check_ms || !source_check_is_possible(group)) {
@@ -197,6 +199,7 @@ static void patched(void *context, struct patch_result result)
 
 static void reset_raft(struct group *group)
 {
+    assert(group->topic != NULL && group->storage == STATUS_CORRUPT);
     struct replicas *replicas = group->shard->replicas;
     struct group_start start = {.id = group->id,
                                 .topic = topic_image_ref(group->topic),
@@ -213,6 +216,7 @@ static void reset_raft(struct group *group)
 
 static void reset(struct repair *repair)
 {
+    assert(repair->action != REPAIR_WAIT && !repair->group->leads);
     struct group *group = repair->group;
     if (group->takes_no_part && group->io_pending > 0) {
         return; /* its journal records are being spilled */
@@ -229,6 +233,8 @@ static void reset(struct repair *repair)
 
 static void advance(struct repair *repair, uint64_t now_ms)
 {
+    assert(!repair->group->closed);
+    assert(repair->patch == NULL && repair->check == NULL);
     struct group *group = repair->group;
     bool is_offline = group->storage == STATUS_CORRUPT || group->storage == STATUS_UNSUPPORTED;
     if (!is_offline && (group->storage != STATUS_OK || !repair_has_corruption(group))) {

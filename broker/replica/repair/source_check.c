@@ -2,6 +2,7 @@
  * a binary search finds it. */
 #include "broker/replica/repair/source_check.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
@@ -68,6 +69,7 @@ bool source_check_is_possible(const struct group *group)
 
 void source_check_cancel(struct source_check *check)
 {
+    assert(*check->handle == check);
     peer_read_cancel(&check->read);
     *check->handle = NULL;
     free(check->logs);
@@ -85,6 +87,7 @@ static void finish(struct source_check *check)
 
 static void read_at(struct source_check *check, int64_t offset)
 {
+    assert(offset >= 0 && check->log < check->log_count);
     check->read.offset = offset;
     check->read.max_bytes = check->is_searching ? 1 : READ_BYTES;
     peer_read_start(&check->read);
@@ -115,6 +118,7 @@ static void advance(struct source_check *check)
 
 static void reject_voter(struct source_check *check)
 {
+    assert(check->voter < check->voter_count && check->missing_count > 0);
     bool is_leader = check->has_leader && check->voter == 0;
     check->voter = is_leader ? check->voter_count : check->voter + 1;
     check->log = 0;
@@ -123,6 +127,8 @@ static void reject_voter(struct source_check *check)
 
 static void search(struct source_check *check, bool is_present)
 {
+    assert(check->log < check->log_count);
+    assert(is_present ? check->is_searching : check->read.offset >= 0);
     struct wanted_log *log = &check->logs[check->log];
     check->present_offset = check->is_searching ? check->present_offset : log->end_offset;
     *(is_present ? &check->present_offset : &check->deleted_offset) = check->read.offset;
@@ -169,6 +175,7 @@ static void batches_read(struct peer_read *read, int16_t error, struct view batc
 
 static void want(struct source_check *check, struct wanted_log log)
 {
+    assert(log.start_offset <= log.end_offset);
     for (size_t i = 0; i < check->log_count; i++) {
         struct wanted_log *known = &check->logs[i];
         if (known->number == log.number) {
@@ -214,6 +221,8 @@ static void list_logs(struct source_check *check, const struct group *group, boo
 void source_check_start(struct group *group, bool keeps_logs, struct source_check **handle,
                         void (*done)(void *context, bool has_sources), void *context)
 {
+    assert(*handle == NULL && done != NULL);
+    assert(source_check_is_possible(group));
     const struct broker *broker = group->shard->broker;
     struct source_check *check = memory_new_zero(1, sizeof *check);
     int32_t leader = other_leader(group);

@@ -8,7 +8,7 @@
 
 struct source_check;
 
-/* Whether another node leads the group, or is the only other voter and so has all that committed. */
+/* Whether another node leads the group, or is the only other voter and so has every commit. */
 bool source_check_is_possible(const struct group *group);
 
 /* Starts a check, which must be possible. With `keeps_logs`, only the last batch of each log is
