@@ -31,6 +31,15 @@ static int64_t next_base_offset(const struct log_content *content,
     return next < content->segment_count ? content->segments[next]->base_offset : INT64_MAX;
 }
 
+/* Such a batch may be a newer release's, so the log must not open around it. */
+static bool has_next_magic(struct file *file, uint64_t position)
+{
+    uint8_t magic = 0;
+    size_t got = 0;
+    position += offsetof(struct batch_layout, magic);
+    return file_read(file, position, &magic, 1, &got) == STATUS_OK && magic == BATCH_MAGIC + 1;
+}
+
 enum status open_check_batches(struct log_recover *recover, struct log_segment *segment,
                                uint64_t start)
 {
@@ -63,7 +72,7 @@ enum status open_check_batches(struct log_recover *recover, struct log_segment *
     while (status == STATUS_OK &&
            (status = batch_check_run(&check, check.end, &found)) == STATUS_CORRUPT) {
         bool reaches_end = found.position + found.length_bytes == check.end;
-        if (found.length_bytes == 0 ||
+        if (found.length_bytes == 0 || has_next_magic(check.file, found.position) ||
             (reaches_end && next_base != check.end_offset && !batch_check_is_last(&check))) {
             recover->unknown_from = found.position;
             return STATUS_OK;
@@ -110,7 +119,10 @@ enum status open_check_skip(struct log_recover *recover, struct log_segment *seg
         recover->expected = range->next_offset;
         recover->expected_is_exact = true;
     }
-    return scan->position >= recover->unknown_from ? STATUS_CORRUPT : STATUS_OK;
+    if (scan->position < recover->unknown_from) {
+        return STATUS_OK;
+    }
+    return has_next_magic(scan->file, scan->position) ? STATUS_UNSUPPORTED : STATUS_CORRUPT;
 }
 
 enum status open_check_entry(struct partition_log *log, struct log_segment *segment,

@@ -11,7 +11,7 @@ MUST_USE enum status open_check_batches(struct log_recover *recover, struct log_
                                         uint64_t start);
 
 /* Moves the replay past a corrupt range at its position. STATUS_CORRUPT: the producer state may
- * depend on that range, or its end is unknown. */
+ * depend on that range, or its end is unknown. STATUS_UNSUPPORTED: it has a newer magic. */
 MUST_USE enum status open_check_skip(struct log_recover *recover, struct log_segment *segment,
                                      struct log_scan *scan);
 

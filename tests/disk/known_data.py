@@ -175,7 +175,7 @@ class KnownData:
         delayed.wait_level(cluster)
         cluster.create_topic("plain", segment_bytes=1 << 20, retention_ms=RETENTION_MS)
         cluster.create_topic("txn", segment_bytes=1 << 20)
-        cluster.create_topic("later")
+        cluster.create_topic("later", **delayed.ENABLED)
         compacted = {"cleanup_policy": "compact", "min_cleanable_dirty_ratio": 0.01}
         cluster.create_topic("compacted", segment_bytes=1 << 20, **compacted)
         for number in range(PLAIN_BATCHES):
