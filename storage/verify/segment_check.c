@@ -238,6 +238,7 @@ static void check_done(struct log_prefetch_task *task, enum status status)
     }
     if (segment != NULL && status == STATUS_CORRUPT) {
         segment_add_corruption(check->user.log, segment, &check->found);
+        log_verify_segment(check->user.log, segment->base_offset); /* there may be more */
     }
     log_epochs_free(&check->batches.epochs);
     free(check);

@@ -9,8 +9,7 @@ struct patch;
 
 struct patch_result {
     bool has_repaired;
-    bool
-        has_misfit; /* another replica's copy of a range has another size, or is deleted */
+    bool has_misfit; /* another replica's copy of a range has another size, or is deleted */
 };
 
 /* Starts a pass. `done` runs once, perhaps inside this call, and the patch is then freed. It is
