@@ -15,7 +15,7 @@ enum { MIN_READAHEAD_BYTES = 64 * 1024, MAX_READAHEAD_BYTES = 8 * 1024 * 1024 };
 
 struct log_load {
     struct log_job job;
-    struct log_prefetch *prefetch; /* null after log_prefetch_cancel */
+    struct log_prefetch *prefetch;  /* null after log_prefetch_cancel */
     struct log_prefetch_task *task; /* null for a plain load */
     struct file *file;              /* if the task keeps it */
     enum status status;

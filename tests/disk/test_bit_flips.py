@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""One bit flips anywhere in a stopped node's directory. Clients then get the right data or an error,
+"""One bit flips anywhere in a stopped node's directory. Clients get the right data or an error,
 never wrong data, and a cluster of three heals.
 
 A flip's file is chosen by its kind, so that small files are hit as often as segments. Half of the
@@ -51,7 +51,7 @@ def flip_one_bit(data, seed):
     data_dir = data.cluster[node].data_dir
     path = choose_file(chance, data_dir)
     position, bit = choose_position(chance, path), chance.randrange(8)
-    print(f"--seed {seed}: node {node}, {os.path.relpath(path, data_dir)}, byte {position}, bit {bit}")
+    print(f"--seed {seed}: {path}, byte {position}, bit {bit}")
     flip(path, position, bit)
     return node
 
@@ -85,7 +85,9 @@ def test_one_node():
                 assert broker.process.returncode > 0, f"signal {-broker.process.returncode}"
                 log_says(broker, "ERROR")
             elif not cannot_serve(broker):
-                wait_for("all answers or an ERROR", lambda: not data.unanswered() or has_error(broker))
+                wait_for(
+                    "all answers or an ERROR", lambda: not data.unanswered() or has_error(broker)
+                )
                 data.unanswered()
                 assert broker.alive()
 

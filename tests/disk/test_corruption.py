@@ -22,7 +22,7 @@ SHARED = {}
 
 
 def known_data(count):
-    """Stopped, and as it was before any corruption. The cases share it, because it takes seconds."""
+    """Stopped, and as it was before any corruption. The cases share it to save time."""
     if count not in SHARED:
         SHARED[count] = KnownData(count)
     SHARED[count].restore()
@@ -123,7 +123,11 @@ def test_a_coordinator_does_not_load_a_corrupt_log():
 def test_missing_indexes_are_rebuilt():
     data = known_data(1)
     broker = data.cluster[1]
-    for directory, suffix in ("txn-0", ".txnindex"), ("plain-0", ".index"), ("plain-0", ".timeindex"):
+    for directory, suffix in (
+        ("txn-0", ".txnindex"),
+        ("plain-0", ".index"),
+        ("plain-0", ".timeindex"),
+    ):
         for segment in 0, -1:
             data.restore()
             path = files(broker, directory, suffix)[segment]
@@ -165,7 +169,7 @@ def test_a_corrupt_leader_steps_down_and_repairs_itself():
     data = known_data(3)
     broker = data.cluster[1]
     path = files(broker, "plain-0", ".log")[1]
-    for position, field in zip(batch_positions(path)[::3], FIELDS.values()):
+    for position, field in zip(batch_positions(path)[::3], FIELDS.values(), strict=False):
         flip(path, position + field)
     flip_batch(broker, "plain-0", -1, -1)
     flip_batch(broker, "__cluster_metadata-0", 0, 1, "last offset")
@@ -199,7 +203,9 @@ def test_a_new_replica_does_not_copy_corruption():
         flip_batch(data.cluster[node], "plain-0", 1, 4 * node, "offset")
     shutil.rmtree(data.cluster[3].data_dir)
     data.cluster.start_all()
-    wait_for("the copy", lambda: log_bytes(data.cluster[3].data_dir, "plain", 0) == data.whole_log, 60)
+    wait_for(
+        "the copy", lambda: log_bytes(data.cluster[3].data_dir, "plain", 0) == data.whole_log, 60
+    )
 
 
 def test_a_replica_that_cannot_open_is_copied_again_once_good_copies_exist():
@@ -225,7 +231,7 @@ def test_a_corrupt_journal_is_given_up_for_the_other_replicas():
     data.wait_answered()
     data.cluster.kill(1)
     # The header of a record: nobody can tell whose it was.
-    newest = max(files(broker, "journal", ".journal"), key=lambda p: (FRAME.unpack_from(read(p))[3]))
+    newest = max(files(broker, "journal", ".journal"), key=lambda p: FRAME.unpack_from(read(p))[3])
     with_records = [at for at, length in frames(newest) if length > FRAME.size]
     flip(newest, with_records[len(with_records) // 2] + FRAME.size + 8)
     data.cluster.start(1, wait=False)
