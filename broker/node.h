@@ -66,6 +66,7 @@ struct broker {
 
     /* storage/ */
     struct log_dir *log_dir;
+    struct disk_space *disk_space;
     struct journal *journal;
 
     /* net/ */

@@ -97,6 +97,14 @@ bool client_check(struct client *client, int code, struct view message)
                        (const char *)message.data);
 }
 
+bool client_check_results(struct client *client, int32_t count, int32_t expected)
+{
+    return count == expected ||
+           failure_set(&client->failure, FAILURE_PROTOCOL,
+                       "The response has %d results instead of %d. See the broker's log.",
+                       (int)count, (int)expected);
+}
+
 static struct channel *pooled_channel(struct client *client, struct address address, int lane)
 {
     struct client_channel *entry = client->channels;

@@ -69,6 +69,9 @@ struct last_failure *client_last_failure(struct client *client);
 /* True for KAFKA_NONE; otherwise stores the code and the message (or the default one). */
 bool client_check(struct client *client, int code, struct view message);
 
+/* Fails unless a response has a result for each item of its request. */
+bool client_check_results(struct client *client, int32_t count, int32_t expected);
+
 /* Sends the request and waits for the response, for up to default.api.timeout.ms. Retries after
  * network errors, and when an error code anywhere in the response shows that the target has moved
  * or is loading. The caller checks all other error codes. */

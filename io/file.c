@@ -68,11 +68,18 @@ static enum status failure(const char *action, const char *path)
 {
     int error = errno;
     enum status status = status_of_errno(error);
-    if (status != STATUS_NOT_FOUND && status != STATUS_BUSY) {
+    if (status != STATUS_NOT_FOUND && status != STATUS_BUSY && status != STATUS_NO_SPACE) {
         log_error("file", "Cannot %s %s: %s.", action, path, strerror(error));
     }
     assert(status != STATUS_OK);
     return status;
+}
+
+static enum status sync_failure(const char *action, const char *path)
+{
+    int error = errno;
+    log_error("file", "Cannot %s %s: %s.", action, path, strerror(error));
+    return error == EROFS ? STATUS_READ_ONLY : STATUS_IO;
 }
 
 static int open_flags(unsigned flags)
@@ -372,7 +379,7 @@ enum status file_write(struct file *file, uint64_t position, const struct iovec 
 enum status file_sync(struct file *file)
 {
     if (fdatasync(file->descriptor) != 0) {
-        return failure("sync", file->path);
+        return sync_failure("sync", file->path);
     }
     return STATUS_OK;
 }
@@ -386,7 +393,7 @@ enum status file_write_back(struct file *file, uint64_t position, size_t length,
     }
     /* Sandboxes may lack or deny the call; the next sync then does all the work. */
     bool is_unsupported = errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP;
-    return is_unsupported ? STATUS_OK : failure("write back", file->path);
+    return is_unsupported ? STATUS_OK : sync_failure("write back", file->path);
 }
 
 /* Only the sole opener gets a write lease. Breaking it would raise SIGIO, which ends a process;
@@ -512,7 +519,7 @@ enum status file_sync_directory(const char *path)
     if (descriptor < 0) {
         return failure("open", path);
     }
-    enum status status = fsync(descriptor) == 0 ? STATUS_OK : failure("sync", path);
+    enum status status = fsync(descriptor) == 0 ? STATUS_OK : sync_failure("sync", path);
     close(descriptor);
     return status;
 }
@@ -547,7 +554,7 @@ enum status file_open_file_system(const char *directory, struct file **file_syst
 enum status file_sync_all(struct file *file_system)
 {
     if (syncfs(file_system->descriptor) != 0) {
-        return failure("sync the file system of", file_system->path);
+        return sync_failure("sync the file system of", file_system->path);
     }
     return STATUS_OK;
 }

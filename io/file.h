@@ -9,6 +9,9 @@
  * full), STATUS_READ_ONLY, STATUS_NO_FILES (out of descriptors), STATUS_UNSUPPORTED (the file
  * system cannot do this), STATUS_BUSY (locked by another process), STATUS_IO (anything else). The
  * text of the last system error is logged by the implementation, with the path.
+ *
+ * STATUS_NO_SPACE is not logged, and the operation may be repeated. A sync or writeback that finds
+ * no space has dropped data, so it returns STATUS_IO.
  */
 #ifndef OTTLA_IO_FILE_H
 #define OTTLA_IO_FILE_H

@@ -46,6 +46,7 @@ static enum status rename_segment(const char *directory, int64_t base_offset)
         log_file_path(directory, base_offset, removed_kinds[i], path);
         deleted_path(path, deleted);
         enum status status = file_rename(path, deleted);
+        status = status == STATUS_NO_SPACE ? file_remove(path) : status;
         if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
             return status;
         }
@@ -268,9 +269,11 @@ int64_t partition_log_retention(struct partition_log *log, int64_t now_ms)
             roll(log, now_ms);
         }
         raise_start(log, content->segments[deletable]->base_offset);
-    } else if (log->identity.subdirectory != NULL && log->start_offset == log->next_offset
-        && log_active(content)->size_bytes > 0) {
-        roll(log, now_ms); /* its owner has deleted every record */
+    }
+    if ((log->settings->delete_old || log->identity.subdirectory != NULL)
+        && log->start_offset == log->next_offset && log_active(content)->size_bytes > 0
+        && !log_places_are_planned(content->places)) {
+        roll(log, now_ms); /* every record is deleted */
     }
     log_drop_below_start(log, now_ms);
     return log->start_offset;
@@ -465,6 +468,7 @@ static enum status run_renames(struct log_job *job)
             continue;
         }
         enum status status = file_rename(deletion->directory, deletion->doomed);
+        status = status == STATUS_NO_SPACE ? file_remove_tree(deletion->directory) : status;
         has_renamed = has_renamed || status == STATUS_OK;
         deletion->status = status == STATUS_NOT_FOUND ? STATUS_OK : status; /* never written */
     }

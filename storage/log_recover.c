@@ -489,7 +489,7 @@ static enum status save_index(struct log_recover *recover, const struct log_segm
         log_index_launch(index);
         log_index_landed(index);
     }
-    return status;
+    return status == STATUS_NO_SPACE ? STATUS_OK : status; /* the entries stay in memory */
 }
 
 enum status log_recover_save_indexes(struct log_recover *recover, struct log_segment *segment)

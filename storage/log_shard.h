@@ -12,6 +12,7 @@
 #include "io/file.h"
 #include "storage/log_prefetch.h"
 #include "storage/log_writer.h"
+#include "storage/space/log_space.h"
 
 struct log_shard {
     struct log_writer *writer;
@@ -31,6 +32,7 @@ struct log_shard {
     size_t unwritten_bytes;    /* of those, not in files yet */
     int64_t now_ms;            /* of the last tick or append */
     struct log_shard_stats stats;
+    struct log_space space;
     struct log_prefetch *prefetch; /* of the non-blocking read in progress; null: reads block */
 };
 

@@ -239,6 +239,11 @@ static void write_done(struct log_job *job, enum status status)
     log_end_waiters(log, status);
 }
 
+static bool is_still_needed(struct log_job *job)
+{
+    return container_of(job, struct log_write, job)->log != NULL;
+}
+
 void log_write_orphan(struct partition_log *log)
 {
     if (log->content->flying != NULL) {
@@ -391,6 +396,7 @@ static struct log_write *new_write(struct partition_log *log, struct log_segment
     log_directory_path(&log->identity, directory);
     write->job.run = log_write_job_run;
     write->job.done = write_done;
+    write->job.waits_for_space = is_still_needed;
     write->job.fatal = true;
     write->job.is_replayable = true;
     write->log = log;

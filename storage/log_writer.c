@@ -18,6 +18,7 @@
 #include "storage/log_shard.h"
 #include "storage/pending_deletions.h"
 #include "storage/flush/write_pacer.h"
+#include "storage/space/disk_space.h"
 
 struct log_writer {
     pthread_mutex_t lock;
@@ -43,7 +44,7 @@ struct log_writer {
 };
 
 enum { DESCRIPTOR_RETRY_MS = 20, DESCRIPTOR_WARNING_MS = 10000, MIN_CACHED_FILES = 3 };
-enum { STOP_TIMEOUT_MS = 5000 };
+enum { STOP_TIMEOUT_MS = 5000, RESERVE_STEP_BYTES = 256 * 1024 };
 
 enum { DEFAULT_GROUP_MIN = 8, GROUP_LOOK = 64, DEFAULT_GROUP_MAX = 256 };
 
@@ -92,9 +93,22 @@ static void go_offline(struct log_writer *writer, enum status status)
 /* What a failure of a job means for the writer. */
 static void note_failure(struct log_writer *writer, const struct log_job *job, enum status status)
 {
-    if (status != STATUS_OK && job->fatal) {
+    bool waits = status == STATUS_NO_SPACE && job->waits_for_space != NULL;
+    if (status != STATUS_OK && job->fatal && !waits) {
         go_offline(writer, status);
     }
+}
+
+/* The steps start small, because another program may take all that is released. */
+static enum status run_with_reserve(struct log_writer *writer, struct log_job *job)
+{
+    enum status status = job->run(job);
+    for (uint64_t bytes = RESERVE_STEP_BYTES; status == STATUS_NO_SPACE
+         && job->waits_for_space != NULL && disk_space_release(writer->settings.space, bytes);
+         bytes *= 2) {
+        status = job->run(job);
+    }
+    return status;
 }
 
 /* The first part of a job; its sync, when it has one, is left. */
@@ -109,7 +123,7 @@ static enum status start_job(struct log_writer *writer, struct log_job *job, boo
         job->grouped = grouped;
         bool earns = job->not_before_ms == 0 && writer->turns < writer->settings.group_max;
         writer->turns += earns ? 1 : 0;
-        status = job->run(job);
+        status = run_with_reserve(writer, job);
         note_failure(writer, job, status);
     }
     return status;
@@ -176,11 +190,13 @@ static void run_group(struct log_writer *writer, struct log_job *first)
     }
 }
 
-/* The next job that is due, taken off its list; null when there is none. */
+/* The next job that is due, taken off its list; null when there is none. Delayed jobs are
+ * deletions, which a full disk cannot wait for. */
 static struct log_job *take_job(struct log_writer *writer, int64_t now_ms)
 {
     struct list_link *first = list_first(&writer->delayed);
-    bool due = first != NULL && job_of(first)->not_before_ms <= now_ms;
+    bool due = first != NULL
+        && (job_of(first)->not_before_ms <= now_ms || disk_space_is_full(writer->settings.space));
     bool turn = due && writer->turns > 0;
     struct list_link *link = turn ? NULL : list_pop_front(&writer->jobs);
     if (link == NULL && due) {
@@ -430,6 +446,11 @@ struct write_pacer *log_writer_pacer(const struct log_writer *writer)
     return writer->settings.pacer;
 }
 
+struct disk_space *log_writer_disk_space(const struct log_writer *writer)
+{
+    return writer->settings.space;
+}
+
 struct pending_deletions *log_writer_deletions(struct log_writer *writer)
 {
     return writer->deletions;
@@ -486,6 +507,7 @@ struct log_shard *log_shard_new(struct log_writer *writer,
     list_init(&shard->gathering);
     list_init(&shard->tails);
     list_init(&shard->paused_cleanings);
+    list_init(&shard->space.waiting);
     return shard;
 }
 
@@ -495,6 +517,7 @@ void log_shard_free(struct log_shard *shard)
     assert(list_is_empty(&shard->dirty) && list_is_empty(&shard->tails));
     assert(list_is_empty(&shard->gathering) && shard->unwritten_bytes == 0);
     assert(shard->open_count == 0 && shard->tail_bytes == 0);
+    assert(list_is_empty(&shard->space.waiting));
     pthread_mutex_destroy(&shard->lock);
     free(shard);
 }
@@ -511,11 +534,16 @@ size_t log_shard_drain(struct log_shard *shard)
             assert(shard->job_count > 0);
             shard->job_count--;
         }
-        job->done(job, job->status);
+        if (!log_space_keeps(shard, job)) {
+            job->done(job, job->status);
+        }
         count++;
         pthread_mutex_lock(&shard->lock);
         link = list_pop_front(&shard->finished);
         pthread_mutex_unlock(&shard->lock);
+    }
+    if (atomic_load(&shard->writer->stop_deadline_ms) != 0) {
+        log_space_end(shard);
     }
     return count;
 }
@@ -545,6 +573,7 @@ void log_shard_tick(struct log_shard *shard, int64_t now_ms)
     if (shard->unwritten_bytes > shard->settings.tail_budget_bytes) {
         write_pacer_hurry(shard->writer->settings.pacer);
     }
+    log_space_tick(shard);
     partition_log_write_due(shard);
     partition_log_trim(shard);
     cleaner_state_resume(shard);

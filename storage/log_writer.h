@@ -12,7 +12,8 @@
  *
  * A failed write or sync in a job of a partition log takes the whole writer offline: that job and
  * all later ones end with the status, nothing more touches the disk. Running out of file
- * descriptors is not such a failure: the writer waits until it gets one.
+ * descriptors is not such a failure: the writer waits until it gets one. Neither is a full disk
+ * (storage/space/log_space.h).
  */
 #ifndef OTTLA_STORAGE_LOG_WRITER_H
 #define OTTLA_STORAGE_LOG_WRITER_H
@@ -24,6 +25,7 @@
 #include "base/list.h"
 #include "base/status.h"
 
+struct disk_space;
 struct file;
 struct log_writer;
 struct log_shard;
@@ -45,6 +47,9 @@ struct log_job {
     /* Runs on the shard. STATUS_CLOSED or the writer's failure when run was skipped. May free the
      * job. */
     void (*done)(struct log_job *job, enum status status);
+    /* If set, `run` may be repeated, and STATUS_NO_SPACE is no failure. On the shard: whether the
+     * job is still needed; if not, it ends with STATUS_CLOSED. */
+    bool (*waits_for_space)(struct log_job *job);
     bool fatal;      /* a failure of run takes the writer offline */
     bool is_replayable; /* the journal has its data, so a slow stop may skip it */
     bool wants_pages; /* of log_writer_submit_placed */
@@ -59,6 +64,7 @@ struct log_writer_settings {
     int group_max; /* at most so many; 0 means 256 */
     size_t max_open_files; /* see log_writer_is_short_of_files; 0 means no limit */
     struct write_pacer *pacer; /* not owned; may be null */
+    struct disk_space *space;  /* likewise */
     /* Called once, on the writer thread, when a fatal job failed. May be null. */
     void (*failed)(void *context, enum status status);
     void *context;
@@ -107,6 +113,9 @@ void log_writer_release_cleaning(struct log_writer *writer);
 
 /* The pacer of the settings, for everything that appends to segments in the background. */
 struct write_pacer *log_writer_pacer(const struct log_writer *writer);
+
+/* The disk_space of the settings. */
+struct disk_space *log_writer_disk_space(const struct log_writer *writer);
 
 /* The deleted topics whose directories this writer has yet to rename; owned by the writer. */
 struct pending_deletions *log_writer_deletions(struct log_writer *writer);

@@ -45,6 +45,8 @@ storage_lib = static_library('storage',
   'verify/segment_check.c',
   'verify/segment_scan.c',
   'verify/small_files.c',
+  'space/disk_space.c',
+  'space/log_space.c',
   include_directories: root,
   dependencies: [base_dep, protocol_dep, io_pure_dep, jansson, threads, xxhash])
 storage_dep = declare_dependency(link_with: storage_lib,

@@ -513,6 +513,7 @@ enum status partition_log_append(struct partition_log *log, struct slice batch, 
     content->size_bytes += batch.length;
     content->unwritten_bytes += batch.length;
     log->shard->unwritten_bytes += batch.length;
+    log_space_note_append(log->shard, batch.length);
     log->next_offset = batch_last_offset(&header) + 1;
     note_unsynced(log, &header, now_ms);
     touch_tail(log, now_ms);

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "broker/api/dispatch.h"
 #include "broker/api/forward.h"
 #include "broker/node.h"
 #include "broker/quorum/metadata_log.h"
@@ -18,6 +19,7 @@ struct controller_request {
     struct request *request;
     void *response;
     const struct controller_request_kind *kind;
+    bool has_results;
 };
 
 /* Older versions do not know THROTTLING_QUOTA_EXCEEDED: they succeed and are muted (KIP-599). */
@@ -55,6 +57,7 @@ static void run(struct metadata_command *command, struct image *image,
         asked->kind->make(&controller, asked->request, records, asked->response);
     assert(status == STATUS_OK);
     (void)status;
+    asked->has_results = true;
     if (quota.throttle_ms > 0) {
         const struct message_field *first = asked->request->api->response->body->fields;
         assert(strcmp(first->name, "throttleTimeMs") == 0);
@@ -68,6 +71,11 @@ static void ended(struct metadata_command *command, int16_t error)
     struct controller_request *asked = container_of(command, struct controller_request, command);
     assert(command->wait.from == asked->request->home);
     if (error == KAFKA_NOT_CONTROLLER && forward_after_all(asked->request)) {
+        return;
+    }
+    const struct service *service = service_find(asked->request->api_key);
+    if (error != KAFKA_NONE && !asked->has_results && service->refuse != NULL) {
+        service->refuse(asked->request, error); /* `fail` would find no result to mark */
         return;
     }
     if (error != KAFKA_NONE) {

@@ -18,6 +18,7 @@ enum {
     FLAG_SLEEP = 4,
     FLAG_WITHDRAWN = 8,
     FLAG_FORGOT = 16,
+    FLAG_DISK_FULL = 32,
     MESSAGE_BYTES = 66,          /* on the wire, without entries */
     ENTRY_BYTES = 17,            /* without payload and pad */
     PAD_FROM_BYTES = 8 * 1024,   /* smaller payloads are copied on their way to the disk */
@@ -100,7 +101,8 @@ void raft_outbox_add(struct raft_outbox *outbox, uint64_t group,
                           (message->transfer ? FLAG_TRANSFER : 0) |
                           (message->sleep ? FLAG_SLEEP : 0) |
                           (message->withdrawn ? FLAG_WITHDRAWN : 0) |
-                          (message->forgot ? FLAG_FORGOT : 0)),
+                          (message->forgot ? FLAG_FORGOT : 0) |
+                          (outbox->is_disk_full ? FLAG_DISK_FULL : 0)),
         .term = (int64_t)message->term,
         .index = (int64_t)message->index,
         .log_term = (int64_t)message->log_term,
@@ -216,6 +218,11 @@ void raft_outbox_free(struct raft_outbox *outbox)
     memory_free(outbox->places);
     buffer_free(&outbox->frame);
     *outbox = (struct raft_outbox){0};
+}
+
+bool raft_sender_is_full(const struct peer_raft_request_message *wire)
+{
+    return (wire->flags & FLAG_DISK_FULL) != 0;
 }
 
 struct raft_message raft_message_of(const struct peer_raft_request_message *wire,

@@ -30,6 +30,7 @@ struct raft_outbox {
     size_t entry_capacity;
     size_t bytes;                /* that the frame will have, about */
     struct buffer frame;         /* memory to encode in */
+    bool is_disk_full;           /* of this node, for the messages that are added next */
 };
 
 /* Adds a message; its entries' blocks are referenced. Large payloads will lie in the frame as they
@@ -60,5 +61,8 @@ void peer_frame_begin(struct buffer *frame, int16_t api_key, int16_t api_version
 
 /* Sets the size of a whole frame and appends it to `out`. */
 void peer_frame_write(struct buffer *frame, struct evbuffer *out);
+
+/* Whether the sender's disk was full when it sent the message. */
+bool raft_sender_is_full(const struct peer_raft_request_message *wire);
 
 #endif

@@ -24,6 +24,7 @@
 #include "io/clock.h"
 #include "io/random.h"
 #include "messages/api_keys.h"
+#include "storage/space/disk_space.h"
 
 enum {
     BACKOFF_LEAST_MS = 20,
@@ -618,6 +619,7 @@ void link_send_raft(struct peer_link *link, uint64_t group, const struct raft_me
     if (link->outbox.bytes >= FRAME_BYTES) {
         raft_outbox_write(&link->outbox, 0, link->out);
     }
+    link->outbox.is_disk_full = disk_space_is_full(link->shard->broker->disk_space);
     raft_outbox_add(&link->outbox, group, message, place);
     link->sent = true;
     peers_due(link);

@@ -45,6 +45,7 @@ struct liveness_node {
     _Atomic uint64_t heard_ms;   /* monotonic */
     atomic_int metadata;         /* enum liveness_metadata */
     _Atomic int16_t max_format_level; /* from its last accepted PeerHello; 0: there was none */
+    atomic_bool is_disk_full;    /* by its latest Raft message */
     atomic_bool alive;           /* not lost since it was last heard */
     atomic_bool is_foreign;      /* its metadata log has another history (histories.h) */
     atomic_bool back_told;       /* and the shards were told so */

@@ -38,6 +38,7 @@
 #include "broker/replica/proposals.h"
 #include "broker/replica/repair/repair.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/space/full_disk.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/peer/peers.h"
@@ -182,8 +183,10 @@ static void send_out(struct group *group, struct raft_action *action)
     switch ((enum raft_action_kind)action->kind) {
     case RAFT_ACTION_SEND:
         action->message.note = group->move;
-        peers_send(group->shard, group->id, &action->message,
-                   expected_place(group, &action->message));
+        if (!full_disk_drops(group, &action->message)) {
+            peers_send(group->shard, group->id, &action->message,
+                       expected_place(group, &action->message));
+        }
         break;
     case RAFT_ACTION_LINGER:
         linger_begin(group);

@@ -73,6 +73,11 @@ static void file_written(struct log_job *job, enum status status)
     run_ended(run);
 }
 
+static bool is_still_needed(struct log_job *job)
+{
+    return !container_of(job, struct checkpoint_run, job)->group->closed;
+}
+
 static void all_flushed(struct checkpoint_run *run)
 {
     struct group *group = run->group;
@@ -83,7 +88,8 @@ static void all_flushed(struct checkpoint_run *run)
     }
     run->checkpoint.partition_count =
         topic_log_checkpoint_partitions(group, &run->checkpoint.partitions);
-    run->job = (struct log_job){.run = write_file, .done = file_written, .fatal = true};
+    run->job = (struct log_job){.run = write_file, .done = file_written,
+                                .waits_for_space = is_still_needed, .fatal = true};
     log_writer_submit(replicas->writer, replicas->logs, &run->job);
 }
 

@@ -19,6 +19,7 @@
 #include "broker/replica/in_sync.h"
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/space/full_disk.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/transactions/gate.h"
 #include "broker/peer/peers.h"
@@ -358,6 +359,10 @@ static bool check_transaction(struct append *append, const struct batch_header *
 static int16_t append_error(struct partition *partition, const struct append *append)
 {
     int16_t error = partition_error(partition);
+    if (error == KAFKA_NONE && append->is_client &&
+        full_disk_rejects_produce(partition->group, append->least_in_sync)) {
+        error = KAFKA_KAFKA_STORAGE_ERROR;
+    }
     if (error == KAFKA_NONE && append->delayed.length > 0 &&
         delay_store_create(partition) != STATUS_OK) {
         error = KAFKA_KAFKA_STORAGE_ERROR;

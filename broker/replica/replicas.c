@@ -26,10 +26,11 @@
 #include "broker/replica/repair/repair.h"
 #include "io/clock.h"
 #include "storage/pending_deletions.h"
+#include "storage/space/disk_space.h"
 
 enum { CHECKPOINTS_PER_TICK = 64, AHEAD_AT_ONCE = 4 };
 enum { HEARTBEAT_TICKS = 2, HIBERNATE_TICKS = 40, BUSY_COMMITS = 4 };
-enum { MAX_UNCACHED_FILES = 2048 };
+enum { MAX_UNCACHED_FILES = 2048, FULL_DISK_RETENTION_MS = 1000 };
 
 /* On the writer's thread: some of the shard's jobs have ended. */
 struct drain_mail {
@@ -391,10 +392,18 @@ void replicas_change(struct replicas *replicas, const struct image_changes *chan
     replicas->has_image = true;
 }
 
+/* A full disk does not wait for the interval. Its checkpoints release the segments that have placed
+ * batches, and keep the journal from growing. */
 static void run_retention(struct replicas *replicas, uint64_t now_ms)
 {
-    if (now_ms < replicas->next_retention_ms) {
+    bool is_urgent = disk_space_is_full(replicas->shard->broker->disk_space) &&
+                     now_ms >= replicas->last_retention_ms + FULL_DISK_RETENTION_MS;
+    if (now_ms < replicas->next_retention_ms && !is_urgent) {
         return;
+    }
+    replicas->last_retention_ms = now_ms;
+    if (is_urgent) {
+        replicas_checkpoint_all(replicas);
     }
     const struct config *config = replicas->shard->broker->config;
     int64_t every_ms = config_long(config, CONFIG_LOG_RETENTION_CHECK_INTERVAL_MS);

@@ -109,6 +109,7 @@ struct replicas {
     uint64_t checkpoint_interval_ms;
     size_t placed_from_bytes;         /* smaller entries go to the journal whole; SIZE_MAX: all */
     uint64_t next_retention_ms;
+    uint64_t last_retention_ms;
     struct awaited *awaited;          /* broker/replica/awaited.h */
     struct metadata_update *update;   /* is here until groups_starting is 0 again */
     const struct image_changes *deferred_changes; /* of that update; see replicas_change */

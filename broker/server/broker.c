@@ -48,6 +48,7 @@
 #include "broker/server/storage_watch.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "storage/space/disk_space.h"
 
 enum {
     ARENA_BYTES = 1024 * 1024,
@@ -334,6 +335,8 @@ static enum status open_directory(struct broker *broker)
     }
     if (status == STATUS_OK) {
         broker->cluster_id = log_dir_identity(broker->log_dir)->cluster_id;
+        int64_t reserve_bytes = config_long(broker->config, CONFIG_OTTLA_DISK_RESERVE_BYTES);
+        broker->disk_space = disk_space_new(broker->data_path, (uint64_t)reserve_bytes);
         status = node_level_open(broker);
     }
     return status;
@@ -360,6 +363,7 @@ static enum status open_journal(struct broker *broker)
 {
     struct journal_settings settings = broker_journal_settings(
         broker->config, log_dir_journal_path(broker->log_dir), broker->threaded);
+    settings.space = broker->disk_space;
     settings.pacer = &server_of(broker)->pacer;
     settings.pacer->step_bytes =
         (size_t)config_int(broker->config, CONFIG_OTTLA_BACKGROUND_WRITE_BYTES);
@@ -614,6 +618,7 @@ void broker_free(struct broker *broker)
     if (broker->log_dir != NULL) {
         log_dir_close(broker->log_dir);
     }
+    disk_space_free(broker->disk_space);
     boot_free(broker->boot);
     connection_register_free(broker->connection_register);
     connection_quota_free(broker->connection_quota);

@@ -19,6 +19,7 @@
 #include "broker/server/hardening/seccomp.h"
 #include "broker/server/storage_watch.h"
 #include "broker/version.h"
+#include "storage/space/disk_space.h"
 
 enum { BROKER_RUN_AGAIN = -1 }; /* in place of an exit code */
 
@@ -47,6 +48,9 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals)
     assert(broker != NULL && broker->threaded);
     for (unsigned seconds = 1;; seconds++) {
         struct timespec second = {.tv_sec = 1};
+        if (atomic_load(&broker->storage_failure) == STATUS_OK) {
+            disk_space_refill(broker->disk_space);
+        }
         int got = sigtimedwait(signals, NULL, &second);
         if (got > 0) {
             log_info("server", "Shutting down on signal: %s.", strsignal(got));

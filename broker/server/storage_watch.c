@@ -12,9 +12,10 @@
 #include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
 #include "storage/log_dir.h"
+#include "storage/space/disk_space.h"
 
-/* Free space that must be there before a full disk counts as recovered. */
-enum { RECOVERED_FREE_BYTES = 64 * 1024 * 1024 };
+/* Free space that a restart needs. */
+enum { RECOVERED_FREE_BYTES = 1024 * 1024 };
 
 /* Max log writes that share one sync. */
 enum { GROUP_MOST = 4096 };
@@ -126,7 +127,7 @@ struct log_writer_settings storage_watch_writer(struct broker *broker)
 {
     return (struct log_writer_settings){
         .group_max = GROUP_MOST, .max_open_files = replicas_max_open_files(broker),
-        .threaded = true, .failed = tell_all, .context = broker};
+        .space = broker->disk_space, .threaded = true, .failed = tell_all, .context = broker};
 }
 
 bool storage_watch_recovered(struct broker *broker)
@@ -134,7 +135,12 @@ bool storage_watch_recovered(struct broker *broker)
     if (atomic_load(&broker->storage_failure) == STATUS_OK) {
         return false;
     }
-    if (log_dir_probe(broker->log_dir, RECOVERED_FREE_BYTES) != STATUS_OK) {
+    enum status status = log_dir_probe(broker->log_dir, RECOVERED_FREE_BYTES);
+    if (status == STATUS_NO_SPACE && disk_space_release(broker->disk_space,
+                                                        4 * RECOVERED_FREE_BYTES)) {
+        status = log_dir_probe(broker->log_dir, RECOVERED_FREE_BYTES);
+    }
+    if (status != STATUS_OK) {
         return false;
     }
     log_info("storage", "%s; restarting from the data on disk.",

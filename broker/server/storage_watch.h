@@ -1,4 +1,4 @@
-/* What happens when the disk fails or fills: everything stops acknowledging, the log says what to
+/* What happens when the disk fails: everything stops acknowledging, the log says what to
  * do, and the directory is tried again until it takes writes. */
 #ifndef OTTLA_BROKER_SERVER_STORAGE_WATCH_H
 #define OTTLA_BROKER_SERVER_STORAGE_WATCH_H

@@ -114,7 +114,7 @@ bool admin_create_acls(struct client *client, struct arena *arena, struct bindin
             return false;
         }
     }
-    return true;
+    return client_check_results(client, response.results_count, acls.count);
 }
 
 bool admin_delete_acls(struct client *client, struct arena *arena, struct bindings filters)
@@ -136,5 +136,5 @@ bool admin_delete_acls(struct client *client, struct arena *arena, struct bindin
             is_deleted = is_deleted && client_check(client, acl->error_code, acl->error_message);
         }
     }
-    return is_deleted;
+    return is_deleted && client_check_results(client, response.filter_results_count, filters.count);
 }

@@ -127,9 +127,9 @@ bool admin_alter_config(struct client *client, struct arena *arena, enum admin_r
                         API_INCREMENTAL_ALTER_CONFIGS, &request, arena, &response)) {
         return false;
     }
-    return response.responses_count == 1 ? client_check(client, response.responses[0].error_code,
-                                                        response.responses[0].error_message)
-                                         : client_check(client, FAILURE_PROTOCOL, VIEW_NULL);
+    return client_check_results(client, response.responses_count, 1) &&
+           client_check(client, response.responses[0].error_code,
+                        response.responses[0].error_message);
 }
 
 bool admin_list_config_resources(struct client *client, struct arena *arena,

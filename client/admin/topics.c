@@ -146,12 +146,6 @@ static void await_propagation(struct client *client, struct arena *arena, const 
     client_settings(client)->auto_creates_topics = auto_creates;
 }
 
-static bool check_one_result(struct client *client, int32_t count)
-{
-    return count == 1 || client_check(client, FAILURE_PROTOCOL,
-                                      VIEW_LITERAL("The response has no result for the topic."));
-}
-
 bool admin_create_topic(struct client *client, struct arena *arena, const struct new_topic *topic)
 {
     assert(topic->assignment.count == 0 ||
@@ -172,7 +166,7 @@ bool admin_create_topic(struct client *client, struct arena *arena, const struct
     struct create_topics_response response;
     bool is_done =
         client_request(client, TO_CONTROLLER, API_CREATE_TOPICS, &request, arena, &response) &&
-        check_one_result(client, response.topics_count) &&
+        client_check_results(client, response.topics_count, 1) &&
         client_check(client, response.topics[0].error_code, response.topics[0].error_message);
     if (is_done) {
         await_propagation(client, arena, topic->name, 1);
@@ -196,7 +190,7 @@ bool admin_create_partitions(struct client *client, struct arena *arena, const c
     struct create_partitions_response response;
     bool is_done =
         client_request(client, TO_CONTROLLER, API_CREATE_PARTITIONS, &request, arena, &response) &&
-        check_one_result(client, response.results_count) &&
+        client_check_results(client, response.results_count, 1) &&
         client_check(client, response.results[0].error_code, response.results[0].error_message);
     if (is_done && total > 0) {
         await_propagation(client, arena, topic, total);
@@ -226,6 +220,9 @@ bool admin_delete_topics(struct client *client, struct arena *arena, struct stri
         if (!client_check(client, result->error_code, result->error_message)) {
             return false;
         }
+    }
+    if (!client_check_results(client, response.responses_count, names.count)) {
+        return false;
     }
     await_propagation(client, arena, names.items[names.count - 1], 0);
     return true;

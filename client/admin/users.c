@@ -71,9 +71,8 @@ bool admin_alter_quotas(struct client *client, struct arena *arena, const struct
                         &response)) {
         return false;
     }
-    return response.entries_count == 1
-               ? client_check(client, response.entries->error_code, response.entries->error_message)
-               : client_check(client, FAILURE_PROTOCOL, VIEW_NULL);
+    return client_check_results(client, response.entries_count, 1) &&
+           client_check(client, response.entries->error_code, response.entries->error_message);
 }
 
 const char *admin_scram_name(enum scram_mechanism mechanism)
@@ -169,5 +168,6 @@ bool admin_alter_scram(struct client *client, struct arena *arena, const char *u
             return false;
         }
     }
-    return true;
+    bool has_changes = request.deletions_count + request.upsertions_count > 0;
+    return client_check_results(client, response.results_count, has_changes ? 1 : 0);
 }

@@ -48,11 +48,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a failed disk or offline replicas. See its log."
       - alert: OttlaDiskAlmostFull
-        expr: ottla_disk_free_bytes / ottla_disk_size_bytes < 0.1
-        for: 5m
+        expr: >-
+          ottla_disk_free_bytes / ottla_disk_size_bytes < 0.1
+          or ottla_disk_free_bytes / ottla_disk_size_bytes < 0.5
+          and predict_linear(ottla_disk_free_bytes[15m], 3600) < 0
+        for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk free."
+      - alert: OttlaDiskFull
+        expr: ottla_disk_full > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejects producers. Delete data or grow its volume."
       - alert: OttlaJournalStalls
         expr: increase(ottla_journal_stalls_total[10m]) > 0
         for: 15m

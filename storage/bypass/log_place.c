@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "storage/log_content.h"
+#include "storage/space/disk_space.h"
 #include "storage/bypass/log_places.h"
 
 static struct log_place *place_of(struct list_link *link)
@@ -144,6 +145,7 @@ bool log_place_write(struct partition_log *log, const struct log_place_request *
         shard->placed_bytes + request->batch.length > shard->settings.placed_limit_bytes ||
         shard->unwritten_bytes > shard->settings.tail_budget_bytes / 2 ||
         log_must_roll(log, request->location.position, &header, shard->now_ms) ||
+        disk_space_is_full(log_writer_disk_space(shard->writer)) ||
         log_writer_is_short_of_files(shard->writer) || !has_durable_segment(log) ||
         log_places_of(log)->untrimmed >= 0) {
         return false;

@@ -110,6 +110,11 @@ static void done(struct log_job *log_job, enum status status)
     }
 }
 
+static bool is_still_needed(struct log_job *log_job)
+{
+    return container_of(log_job, struct place_job, job)->log != NULL;
+}
+
 struct place_job *place_job_open(struct partition_log *log)
 {
     char path[FILE_PATH_MAX];
@@ -141,7 +146,10 @@ void place_job_submit(struct place_job *job)
         block_ref(place->batch.block);
     }
     assert(job->count > 0);
-    job->job = (struct log_job){.run = run, .done = done, .wants_pages = job->direct != NULL};
+    job->job = (struct log_job){.run = run,
+                                .done = done,
+                                .waits_for_space = is_still_needed,
+                                .wants_pages = job->direct != NULL};
     places->job = job;
     log_writer_submit_placed(shard->writer, shard, &job->job);
 }

@@ -19,6 +19,7 @@
 #include "storage/journal/journal_flush.h"
 #include "storage/journal/journal_scan.h"
 #include "storage/journal/journal_state.h"
+#include "storage/space/disk_space.h"
 
 enum { DEFAULT_FLUSH_INTERVAL_MS = 1000, DEFAULT_SEAL_AFTER_MS = 100, STALL_LOOK_MS = 1000 };
 
@@ -115,6 +116,9 @@ static uint64_t next_deadline_ms(const struct journal *journal)
     if (journal->settings.flush == JOURNAL_FLUSH_INTERVAL && journal->synced != journal->sequence) {
         uint64_t sync = next_sync_ms(journal);
         deadline = deadline == 0 || sync < deadline ? sync : deadline;
+    }
+    if (deadline == 0 && !journal->has_shrunk && disk_space_is_full(journal->settings.space)) {
+        deadline = journal->now_ms + STALL_LOOK_MS;
     }
     return deadline;
 }

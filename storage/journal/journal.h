@@ -28,6 +28,7 @@
 #include "base/list.h"
 #include "base/status.h"
 
+struct disk_space;
 struct journal;
 struct write_pacer;
 
@@ -104,6 +105,7 @@ struct journal_settings {
     bool threaded;             /* false: no thread is started, the owner calls journal_run_once
                                   (simulation); everything else is the same */
     struct write_pacer *pacer; /* learns of writes and of a filling ring; not owned; may be null */
+    struct disk_space *space;  /* not owned; may be null */
 };
 
 /* What the journal tells its owner. `replay` and `damage` run inside journal_open on the calling

@@ -154,14 +154,14 @@ static bool note_name(void *context, const char *name, bool is_directory)
 }
 
 /* Makes file `number`, empty or in place of one that a crash left too short. */
-static enum status make_file(struct journal_ring *ring, uint32_t number)
+static enum status make_file(struct journal_ring *ring, uint32_t number, uint64_t file_bytes)
 {
     struct file *file;
     enum status status = open_for_frames(ring, number, FILE_CREATE | FILE_EMPTY, &file);
     if (status != STATUS_OK) {
         return status;
     }
-    status = file_reserve(file, ring->file_bytes);
+    status = file_reserve(file, file_bytes);
     if (status == STATUS_OK) {
         status = file_sync(file);
     }
@@ -180,14 +180,14 @@ static enum status make_file(struct journal_ring *ring, uint32_t number)
     file_unref(slot->file);
     file_unref(slot->filler);
     *slot = (struct journal_file){.file = file, .number = number,
-        .size_bytes = ring->file_bytes - JOURNAL_PAGE};
+        .size_bytes = file_bytes - JOURNAL_PAGE};
     return STATUS_OK;
 }
 
 /* A crash came while it was made. Without space the ring does without it. */
 static enum status make_again(struct journal_ring *ring, struct journal_file *slot)
 {
-    enum status status = make_file(ring, slot->number);
+    enum status status = make_file(ring, slot->number, ring->file_bytes);
     if (status == STATUS_NO_SPACE) {
         file_unref(slot->file);
         slot->file = NULL;
@@ -237,7 +237,7 @@ static enum status open_files(struct journal_ring *ring)
     }
     if (status == STATUS_OK && ring->file_count == 0) {
         ring->is_new = true;
-        status = make_file(ring, 0);
+        status = make_file(ring, 0, ring->file_bytes);
     } else if (status == STATUS_OK) {
         forget_last_without_file(ring);
         status = ring->file_count == 0 ? STATUS_NO_SPACE : STATUS_OK;
@@ -398,8 +398,19 @@ enum status journal_ring_grow(struct journal_ring *ring)
     if (!journal_ring_may_grow(ring)) {
         return STATUS_LIMIT;
     }
-    enum status status = make_file(ring, missing_number(ring));
+    enum status status = make_file(ring, missing_number(ring), ring->file_bytes);
     ring->growth_failed = status != STATUS_OK;
+    return status;
+}
+
+enum status journal_ring_grow_small(struct journal_ring *ring)
+{
+    enum status status = STATUS_NO_SPACE;
+    assert(journal_ring_may_grow(ring));
+    for (uint64_t bytes = ring->file_bytes / 2;
+         status == STATUS_NO_SPACE && bytes >= FILE_BYTES_MIN; bytes /= 2) {
+        status = make_file(ring, missing_number(ring), bytes - bytes % JOURNAL_PAGE);
+    }
     return status;
 }
 
@@ -424,6 +435,25 @@ static enum status end_filling(struct journal_file *file)
         file->filler = NULL;
     }
     return status == STATUS_OK ? write_filled(file) : status;
+}
+
+enum status journal_ring_shrink(struct journal_ring *ring, uint64_t *freed_bytes)
+{
+    struct journal_file *file = free_file(ring);
+    uint64_t unused = file != NULL ? file->size_bytes : journal_ring_room(ring);
+    file = file != NULL ? file : journal_ring_current(ring);
+    *freed_bytes = unused / 2 < 4 * FILE_BYTES_MIN ? 0 : unused / 2 - unused / 2 % JOURNAL_PAGE;
+    if (*freed_bytes == 0) {
+        return STATUS_OK;
+    }
+    file->size_bytes -= *freed_bytes;
+    enum status status = file_truncate(file->file, file->size_bytes + JOURNAL_PAGE);
+    status = status == STATUS_OK ? file_sync(file->file) : status;
+    if (status == STATUS_OK && file->filled_bytes >= file->size_bytes) {
+        file->filled_bytes = file->size_bytes;
+        status = end_filling(file);
+    }
+    return status;
 }
 
 /* Writes one step of zeroes behind what is filled, and the last page at the end. The zeroes need

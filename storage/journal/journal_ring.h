@@ -78,6 +78,13 @@ bool journal_ring_may_grow(struct journal_ring *ring);
 /* Makes one more file, reserved but not filled. STATUS_LIMIT at the configured size. */
 MUST_USE enum status journal_ring_grow(struct journal_ring *ring);
 
+/* For a disk without room for a whole file: adds the largest smaller one that fits. */
+MUST_USE enum status journal_ring_grow_small(struct journal_ring *ring);
+
+/* Frees half of the unused space of one file, which stays smaller. `*freed_bytes` is 0 if no file
+ * has enough of it. */
+MUST_USE enum status journal_ring_shrink(struct journal_ring *ring, uint64_t *freed_bytes);
+
 /* Goes on with a free file: its generation is one above. The frames in the old one are durable. */
 void journal_ring_switch(struct journal_ring *ring);
 

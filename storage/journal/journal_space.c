@@ -9,12 +9,21 @@
 #include "storage/journal/journal_state.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "storage/space/disk_space.h"
 
 enum { PRESSURE_INTERVAL_MS = 1000, PRESSURE_GROUPS_MAX = 4096, RESERVE_PAGES = 4 };
+enum { NEXT_START_BYTES = 128 * 1024 };
+
+/* Checkpoints cannot free a file then, so the spare one is needed for the deletions that end it. */
+static bool is_exhausted(const struct journal *journal)
+{
+    return disk_space_is_exhausted(journal->settings.space);
+}
 
 /* Room that only the freeing of files may use. */
 static uint64_t reserve_bytes(struct journal *journal)
@@ -24,6 +33,9 @@ static uint64_t reserve_bytes(struct journal *journal)
     pthread_mutex_unlock(&journal->groups_lock);
     uint64_t reserve = RESERVE_PAGES * JOURNAL_PAGE
         + journal_page_align(2 * votes * sizeof(struct journal_piece_header));
+    if (is_exhausted(journal) && atomic_load(&journal->running)) {
+        reserve = 2 * reserve + NEXT_START_BYTES; /* in place of the spare file */
+    }
     uint64_t most = journal_ring_current(&journal->ring)->size_bytes / 2;
     return reserve < most ? reserve : most;
 }
@@ -60,7 +72,7 @@ static uint32_t spare_count(struct journal *journal)
 {
     struct journal_ring *ring = &journal->ring;
     bool keep_one = atomic_load(&journal->running) && ring->oldest < ring->generation &&
-                    (ring->growth_failed || !journal_ring_may_grow(ring));
+                    (ring->growth_failed || !journal_ring_may_grow(ring)) && !is_exhausted(journal);
     return keep_one ? 1 : 0;
 }
 
@@ -158,6 +170,17 @@ static void stall(struct journal *journal)
     }
 }
 
+/* With only the current file in use, no checkpoint can free one: the ring must grow. */
+static enum status grow_on_full_disk(struct journal *journal)
+{
+    enum status status = STATUS_NO_SPACE;
+    while (status == STATUS_NO_SPACE
+        && disk_space_release(journal->settings.space, journal->ring.file_bytes)) {
+        status = journal_ring_grow(&journal->ring);
+    }
+    return status == STATUS_NO_SPACE ? journal_ring_grow_small(&journal->ring) : status;
+}
+
 /* A free file, by freeing or growing. STATUS_BUSY when checkpoints must come first. */
 static enum status get_free_file(struct journal *journal)
 {
@@ -169,6 +192,9 @@ static enum status get_free_file(struct journal *journal)
         return status;
     }
     enum status grown = journal_ring_grow(&journal->ring);
+    if (grown == STATUS_NO_SPACE && journal->ring.oldest == journal->ring.generation) {
+        grown = grow_on_full_disk(journal);
+    }
     if (grown == STATUS_OK) {
         return has_usable(journal) ? STATUS_OK : STATUS_BUSY;
     }
@@ -220,17 +246,33 @@ bool journal_make_room(struct journal *journal, size_t *limit_bytes)
     return true;
 }
 
+/* The last resort of a directory without a reserve: segments can be deleted only after a few more
+ * writes and a checkpoint. */
+static enum status give_up_space(struct journal *journal)
+{
+    uint64_t freed_bytes = 0;
+    journal->has_shrunk = true;
+    enum status status = journal_ring_shrink(&journal->ring, &freed_bytes);
+    if (status == STATUS_OK && freed_bytes > 0) {
+        log_info("journal", "The disk has no free space and no reserve; freed %" PRIu64 " KiB of "
+                 "the journal.", freed_bytes / 1024);
+    }
+    return status;
+}
+
 bool journal_tend_ring(struct journal *journal)
 {
     struct journal_ring *ring = &journal->ring;
     bool late = ring->position > journal_ring_current(ring)->size_bytes / 2;
     bool worked = false;
-    enum status status = STATUS_OK;
-    if (late && !has_usable(journal)) {
+    enum status status =
+        is_exhausted(journal) && !journal->has_shrunk ? give_up_space(journal) : STATUS_OK;
+    if (status == STATUS_OK && late && !has_usable(journal)) {
         if (can_free(journal)) {
             status = free_files(journal);
             worked = has_usable(journal) || status != STATUS_OK;
-        } else if (!ring->growth_failed && journal_ring_may_grow(ring)) {
+        } else if (!ring->growth_failed && journal_ring_may_grow(ring)
+            && !disk_space_is_full(journal->settings.space)) {
             /* A failure here is no harm yet: it is tried again when the file is needed. */
             worked = journal_ring_grow(ring) == STATUS_OK;
         }

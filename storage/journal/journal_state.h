@@ -53,6 +53,7 @@ struct journal {
     bool opened;              /* a frame was written since the open */
     bool sealed;              /* nothing to vouch for */
     bool stalled;
+    bool has_shrunk;          /* the ring has given up space since the open */
     atomic_bool running;      /* the owner has begun; see journal_running */
 };
 

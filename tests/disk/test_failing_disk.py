@@ -4,6 +4,7 @@ KAFKA_STORAGE_ERROR, nothing acknowledged is lost, the log says what to do, and 
 itself when the disk does.
 """
 import os
+import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -77,6 +78,37 @@ def test_fails_again_and_again():
             broker.heal()
             account.wait_until_it_accepts()
         account.check()
+
+
+def test_admin_requests_have_an_error_for_each_item():
+    acl = {"resourceType": 2, "resourceName": "t", "resourcePatternType": 3, "principal": "User:a",
+           "host": "*", "operation": 3, "permissionType": 3}
+    setting = {"resourceType": 2, "resourceName": "kept", "configs": [
+        {"name": "retention.ms", "configOperation": 0, "value": "1"}]}
+    quota = {"entity": [{"entityType": "user", "entityName": "a"}],
+             "ops": [{"key": "producer_byte_rate", "value": 1000.0, "remove": False}]}
+    authorizer = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                  "super.users": "User:ANONYMOUS"}
+    with Faulty(overrides=authorizer) as broker:
+        account = Account(broker.port)
+        broker.fault("EIO")
+        account.put_until_error()
+        log_says(broker, "ERROR", "replica of", "metadata", "is offline")
+        with Client(broker.port) as client:
+            assert client.delete_topics(["kept"]) == {"kept": STORAGE_ERROR}
+            assert client.create_topics([("u", 1, {})]) == {"u": STORAGE_ERROR}
+            for api, version, results, request in (
+                    ("CreateAcls", 1, "results", {"creations": [acl]}),
+                    ("IncrementalAlterConfigs", 0, "responses", {"resources": [setting]}),
+                    ("AlterClientQuotas", 0, "entries", {"entries": [quota]}),
+                    ("CreatePartitions", 0, "results", {"topics": [
+                        {"name": "kept", "count": 9, "assignments": None}]})):
+                response = client.call(api, version, **request)
+                assert [one["errorCode"] for one in response[results]] == [STORAGE_ERROR], response
+        tool = subprocess.run([broker.command()[0], "topic", "delete", "kept", "--yes", "-b",
+                               broker.bootstrap], capture_output=True, text=True, timeout=60)
+        assert tool.returncode == 1 and "Deleted" not in tool.stdout, tool
+        broker.heal()
 
 
 def test_failing_disk_and_kill_at_once():

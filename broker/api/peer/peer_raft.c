@@ -132,6 +132,9 @@ void peer_raft_handle(struct request *request)
         request_finish_silently(request, home, false);
         return;
     }
+    atomic_store_explicit(&request->connection->peer->is_disk_full,
+                          raft_sender_is_full(&wire->messages[wire->messages_count - 1]),
+                          memory_order_relaxed);
     make_legs(broker, request, legs);
     fill_legs(broker, request, legs);
     home->work++;

@@ -6,6 +6,7 @@
 
 #include "io/file.h"
 #include "storage/journal/journal.h"
+#include "storage/space/disk_space.h"
 
 enum { ADDRESS_BYTES = 300 };
 
@@ -133,6 +134,8 @@ static void render_storage(struct exposition *out, const struct broker *broker)
     metric_gauge(out, "kafka_log_logmanager_offlinelogdirectorycount",
                  atomic_load(&broker->storage_failure) != STATUS_OK,
                  "1 while the data directory has failed.");
+    metric_gauge(out, "ottla_disk_full", disk_space_is_full(broker->disk_space),
+                 "1 while producers are rejected because the disk is full.");
     if (file_space(broker->data_path, &free_bytes, &total_bytes) == STATUS_OK) {
         metric_gauge(out, "ottla_disk_free_bytes", (double)free_bytes,
                      "Free space of the data directory's file system.");

@@ -14,6 +14,7 @@
 #include "broker/replica/topic_logs.h"
 #include "io/clock.h"
 #include "storage/delay/schedule.h"
+#include "storage/space/disk_space.h"
 
 enum {
     STEP_MAX_BYTES = 2 * 1024 * 1024,
@@ -280,7 +281,7 @@ static void run_queue(struct shard_task *task)
     size_t turn_end_bytes = queue->pending_bytes + STEP_MAX_BYTES / 2;
     for (int steps = 0; !list_is_empty(&queue->ready) && queue->pending_bytes <= max_bytes;
          steps++) {
-        if (log_shard_is_behind(replicas->logs)) {
+        if (log_shard_is_behind(replicas->logs) || disk_space_is_full(broker->disk_space)) {
             shard_timer_set(replicas->shard, &queue->retry, STEP_INTERVAL_MS);
             return;
         }

@@ -14,6 +14,7 @@
 #include "broker/replica/group_members.h"
 #include "broker/peer/peers.h"
 #include "messages/errors.h"
+#include "broker/replica/space/full_disk.h"
 
 enum {
     NEAR_ENTRIES = 256,          /* so far behind counts as caught up: the rest is on its way */
@@ -237,7 +238,8 @@ static int32_t heir_of(const struct group *group)
     }
     const struct cluster_broker *broker =
         cluster_image_find(group->shard->replicas->cluster, place->replicas[0]);
-    bool is_good = broker != NULL && !broker->is_fenced && !broker->is_stopping;
+    bool is_good = broker != NULL && !broker->is_fenced && !broker->is_stopping &&
+                   !full_disk_on(group, broker->id);
     return is_good ? broker->id : RAFT_NO_NODE;
 }
 

@@ -20,6 +20,7 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/reassignment/throttle.h"
+#include "broker/replica/space/full_disk.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/peer/peers.h"
 #include "messages/errors.h"
@@ -123,6 +124,11 @@ static void checkpoint_written(struct log_job *job, enum status status)
     }
 }
 
+static bool is_checkpoint_needed(struct log_job *job)
+{
+    return !container_of(job, struct install, job)->group->closed;
+}
+
 static void fill_checkpoint(struct install *install)
 {
     struct group *group = install->group;
@@ -159,8 +165,8 @@ static void all_flushed(struct install *install)
     group->checkpointing = true;
     fill_checkpoint(install);
     install->groups_path = log_dir_groups_path(group->shard->broker->log_dir);
-    install->job =
-        (struct log_job){.run = write_checkpoint, .done = checkpoint_written, .fatal = true};
+    install->job = (struct log_job){.run = write_checkpoint, .done = checkpoint_written,
+                                    .waits_for_space = is_checkpoint_needed, .fatal = true};
     log_writer_submit(replicas->writer, replicas->logs, &install->job);
 }
 
@@ -411,6 +417,10 @@ static void read_more(struct install *install, const struct partition *partition
 static void advance(struct install *install)
 {
     const struct install_order *order = install->order;
+    if (full_disk_stops_catch_up(install->group, order)) {
+        end(install, KAFKA_KAFKA_STORAGE_ERROR);
+        return;
+    }
     for (; install->at < order->partition_count; install->at++) {
         const struct install_partition *wanted = &order->partitions[install->at];
         struct partition *partition = group_log(install->group, wanted->number, true);
@@ -441,7 +451,7 @@ static void advance(struct install *install)
     flush_all(install);
 }
 
-static int16_t objection(const struct group *group, const struct install_order *order)
+static int16_t objection(struct group *group, const struct install_order *order)
 {
     if (group->storage != STATUS_OK) {
         return KAFKA_KAFKA_STORAGE_ERROR;
@@ -450,7 +460,10 @@ static int16_t objection(const struct group *group, const struct install_order *
         !group_loss_lets_lead(group, order->term)) {
         return KAFKA_FENCED_LEADER_EPOCH;
     }
-    return group->installing ? KAFKA_OPERATION_NOT_ATTEMPTED : KAFKA_NONE;
+    if (group->installing) {
+        return KAFKA_OPERATION_NOT_ATTEMPTED;
+    }
+    return full_disk_stops_catch_up(group, order) ? KAFKA_KAFKA_STORAGE_ERROR : KAFKA_NONE;
 }
 
 void install_take(struct group *group, struct install_order *order)

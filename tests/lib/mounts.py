@@ -24,14 +24,14 @@ def run(*words):
     return subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
 
-def enter_namespace():
+def enter_namespace(layer="disk"):
     """Runs this script again in a new mount namespace."""
     if NAMESPACE in os.environ or "--help" in sys.argv:
         return
     words = ["unshare", "--mount"] + ([] if os.geteuid() == 0 else ["--map-root-user", "--user"])
     probe = run(*words, "true")
     if probe.returncode != 0:
-        cases.skip_all("disk", f"no mount namespace: {probe.stdout.strip()}")
+        cases.skip_all(layer, f"no mount namespace: {probe.stdout.strip()}")
     os.environ[NAMESPACE] = "1"
     os.execvp(words[0], [*words, sys.executable, *sys.argv])
 
@@ -105,13 +105,13 @@ class Mounted:
     def take_the_rest(self):
         """Grows a file until no byte is free; returns its path."""
         path = os.path.join(self.path, "rest")
-        with open(path, "ab", buffering=0) as file:
-            for size in (1 << 20, 4096, 1):
-                try:
+        for size in (1 << 20, 4096, 1):
+            try:
+                with open(path, "ab", buffering=0) as file:
                     while True:
                         file.write(bytes(size))
-                except OSError as why:
-                    assert why.errno == errno.ENOSPC, why
+            except OSError as why:
+                assert why.errno == errno.ENOSPC, why
         return path
 
     def __exit__(self, *_):

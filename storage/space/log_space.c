@@ -1,0 +1,67 @@
+/* A job that is submitted again takes a new place in the writer's order, so its owner is asked
+ * first: the log may have been deleted or reset meanwhile. */
+#include "storage/space/log_space.h"
+
+#include <assert.h>
+
+#include "storage/log_shard.h"
+#include "storage/space/disk_space.h"
+
+enum { CHECK_EVERY_MS = 500, CHECK_EVERY_BYTES = 1024 * 1024 };
+
+bool log_space_keeps(struct log_shard *shard, struct log_job *job)
+{
+    bool keeps = job->status == STATUS_NO_SPACE && job->waits_for_space != NULL &&
+                 log_writer_status(shard->writer) == STATUS_OK;
+    if (keeps) {
+        list_push_back(&shard->space.waiting, &job->link);
+    }
+    return keeps;
+}
+
+static void check(struct log_shard *shard)
+{
+    struct log_space *space = &shard->space;
+    disk_space_check(log_writer_disk_space(shard->writer),
+                     (int64_t)shard->unwritten_bytes - (int64_t)space->reported_bytes);
+    space->reported_bytes = shard->unwritten_bytes;
+    space->appended_bytes = 0;
+}
+
+void log_space_note_append(struct log_shard *shard, size_t bytes)
+{
+    shard->space.appended_bytes += bytes;
+    if (shard->space.appended_bytes >= CHECK_EVERY_BYTES) {
+        check(shard);
+    }
+}
+
+void log_space_tick(struct log_shard *shard)
+{
+    struct log_space *space = &shard->space;
+    struct list_link *link;
+    if (shard->now_ms >= space->checked_ms && shard->now_ms - space->checked_ms < CHECK_EVERY_MS) {
+        return;
+    }
+    space->checked_ms = shard->now_ms;
+    check(shard);
+    while ((link = list_pop_front(&space->waiting)) != NULL) {
+        struct log_job *job = container_of(link, struct log_job, link);
+        assert(job->not_before_ms == 0);
+        if (job->waits_for_space(job)) {
+            job->pages = NULL;
+            log_writer_submit(shard->writer, shard, job);
+        } else {
+            job->done(job, STATUS_CLOSED);
+        }
+    }
+}
+
+void log_space_end(struct log_shard *shard)
+{
+    struct list_link *link;
+    while ((link = list_pop_front(&shard->space.waiting)) != NULL) {
+        struct log_job *job = container_of(link, struct log_job, link);
+        job->done(job, STATUS_CLOSED);
+    }
+}

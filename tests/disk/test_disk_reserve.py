@@ -1,0 +1,158 @@
+#!/usr/bin/env python3
+"""A full disk is an ordinary state: only producers are rejected, and deleting data ends it."""
+
+import contextlib
+import os
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import full_disk
+import metrics
+from client import NONE, STORAGE_ERROR, Client, batch, wait_for
+from cluster import Cluster, log_bytes
+from full_disk import LARGE, SMALL, delete_records, delete_topic, is_full, lower_retention
+from mounts import Mounted, enter_namespace
+from ottla import Broker
+
+MIB = 1 << 20
+
+
+def filled_by_producers(kind, mib, size, way_out):
+    with Mounted(kind, mib) as disk, Broker(metrics.listener(), data_dir=disk.data) as broker:
+        with Client(broker.port) as client:
+            full_disk.create_topics(client)
+            assert full_disk.fill(client, size) == STORAGE_ERROR
+        assert disk.free_mib() > 0
+        full_disk.get_out(broker, way_out)
+
+
+def test_deleting_a_topic():
+    filled_by_producers("tmpfs", 120, LARGE, delete_topic)
+
+
+def test_deleting_records():
+    filled_by_producers("ext4", 160, LARGE, delete_records)
+
+
+def test_lowering_the_retention():
+    filled_by_producers("xfs", 320, SMALL, lower_retention)
+
+
+def filled_by_another_program(kind, mib, size, way_out, reserve=True):
+    """It takes the space while batches are unwritten, and again whatever is released."""
+    settings = metrics.listener() | ({} if reserve else {"ottla.disk.reserve.bytes": 0})
+    with Mounted(kind, mib) as disk, Broker(settings, data_dir=disk.data) as broker:
+        with Client(broker.port) as client:
+            full_disk.create_topics(client)
+            assert full_disk.fill(client, size, mib * MIB // 5 // size) == NONE
+            disk.take_the_rest()
+            assert full_disk.fill(client, SMALL) == STORAGE_ERROR
+            full_disk.check_service(broker, client)
+            end = client.list_offset("junk", 0)[2]
+            assert client.fetch("junk", 0, end - 1).records
+        if reserve:
+            disk.take_the_rest()
+        full_disk.get_out(broker, way_out)
+
+
+def test_another_program_takes_the_space():
+    filled_by_another_program("ext4", 200, LARGE, lower_retention)
+
+
+def test_another_program_takes_the_space_on_xfs():
+    filled_by_another_program("xfs", 400, LARGE, delete_records)
+
+
+def test_without_a_reserve_a_topic_is_deleted():
+    filled_by_another_program("ext4", 200, SMALL, delete_topic, reserve=False)
+
+
+def test_without_a_reserve_records_are_deleted():
+    filled_by_another_program("tmpfs", 200, LARGE, delete_records, reserve=False)
+
+
+def test_a_restart_without_a_free_byte():
+    with Mounted("ext4", 200) as disk, Broker(metrics.listener(), data_dir=disk.data) as broker:
+        with Client(broker.port) as client:
+            full_disk.create_topics(client)
+            assert full_disk.fill(client, SMALL, 2000) == NONE
+        broker.kill9()
+        disk.take_the_rest()
+        os.truncate(broker.log_path, 0)
+        broker.start()
+        full_disk.get_out(broker, lower_retention)
+
+
+@contextlib.contextmanager
+def cluster_on(*sizes_mib):
+    with contextlib.ExitStack() as stack:
+        disks = [stack.enter_context(Mounted("tmpfs", mib)) for mib in sizes_mib]
+        each = {n: metrics.listener() | {"log.dirs": disk.data} for n, disk in enumerate(disks, 1)}
+        cluster = stack.enter_context(Cluster(3, {"min.insync.replicas": 2}, each))
+        cluster.create_on("junk", [1, 2, 3])
+        cluster.create_on("keep", [1, 2, 3])
+        yield cluster, disks
+
+
+def test_two_replicas_go_on_without_a_full_leader():
+    data = batch([b"j"], tail=full_disk.TAILS[LARGE])
+    with cluster_on(100, 600, 600) as (cluster, disks):
+        cluster.give_lead("junk", 0, 1)
+        for _ in range(200 * MIB // LARGE):
+            end = cluster.produce("junk", 0, data) + 1
+        assert is_full(cluster[1]) and cluster.leader("junk") != 1
+        assert os.path.getsize(os.path.join(disks[0].data, ".reserve")) == 100 * MIB // 8
+        with cluster.connect(cluster.leader("junk")) as client:
+            assert client.delete_records("junk", 0, end - 3) == (end - 3, NONE)
+        wait_for("space on the follower", lambda: not is_full(cluster[1]), 30)
+        cluster.give_lead("junk", 0, 1)
+        with cluster.connect(1) as client:
+            assert client.fetch("junk", 0, end - 1).records[16:] == data[16:]
+
+
+def test_full_followers_stop_producers_until_they_have_space():
+    with cluster_on(200, 200, 200) as (cluster, disks):
+        cluster.give_lead("keep", 0, 1)
+        files = [disk.take_the_rest() for disk in disks[1:]]
+        wait_for("full followers", lambda: is_full(cluster[2]) and is_full(cluster[3]))
+        with cluster.connect(1) as client:
+
+            def error():
+                return client.produce("keep", 0, batch([b"x"]))[0]
+
+            wait_for("a rejection", lambda: error() == STORAGE_ERROR)
+            assert not is_full(cluster[1])
+            assert client.delete_records("keep", 0, 0) == (0, NONE)
+            for path in files:
+                os.unlink(path)
+            wait_for("an acknowledgement", lambda: error() == NONE)
+
+
+def test_a_full_cluster_elects_leaders_and_deletes_records():
+    data = batch([b"j"], tail=full_disk.TAILS[LARGE])
+    with cluster_on(120, 120, 120) as (cluster, disks):
+
+        def is_rejected_everywhere():
+            with cluster.connect(cluster.wait_leader("junk")) as client:
+                while client.produce("junk", 0, data)[0] == NONE:
+                    pass
+            return sum(is_full(cluster[node]) for node in cluster) >= 2
+
+        wait_for("a full majority", is_rejected_everywhere, 60)
+        leader = cluster.wait_leader("junk")
+        cluster.kill(leader)
+        with cluster.connect(cluster.wait_leader("junk", other_than=leader)) as client:
+            wait_for("a read", lambda: client.fetch("junk", 0, 0).records)
+            wait_for("DeleteRecords", lambda: client.delete_records("junk", 0, -1)[1] == NONE)
+        cluster.start(leader)
+        cluster.produce("keep", 0, batch([b"after"]))
+        full = [disk for node, disk in enumerate(disks, 1) if is_full(cluster[node])]
+        wait_for("space", lambda: all(log_bytes(disk.data, "junk", 0) == 0 for disk in full), 30)
+
+
+OPTIONS = None
+if __name__ == "__main__":
+    enter_namespace()
+    cases.main("disk", globals())
