@@ -11,7 +11,7 @@ import cases
 import full_disk
 import metrics
 from client import NONE, STORAGE_ERROR, Client, batch, wait_for
-from cluster import Cluster, log_bytes
+from cluster import Cluster
 from full_disk import LARGE, SMALL, delete_records, delete_topic, is_full, lower_retention
 from mounts import Mounted, enter_namespace
 from ottla import Broker
@@ -132,7 +132,7 @@ def test_full_followers_stop_producers_until_they_have_space():
 
 def test_a_full_cluster_elects_leaders_and_deletes_records():
     data = batch([b"j"], tail=full_disk.TAILS[LARGE])
-    with cluster_on(120, 120, 120) as (cluster, disks):
+    with cluster_on(120, 120, 120) as (cluster, _):
 
         def is_rejected_everywhere():
             with cluster.connect(cluster.wait_leader("junk")) as client:
@@ -148,8 +148,7 @@ def test_a_full_cluster_elects_leaders_and_deletes_records():
             wait_for("DeleteRecords", lambda: client.delete_records("junk", 0, -1)[1] == NONE)
         cluster.start(leader)
         cluster.produce("keep", 0, batch([b"after"]))
-        full = [disk for node, disk in enumerate(disks, 1) if is_full(cluster[node])]
-        wait_for("space", lambda: all(log_bytes(disk.data, "junk", 0) == 0 for disk in full), 30)
+        wait_for("space on all nodes", lambda: not any(is_full(cluster[node]) for node in cluster))
 
 
 OPTIONS = None

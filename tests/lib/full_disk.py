@@ -8,10 +8,9 @@ TAILS = {size: Tail(bytes(size + 1)) for size in (SMALL, LARGE)}
 
 
 def create_topics(client):
-    """Returns the offset of the record that must survive."""
     client.create_topic("junk")
     client.create_topic("keep")
-    return client.produce("keep", 0, batch([b"kept"]))[1]
+    assert client.produce("keep", 0, batch([b"kept"])) == (NONE, 0)
 
 
 def fill(client, size, limit=100000):
@@ -69,7 +68,8 @@ def get_out(broker, way_out):
     broker.kill9()
     broker.start()
     with Client(broker.port) as client:
-        records = client.fetch("keep", 0, 0).records
-        assert b"kept" in records and b"after" in records and b"rejected" not in records
+        assert client.list_offset("keep", 0)[2] == 2
+        assert b"kept" in client.fetch("keep", 0, 0).records
+        assert b"after" in client.fetch("keep", 0, 1).records
         committed = {("keep", 0): (1, NONE)}
         wait_for("the offsets", lambda: client.committed("g", [("keep", 0)]) == committed)
