@@ -40,7 +40,7 @@ static bool is_empty_object(struct view body)
 {
     const char *expected = "{}";
     for (size_t i = 0; i < body.length; i++) {
-        if (*expected != 0 && body.data[i] == *expected) {
+        if (*expected != 0 && body.data[i] == (uint8_t)*expected) {
             expected++;
         } else if (body.data[i] == 0 || strchr(" \t\r\n", body.data[i]) == NULL) {
             return false;

@@ -14,10 +14,8 @@ import time
 import cases
 
 NAMESPACE = "OTTLA_TEST_NAMESPACE"
-FORMAT = {
-    "ext4": ["-q", "-m", "0", "-b", "4096", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=0"],
-    "xfs": ["-q", "-K"],
-}
+EXT4_EAGER = "nodiscard,lazy_itable_init=0,lazy_journal_init=0"
+FORMAT = {"ext4": ["-q", "-m", "0", "-b", "4096", "-E", EXT4_EAGER], "xfs": ["-q", "-K"]}
 
 
 def run(*words):

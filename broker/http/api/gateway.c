@@ -489,8 +489,10 @@ void http_gateway_stop(struct http_gateway *gateway)
     gateway->is_stopped = true;
     eventfd_write(gateway->interrupt_fd, 1);
     watch(-1, 0, gateway);
-    while (!list_is_empty(&gateway->started)) {
-        struct job *job = container_of(list_first(&gateway->started), struct job, link);
+    struct list_link *next;
+    for (struct list_link *at = list_first(&gateway->started); at != NULL; at = next) {
+        struct job *job = container_of(at, struct job, link);
+        next = list_next(&gateway->started, at);
         (job->has_thread ? finish : respond)(job);
     }
     session_pool_free(gateway->sessions);

@@ -297,6 +297,7 @@ void repair_tick(struct replicas *replicas, uint64_t now_ms)
         if (link == NULL) {
             break;
         }
+        assert(list->head.previous != NULL);
         struct repair *repair = container_of(link, struct repair, link);
         list_push_back(list, link);
         if (!is_running(repair)) {
