@@ -467,6 +467,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     run_retention(replicas, now_ms);
     cleaner_tick(replicas, now_ms);
     unread_tick(replicas, now_ms, replicas_open_group);
+    repair_end_finished(replicas);
     repair_tick(replicas, now_ms);
 }
 

@@ -40,8 +40,8 @@ static bool parse_topic_id(const char *text, struct uuid *topic_id)
 static bool is_newer(const char *path, const char *text)
 {
     static const char prefix[] = "version: ";
-    bool has_version = strncmp(text, prefix, strlen(prefix)) == 0 &&
-                       strspn(text + strlen(prefix), "0123456789") > 0;
+    bool has_version = strncmp(text, prefix, strlen(prefix)) == 0 && text[strlen(prefix)] >= '0' &&
+                       text[strlen(prefix)] <= '9';
     return has_version && !log_dir_check_version(path, text, 0);
 }
 

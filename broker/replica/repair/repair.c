@@ -231,15 +231,22 @@ static void reset(struct repair *repair)
     group_discard(group);
 }
 
+static bool is_offline(const struct group *group)
+{
+    return group->storage == STATUS_CORRUPT || group->storage == STATUS_UNSUPPORTED;
+}
+
+static bool needs_repair(const struct group *group)
+{
+    return is_offline(group) || (group->storage == STATUS_OK && repair_has_corruption(group));
+}
+
 static void advance(struct repair *repair, uint64_t now_ms)
 {
     assert(!repair->group->closed);
     assert(repair->patch == NULL && repair->check == NULL);
     struct group *group = repair->group;
-    bool is_offline = group->storage == STATUS_CORRUPT || group->storage == STATUS_UNSUPPORTED;
-    if (!is_offline && (group->storage != STATUS_OK || !repair_has_corruption(group))) {
-        repair_end(group);
-    } else if (repair->action != REPAIR_WAIT && raft_role(group->raft) == RAFT_LEADER) {
+    if (repair->action != REPAIR_WAIT && raft_role(group->raft) == RAFT_LEADER) {
         repair->action = REPAIR_WAIT;
     } else if (repair->action != REPAIR_WAIT) {
         if (group->topic != NULL) {
@@ -247,7 +254,7 @@ static void advance(struct repair *repair, uint64_t now_ms)
         }
     } else if (now_ms < repair->next_ms || group->member_count == 0) {
         return;
-    } else if (is_offline) {
+    } else if (is_offline(group)) {
         check_sources(repair);
     } else {
         /* Later transfers follow failed reads, so that replicas without a good copy do not pass the
@@ -280,6 +287,24 @@ static bool is_running(const struct repair *repair)
     return repair->patch != NULL || repair->check != NULL;
 }
 
+void repair_end_finished(struct replicas *replicas)
+{
+    if (repair_count(replicas) == 0) {
+        return;
+    }
+    struct list *list = &replicas->repairs->list;
+    struct list_link *next;
+    for (struct list_link *link = list_first(list); link != NULL; link = next) {
+        struct repair *repair = container_of(link, struct repair, link);
+        next = list_next(list, link);
+        if (!is_running(repair) && !needs_repair(repair->group)) {
+            list_remove(link);
+            replicas->repairs->count--;
+            free(repair);
+        }
+    }
+}
+
 void repair_tick(struct replicas *replicas, uint64_t now_ms)
 {
     notice_corruption(replicas);
@@ -297,8 +322,8 @@ void repair_tick(struct replicas *replicas, uint64_t now_ms)
         if (link == NULL) {
             break;
         }
-        assert(list->head.previous != NULL);
         struct repair *repair = container_of(link, struct repair, link);
+        assert(list->head.previous != NULL);
         list_push_back(list, link);
         if (!is_running(repair)) {
             advance(repair, now_ms);

@@ -39,4 +39,7 @@ enum repair_action {
 /* What the owner of the metadata group must do; this module reopens only the groups of topics. */
 enum repair_action repair_action_of(const struct group *group);
 
+/* Drops the repairs that have nothing left to do. Call it before repair_tick. */
+void repair_end_finished(struct replicas *replicas);
+
 #endif
