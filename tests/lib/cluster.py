@@ -133,7 +133,10 @@ class Cluster:
 
     def pause(self, node):
         """SIGSTOP, as when its machine or container is paused: its connections stay open."""
-        self.nodes[node].process.send_signal(signal.SIGSTOP)
+        process = self.nodes[node].process
+        process.send_signal(signal.SIGSTOP)
+        if process.poll() is None:  # the threads run on until one of them takes the signal
+            os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
         self.paused.add(node)
 
     freeze = pause
