@@ -31,24 +31,29 @@ static void stop(void)
     sim_disk_reset(0);
 }
 
+/* A batch of 80 bytes. */
+static void put_record(struct view key, struct view value)
+{
+    struct batch_builder builder;
+    struct buffer out = {0};
+    batch_builder_start(&builder);
+    builder.header.base_offset = partition_log_end(f.log);
+    batch_builder_add(&builder, clock_wall_ms(), key, value, NULL, 0);
+    batch_builder_finish(&builder, COMPRESS_LEVEL_DEFAULT, &out);
+    ck_assert_uint_eq(out.length, 80);
+    struct block *block = block_copy(buffer_view(&out));
+    ck_assert_int_eq(partition_log_append(f.log, slice_of(block, 0, 80), clock_wall_ms()),
+                     STATUS_OK);
+    block_unref(block);
+    buffer_free(&out);
+}
+
 /* `count` batches of one record, whose keys cycle through `keys` numbers. */
 static void put(int count, uint32_t keys)
 {
     for (int i = 0; i < count; i++) {
-        struct batch_builder builder;
-        struct buffer out = {0};
         uint32_t key = (uint32_t)partition_log_end(f.log) % keys;
-        batch_builder_start(&builder);
-        builder.header.base_offset = partition_log_end(f.log);
-        batch_builder_add(&builder, clock_wall_ms(), (struct view){(const uint8_t *)&key, 4},
-                          VIEW_LITERAL("12345678"), NULL, 0);
-        batch_builder_finish(&builder, COMPRESS_LEVEL_DEFAULT, &out);
-        ck_assert_uint_eq(out.length, 80);
-        struct block *block = block_copy(buffer_view(&out));
-        ck_assert_int_eq(partition_log_append(f.log, slice_of(block, 0, 80), clock_wall_ms()),
-                         STATUS_OK);
-        block_unref(block);
-        buffer_free(&out);
+        put_record((struct view){(const uint8_t *)&key, 4}, VIEW_LITERAL("12345678"));
     }
     sim_log_flush(&f);
 }
@@ -112,6 +117,16 @@ START_TEST(small_segments_are_merged_and_the_log_start_stays)
     ck_assert_int_eq(partition_log_start(f.log), 0);
     ck_assert_int_eq(log_cleaner_clean_offset(f.log), 200);
     ck_assert(!clean());
+}
+END_TEST
+
+START_TEST(the_last_batch_of_the_range_stays_without_its_records)
+{
+    put(9, 1000);
+    put_record(VIEW_NULL, VIEW_LITERAL("has no key.."));
+    put(1, 1000);
+    ck_assert(clean());
+    ck_assert_uint_eq(partition_log_size_bytes(f.log), 10 * 80 + BATCH_HEADER_BYTES);
 }
 END_TEST
 
@@ -323,6 +338,7 @@ int main(void)
     tcase_add_checked_fixture(tests, start, stop);
     tcase_add_test(tests, a_log_is_due_above_the_dirty_ratio);
     tcase_add_test(tests, small_segments_are_merged_and_the_log_start_stays);
+    tcase_add_test(tests, the_last_batch_of_the_range_stays_without_its_records);
     tcase_add_test(tests, min_lag_holds_young_segments_back);
     tcase_add_test(tests, max_lag_rolls_and_cleans_an_idle_log);
     tcase_add_test(tests, segment_ms_rolls_an_idle_log);
