@@ -200,7 +200,7 @@ static void keep_first(struct history_guard *guard, const struct group *group, u
 }
 
 /* A voter that shows the quorum to have another history, or -1. That takes a majority, or the
- * active controller of as many voters: a single voter that has started over stops nobody. */
+ * active controller of as many voters: a single voter that has started over stops no node. */
 static int32_t find_witness(const struct history_guard *guard)
 {
     int count;

@@ -5,7 +5,7 @@
 
 #include "services/http_api/exchange.h"
 
-/* What a caller needs to have a body parsed. The broker checks the request itself later. */
+/* The right needed to have a body parsed. The broker checks the request itself later. */
 enum body_right {
     BODY_NONE, /* the method takes no body */
     BODY_LOGIN,

@@ -230,7 +230,7 @@ def test_a_corrupt_journal_is_given_up_for_the_other_replicas():
     data.cluster.start_all()
     data.wait_answered()
     data.cluster.kill(1)
-    # The header of a record: nobody can tell whose it was.
+    # The header of a record: its partition group is unknown.
     newest = max(files(broker, "journal", ".journal"), key=lambda p: FRAME.unpack_from(read(p))[3])
     with_records = [at for at, length in frames(newest) if length > FRAME.size]
     flip(newest, with_records[len(with_records) // 2] + FRAME.size + 8)

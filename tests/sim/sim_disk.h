@@ -33,7 +33,7 @@ struct sim_inode {
     size_t failed_count;
 };
 
-/* What a failed writeback leaves of a page: it is cached and clean, so no sync writes it. */
+/* After a failed writeback a page is cached and clean, so no sync writes it. */
 enum sim_page_state {
     SIM_PAGE_NORMAL,
     SIM_PAGE_FAILED,    /* until it is written again */

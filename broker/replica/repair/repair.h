@@ -36,7 +36,7 @@ enum repair_action {
     REPAIR_RESET_ALL   /* and without its checkpoint and logs */
 };
 
-/* What the owner of the metadata group must do; this module reopens only the groups of topics. */
+/* The action for the metadata group's owner; this module reopens only the groups of topics. */
 enum repair_action repair_action_of(const struct group *group);
 
 /* Drops the repairs that have nothing left to do. Call it before repair_tick. */
