@@ -6,6 +6,7 @@
 #include "base/properties.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <string.h>
 
 void properties_init(struct properties_reader *reader, struct view text)
@@ -238,4 +239,59 @@ enum status properties_next(struct properties_reader *reader, struct arena *aren
         status = unescape(rest, arena, value);
     }
     return status;
+}
+
+static bool is_line_end(struct view text, size_t at)
+{
+    return at < text.length && (text.data[at] == '\n' || text.data[at] == '\r');
+}
+
+enum status properties_unescape_value(struct view text, struct arena *arena, struct view *value)
+{
+    assert(text.data != NULL && value != NULL);
+    struct properties_reader reader;
+    uint8_t *joined = arena_take(arena, text.length + 1, 1);
+    size_t length = 0;
+    bool continues = true;
+    if (joined == NULL) {
+        return STATUS_LIMIT;
+    }
+    properties_init(&reader, text);
+    while (reader.rest.length > 0) {
+        size_t rest_length = reader.rest.length;
+        struct view line = take_line(&reader);
+        bool has_end = line.length < rest_length;
+        line = continues ? skip_blanks(line) : line;
+        continues = is_continued(line);
+        memcpy(joined + length, line.data, line.length);
+        length += line.length - (continues ? 1 : 0);
+        if (has_end && !continues) {
+            joined[length++] = '\n';
+        }
+    }
+    assert(length <= text.length);
+    return unescape((struct view){joined, length}, arena, value);
+}
+
+bool properties_continues_line(struct view text)
+{
+    while (text.length > 0 && isspace(text.data[text.length - 1])) {
+        text.length--;
+    }
+    for (size_t at = 0; at < text.length; at += text.data[at] == '\\' ? 2 : 1) {
+        if (text.data[at] == '\\' && is_line_end(text, at + 1)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool properties_looks_escaped(struct view text)
+{
+    for (size_t at = 0; at + 1 < text.length; at += text.data[at] == '\\' ? 2 : 1) {
+        if (text.data[at] == '\\' && strchr("\\:=#! \"'$u\r\n", text.data[at + 1]) == NULL) {
+            return false;
+        }
+    }
+    return true;
 }

@@ -23,4 +23,16 @@ void properties_init(struct properties_reader *reader, struct view text);
 MUST_USE enum status properties_next(struct properties_reader *reader, struct arena *arena,
                                      struct view *key, struct view *value);
 
+/* A value as it is read after "key=" in a properties file, in the arena. A line break that is not
+ * continued stays in the value. Fails as properties_next does. */
+MUST_USE enum status properties_unescape_value(struct view text, struct arena *arena,
+                                               struct view *value);
+
+/* Whether a backslash continues a line of the text, and more text follows. */
+bool properties_continues_line(struct view text);
+
+/* Whether every escape is one that is written for a properties file, such as \\ or \: and unlike
+ * the \. or \d of a regular expression. */
+bool properties_looks_escaped(struct view text);
+
 #endif

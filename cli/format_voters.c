@@ -4,15 +4,13 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "broker/metadata/feature_levels.h"
 #include "broker/metadata/format_level.h"
 #include "broker/config/endpoint.h"
 #include "broker/config/value.h"
 #include "broker/quorum/cluster.h"
-
-enum { HOST_NAME_BYTES = 256 };
+#include "io/host_name.h"
 
 static bool is_given(const struct config *config, enum config_key key)
 {
@@ -121,10 +119,7 @@ bool format_find_voters(const struct config *config, const struct format_setting
 {
     struct listeners listeners;
     struct view why = VIEW_NULL;
-    char host_name[HOST_NAME_BYTES] = "localhost";
-    gethostname(host_name, sizeof host_name - 1);
-    struct view own_name = arena_copy(arena, view_text(host_name));
-    enum status status = listeners_resolve(config, host_name, arena, &listeners, &why);
+    enum status status = listeners_resolve(config, NULL, arena, &listeners, &why);
     voters->voters = arena_take(arena, QUORUM_VOTER_LIMIT, sizeof *voters->voters);
     voters->count = 0;
     if (status != STATUS_OK || voters->voters == NULL) {
@@ -139,7 +134,9 @@ bool format_find_voters(const struct config *config, const struct format_setting
     }
     if (settings->voters == FORMAT_VOTERS_SELF &&
         is_given(config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS)) {
-        voters->voters[0] = find_self(config, &listeners, own_name);
+        char host_name[HOST_NAME_CANONICAL_BYTES];
+        host_name_own(host_name);
+        voters->voters[0] = find_self(config, &listeners, arena_copy(arena, view_text(host_name)));
         voters->count = 1;
         return voters->voters[0].port != 0 ||
                refuse("--standalone needs a controller listener with a fixed port "

@@ -6,13 +6,14 @@
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/prctl.h>
+#include <unistd.h>
 
-#include "base/java_options.h"
 #include "cli/help.h"
 #include "cli/container/container.h"
 #include "cli/node_command.h"
 #include "cli/shortcuts/people.h"
 #include "cli/tools/tools.h"
+#include "io/java_options.h"
 
 static int list_tools(int count, char **words)
 {
@@ -65,21 +66,23 @@ static void restore_process_name(const char *program)
 
 /* The Kerberos library takes the path only from the environment, which may be changed only while
  * there is one thread. */
-static void export_kerberos_file(void)
+static void export_kerberos_file(bool is_broker)
 {
-    struct view given = java_options_path(view_text(getenv("KAFKA_OPTS")), JAVA_KERBEROS_FILE);
-    if (given.data != NULL) {
-        char *path = view_copy_text(given);
+    struct arena arena;
+    arena_init(&arena, SIZE_MAX / 2);
+    const char *path = java_options_path(java_options_read(environ, is_broker, &arena),
+                                         JAVA_KERBEROS_FILE, &arena);
+    if (path != NULL) {
         setenv("KRB5_CONFIG", path, 1);
-        free(path);
     }
+    arena_free(&arena);
 }
 
 int main(int count, char **words)
 {
     restore_process_name(words[0]);
     tune_allocator();
-    export_kerberos_file();
+    export_kerberos_file(false);
     const struct tool *tool = count > 0 ? tools_find(words[0]) : NULL;
     if (tool != NULL) {
         return tool->main(count, words);
@@ -93,5 +96,6 @@ int main(int count, char **words)
             return commands[i].main(count - 1, words + 1);
         }
     }
+    export_kerberos_file(true);
     return node_command_main(count, words, help_print);
 }

@@ -2,9 +2,7 @@
 #include "cli/settings.h"
 
 #include <assert.h>
-#include <limits.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "broker/authorizer/authorizer.h"
@@ -29,13 +27,11 @@ static void print_value(const char *value)
 
 static bool passes_checks(const struct config *config)
 {
-    char host[HOST_NAME_MAX + 1] = "localhost";
     struct listeners listeners;
     struct view why = VIEW_NULL;
     struct arena arena;
-    gethostname(host, sizeof host - 1);
     arena_init(&arena, ARENA_BYTES);
-    enum status status = listeners_resolve(config, host, &arena, &listeners, &why);
+    enum status status = listeners_resolve(config, NULL, &arena, &listeners, &why);
     if (status != STATUS_OK) {
         log_error("config", "%.*s", VIEW_PRINT(why));
     }

@@ -4,8 +4,8 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <unistd.h>
 
-#include "base/java_options.h"
 #include "io/clock.h"
 #include "messages/sasl_authenticate.h"
 #include "messages/sasl_handshake.h"
@@ -31,8 +31,8 @@ static const char *read_jaas(struct client_settings *own, enum sasl_mechanism me
 {
     struct sasl_settings *settings = &own->settings;
     const char *text = find(settings, "sasl.jaas.config").value;
-    const char *path = text_or_null(
-        own->arena, java_options_path(view_text(getenv("KAFKA_OPTS")), JAVA_JAAS_FILE));
+    const struct java_property *properties = java_options_read(environ, false, own->arena);
+    const char *path = java_options_jaas_file(properties, own->arena);
     const struct jaas_entry *entries = NULL;
     struct security_failure failure;
     assert(settings->jaas == NULL);
@@ -41,18 +41,21 @@ static const char *read_jaas(struct client_settings *own, enum sasl_mechanism me
         if (!jaas_parse_value(view_text(text), own->arena, &entries, &failure)) {
             return text_format(own->arena, "sasl.jaas.config: %s", failure.text);
         }
-        settings->jaas = jaas_find(entries, NULL, mechanism);
+        settings->modules = entries;
     } else if (path != NULL) {
         const char *error = props_read_text(own->arena, path, &text);
         if (error != NULL) {
-            return text_format(own->arena, JAVA_JAAS_FILE " in KAFKA_OPTS: %s", error);
+            const struct java_property *given = java_options_find(properties, JAVA_JAAS_FILE);
+            return text_format(own->arena, JAVA_JAAS_FILE " in %s: %s",
+                               given != NULL ? given->variable : "the home directory", error);
         }
         if (!jaas_parse_file(view_text(text), own->arena, &entries, &failure)) {
             return text_format(own->arena, "The JAAS file %s: %s", path, failure.text);
         }
-        settings->jaas = jaas_find(entries, "KafkaClient", mechanism);
+        settings->modules = jaas_section(entries, "KafkaClient", properties, own->arena);
         settings->jaas_source = text_format(own->arena, "the section KafkaClient of %s", path);
     }
+    settings->jaas = jaas_find(settings->modules, mechanism);
     return NULL;
 }
 

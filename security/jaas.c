@@ -1,15 +1,15 @@
-/* The grammar is that of Java's ConfigFile: words, quoted strings with backslash escapes, and both
- * kinds of C comments. Unlike Java, it also takes a number as a value, and a last section without
- * its semicolon. */
+/* The grammar is that of Java's ConfigFile: words, quoted strings with backslash escapes, both
+ * kinds of C comments, and comments after one slash. Unlike Java, it also takes any word as a
+ * value, and a last section without its semicolon. */
 #include "security/jaas.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/memory.h"
+#include "io/config_file.h"
 
 enum { TOKEN_END = 0, TOKEN_TEXT = 256, TOKEN_BAD };
 
@@ -19,6 +19,8 @@ struct parser {
     int line;
     int token;        /* one of the above, or a punctuation character */
     const char *text; /* of TOKEN_TEXT */
+    int open_line;    /* of the first string without its closing quote, or 0 */
+    bool has_octal;   /* the token has an octal escape, which is a character of ISO 8859-1 */
     struct arena *arena;
     struct buffer scratch;
     const struct jaas_entry **tail;
@@ -36,6 +38,11 @@ static bool has_next(const struct parser *parser, const char *text)
 static bool is_at_end(const struct parser *parser)
 {
     return parser->at == parser->input.length;
+}
+
+static bool is_at_line_end(const struct parser *parser)
+{
+    return is_at_end(parser) || has_next(parser, "\n") || has_next(parser, "\r");
 }
 
 static uint8_t take(struct parser *parser)
@@ -59,12 +66,14 @@ static void skip_past(struct parser *parser, const char *end)
 static void skip_blanks(struct parser *parser)
 {
     while (!is_at_end(parser)) {
-        if (has_next(parser, "//")) {
-            skip_past(parser, "\n");
-        } else if (has_next(parser, "/*")) {
+        if (has_next(parser, "/*")) {
             parser->at += 2;
             skip_past(parser, "*/");
-        } else if (isspace(parser->input.data[parser->at])) {
+        } else if (has_next(parser, parser->token == '=' ? "//" : "/")) {
+            while (!is_at_line_end(parser)) {
+                take(parser);
+            }
+        } else if (parser->input.data[parser->at] <= ' ') {
             take(parser);
         } else {
             return;
@@ -82,6 +91,7 @@ static uint8_t take_escaped(struct parser *parser)
         return known != NULL ? (uint8_t)meanings[known - letters] : letter;
     }
     unsigned number = (unsigned)(letter - '0');
+    parser->has_octal = true;
     for (int digits = letter <= '3' ? 2 : 1; digits > 0 && !is_at_end(parser); digits--) {
         uint8_t next = parser->input.data[parser->at];
         if (next < '0' || next > '7') {
@@ -92,10 +102,10 @@ static uint8_t take_escaped(struct parser *parser)
     return (uint8_t)number;
 }
 
-/* False if the string does not end on its line, or has a zero byte. */
+/* As in Java, the end of the line ends a string too. False if it has a zero byte. */
 static bool take_quoted(struct parser *parser, uint8_t quote)
 {
-    while (!is_at_end(parser) && !has_next(parser, "\n")) {
+    while (!is_at_end(parser) && !has_next(parser, "\n") && !has_next(parser, "\r\n")) {
         uint8_t letter = take(parser);
         if (letter == quote) {
             return true;
@@ -106,7 +116,8 @@ static bool take_quoted(struct parser *parser, uint8_t quote)
         }
         buffer_append(&parser->scratch, &letter, 1);
     }
-    return false;
+    parser->open_line = parser->open_line > 0 ? parser->open_line : parser->line;
+    return true;
 }
 
 static bool is_word_letter(uint8_t letter)
@@ -118,6 +129,7 @@ static void advance(struct parser *parser)
 {
     skip_blanks(parser);
     parser->scratch.length = 0;
+    parser->has_octal = false;
     if (is_at_end(parser)) {
         parser->token = TOKEN_END;
         return;
@@ -133,10 +145,11 @@ static void advance(struct parser *parser)
             buffer_append(&parser->scratch, &parser->input.data[parser->at++], 1);
         }
     } else {
-        parser->token = first > ' ' ? first : TOKEN_BAD;
+        parser->token = first;
     }
     if (parser->token == TOKEN_TEXT) {
         struct view text = parser->scratch.length > 0 ? buffer_view(&parser->scratch) : VIEW_EMPTY;
+        text = parser->has_octal ? config_file_utf8(text, parser->arena) : text;
         parser->text = (const char *)arena_copy(parser->arena, text).data;
     }
 }
@@ -144,11 +157,11 @@ static void advance(struct parser *parser)
 /* Takes the token if it is of that kind. */
 static bool expect(struct parser *parser, int token, const char *what)
 {
-    if (parser->token == TOKEN_BAD) {
+    if (parser->token == TOKEN_BAD || (parser->token != token && parser->open_line > 0)) {
         return security_fail(parser->failure,
                              "line %d has a control character or a string without its closing "
                              "quote",
-                             parser->line);
+                             parser->open_line > 0 ? parser->open_line : parser->line);
     }
     if (parser->token != token) {
         return security_fail(parser->failure, "%s is missing in line %d", what, parser->line);
@@ -225,11 +238,11 @@ static bool parse(struct view text, bool has_sections, struct arena *arena,
     if (text.length > JAAS_MAX_BYTES) {
         return security_fail(failure, "it is larger than %d bytes", JAAS_MAX_BYTES);
     }
-    bool is_valid;
     advance(&parser);
-    do {
+    bool is_valid = has_sections || parse_entry(&parser, NULL);
+    while (is_valid && parser.token != TOKEN_END) {
         is_valid = has_sections ? parse_section(&parser) : parse_entry(&parser, NULL);
-    } while (is_valid && parser.token != TOKEN_END);
+    }
     buffer_free(&parser.scratch);
     return is_valid;
 }
@@ -246,8 +259,31 @@ bool jaas_parse_file(struct view text, struct arena *arena, const struct jaas_en
     return parse(text, true, arena, entries, failure);
 }
 
-const struct jaas_entry *jaas_find(const struct jaas_entry *entries, const char *section,
-                                   enum sasl_mechanism mechanism)
+const struct jaas_entry *jaas_section(const struct jaas_entry *entries, const char *section,
+                                      const struct java_property *properties, struct arena *arena)
+{
+    assert(entries == NULL || entries->section != NULL);
+    const struct jaas_entry *first = NULL;
+    const struct jaas_entry **tail = &first;
+    for (const struct jaas_entry *entry = entries; entry != NULL; entry = entry->next) {
+        if (strcmp(entry->section, section) != 0) {
+            continue;
+        }
+        struct jaas_entry *copy = arena_take(arena, 1, sizeof *copy);
+        struct jaas_option *options = arena_take(arena, entry->option_count + 1, sizeof *options);
+        assert(copy != NULL && options != NULL);
+        for (size_t i = 0; i < entry->option_count; i++) {
+            options[i].name = entry->options[i].name;
+            options[i].value = java_options_expand(properties, entry->options[i].value, arena);
+        }
+        *copy = (struct jaas_entry){section, entry->module, options, entry->option_count};
+        *tail = copy;
+        tail = &copy->next;
+    }
+    return first;
+}
+
+bool jaas_is_for(const struct jaas_entry *entry, enum sasl_mechanism mechanism)
 {
     /* The package is not compared: shaded jars and IBM's Java have others. */
     static const char *const classes[SASL_MECHANISM_COUNT] = {
@@ -256,16 +292,16 @@ const struct jaas_entry *jaas_find(const struct jaas_entry *entries, const char 
         [SASL_GSSAPI] = "Krb5LoginModule",
     };
     assert(mechanism < SASL_MECHANISM_COUNT);
-    for (const struct jaas_entry *entry = entries; entry != NULL; entry = entry->next) {
-        const char *dot = strrchr(entry->module, '.');
-        bool is_in_section =
-            section == NULL || (entry->section != NULL && strcmp(entry->section, section) == 0);
-        if (is_in_section &&
-            strcmp(dot != NULL ? dot + 1 : entry->module, classes[mechanism]) == 0) {
-            return entry;
-        }
+    const char *dot = strrchr(entry->module, '.');
+    return strcmp(dot != NULL ? dot + 1 : entry->module, classes[mechanism]) == 0;
+}
+
+const struct jaas_entry *jaas_find(const struct jaas_entry *entries, enum sasl_mechanism mechanism)
+{
+    while (entries != NULL && !jaas_is_for(entries, mechanism)) {
+        entries = entries->next;
     }
-    return NULL;
+    return entries;
 }
 
 const char *jaas_option(const struct jaas_entry *entry, const char *name)
@@ -278,11 +314,37 @@ const char *jaas_option(const struct jaas_entry *entry, const char *name)
     return NULL;
 }
 
+const char *jaas_any_option(const struct jaas_entry *entries, const char *name)
+{
+    const char *value = NULL;
+    for (; entries != NULL && value == NULL; entries = entries->next) {
+        value = jaas_option(entries, name);
+    }
+    return value;
+}
+
+/* Kafka's PLAIN and SCRAM modules both put their options into one subject, and either mechanism
+ * takes the first that it finds there. */
+static const char *credential(const struct sasl_settings *settings, const char *name)
+{
+    assert(strcmp(name, "username") == 0 || strcmp(name, "password") == 0);
+    const char *value = NULL;
+    if (jaas_option(settings->jaas, "username") != NULL &&
+        jaas_option(settings->jaas, "password") != NULL) {
+        return jaas_option(settings->jaas, name);
+    }
+    for (const struct jaas_entry *at = settings->modules; at != NULL && !value; at = at->next) {
+        bool has_user = jaas_is_for(at, SASL_PLAIN) || jaas_is_for(at, SASL_SCRAM_SHA_256);
+        value = has_user ? jaas_option(at, name) : NULL;
+    }
+    return value;
+}
+
 bool jaas_user(const struct sasl_settings *settings, const char *module, const char **name,
                const char **password, struct security_failure *failure)
 {
-    *name = jaas_option(settings->jaas, "username");
-    *password = jaas_option(settings->jaas, "password");
+    *name = credential(settings, "username");
+    *password = credential(settings, "password");
     if (*name == NULL || *password == NULL || **name == '\0' || **password == '\0') {
         security_fail(failure, "%s has no %s with the options username and password",
                       settings->jaas_source, module);

@@ -5,6 +5,7 @@
 #include <stddef.h>
 
 #include "base/arena.h"
+#include "io/java_options.h"
 #include "security/sasl.h"
 
 enum { JAAS_MAX_BYTES = 1024 * 1024 };
@@ -31,15 +32,25 @@ MUST_USE bool jaas_parse_value(struct view text, struct arena *arena,
 MUST_USE bool jaas_parse_file(struct view text, struct arena *arena,
                               const struct jaas_entry **entries, struct security_failure *failure);
 
-/* The first entry of the section (null: of any) whose module is Kafka's or Java's for the
- * mechanism; null if there is none. */
-const struct jaas_entry *jaas_find(const struct jaas_entry *entries, const char *section,
-                                   enum sasl_mechanism mechanism);
+/* A copy of the entries of one section of a file, in which ${NAME} in a value is replaced by that
+ * system property. Null if there are none. */
+const struct jaas_entry *jaas_section(const struct jaas_entry *entries, const char *section,
+                                      const struct java_property *properties, struct arena *arena);
+
+/* Whether the entry's module is Kafka's or Java's for the mechanism. */
+bool jaas_is_for(const struct jaas_entry *entry, enum sasl_mechanism mechanism);
+
+/* The first such entry, or null. */
+const struct jaas_entry *jaas_find(const struct jaas_entry *entries, enum sasl_mechanism mechanism);
 
 /* The option's last value. Null if it is not set, or if the entry is null. */
 const char *jaas_option(const struct jaas_entry *entry, const char *name);
 
-/* A client's username and password. The failure names the module if they are missing. */
+/* The option of the first entry that has it, or null. */
+const char *jaas_any_option(const struct jaas_entry *entries, const char *name);
+
+/* A client's username and password: from the mechanism's module, or else from any module of PLAIN
+ * or SCRAM. The failure names the module if they are missing. */
 MUST_USE bool jaas_user(const struct sasl_settings *settings, const char *module, const char **name,
                         const char **password, struct security_failure *failure);
 

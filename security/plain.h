@@ -4,7 +4,7 @@
 
 #include "security/sasl.h"
 
-/* Accepts the users of the login module's user_NAME="PASSWORD" options. Null on a failure. */
+/* Accepts the users of all PlainLoginModules' user_NAME="PASSWORD" options. Null on a failure. */
 struct sasl_provider *plain_server_open(const struct sasl_settings *settings,
                                         struct security_failure *failure);
 

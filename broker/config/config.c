@@ -17,9 +17,12 @@
 #include "broker/config/cordon.h"
 #include "broker/config/environment.h"
 #include "broker/config/listener_keys.h"
+#include "broker/config/process_settings.h"
 #include "base/properties.h"
-#include "broker/config/providers.h"
 #include "broker/config/value.h"
+#include "broker/config/variable_text.h"
+#include "io/java_options.h"
+#include "security/java/providers.h"
 
 enum {
     ARENA_LIMIT_BYTES = 16 << 20,
@@ -38,6 +41,8 @@ struct config {
     uint8_t origins[BROKER_CONFIG_COUNT];
     struct extra extras[EXTRA_LIMIT];
     int extra_count;
+    struct config_variable *variables;
+    const struct java_property *java_properties;
 };
 
 _Static_assert(BROKER_CONFIG_FIRST == 0, "broker keys index the values directly");
@@ -80,10 +85,21 @@ static bool means_unset(enum config_key key, struct view value, enum config_orig
     return origin == CONFIG_ORIGIN_ENVIRONMENT && !can_be_empty && config_trim(value).length == 0;
 }
 
+static void forget_variable(struct config *config, struct view name)
+{
+    for (struct config_variable **at = &config->variables; *at != NULL; at = &(*at)->next) {
+        if (view_equal((*at)->name, name)) {
+            *at = (*at)->next;
+            return;
+        }
+    }
+}
+
 static enum status set_raw(struct config *config, struct view name, struct view value,
                            enum config_origin origin)
 {
     enum config_key key = CONFIG_KEY_COUNT;
+    forget_variable(config, name);
     if (!config_key_find(CONFIG_SCOPE_BROKER, name, &key)) {
         return set_extra(config, name, value);
     }
@@ -156,6 +172,24 @@ static int compare_variables(const void *a, const void *b)
     return environment_compare(*(char *const *)a, *(char *const *)b);
 }
 
+static enum status set_variable(struct config *config, struct view name, struct view literal)
+{
+    struct variable_text text;
+    enum status status = variable_text_read(name, literal, &config->arena, &text);
+    status = status == STATUS_OK ? set_raw(config, name, text.value, CONFIG_ORIGIN_ENVIRONMENT)
+                                 : status;
+    if (status != STATUS_OK || (!text.is_unescaped && text.fallback.data == NULL)) {
+        return status;
+    }
+    struct config_variable *variable = arena_take(&config->arena, 1, sizeof *variable);
+    if (variable == NULL) {
+        return STATUS_LIMIT;
+    }
+    *variable = (struct config_variable){name, text.fallback, config->variables};
+    config->variables = variable;
+    return STATUS_OK;
+}
+
 /* Variables are applied weakest first, so their order in the environment does not matter. */
 static enum status load_environment(struct config *config, char *const *environment, char *why)
 {
@@ -172,7 +206,7 @@ static enum status load_environment(struct config *config, char *const *environm
         struct view value = VIEW_NULL;
         status = environment_key(sorted[i], &config->arena, &key, &value);
         if (status == STATUS_OK) {
-            status = set_raw(config, key, value, CONFIG_ORIGIN_ENVIRONMENT);
+            status = set_variable(config, key, value);
         }
     }
     free(sorted);
@@ -263,6 +297,38 @@ static enum status resolve_references(struct config *config, char *const *enviro
             return STATUS_INVALID;
         }
     }
+    for (struct config_variable *at = config->variables; at != NULL; at = at->next) {
+        if (at->fallback.data != NULL) {
+            enum status status =
+                providers_resolve(&providers, at->fallback, &config->arena, &resolved, &reason);
+            at->fallback = status == STATUS_OK ? resolved : VIEW_NULL;
+        }
+    }
+    return STATUS_OK;
+}
+
+/* KAFKA_OPTS is also the name "opts", which any source may set and which may have references. */
+static enum status read_java_options(struct config *config, char *const *environment, char *why)
+{
+    assert(config->java_properties == NULL);
+    struct view options = config_extra(config, "opts");
+    size_t count = 0;
+    while (environment != NULL && environment[count] != NULL) {
+        count++;
+    }
+    char **all = arena_take(&config->arena, count + 2, sizeof *all);
+    size_t size = sizeof "KAFKA_OPTS=" + options.length;
+    char *first = arena_take(&config->arena, size, 1);
+    if (all == NULL || first == NULL) {
+        snprintf(why, CONFIG_WHY_BYTES, "too many or too long environment variables");
+        return STATUS_LIMIT;
+    }
+    snprintf(first, size, "KAFKA_OPTS=%s", options.length > 0 ? (const char *)options.data : "");
+    all[0] = first;
+    for (size_t i = 0; i < count; i++) {
+        all[i + 1] = environment[i];
+    }
+    config->java_properties = java_options_read(all, true, &config->arena);
     return STATUS_OK;
 }
 
@@ -374,6 +440,9 @@ static enum status load_all(struct config *config, const struct config_sources *
     }
     if (status == STATUS_OK) {
         status = resolve_references(config, sources->environment, why);
+    }
+    if (status == STATUS_OK) {
+        status = read_java_options(config, sources->environment, why);
     }
     if (status == STATUS_OK) {
         status = join_ids(config, why);
@@ -561,4 +630,24 @@ bool config_has_role(const struct config *config, const char *role)
 bool config_is_controller_only(const struct config *config)
 {
     return config_has_role(config, "controller") && !config_has_role(config, "broker");
+}
+
+const struct config_variable *config_variables(const struct config *config)
+{
+    return config->variables;
+}
+
+struct view config_fallback(const struct config *config, struct view name)
+{
+    assert(name.data != NULL);
+    const struct config_variable *at = config->variables;
+    while (at != NULL && !view_equal(at->name, name)) {
+        at = at->next;
+    }
+    return at != NULL ? config_trim(at->fallback) : VIEW_NULL;
+}
+
+const struct java_property *config_java_properties(const struct config *config)
+{
+    return config->java_properties;
 }

@@ -9,6 +9,7 @@
 #include "broker/config/environment.h"
 #include "broker/config/group_keys.h"
 #include "broker/config/listener_keys.h"
+#include "broker/config/process_settings.h"
 #include "broker/config/value.h"
 
 enum { NAME_SHOWN_BYTES = 200 };
@@ -102,6 +103,59 @@ static bool is_ignored(const struct config *config, enum config_key key)
     return config_keys[key].status == CONFIG_STATUS_IGNORED;
 }
 
+static bool is_used_property(const struct java_property *property)
+{
+    static const char *const names[] = {JAVA_JAAS_FILE, JAVA_KERBEROS_FILE, JAVA_TRUST_STORE,
+                                        JAVA_TRUST_STORE_PASSWORD};
+    bool found = false;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        found |= strcmp(property->name, names[i]) == 0;
+    }
+    return found;
+}
+
+/* Whether the name is that of a variable, such as heap.opts, with a system property in use. */
+static bool has_used_property(const struct config *config, struct view name)
+{
+    struct arena arena;
+    bool found = false;
+    arena_init(&arena, SIZE_MAX / 2);
+    for (const struct java_property *at = config_java_properties(config); at != NULL && !found;
+         at = at->next) {
+        struct view key;
+        struct view value;
+        found = is_used_property(at) &&
+                environment_key((const char *)arena_format(&arena, "%s=", at->variable).data,
+                                &arena, &key, &value) == STATUS_OK &&
+                view_equal(key, name);
+    }
+    arena_free(&arena);
+    return found;
+}
+
+static void log_environment(const struct config *config)
+{
+    struct key_list unescaped = {.title = "Variables read with the escapes of a properties file"};
+    struct key_list literal = {.title = "Variables whose backslashes are first taken literally, "
+                                        "unlike in Kafka's images"};
+    struct key_list properties = {
+        .title = "Java system properties, which have no effect except as ${NAME} in a JAAS file"};
+    for (const struct config_variable *at = config_variables(config); at != NULL; at = at->next) {
+        key_list_add(at->fallback.data != NULL ? &literal : &unescaped, at->name);
+    }
+    for (const struct java_property *at = config_java_properties(config); at != NULL;
+         at = at->next) {
+        if (at->value == NULL) {
+            log_warn("config", "%s: cannot read the argument file %s.", at->variable, at->name);
+        } else if (!is_used_property(at)) {
+            key_list_add(&properties, view_text(at->name));
+        }
+    }
+    key_list_log(&unescaped);
+    key_list_log(&literal);
+    key_list_log(&properties);
+}
+
 /* Names outside the key table that have an effect. */
 static bool is_used(const struct config *config, struct view name)
 {
@@ -110,9 +164,7 @@ static bool is_used(const struct config *config, struct view name)
                config_extra(config, "advertised.host.name").length > 0;
     }
     enum config_key key = CONFIG_KEY_COUNT;
-    return starts_with(name, "config.providers.") ||
-           (view_is(name, "opts") && (java_property(config, JAVA_JAAS_FILE).data != NULL ||
-                                      java_property(config, JAVA_KERBEROS_FILE).data != NULL)) ||
+    return starts_with(name, "config.providers.") || has_used_property(config, name) ||
            (is_listener_key(name, &key) && listener_key_is_used(key));
 }
 
@@ -143,6 +195,7 @@ void config_log_notes(const struct config *config)
     }
     key_list_log(&ignored);
     key_list_log(&unknown);
+    log_environment(config);
     group_keys_warn(config);
 }
 

@@ -52,8 +52,3 @@ bool listener_key_is_used(enum config_key key)
             key == CONFIG_CONNECTIONS_MAX_REAUTH_MS) &&
            config_keys[key].status == CONFIG_STATUS_SUPPORTED;
 }
-
-struct view java_property(const struct config *config, const char *name)
-{
-    return java_options_path(config_extra(config, "opts"), name);
-}

@@ -4,7 +4,6 @@
 
 #include <stdbool.h>
 
-#include "base/java_options.h"
 #include "base/view.h"
 #include "broker/config/config.h"
 
@@ -24,8 +23,5 @@ struct listener_value listener_value(const struct config *config, struct view li
 
 /* Whether listener_value is asked for the key. */
 bool listener_key_is_used(enum config_key key);
-
-/* The value of -DNAME=value in KAFKA_OPTS, or the null view. */
-struct view java_property(const struct config *config, const char *name);
 
 #endif

@@ -10,11 +10,12 @@
 
 #include "broker/config/endpoint.h"
 #include "broker/config/value.h"
+#include "io/host_name.h"
 
 /* What one resolve works on. */
 struct resolver {
     const struct config *config;
-    struct view host_name; /* in the arena */
+    struct view host_name; /* in the arena; null until it is needed */
     struct arena *arena;
     struct listeners *listeners;
     struct view *why;
@@ -301,11 +302,21 @@ static enum status resolve_roles(struct resolver *to)
     return status == STATUS_OK ? check_unmapped(to) : status;
 }
 
+static struct view host_name_of(struct resolver *to)
+{
+    if (to->host_name.data == NULL) {
+        char name[HOST_NAME_CANONICAL_BYTES];
+        host_name_own(name);
+        to->host_name = arena_copy(to->arena, view_text(name));
+    }
+    return to->host_name;
+}
+
 /* The host to advertise for a listener that is bound without one. A newcomer's broker without any
  * setting says localhost, which always resolves on the same machine. */
-static struct view own_host(const struct resolver *to)
+static struct view own_host(struct resolver *to)
 {
-    return to->is_derived ? VIEW_LITERAL("localhost") : to->host_name;
+    return to->is_derived ? VIEW_LITERAL("localhost") : host_name_of(to);
 }
 
 static enum status advertise_one(struct resolver *to, struct view text)
@@ -332,7 +343,7 @@ static enum status advertise_one(struct resolver *to, struct view text)
                       VIEW_PRINT(endpoint.name));
     }
     bool has_host = endpoint.host.length > 0;
-    listener->advertised_host = has_host ? endpoint.host : to->host_name;
+    listener->advertised_host = has_host ? endpoint.host : host_name_of(to);
     listener->advertised_port = endpoint.port;
     return STATUS_OK;
 }
@@ -355,6 +366,19 @@ static void advertise_bound(struct resolver *to)
     }
 }
 
+/* The lookup may wait for DNS, so it is not left to the event loop that joins the quorum. */
+static void find_joining_host(struct resolver *to)
+{
+    for (int i = 0; i < to->listeners->count; i++) {
+        const struct listener *listener = &to->listeners->items[i];
+        if (listener->is_controller && listener->advertised_host.data == NULL &&
+            (listener->host.length == 0 || host_is_wildcard(listener->host)) &&
+            config_bool(to->config, CONFIG_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE)) {
+            to->listeners->joining_host = host_name_of(to);
+        }
+    }
+}
+
 static enum status advertise(struct resolver *to)
 {
     uint32_t count = 0;
@@ -371,6 +395,7 @@ static enum status advertise(struct resolver *to)
     for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
         status = advertise_one(to, items[i]);
     }
+    find_joining_host(to);
     return status;
 }
 
@@ -429,14 +454,14 @@ static enum status choose_inter_broker(struct resolver *to)
 enum status listeners_resolve(const struct config *config, const char *host_name,
                               struct arena *arena, struct listeners *listeners, struct view *why)
 {
-    assert(config != NULL && host_name != NULL);
+    assert(config != NULL);
     assert(arena != NULL && listeners != NULL && why != NULL);
     *why = VIEW_LITERAL("too much text in the listeners");
     *listeners = (struct listeners){
         .items = arena_take(arena, LISTENER_LIMIT, sizeof *listeners->items)};
     struct view own_name = arena_copy(arena, view_text(host_name));
     struct resolver resolver = {config, own_name, arena, listeners, why, false};
-    bool has_room = listeners->items != NULL && own_name.data != NULL;
+    bool has_room = listeners->items != NULL && (host_name == NULL || own_name.data != NULL);
     enum status status = has_room ? bind_addresses(&resolver) : STATUS_LIMIT;
     if (status == STATUS_OK) {
         status = resolve_roles(&resolver);

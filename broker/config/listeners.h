@@ -42,11 +42,12 @@ struct listeners {
     struct listener *items;
     int count;
     struct listener to_controllers; /* only the name and protocol with which they are reached */
+    struct view joining_host; /* for auto-join, if the controller listener has no host; or null */
 };
 
 /* Reads the listeners out of the configuration. `host_name` is this machine's name, advertised
- * where a listener has no host of its own. It is copied: all texts live in the arena or the
- * configuration.
+ * where a listener has no host of its own; if null, the canonical name is looked up when needed.
+ * It is copied: all texts live in the arena or the configuration.
  *
  * Without any setting the one listener is PLAINTEXT on port 9092 of all addresses, advertised as
  * localhost. Without `listeners`, those of advertised.listeners are bound on all addresses, as

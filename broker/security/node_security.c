@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "broker/config/key_status.h"
 #include "broker/config/listener_keys.h"
+#include "broker/config/process_settings.h"
 #include "broker/security/credentials.h"
 
 enum { ENTRIES_MOST = 3 * LISTENER_LIMIT, RELOAD_EVERY_MS = 1000 };
@@ -95,8 +96,12 @@ static bool prepare_server(const struct config *config, struct entry *entry)
         listener_value(config, view_text(entry->name), CONFIG_SSL_PRINCIPAL_MAPPING_RULES);
     assert(entry->is_server && entry->tls != NULL);
     entry->listener.tls = entry->tls;
-    entry->listener.principal_rules = principal_rules_new(
-        rules.value.length > 0 ? rules.value : VIEW_LITERAL("DEFAULT"), &entry->failure);
+    entry->listener.principal_rules =
+        principal_rules_new(rules.value.length > 0 ? rules.value : VIEW_LITERAL("DEFAULT"),
+                            config_fallback(config, rules.name), &entry->failure);
+    if (entry->listener.principal_rules != NULL) {
+        principal_rules_warn(entry->listener.principal_rules, rules.name);
+    }
     warn_if_expired(entry);
     return entry->listener.principal_rules != NULL ||
            security_fail(&entry->failure, "%.*s: %s", VIEW_PRINT(rules.name), entry->failure.text);

@@ -1,4 +1,4 @@
-/* Patterns are PCRE2's, which has the syntax of Java's. */
+/* The grammar and the results are those of Kafka's SslPrincipalMapper. */
 #include "broker/security/principal_rules.h"
 
 #include <assert.h>
@@ -6,23 +6,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PCRE2_CODE_UNIT_WIDTH 8
-#include <pcre2.h>
-
+#include "base/log.h"
 #include "base/memory.h"
+#include "base/properties.h"
+#include "security/java/regex.h"
 
-enum { MATCH_LIMIT = 100000, MOST_GROUPS = 100 };
+_Static_assert((int)PRINCIPAL_MAX_BYTES == (int)JAVA_REGEX_RESULT_MAX_BYTES, "one bound");
 
 struct rule {
-    pcre2_code *pattern; /* null: DEFAULT */
-    uint32_t group_count;
+    struct java_regex *pattern; /* null: DEFAULT */
     char *replacement;
     char letter_case; /* 'L', 'U' or 0 */
 };
 
 struct principal_rules {
-    struct rule items[PRINCIPAL_RULES_MAX];
+    struct principal_rules *fallback; /* null, or as many rules, each tried after its twin */
     int count;
+    struct rule items[];
 };
 
 static void skip(struct view *text, size_t length)
@@ -57,6 +57,24 @@ static struct view take_part(struct view *text)
     return VIEW_NULL;
 }
 
+/* Kafka escapes a '$' before a number that no group has. It inserts each backslash at the position
+ * in the original text, which this repeats so that the names are the same. */
+static char *escape_unknown_groups(struct view text, uint32_t group_count)
+{
+    char *result = memory_new_zero(2 * text.length + 1, 1);
+    size_t length = text.length;
+    memcpy(result, text.data, length);
+    for (size_t at = 0; at + 1 < text.length && group_count > 0; at++) {
+        uint8_t digit = text.data[at + 1];
+        if (text.data[at] == '$' && isdigit(digit) && (uint32_t)(digit - '0') > group_count) {
+            memmove(result + at + 1, result + at, length++ - at);
+            result[at] = '\\';
+        }
+    }
+    assert(length <= 2 * text.length);
+    return result;
+}
+
 static bool read_rule(struct view *text, struct rule *rule, struct security_failure *failure)
 {
     assert(rule->pattern == NULL && rule->replacement == NULL);
@@ -68,40 +86,41 @@ static bool read_rule(struct view *text, struct rule *rule, struct security_fail
     if (replacement.data == NULL) {
         return security_fail(failure, "it must be DEFAULT or RULE:PATTERN/REPLACEMENT/[LU]");
     }
-    rule->replacement = view_copy_text(replacement);
     if (take_word(text, "L") || take_word(text, "U")) {
         rule->letter_case = (char)text->data[-1];
     }
-    int error;
-    PCRE2_SIZE offset;
-    PCRE2_UCHAR reason[128] = "";
-    rule->pattern =
-        pcre2_compile(pattern.data, pattern.length,
-                      PCRE2_ANCHORED | PCRE2_ENDANCHORED | PCRE2_UTF | PCRE2_MATCH_INVALID_UTF,
-                      &error, &offset, NULL);
+    rule->pattern = java_regex_new(pattern, failure);
     if (rule->pattern == NULL) {
-        pcre2_get_error_message(error, reason, sizeof reason);
-        return security_fail(failure, "its pattern is invalid: %s", (const char *)reason);
+        return security_fail(failure, "its pattern is invalid: %s", failure->text);
     }
-    pcre2_pattern_info(rule->pattern, PCRE2_INFO_CAPTURECOUNT, &rule->group_count);
-    return rule->group_count < MOST_GROUPS ||
-           security_fail(failure, "its pattern has 100 groups or more");
+    rule->replacement = escape_unknown_groups(replacement, java_regex_group_count(rule->pattern));
+    return true;
 }
 
-struct principal_rules *principal_rules_new(struct view text, struct security_failure *failure)
+static void skip_separators(struct view *text)
+{
+    do {
+        skip_spaces(text);
+    } while (take_word(text, ","));
+}
+
+static struct principal_rules *read_rules(struct view text, struct security_failure *failure)
 {
     assert(text.data != NULL);
-    struct principal_rules *rules = memory_new_zero(1, sizeof *rules);
+    size_t capacity = text.length / strlen("RULE://") + 1;
+    struct principal_rules *rules =
+        memory_new_zero(1, sizeof *rules + capacity * sizeof *rules->items);
     bool is_valid = true;
-    skip_spaces(&text);
+    skip_separators(&text);
     while (is_valid && text.length > 0) {
+        assert((size_t)rules->count < capacity);
         is_valid = rules->count < PRINCIPAL_RULES_MAX
                        ? read_rule(&text, &rules->items[rules->count++], failure)
                        : security_fail(failure, "more rules follow than the limit allows");
         skip_spaces(&text);
         is_valid = is_valid && (text.length == 0 || take_word(&text, ",") ||
                                 security_fail(failure, "a comma must follow it"));
-        skip_spaces(&text);
+        skip_separators(&text);
     }
     if (!is_valid) {
         security_fail(failure, "rule %d: %s", rules->count, failure->text);
@@ -111,54 +130,69 @@ struct principal_rules *principal_rules_new(struct view text, struct security_fa
     return rules;
 }
 
-/* As in Java, a group number takes digits as long as the pattern has such a group. */
-static void expand(const struct rule *rule, struct view subject, const PCRE2_SIZE *groups,
-                   struct buffer *name)
+struct principal_rules *principal_rules_new(struct view text, struct view fallback,
+                                            struct security_failure *failure)
 {
-    assert(rule->replacement != NULL && name->length == 0);
-    for (const char *at = rule->replacement; *at != '\0' && name->length <= PRINCIPAL_MAX_BYTES;
-         at++) {
-        if (*at != '$' || !isdigit((uint8_t)at[1]) || (uint32_t)(at[1] - '0') > rule->group_count) {
-            at += *at == '\\' && at[1] != '\0';
-            buffer_append(name, at, 1);
-            continue;
-        }
-        size_t group = (size_t)(*++at - '0');
-        while (isdigit((uint8_t)at[1]) && group * 10 + (size_t)(at[1] - '0') <= rule->group_count) {
-            group = group * 10 + (size_t)(*++at - '0');
-        }
-        assert(group <= rule->group_count);
-        if (groups[2 * group] != PCRE2_UNSET && groups[2 * group + 1] > groups[2 * group]) {
-            buffer_append(name, subject.data + groups[2 * group],
-                          groups[2 * group + 1] - groups[2 * group]);
-        }
+    struct security_failure ignored;
+    struct principal_rules *rules = read_rules(text, failure);
+    if (fallback.data == NULL || (rules != NULL && !properties_looks_escaped(text))) {
+        return rules;
     }
-    for (size_t i = 0; i < name->length && rule->letter_case != 0; i++) {
-        name->data[i] =
-            (uint8_t)(rule->letter_case == 'L' ? tolower(name->data[i]) : toupper(name->data[i]));
+    struct principal_rules *others = read_rules(fallback, &ignored);
+    if (rules == NULL) {
+        return others;
+    }
+    if (others != NULL && others->count == rules->count) {
+        rules->fallback = others;
+    } else {
+        principal_rules_free(others);
+    }
+    return rules;
+}
+
+/* Whether the pattern, like ".*", matches again at the end of a subject. */
+static bool repeats(const struct rule *rule)
+{
+    assert(rule->pattern != NULL);
+    const struct view subject = VIEW_LITERAL("CN=a");
+    struct buffer marks = {0};
+    bool is_repeated = java_regex_matches(rule->pattern, subject) == JAVA_MATCH &&
+                       java_regex_replace(rule->pattern, subject, "#", true, &marks) &&
+                       marks.length > 1;
+    buffer_free(&marks);
+    return is_repeated;
+}
+
+void principal_rules_warn(const struct principal_rules *rules, struct view key)
+{
+    for (int i = 0; i < rules->count; i++) {
+        const struct rule *rule = &rules->items[i];
+        if (rule->pattern != NULL && !java_regex_takes(rule->pattern, rule->replacement)) {
+            log_warn("security",
+                     "%.*s: rule %d rejects the clients that it matches, because a '$' in its "
+                     "replacement names no group.",
+                     VIEW_PRINT(key), i + 1);
+        } else if (rule->pattern != NULL && repeats(rule)) {
+            log_warn("security",
+                     "%.*s: rule %d matches twice, so as in Kafka its replacement is inserted "
+                     "twice. Write ^ before its pattern and $ after it.",
+                     VIEW_PRINT(key), i + 1);
+        }
     }
 }
 
-/* PCRE2's result: above 0 for a match. */
-static int apply_rule(const struct rule *rule, struct view subject, struct buffer *name)
+static enum java_match apply_rule(const struct rule *rule, struct view subject, struct buffer *name)
 {
+    assert(name->length == 0);
     if (rule->pattern == NULL) {
         buffer_append(name, subject.data, subject.length);
-        return 1;
+        return JAVA_MATCH;
     }
-    pcre2_match_data *data = pcre2_match_data_create_from_pattern(rule->pattern, NULL);
-    pcre2_match_context *context = pcre2_match_context_create(NULL);
-    int result = PCRE2_ERROR_NOMEMORY;
-    if (data != NULL && context != NULL) {
-        pcre2_set_match_limit(context, MATCH_LIMIT);
-        result = pcre2_match(rule->pattern, subject.data, subject.length, 0, 0, data, context);
-    }
-    if (result > 0) {
-        expand(rule, subject, pcre2_get_ovector_pointer(data), name);
-    }
-    pcre2_match_context_free(context);
-    pcre2_match_data_free(data);
-    return result;
+    enum java_match result = java_regex_matches(rule->pattern, subject);
+    bool is_done = result != JAVA_MATCH ||
+                   (java_regex_replace(rule->pattern, subject, rule->replacement, true, name) &&
+                    (rule->letter_case == 0 || java_change_case(name, rule->letter_case == 'U')));
+    return is_done ? result : JAVA_MATCH_FAILED;
 }
 
 /* A rule that cannot be decided ends the search: a later one might give another identity. */
@@ -166,18 +200,25 @@ bool principal_rules_apply(const struct principal_rules *rules, struct view subj
                            struct buffer *name)
 {
     assert(name->length == 0 && subject.data != NULL);
-    int result = PCRE2_ERROR_NOMATCH;
-    for (int i = 0; i < rules->count && result == PCRE2_ERROR_NOMATCH; i++) {
+    enum java_match result = JAVA_NO_MATCH;
+    for (int i = 0; i < rules->count && result == JAVA_NO_MATCH; i++) {
         result = apply_rule(&rules->items[i], subject, name);
+        if (result == JAVA_NO_MATCH && rules->fallback != NULL) {
+            result = apply_rule(&rules->fallback->items[i], subject, name);
+        }
     }
-    return result > 0 && name->length <= PRINCIPAL_MAX_BYTES;
+    return result == JAVA_MATCH && name->length <= PRINCIPAL_MAX_BYTES;
 }
 
 void principal_rules_free(struct principal_rules *rules)
 {
-    for (int i = 0; rules != NULL && i < rules->count; i++) {
-        pcre2_code_free(rules->items[i].pattern);
-        free(rules->items[i].replacement);
+    while (rules != NULL) {
+        struct principal_rules *fallback = rules->fallback;
+        for (int i = 0; i < rules->count; i++) {
+            java_regex_free(rules->items[i].pattern);
+            free(rules->items[i].replacement);
+        }
+        free(rules);
+        rules = fallback;
     }
-    free(rules);
 }

@@ -2,7 +2,7 @@
  *
  * The text is a comma-separated list of DEFAULT, which keeps the subject, and
  * RULE:PATTERN/REPLACEMENT/ with an optional L or U for lower or upper case. The first rule whose
- * pattern matches the whole subject applies. $1 in the replacement is the pattern's first group. */
+ * pattern matches the whole subject applies. Patterns and replacements are Java's. */
 #ifndef OTTLA_BROKER_SECURITY_PRINCIPAL_RULES_H
 #define OTTLA_BROKER_SECURITY_PRINCIPAL_RULES_H
 
@@ -15,10 +15,16 @@
 
 struct principal_rules;
 
-enum { PRINCIPAL_RULES_MAX = 100, PRINCIPAL_MAX_BYTES = 4096 };
+enum { PRINCIPAL_RULES_MAX = 1000, PRINCIPAL_MAX_BYTES = 4096 };
 
-/* Null if the text is invalid. */
-struct principal_rules *principal_rules_new(struct view text, struct security_failure *failure);
+/* Null if the text is invalid. `fallback` is the text as a properties file reads it, or the null
+ * view. It replaces an invalid text. If the text looks escaped, each of its rules is tried after
+ * the text's rule of the same number. */
+struct principal_rules *principal_rules_new(struct view text, struct view fallback,
+                                            struct security_failure *failure);
+
+/* Logs the rules that are valid, but unlikely to do what is meant. */
+void principal_rules_warn(const struct principal_rules *rules, struct view key);
 
 /* Sets the empty buffer to the user name. False if no rule applies, or the name would be longer
  * than PRINCIPAL_MAX_BYTES. Safe from every thread. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/value.h"
@@ -82,11 +83,61 @@ static bool read_max_session(const struct listener_settings *own, int64_t *ms,
                          limit.value);
 }
 
+static void warn_of_module(const struct listener_settings *own, const struct jaas_entry *module)
+{
+    bool is_known = false;
+    for (int i = 0; i < SASL_MECHANISM_COUNT; i++) {
+        is_known |= jaas_is_for(module, (enum sasl_mechanism)i);
+    }
+    if (!is_known) {
+        log_warn("security", "%s: the login module %s cannot be run and has no effect.",
+                 own->settings.jaas_source, module->module);
+    }
+    for (size_t i = 0; i < module->option_count; i++) {
+        const struct jaas_option *option = &module->options[i];
+        if (module->section != NULL && strstr(option->value, "${") != NULL) {
+            log_warn("security",
+                     "%s: %s refers to no Java system property that is set, so its ${...} is "
+                     "taken literally.",
+                     own->settings.jaas_source, option->name);
+        }
+        if (strncmp(option->name, "user_", strlen("user_")) == 0 &&
+            !jaas_is_for(module, SASL_PLAIN)) {
+            log_warn("security", "%s: only a PlainLoginModule defines users; %s has no effect.",
+                     own->settings.jaas_source, option->name);
+        }
+    }
+}
+
+/* Kafka starts as long as there is some login module, and then rejects the mechanism's logins. */
+static bool lacks_module(const struct listener_settings *own)
+{
+    const struct sasl_settings *settings = &own->settings;
+    bool has_service = setting_of(settings, "sasl.kerberos.service.name").value != NULL ||
+                       jaas_any_option(settings->modules, "serviceName") != NULL;
+    bool is_lacking =
+        settings->jaas == NULL && settings->modules != NULL &&
+        (own->mechanism == SASL_PLAIN || (own->mechanism == SASL_GSSAPI && has_service));
+    if (is_lacking) {
+        log_warn("security", "Nobody can log in with %s on listener %.*s: %s has no %s.",
+                 sasl_mechanism_name(own->mechanism), VIEW_PRINT(own->listener),
+                 settings->jaas_source,
+                 own->mechanism == SASL_PLAIN ? "PlainLoginModule" : "Krb5LoginModule");
+    }
+    return is_lacking;
+}
+
 static bool enable(struct sasl_listener *listener, const struct listener_settings *own,
                    struct credentials *credentials, struct security_failure *failure)
 {
     enum sasl_mechanism mechanism = own->mechanism;
     assert(mechanism < SASL_MECHANISM_COUNT);
+    for (const struct jaas_entry *at = own->settings.modules; at != NULL; at = at->next) {
+        warn_of_module(own, at);
+    }
+    if (lacks_module(own) && mechanism == SASL_GSSAPI) {
+        return true;
+    }
     if (listener->servers[mechanism] == NULL) {
         listener->servers[mechanism] = open_server(own, credentials, failure);
     }
@@ -149,6 +200,8 @@ struct sasl_provider *sasl_node_login_open(const struct config *config, struct v
 {
     struct view key_name = view_text(config_keys[key].name);
     struct sasl_provider *client = NULL;
+    const char *user;
+    const char *password;
     struct listener_settings own;
     struct arena arena;
     assert(key == CONFIG_SASL_MECHANISM_CONTROLLER_PROTOCOL ||
@@ -163,9 +216,9 @@ struct sasl_provider *sasl_node_login_open(const struct config *config, struct v
     if (client == NULL) {
         security_fail(failure, "%.*s is %s: %s", VIEW_PRINT(key_name),
                       sasl_mechanism_name(*mechanism), failure->text);
-    } else if (scram_is_mechanism((int)*mechanism)) {
-        credentials_add_own(credentials, *mechanism, jaas_option(own.settings.jaas, "username"),
-                            jaas_option(own.settings.jaas, "password"));
+    } else if (scram_is_mechanism((int)*mechanism) &&
+               jaas_user(&own.settings, "ScramLoginModule", &user, &password, failure)) {
+        credentials_add_own(credentials, *mechanism, user, password);
     }
     arena_free(&arena);
     return client;

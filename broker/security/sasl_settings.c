@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/config/listener_keys.h"
+#include "broker/config/process_settings.h"
 #include "broker/config/value.h"
 #include "io/config_file.h"
 #include "security/jaas.h"
@@ -38,9 +39,6 @@ static struct sasl_setting find(const struct sasl_settings *settings, const char
 {
     const struct listener_settings *own = (const struct listener_settings *)settings;
     enum config_key key;
-    if (strncmp(name, "java.", strlen("java.")) == 0) {
-        return (struct sasl_setting){name, text_of(own->arena, java_property(own->config, name))};
-    }
     if (!config_key_find(CONFIG_SCOPE_BROKER, view_text(name), &key)) {
         return (struct sasl_setting){name, NULL};
     }
@@ -48,7 +46,8 @@ static struct sasl_setting find(const struct sasl_settings *settings, const char
     found = found.is_own ? found : listener_value(own->config, own->listener, key);
     bool is_set = found.is_own || config_origin(own->config, key) != CONFIG_ORIGIN_DEFAULT;
     return (struct sasl_setting){text_of(own->arena, found.name),
-                                 is_set ? text_of(own->arena, found.value) : NULL};
+                                 is_set ? text_of(own->arena, found.value) : NULL,
+                                 text_of(own->arena, config_fallback(own->config, found.name))};
 }
 
 bool listener_settings_is_own(const struct listener_settings *settings, const char *name,
@@ -71,31 +70,66 @@ static bool has_unresolved_reference(const struct listener_settings *own, const 
     return found;
 }
 
+/* Such a name is left by an escape of a properties file, as in "a"\nuser_b="c". */
+static bool has_escaped_name(const struct jaas_entry *entries)
+{
+    bool found = false;
+    for (const struct jaas_entry *entry = entries; entry != NULL; entry = entry->next) {
+        found |= strchr(entry->module, '\\') != NULL;
+        for (size_t i = 0; i < entry->option_count; i++) {
+            found |= entry->options[i].name[0] == '\\';
+        }
+    }
+    return found;
+}
+
+static void use_modules(struct listener_settings *own, const struct jaas_entry *modules,
+                        const char *source)
+{
+    assert(source != NULL);
+    own->settings.modules = modules;
+    own->settings.jaas = jaas_find(modules, own->mechanism);
+    own->settings.jaas_source = source;
+}
+
 static bool use_value(struct listener_settings *own, struct sasl_setting value,
                       struct security_failure *failure)
 {
     const struct jaas_entry *entries;
+    const struct jaas_entry *others = NULL;
+    struct security_failure ignored;
     assert(value.value != NULL);
     if (has_unresolved_reference(own, value.value)) {
         return security_fail(failure, "%s: a config provider cannot resolve its reference",
                              value.name);
     }
-    if (!jaas_parse_value(view_text(value.value), own->arena, &entries, failure)) {
+    bool is_valid = jaas_parse_value(view_text(value.value), own->arena, &entries, failure);
+    bool has_others = value.fallback != NULL &&
+                      jaas_parse_value(view_text(value.fallback), own->arena, &others, &ignored);
+    if (has_others && (!is_valid || has_escaped_name(entries))) {
+        use_modules(own, others, value.name);
+        return true;
+    }
+    if (!is_valid) {
         return security_fail(failure, "%s: %s", value.name, failure->text);
     }
-    own->settings.jaas = jaas_find(entries, NULL, own->mechanism);
-    own->settings.jaas_source = value.name;
+    use_modules(own, entries, value.name);
+    own->settings.fallback_modules = has_others ? others : NULL;
     return true;
 }
 
 static bool use_file(struct listener_settings *own, const char *path,
                      struct security_failure *failure)
 {
+    const struct java_property *properties = config_java_properties(own->config);
     const struct jaas_entry *entries;
     struct view text;
     struct view why;
     if (config_file_read(path, own->arena, &text, &why) != STATUS_OK) {
-        return security_fail(failure, "%s in KAFKA_OPTS: %.*s", JAVA_JAAS_FILE, VIEW_PRINT(why));
+        const struct java_property *given = java_options_find(properties, JAVA_JAAS_FILE);
+        return security_fail(failure, "%s in %s: %.*s", JAVA_JAAS_FILE,
+                             given != NULL ? given->variable : "the home directory",
+                             VIEW_PRINT(why));
     }
     if (!jaas_parse_file(text, own->arena, &entries, failure)) {
         return security_fail(failure, "the JAAS file %s: %s", path, failure->text);
@@ -106,9 +140,8 @@ static bool use_file(struct listener_settings *own, const char *path,
     for (const struct jaas_entry *entry = entries; entry != NULL; entry = entry->next) {
         section = view_is(own_section, entry->section) ? entry->section : section;
     }
-    own->settings.jaas = jaas_find(entries, section, own->mechanism);
-    own->settings.jaas_source =
-        (const char *)arena_format(own->arena, "the section %s of %s", section, path).data;
+    use_modules(own, jaas_section(entries, section, properties, own->arena),
+                (const char *)arena_format(own->arena, "the section %s of %s", section, path).data);
     return true;
 }
 
@@ -121,7 +154,7 @@ bool listener_settings_init(struct listener_settings *made, const struct config 
                                                             VIEW_PRINT(own_prefix(made)), JAAS_KEY)
                                      .data;
     struct sasl_setting value = find(&made->settings, JAAS_KEY);
-    const char *path = find(&made->settings, JAVA_JAAS_FILE).value;
+    const char *path = java_options_jaas_file(config_java_properties(config), arena);
     bool has_value = value.value != NULL && value.value[0] != '\0';
     if (has_value && listener_settings_is_own(made, value.name, JAAS_KEY)) {
         return use_value(made, value, failure);
@@ -129,5 +162,15 @@ bool listener_settings_init(struct listener_settings *made, const struct config 
     if (path != NULL && !use_file(made, path, failure)) {
         return false;
     }
-    return made->settings.jaas != NULL || !has_value || use_value(made, value, failure);
+    if (made->settings.jaas != NULL || !has_value) {
+        return true;
+    }
+    /* Kafka ignores this key, so it replaces the file only if it has the right module. */
+    struct sasl_settings of_file = made->settings;
+    bool is_valid = use_value(made, value, failure);
+    if (of_file.modules != NULL && (!is_valid || made->settings.jaas == NULL)) {
+        made->settings = of_file;
+        return true;
+    }
+    return is_valid;
 }

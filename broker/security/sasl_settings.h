@@ -14,8 +14,7 @@ struct listener_settings {
     struct arena *arena;
 };
 
-/* `find` looks for listener.name.LISTENER.MECHANISM.KEY, listener.name.LISTENER.KEY and KEY; a key
- * that starts with "java." is a -D option of KAFKA_OPTS.
+/* `find` looks for listener.name.LISTENER.MECHANISM.KEY, listener.name.LISTENER.KEY and KEY.
  *
  * The login module comes from the first of: the mechanism's own sasl.jaas.config; the section
  * LISTENER.KafkaServer, or else KafkaServer, of the file that java.security.auth.login.config

@@ -55,7 +55,6 @@ enum {
     STOP_DEADLINE_MS = 1500,
     CHECKPOINTS_MS = 800,        /* of it, at least */
     RETURN_MS = 100,             /* clients may come back once */
-    HOST_NAME_BYTES = 256,
     ADMITTED_PART = 16,          /* of the journal (broker/replica/admission.h) */
 };
 
@@ -208,11 +207,9 @@ static void shard_tick(struct shard *shard)
 
 static enum status resolve_listeners(struct broker *broker)
 {
-    char host_name[HOST_NAME_BYTES] = "localhost";
-    gethostname(host_name, sizeof host_name - 1);
     struct view why = VIEW_NULL;
     enum status status =
-        listeners_resolve(broker->config, host_name, &broker->arena, &broker->listeners, &why);
+        listeners_resolve(broker->config, NULL, &broker->arena, &broker->listeners, &why);
     if (status != STATUS_OK) {
         log_error("config", "%.*s.", VIEW_PRINT(why));
     }

@@ -10,12 +10,12 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "base/java_options.h"
 #include "base/log.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/listeners.h"
 #include "cli/container/variables.h"
 #include "io/config_file.h"
+#include "io/java_options.h"
 
 #define TAKEN "OTTLA_BITNAMI_" /* the prefix of a variable that was taken */
 #define CONFIG_DIRECTORY "/opt/bitnami/kafka/config"
@@ -67,6 +67,12 @@ static const char *mounted(struct plan *plan, const char *name)
     return access(path, F_OK) == 0 ? path : NULL;
 }
 
+static bool names_jaas_file(struct plan *plan)
+{
+    return java_options_value(java_options_read(environ, true, &plan->arena), JAVA_JAAS_FILE) !=
+           NULL;
+}
+
 void bitnami_take_variables(struct plan *plan)
 {
     for (const char **name = variable_names(plan); *name != NULL; name++) {
@@ -81,7 +87,7 @@ void bitnami_take_variables(struct plan *plan)
                         variable("KAFKA_CFG_ADVERTISED_LISTENERS") != NULL;
     const char *jaas = mounted(plan, "kafka_jaas.conf");
     const char *options = variable("KAFKA_OPTS");
-    if (jaas != NULL && java_options_path(view_text(options), JAVA_JAAS_FILE).data == NULL) {
+    if (jaas != NULL && !names_jaas_file(plan)) {
         options = options != NULL ? options : "";
         setenv("KAFKA_OPTS", plan_text(plan, "%s -D" JAVA_JAAS_FILE "=%s", options, jaas), 1);
     }
@@ -278,7 +284,7 @@ static void derive_mechanism(struct derivation *own, const struct listener *list
     bool has_jaas =
         listener_value(own->config, view_text(scope), CONFIG_SASL_JAAS_CONFIG).value.length > 0 ||
         listener_value(own->config, listener->name, CONFIG_SASL_JAAS_CONFIG).value.length > 0 ||
-        java_options_path(view_text(variable("KAFKA_OPTS")), JAVA_JAAS_FILE).data != NULL;
+        names_jaas_file(own->plan);
     if (is_plain
             ? has_jaas
             : strcmp(mechanism, "SCRAM-SHA-256") != 0 && strcmp(mechanism, "SCRAM-SHA-512") != 0) {

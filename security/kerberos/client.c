@@ -2,16 +2,20 @@
 #include "security/kerberos/client.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "base/arena.h"
 #include "base/list.h"
 #include "base/memory.h"
+#include "io/host_name.h"
+#include "security/jaas.h"
 #include "security/kerberos/gss.h"
 #include "security/setting.h"
 
@@ -28,7 +32,7 @@ struct gssapi_client {
 struct login {
     struct sasl_exchange exchange;
     struct gssapi_client *client;
-    struct buffer service_at_host;
+    char *host;
     gss_name_t target;
     gss_cred_id_t credential;
     gss_ctx_id_t context;
@@ -70,24 +74,95 @@ static enum sasl_outcome establish(struct sasl_exchange *exchange, struct view i
     return gss_check(major, minor, &exchange->failure) ? SASL_CONTINUE : SASL_FAILED;
 }
 
+/* SERVICE/HOST in the realm that krb5.conf maps the host to, or else in the default realm. */
+static struct view principal_of(const char *service, const char *given, struct arena *arena)
+{
+    char host[HOST_NAME_CANONICAL_BYTES] = "";
+    size_t length = strnlen(given, sizeof host - 1);
+    length -= length > 0 && given[length - 1] == '.';
+    for (size_t i = 0; i < length; i++) {
+        host[i] = (char)tolower((uint8_t)given[i]);
+    }
+    krb5_context context;
+    char **realms = NULL;
+    struct view name = arena_format(arena, "%s/%s", service, host);
+    if (gss.krb5_init_context(&context) != 0) {
+        return name;
+    }
+    if (gss.krb5_get_host_realm(context, host, &realms) == 0) {
+        bool is_mapped = realms[0] != NULL && realms[0][0] != '\0';
+        name = is_mapped ? arena_format(arena, "%s/%s@%s", service, host, realms[0]) : name;
+        gss.krb5_free_host_realm(context, realms);
+    }
+    gss.krb5_free_context(context);
+    return name;
+}
+
+struct target {
+    struct view name;
+    gss_OID type;
+};
+
+/* Java asks for the host that it dials, or for its canonical name if that only adds a domain or
+ * names an address. The last target is the library's choice, which follows aliases and reverse
+ * DNS. Returns their number. */
+static size_t list_targets(const struct login *login, struct arena *arena, struct target targets[3])
+{
+    assert(login->host != NULL);
+    const char *service = login->client->service;
+    char canonical[HOST_NAME_CANONICAL_BYTES];
+    size_t length = strlen(login->host);
+    size_t count = 0;
+    if (host_name_canonical(login->host, canonical) &&
+        (host_name_is_address(login->host) ||
+         (strncasecmp(canonical, login->host, length) == 0 && canonical[length] == '.'))) {
+        targets[count++] = (struct target){principal_of(service, canonical, arena),
+                                           *gss.GSS_KRB5_NT_PRINCIPAL_NAME};
+    }
+    targets[count++] =
+        (struct target){principal_of(service, login->host, arena), *gss.GSS_KRB5_NT_PRINCIPAL_NAME};
+    targets[count++] = (struct target){arena_format(arena, "%s@%s", service, login->host),
+                                       *gss.GSS_C_NT_HOSTBASED_SERVICE};
+    return count;
+}
+
+static enum sasl_outcome try_target(struct login *login, struct target target,
+                                    struct buffer *output)
+{
+    assert(target.name.data != NULL && login->credential != GSS_C_NO_CREDENTIAL);
+    gss_buffer_desc name = gss_input(target.name);
+    OM_uint32 minor;
+    gss.gss_delete_sec_context(&minor, &login->context, GSS_C_NO_BUFFER);
+    gss.gss_release_name(&minor, &login->target);
+    output->length = 0;
+    OM_uint32 major = gss.gss_import_name(&minor, &name, target.type, &login->target);
+    return gss_check(major, minor, &login->exchange.failure)
+               ? establish(&login->exchange, VIEW_NULL, output)
+               : SASL_FAILED;
+}
+
 static enum sasl_outcome get_ticket(struct sasl_exchange *exchange, struct view input,
                                     struct buffer *output)
 {
     struct login *login = container_of(exchange, struct login, exchange);
     struct gssapi_client *client = login->client;
-    gss_buffer_desc name = gss_input(buffer_view(&login->service_at_host));
-    OM_uint32 minor;
+    struct security_failure first_failure = {0};
+    enum sasl_outcome outcome = SASL_FAILED;
+    struct target targets[3];
+    struct arena arena;
     assert(input.data == NULL);
+    arena_init(&arena, SIZE_MAX / 2);
+    size_t count = list_targets(login, &arena, targets);
     pthread_mutex_lock(&client->lock);
-    OM_uint32 major =
-        gss.gss_import_name(&minor, &name, *gss.GSS_C_NT_HOSTBASED_SERVICE, &login->target);
-    enum sasl_outcome outcome =
-        gss_check(major, minor, &exchange->failure) &&
-                gss_acquire(client->principal, GSS_C_INITIATE, &client->store, &login->credential,
-                            &exchange->failure)
-            ? establish(exchange, input, output)
-            : SASL_FAILED;
+    bool has_credential = gss_acquire(client->principal, GSS_C_INITIATE, &client->store,
+                                      &login->credential, &first_failure);
+    for (size_t i = 0; i < count && has_credential && outcome == SASL_FAILED; i++) {
+        outcome = try_target(login, targets[i], output);
+        first_failure = i == 0 ? exchange->failure : first_failure;
+    }
     pthread_mutex_unlock(&client->lock);
+    arena_free(&arena);
+    exchange->failure = outcome == SASL_FAILED ? first_failure : (struct security_failure){0};
     exchange->may_block = false;
     return outcome;
 }
@@ -99,7 +174,7 @@ static void release(struct sasl_exchange *exchange)
     gss.gss_delete_sec_context(&ignored, &login->context, GSS_C_NO_BUFFER);
     gss.gss_release_cred(&ignored, &login->credential);
     gss.gss_release_name(&ignored, &login->target);
-    buffer_free(&login->service_at_host);
+    free(login->host);
 }
 
 static struct sasl_exchange *begin(struct sasl_provider *provider, const char *host)
@@ -107,9 +182,7 @@ static struct sasl_exchange *begin(struct sasl_provider *provider, const char *h
     struct login *login = memory_new_zero(1, sizeof *login);
     assert(host != NULL);
     login->client = container_of(provider, struct gssapi_client, provider);
-    buffer_append(&login->service_at_host, login->client->service, strlen(login->client->service));
-    buffer_append(&login->service_at_host, "@", 1);
-    buffer_append(&login->service_at_host, host, strlen(host));
+    login->host = memory_copy_text(host);
     login->exchange.step = get_ticket;
     login->exchange.release = release;
     login->exchange.may_block = true;
@@ -133,14 +206,15 @@ static const char *keep(struct gssapi_client *client, const char *text)
 static bool read_sources(struct gssapi_client *client, const struct sasl_settings *settings,
                          struct security_failure *failure)
 {
-    const char *keytab = setting_of_option(settings, "keyTab").value;
+    const char *keytab = gss_keytab(settings);
     const char *cache = setting_of_option(settings, "ticketCache").value;
     assert(client->store.count == 0);
-    if (!setting_is_true(setting_of_option(settings, "useKeyTab"))) {
+    bool uses_cache = setting_is_true(setting_of_option(settings, "useTicketCache"));
+    bool has_key = keytab != NULL && client->principal != NULL && access(keytab, R_OK) == 0;
+    if (!setting_is_true(setting_of_option(settings, "useKeyTab")) || (uses_cache && !has_key)) {
         client->sources[0] = (gss_key_value_element_desc){"ccache", keep(client, cache)};
         client->store = (gss_key_value_set_desc){cache != NULL, client->sources};
-        return settings->jaas == NULL ||
-               setting_is_true(setting_of_option(settings, "useTicketCache")) ||
+        return settings->jaas == NULL || uses_cache ||
                security_fail(failure,
                              "%s: Krb5LoginModule needs useKeyTab=true or useTicketCache=true",
                              settings->jaas_source);
@@ -153,9 +227,9 @@ static bool read_sources(struct gssapi_client *client, const struct sasl_setting
     client->sources[0] = (gss_key_value_element_desc){"ccache", cache};
     client->sources[1] = (gss_key_value_element_desc){"client_keytab", keep(client, keytab)};
     client->store = (gss_key_value_set_desc){2, client->sources};
-    const char *path = strncmp(keytab, "FILE:", 5) == 0 ? keytab + 5 : keytab;
-    return access(path, R_OK) == 0 || security_fail(failure, "%s: cannot read the keyTab %s: %s",
-                                                    settings->jaas_source, path, strerror(errno));
+    return access(keytab, R_OK) == 0 ||
+           security_fail(failure, "%s: cannot read the keyTab %s: %s", settings->jaas_source,
+                         keytab, strerror(errno));
 }
 
 struct sasl_provider *gssapi_client_open(const struct sasl_settings *settings,
@@ -163,6 +237,7 @@ struct sasl_provider *gssapi_client_open(const struct sasl_settings *settings,
 {
     struct sasl_setting service = setting_of(settings, "sasl.kerberos.service.name");
     const char *option = setting_of_option(settings, "serviceName").value;
+    option = option != NULL ? option : jaas_any_option(settings->modules, "serviceName");
     if (service.value == NULL && option == NULL) {
         security_fail(failure, "%s must be set for GSSAPI", service.name);
         return NULL;

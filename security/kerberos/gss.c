@@ -3,8 +3,11 @@
 
 #include <assert.h>
 #include <pthread.h>
+#include <string.h>
+#include <strings.h>
 
 #include "security/library.h"
+#include "security/setting.h"
 
 #define GSS_PLACE(name) {#name, offsetof(struct gss_table, name)},
 
@@ -63,6 +66,13 @@ void gss_take_output(gss_buffer_desc *token, struct buffer *output)
         buffer_append(output, token->value, token->length);
     }
     gss.gss_release_buffer(&ignored, token);
+}
+
+const char *gss_keytab(const struct sasl_settings *settings)
+{
+    const char *name = setting_of_option(settings, "keyTab").value;
+    bool has_prefix = name != NULL && strncasecmp(name, "file:", strlen("file:")) == 0;
+    return has_prefix ? name + strlen("file:") : name;
 }
 
 bool gss_acquire(const char *principal, gss_cred_usage_t usage, const gss_key_value_set_desc *store,

@@ -26,7 +26,9 @@
     F(gss_wrap) \
     F(krb5_free_context) \
     F(krb5_free_default_realm) \
+    F(krb5_free_host_realm) \
     F(krb5_get_default_realm) \
+    F(krb5_get_host_realm) \
     F(krb5_init_context)
 /* clang-format on */
 
@@ -50,6 +52,9 @@ gss_buffer_desc gss_input(struct view bytes);
 
 /* Appends the library's output and releases it. */
 void gss_take_output(gss_buffer_desc *token, struct buffer *output);
+
+/* The path in the login module's option keyTab, which Java also takes after "file:"; or null. */
+const char *gss_keytab(const struct sasl_settings *settings);
 
 /* The credential of a principal (null: the default one, or for a server any), from the keytab or
  * ticket cache that `store` names. */

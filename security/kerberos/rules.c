@@ -1,4 +1,4 @@
-/* Patterns are PCRE2's, which has the syntax of Java's. */
+/* The grammar and the results are those of Kafka's KerberosShortNamer. */
 #include "security/kerberos/rules.h"
 
 #include <assert.h>
@@ -6,28 +6,27 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PCRE2_CODE_UNIT_WIDTH 8
-#include <pcre2.h>
-
+#include "base/log.h"
 #include "base/memory.h"
+#include "security/java/regex.h"
 #include "security/setting.h"
 
-enum { MATCH_LIMIT = 100000, MAX_COMPONENTS = 2 };
+enum { MAX_COMPONENTS = 2 };
 
 struct rule {
     char *format; /* null: DEFAULT */
     int component_count;
-    pcre2_code *filter;  /* null: all */
-    pcre2_code *pattern; /* null: no substitution */
+    struct java_regex *filter;  /* null: all */
+    struct java_regex *pattern; /* null: no substitution */
     char *replacement;
     bool replaces_all;
-    int (*change_case)(int letter); /* may be null */
+    char letter_case; /* 'L', 'U' or 0 */
 };
 
 struct kerberos_rules {
     char *default_realm;
-    struct rule items[KERBEROS_RULES_MAX];
     int count;
+    struct rule items[];
 };
 
 /* A rule that cannot be decided ends the search: a later one might give another identity. */
@@ -54,29 +53,40 @@ static bool take_until(struct view *text, char end, struct view *part)
     return mark != NULL;
 }
 
-static bool compile(struct view text, uint32_t options, pcre2_code **code,
-                    struct security_failure *failure)
+/* Takes one digit or more. A large number is read as INT16_MAX. */
+static bool take_number(struct view *text, int *number)
 {
-    int error = 0;
-    PCRE2_SIZE offset;
-    PCRE2_UCHAR reason[128] = "";
-    if (text.data == NULL) {
-        return true;
+    size_t length = 0;
+    *number = 0;
+    for (; length < text->length && isdigit(text->data[length]); length++) {
+        int next = *number * 10 + (text->data[length] - '0');
+        *number = next < INT16_MAX ? next : INT16_MAX;
     }
-    assert(*code == NULL);
-    *code = pcre2_compile(text.data, text.length, options | PCRE2_UTF, &error, &offset, NULL);
-    pcre2_get_error_message(error, reason, sizeof reason);
-    return *code != NULL || security_fail(failure, "a pattern is invalid: %s", (char *)reason);
+    *text = view_slice(*text, length, text->length - length);
+    return length > 0;
 }
 
-static bool check_format(const struct rule *rule, struct security_failure *failure)
+static bool compile(struct view text, struct java_regex **regex, struct security_failure *failure)
 {
-    for (const char *at = strchr(rule->format, '$'); at != NULL; at = strchr(at + 1, '$')) {
-        if (at[1] < '0' || at[1] > '0' + rule->component_count || isdigit((uint8_t)at[2])) {
-            return security_fail(failure, "its format may use only $0 to $%d",
-                                 rule->component_count);
+    assert(*regex == NULL);
+    return text.data == NULL || (*regex = java_regex_new(text, failure)) != NULL ||
+           security_fail(failure, "a pattern is invalid: %s", failure->text);
+}
+
+/* parts[0] is the realm, and the components follow. False if a '$' names none of them. */
+static bool format_name(const struct rule *rule, const struct view *parts, struct buffer *name)
+{
+    assert(rule->component_count <= MAX_COMPONENTS);
+    struct view rest = view_text(rule->format);
+    for (struct view before; take_until(&rest, '$', &before);) {
+        int index;
+        if (!take_number(&rest, &index) || index > rule->component_count) {
+            return false;
         }
+        buffer_append(name, before.data, before.length);
+        buffer_append(name, parts[index].data, parts[index].length);
     }
+    buffer_append(name, rest.data, rest.length);
     return true;
 }
 
@@ -91,32 +101,31 @@ static bool read_rule(struct view text, struct rule *rule, struct security_failu
         return true;
     }
     bool is_valid = take_prefix(&text, "RULE:[") && take_until(&text, ':', &count) &&
-                    count.length == 1 && isdigit(count.data[0]) &&
+                    take_number(&count, &rule->component_count) && count.length == 0 &&
                     take_until(&text, ']', &format) &&
                     (!take_prefix(&text, "(") || take_until(&text, ')', &filter)) &&
                     (!take_prefix(&text, "s/") ||
                      (take_until(&text, '/', &pattern) && take_until(&text, '/', &replacement)));
     rule->replaces_all = pattern.data != NULL && take_prefix(&text, "g");
     take_prefix(&text, "/");
-    rule->change_case = take_prefix(&text, "L")   ? tolower
-                        : take_prefix(&text, "U") ? toupper
-                                                  : NULL;
+    if (take_prefix(&text, "L") || take_prefix(&text, "U")) {
+        rule->letter_case = (char)text.data[-1];
+    }
     if (!is_valid || text.length > 0) {
         return security_fail(
             failure, "it must be DEFAULT or RULE:[COUNT:FORMAT](FILTER)s/PATTERN/REPLACEMENT/");
     }
-    rule->component_count = count.data[0] - '0';
     rule->format = view_copy_text(format);
     rule->replacement = view_copy_text(replacement);
-    return check_format(rule, failure) &&
-           compile(filter, PCRE2_ANCHORED | PCRE2_ENDANCHORED, &rule->filter, failure) &&
-           compile(pattern, 0, &rule->pattern, failure);
+    return compile(filter, &rule->filter, failure) && compile(pattern, &rule->pattern, failure);
 }
 
 struct kerberos_rules *kerberos_rules_new(struct view text, const char *default_realm,
                                           struct security_failure *failure)
 {
-    struct kerberos_rules *rules = memory_new_zero(1, sizeof *rules);
+    size_t capacity = text.length / strlen("DEFAULT") + 1;
+    struct kerberos_rules *rules =
+        memory_new_zero(1, sizeof *rules + capacity * sizeof *rules->items);
     struct view item;
     rules->default_realm = view_copy_text(view_text(default_realm));
     while (setting_take_item(&text, ',', &item)) {
@@ -131,30 +140,43 @@ struct kerberos_rules *kerberos_rules_new(struct view text, const char *default_
     return rules;
 }
 
+void kerberos_rules_warn(const struct kerberos_rules *rules, const char *key)
+{
+    const struct view parts[1 + MAX_COMPONENTS] = {VIEW_EMPTY, VIEW_EMPTY, VIEW_EMPTY};
+    for (int i = 0; i < rules->count; i++) {
+        const struct rule *rule = &rules->items[i];
+        struct buffer name = {0};
+        if (rule->format != NULL && rule->component_count <= MAX_COMPONENTS &&
+            (!format_name(rule, parts, &name) ||
+             (rule->pattern != NULL && !java_regex_takes(rule->pattern, rule->replacement)))) {
+            log_warn("security",
+                     "%s: rule %d rejects the principals that it applies to, because a '$' in it "
+                     "names no component or group.",
+                     key, i + 1);
+        }
+        buffer_free(&name);
+    }
+}
+
 static enum result filter_and_replace(const struct rule *rule, struct buffer *name)
 {
-    struct view base = buffer_view(name);
-    pcre2_match_data *data = pcre2_match_data_create(1, NULL);
-    pcre2_match_context *context = pcre2_match_context_create(NULL);
-    int code = data != NULL && context != NULL ? pcre2_set_match_limit(context, MATCH_LIMIT)
-                                               : PCRE2_ERROR_NOMEMORY;
-    if (code >= 0 && rule->filter != NULL) {
-        code = pcre2_match(rule->filter, base.data, base.length, 0, 0, data, context);
+    assert(rule->format != NULL);
+    enum java_match match =
+        rule->filter != NULL ? java_regex_matches(rule->filter, buffer_view(name)) : JAVA_MATCH;
+    if (match != JAVA_MATCH) {
+        return match == JAVA_NO_MATCH ? RULE_SKIPPED : RULE_UNDECIDED;
     }
-    if (code >= 0 && rule->pattern != NULL) {
-        uint8_t replaced[SASL_USER_MAX_BYTES + 1];
-        PCRE2_SIZE length = sizeof replaced;
-        uint32_t options = PCRE2_SUBSTITUTE_EXTENDED | PCRE2_SUBSTITUTE_UNSET_EMPTY |
-                           (rule->replaces_all ? PCRE2_SUBSTITUTE_GLOBAL : 0);
-        code = pcre2_substitute(rule->pattern, base.data, base.length, 0, options, NULL, context,
-                                (PCRE2_SPTR)rule->replacement, PCRE2_ZERO_TERMINATED, replaced,
-                                &length);
-        name->length = 0;
-        buffer_append(name, replaced, code >= 0 ? length : 0);
+    bool is_done = true;
+    if (rule->pattern != NULL) {
+        struct buffer base = *name;
+        *name = (struct buffer){0};
+        is_done = java_regex_replace(rule->pattern, buffer_view(&base), rule->replacement,
+                                     rule->replaces_all, name);
+        buffer_free(&base);
     }
-    pcre2_match_context_free(context);
-    pcre2_match_data_free(data);
-    return code >= 0 ? RULE_APPLIES : code == PCRE2_ERROR_NOMATCH ? RULE_SKIPPED : RULE_UNDECIDED;
+    is_done =
+        is_done && (rule->letter_case == 0 || java_change_case(name, rule->letter_case == 'U'));
+    return is_done ? RULE_APPLIES : RULE_UNDECIDED;
 }
 
 /* parts[0] is the realm, and `count` components follow. */
@@ -170,19 +192,7 @@ static enum result apply_rule(const struct rule *rule, const char *default_realm
     if (rule->component_count != count) {
         return RULE_SKIPPED;
     }
-    for (const char *at = rule->format; *at != '\0'; at++) {
-        assert(*at != '$' || (at[1] >= '0' && at[1] <= '0' + count));
-        struct view piece = *at == '$' ? parts[*++at - '0'] : (struct view){(const uint8_t *)at, 1};
-        buffer_append(name, piece.data, piece.length);
-        if (name->length > SASL_USER_MAX_BYTES) {
-            return RULE_UNDECIDED;
-        }
-    }
-    enum result result = filter_and_replace(rule, name);
-    for (size_t i = 0; i < name->length && rule->change_case != NULL; i++) {
-        name->data[i] = (uint8_t)rule->change_case(name->data[i]);
-    }
-    return result;
+    return format_name(rule, parts, name) ? filter_and_replace(rule, name) : RULE_UNDECIDED;
 }
 
 static bool is_simple(struct view name)
@@ -226,8 +236,8 @@ void kerberos_rules_free(struct kerberos_rules *rules)
         return;
     }
     for (int i = 0; i < rules->count; i++) {
-        pcre2_code_free(rules->items[i].filter);
-        pcre2_code_free(rules->items[i].pattern);
+        java_regex_free(rules->items[i].filter);
+        java_regex_free(rules->items[i].pattern);
         free(rules->items[i].format);
         free(rules->items[i].replacement);
     }

@@ -10,11 +10,14 @@
 
 struct kerberos_rules;
 
-enum { KERBEROS_RULES_MAX = 100 };
+enum { KERBEROS_RULES_MAX = 1000 };
 
 /* The realm may be null. Null if the text is invalid. */
 struct kerberos_rules *kerberos_rules_new(struct view text, const char *default_realm,
                                           struct security_failure *failure);
+
+/* Logs the rules that are valid, but reject every principal that they apply to. */
+void kerberos_rules_warn(const struct kerberos_rules *rules, const char *key);
 
 /* The user name, to be freed. Null if no rule applies, or if the result is empty, too long or has
  * a '/' or an '@'. Safe from every thread. */

@@ -131,9 +131,15 @@ static bool read_rules(struct gssapi_server *server, const struct sasl_settings 
         return security_fail(failure, "Kerberos cannot read krb5.conf");
     }
     gss.krb5_get_default_realm(context, &realm);
-    server->rules =
-        kerberos_rules_new(view_text(text.value != NULL ? text.value : "DEFAULT"),
-                           realm == NULL && own_realm != NULL ? own_realm + 1 : realm, failure);
+    const char *default_realm = realm == NULL && own_realm != NULL ? own_realm + 1 : realm;
+    server->rules = kerberos_rules_new(view_text(text.value != NULL ? text.value : "DEFAULT"),
+                                       default_realm, failure);
+    if (server->rules == NULL && text.fallback != NULL) {
+        server->rules = kerberos_rules_new(view_text(text.fallback), default_realm, failure);
+    }
+    if (server->rules != NULL) {
+        kerberos_rules_warn(server->rules, text.name);
+    }
     gss.krb5_free_default_realm(context, realm);
     gss.krb5_free_context(context);
     return server->rules != NULL || security_fail(failure, "%s: %s", text.name, failure->text);
@@ -152,7 +158,7 @@ struct sasl_provider *gssapi_server_open(const struct sasl_settings *settings,
     }
     const char *principal = setting_of_option(settings, "principal").value;
     principal = principal != NULL && strcmp(principal, "*") != 0 ? principal : NULL;
-    gss_key_value_element_desc keytab = {"keytab", setting_of_option(settings, "keyTab").value};
+    gss_key_value_element_desc keytab = {"keytab", gss_keytab(settings)};
     const gss_key_value_set_desc store = {keytab.value != NULL, &keytab};
     struct gssapi_server *server = memory_new_zero(1, sizeof *server);
     server->provider = (struct sasl_provider){begin, server_free};

@@ -337,7 +337,7 @@ def test_a_wrong_setting_stops_the_start_with_its_key():
         ({"sasl.enabled.mechanisms": "PLAIN,MD5"}, "sasl.enabled.mechanisms", '"MD5" is none of'),
         ({jaas: sasl.PLAIN_MODULE + ' user_a="hidden"'}, jaas, "';' after the last option"),
         ({jaas: sasl.PLAIN_MODULE + ' user_a="hidden;'}, jaas, "closing quote"),
-        ({jaas: sasl.SCRAM_MODULE + ";"}, jaas, "has no PlainLoginModule"),
+        ({jaas: ""}, jaas, "has no PlainLoginModule"),
         ({handler: "com.example.Ldap"}, handler, "cannot be run"),
         ({own + "connections.max.reauth.ms": "1h"}, own + "connections", "not a number"),
         (

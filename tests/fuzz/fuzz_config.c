@@ -7,6 +7,8 @@
 
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
+#include "broker/config/variable_text.h"
+#include "io/java_options.h"
 
 enum { ARENA_BYTES = 1 << 20 };
 
@@ -26,6 +28,29 @@ static void resolve(const struct config *config)
         status = quorum_voters_parse(config, &arena, &voters, &count, &why);
     }
     assert(status == STATUS_OK || status == STATUS_LIMIT || why.length > 0);
+    arena_free(&arena);
+}
+
+/* The input as the value of variables. Options that could name a file are left out. */
+static void read_variables(struct view bytes)
+{
+    static const char *const keys[] = {"listeners", "super.users", "ssl.principal.mapping.rules",
+                                       "sasl.kerberos.principal.to.local.rules"};
+    struct arena arena;
+    arena_init(&arena, SIZE_MAX / 2);
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        struct variable_text text;
+        assert(variable_text_read(view_text(keys[i]), bytes, &arena, &text) == STATUS_OK);
+        assert(text.value.length <= bytes.length && text.fallback.length <= bytes.length);
+    }
+    char script[512];
+    char jvm[512];
+    snprintf(script, sizeof script, "KAFKA_OPTS=%.*s", VIEW_PRINT(bytes));
+    snprintf(jvm, sizeof jvm, "_JAVA_OPTIONS=%.*s", VIEW_PRINT(bytes));
+    if (memchr(bytes.data, '@', bytes.length) == NULL && strstr(jvm, "XX") == NULL) {
+        char *const environment[] = {script, jvm, NULL};
+        java_options_path(java_options_read(environment, true, &arena), "a", &arena);
+    }
     arena_free(&arena);
 }
 
@@ -54,5 +79,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     config_free(config);
     close(fd);
+    read_variables(size > 0 ? (struct view){data, size} : VIEW_EMPTY);
     return 0;
 }

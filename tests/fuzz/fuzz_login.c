@@ -85,7 +85,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(jaas_parse_value(bytes, &arena, &entries, &failure) ? entries != NULL
                                                                : failure.text[0] != '\0');
     if (jaas_parse_file(bytes, &arena, &entries, &failure)) {
-        jaas_option(jaas_find(entries, "KafkaServer", SASL_PLAIN), "username");
+        static const struct java_property property = {"a", "b"};
+        entries = jaas_section(entries, "KafkaServer", &property, &arena);
+        jaas_option(jaas_find(entries, SASL_PLAIN), "username");
     }
     arena_free(&arena);
     if (converse(plain_server_open(&settings, &failure), NULL, bytes) == SASL_DONE) {

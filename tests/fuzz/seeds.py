@@ -64,6 +64,7 @@ def config_seeds():
     for text in lines + ['\n'.join(lines)]:
         for encoding in ('utf-8-sig', 'latin-1', 'utf-16', 'utf-32-be'):
             yield text.encode(encoding)
+    yield b'-Db="c d" -Da==file:///%41${b}${user.home} \'-De\''
 
 
 def container_seeds():
@@ -82,6 +83,7 @@ def cli_seeds():
 
 def security_seeds():
     yield b'RULE:^CN=(.*?),OU=(b)\\/?$/$1@$2/L, DEFAULT'
+    yield br'RULE:(?iux)CN=(?<a>[\w&&[^\p{Digit}]]+)\Q,\E\b\k<a>?\u0041{0,2}.*/${a}$3/U'
     for label in (b'CERTIFICATE', b'PRIVATE KEY', b'ENCRYPTED PRIVATE KEY'):
         yield b'x\r\n-----BEGIN %s----- MAMCAQE= -----END %s-----' % (label, label)
     key = b'\x30\x39\x30\x05\x06\x03\x2b\x06\x01\x04\x30' + bytes(48)

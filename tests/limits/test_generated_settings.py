@@ -73,11 +73,28 @@ def is_loopback(host):
     return all(ipaddress.ip_address(entry[4][0]).is_loopback for entry in found)
 
 
+def canonical_host_name():
+    """As Java's InetAddress.getLocalHost().getCanonicalHostName()."""
+
+    def addresses(name):
+        try:
+            found = socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)
+        except OSError:
+            return []
+        return [one[4] for one in sorted(found, key=lambda one: one[0] != socket.AF_INET)]
+
+    own = addresses(socket.gethostname())
+    if not own:
+        return socket.gethostname()
+    name = socket.getnameinfo(own[0], 0)[0]
+    return name if own[0] in addresses(name) else own[0][0]
+
+
 IPV6 = has_ipv6()
 LOOPBACKS = ("127.0.0.1", "localhost") + (("::1",) if IPV6 else ())
 BIND_HOSTS = ("", "0.0.0.0") + (("::",) if IPV6 else ()) + LOOPBACKS
 # Nodes and clients dial the machine's name only where it stays on loopback.
-HOST_NAME = socket.gethostname()
+HOST_NAME = canonical_host_name()
 HOST_NAME_IS_LOOPBACK = is_loopback(HOST_NAME)
 
 

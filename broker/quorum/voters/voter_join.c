@@ -4,7 +4,6 @@
 #include "broker/quorum/voters/voter_join.h"
 
 #include <assert.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
@@ -15,7 +14,7 @@
 #include "messages/errors.h"
 #include "storage/log_dir.h"
 
-enum { ADD_VERSION = 1, ADD_MS = 5000, TRY_AGAIN_MS = 1000, HOST_NAME_BYTES = 256 };
+enum { ADD_VERSION = 1, ADD_MS = 5000, TRY_AGAIN_MS = 1000 };
 
 /* Whether this controller could vote, and does not by what the metadata say. */
 static bool is_wanted(const struct metadata_log *log)
@@ -90,7 +89,6 @@ static void ask(struct metadata_log *log, struct view name, struct view host, ui
 void voter_join_tick(struct metadata_log *log, uint64_t now_ms)
 {
     struct voter_join *join = &log->join;
-    char host_name[HOST_NAME_BYTES] = "localhost";
     struct view name;
     struct view host;
     uint16_t port = 0;
@@ -99,8 +97,7 @@ void voter_join_tick(struct metadata_log *log, uint64_t now_ms)
     }
     join->next_try_ms = now_ms + TRY_AGAIN_MS;
     if (!voter_address_own(log->broker, &name, &host, &port) && port != 0) {
-        gethostname(host_name, sizeof host_name - 1);
-        host = view_text(host_name); /* bound on all addresses, as in Kafka */
+        host = log->broker->listeners.joining_host; /* bound on all addresses, as in Kafka */
     }
     if (port != 0) {
         ask(log, name, host, port);

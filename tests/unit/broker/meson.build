@@ -35,3 +35,6 @@ endforeach
 
 # For tests/cluster/test_acl_decisions.py.
 executable('acl_decide', 'authorizer/decide.c', dependencies: authorizer_dep)
+
+# For tests/cluster/test_java_decisions.py.
+executable('java_decide', 'security/decide.c', dependencies: [node_security_dep, config_dep])

@@ -21,7 +21,7 @@ static const char *option_of(struct view text, const char *name)
     struct security_failure failure = {0};
     const struct jaas_entry *entries;
     ck_assert_msg(jaas_parse_value(text, &arena, &entries, &failure), "%s", failure.text);
-    return jaas_option(jaas_find(entries, NULL, SASL_PLAIN), name);
+    return jaas_option(jaas_find(entries, SASL_PLAIN), name);
 }
 
 START_TEST(values_are_read_as_java_reads_them)
@@ -42,7 +42,7 @@ END_TEST
 START_TEST(an_error_names_its_line_and_no_password)
 {
     static const char *const cases[][2] = {
-        {"", "the name of a section is missing in line 1"},
+        {";", "the name of a section is missing in line 1"},
         {"S {\nM;\n};", "'required' after the login module is missing in line 2"},
         {"S {\nM required\np=\"secret\"\n};", "';' after the last option is missing in line 4"},
         {"S {\nM required p=\"secret\n\";};", "line 2 has a control character or a string without"},

@@ -53,6 +53,8 @@ START_TEST(a_bad_result_ends_the_search)
 {
     maps("RULE:[1:$1@$0],DEFAULT", "alice@A.COM", NULL);
     maps("RULE:[1:$1]s/.*//,DEFAULT", "alice@A.COM", NULL);
+    maps("RULE:[1:$2],DEFAULT", "alice@A.COM", NULL);
+    maps("RULE:[1:a$],DEFAULT", "alice@A.COM", NULL);
     maps("RULE:[1:$1]s/a/$7/,DEFAULT", "alice@A.COM", NULL);
 }
 END_TEST
@@ -62,8 +64,6 @@ START_TEST(invalid_rules_are_named)
     is_rejected("DEFAULT,default", "rule 2: it must be");
     is_rejected("RULE:[1:$1]x", "rule 1: it must be");
     is_rejected("RULE:[1:$1]s/a/b", "rule 1: it must be");
-    is_rejected("RULE:[1:$2]", "only $0 to $1");
-    is_rejected("RULE:[1:a$]", "only $0 to $1");
     is_rejected("RULE:[1:$1]([)", "a pattern is invalid");
 }
 END_TEST

@@ -10,7 +10,7 @@
 static void maps(const char *text, const char *subject, const char *expected)
 {
     struct security_failure failure = {0};
-    struct principal_rules *rules = principal_rules_new(view_text(text), &failure);
+    struct principal_rules *rules = principal_rules_new(view_text(text), VIEW_NULL, &failure);
     ck_assert_msg(rules != NULL, "%s: %s", text, failure.text);
     struct buffer name = {0};
     ck_assert_int_eq(principal_rules_apply(rules, view_text(subject), &name), expected != NULL);
@@ -25,7 +25,7 @@ static void maps(const char *text, const char *subject, const char *expected)
 static void is_rejected(const char *text, const char *reason)
 {
     struct security_failure failure = {0};
-    ck_assert_ptr_null(principal_rules_new(view_text(text), &failure));
+    ck_assert_ptr_null(principal_rules_new(view_text(text), VIEW_NULL, &failure));
     ck_assert_msg(strstr(failure.text, reason) != NULL, "%s: %s", text, failure.text);
 }
 
@@ -44,7 +44,7 @@ START_TEST(a_pattern_must_match_the_whole_subject)
     maps("RULE:CN=Alice/admin/", ALICE, NULL);
     maps("RULE:O=Example/admin/", ALICE, NULL);
     maps("RULE:^CN=admin$/admin/", "CN=admin\n", NULL);
-    maps("RULE:CN=a|CN=ab/x/", "CN=ab", "x");
+    maps("RULE:CN=ab|CN=a/x/", "CN=ab", "x");
 }
 END_TEST
 
@@ -54,6 +54,11 @@ START_TEST(replacements_follow_java)
     maps("RULE:CN=(a)/$10/", "CN=a", "a0");
     maps("RULE:CN=(a)/\\$1$0$2/", "CN=a", "$1CN=a$2");
     maps("RULE:CN=(a)(b)?/$2$1/", "CN=a", "a");
+    maps("RULE:^CN=(?<user>[^,]+),.*$/${user}/", ALICE, "Alice");
+    maps("RULE:^CN=(?<user>[^,]+),.*$/${name}/,DEFAULT", ALICE, NULL);
+    maps("RULE:^CN=.*$/$1/,DEFAULT", ALICE, NULL);
+    maps("RULE:CN=a|CN=ab/x/", "CN=ab", "xb");
+    maps("RULE:.*/x/", ALICE, "xx");
 }
 END_TEST
 

@@ -1,5 +1,5 @@
 /* Kafka's config providers (KIP-297, KIP-421): references of the form ${provider:[path:]key} in
- * the values of the startup configuration.
+ * the values of a broker's startup configuration and of a tool's properties.
  *
  *   ${env:NAME}          an environment variable (EnvVarConfigProvider)
  *   ${file:PATH:KEY}     a key of a properties file (FileConfigProvider)
@@ -8,8 +8,8 @@
  * config.providers.ALIAS.class gives a provider another name, and the parameters allowlist.pattern
  * (KIP-887) and allowed.paths (KIP-993) restrict it. While config.providers is empty the three
  * names above need no declaration; otherwise only the aliases that it lists can be used. */
-#ifndef OTTLA_BROKER_CONFIG_PROVIDERS_H
-#define OTTLA_BROKER_CONFIG_PROVIDERS_H
+#ifndef OTTLA_SECURITY_JAVA_PROVIDERS_H
+#define OTTLA_SECURITY_JAVA_PROVIDERS_H
 
 #include "base/arena.h"
 #include "base/status.h"
@@ -21,6 +21,7 @@ struct providers {
     const void *context;
     struct view aliases;      /* config.providers */
     char *const *environment; /* as in environ; may be null */
+    bool keeps_undeclared;    /* as in Kafka, a reference to an unlisted alias is plain text */
 };
 
 /* `text` ends with a zero. Gives it with every reference replaced, in the arena; itself when it

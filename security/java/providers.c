@@ -1,19 +1,19 @@
 /* Resolution of config provider references. Kafka leaves a reference that it cannot resolve in the
  * value; here that is an error, because a directory or rack of that name is never what was meant.
  */
-#include "broker/config/providers.h"
+#include "security/java/providers.h"
 
 #include <assert.h>
 #include <limits.h>
-#include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/buffer.h"
-#include "io/config_file.h"
 #include "base/properties.h"
-#include "broker/config/value.h"
+#include "io/config_file.h"
+#include "security/java/regex.h"
+#include "security/setting.h"
 
 #define CLASS_PREFIX "org.apache.kafka.common.config.provider."
 
@@ -42,7 +42,10 @@ static struct view setting(const struct reference *reference, const char *suffix
     char name[SETTING_NAME_BYTES];
     const struct providers *providers = reference->providers;
     (void)snprintf(name, sizeof name, "config.providers.%s.%s", reference->alias, suffix);
-    return config_trim(providers->setting(providers->context, name));
+    struct view value = providers->setting(providers->context, name);
+    struct view trimmed = value.data != NULL ? VIEW_EMPTY : VIEW_NULL;
+    setting_take_item(&value, '\0', &trimmed);
+    return trimmed;
 }
 
 static enum status check_allowlist(struct reference *reference)
@@ -51,15 +54,13 @@ static enum status check_allowlist(struct reference *reference)
     if (pattern.data == NULL) {
         return STATUS_OK;
     }
-    regex_t regex;
-    struct view whole = arena_format(&reference->scratch, "^(%.*s)$", (int)pattern.length,
-                                     (const char *)pattern.data);
-    if (whole.data == NULL ||
-        regcomp(&regex, (const char *)whole.data, REG_EXTENDED | REG_NOSUB) != 0) {
-        return fail(reference, "allowlist.pattern is not a POSIX extended regular expression");
+    struct security_failure failure;
+    struct java_regex *regex = java_regex_new(pattern, &failure);
+    if (regex == NULL) {
+        return fail(reference, "allowlist.pattern is not a valid regular expression");
     }
-    bool matches = regexec(&regex, reference->key, 0, NULL, 0) == 0;
-    regfree(&regex);
+    bool matches = java_regex_matches(regex, view_text(reference->key)) == JAVA_MATCH;
+    java_regex_free(regex);
     return matches ? STATUS_OK : fail(reference, "the name does not match allowlist.pattern");
 }
 
@@ -93,18 +94,21 @@ static bool is_inside(const char *path, struct view allowed)
     return strncmp(real, top, length) == 0 && (real[length] == '/' || real[length] == '\0');
 }
 
+static bool is_empty_list(struct view list)
+{
+    struct view item;
+    return !setting_take_item(&list, ',', &item);
+}
+
 static enum status read_allowed(struct reference *reference, const char *path, struct view *text)
 {
-    struct view *allowed = NULL;
-    uint32_t count = 0;
     if (reference->path[0] == '\0') {
         return fail(reference, "a path and a key are needed, as in ${provider:path:key}");
     }
-    enum status status = config_list_split(setting(reference, "param.allowed.paths"),
-                                           &reference->scratch, &allowed, &count);
-    bool is_allowed = status == STATUS_OK && count == 0;
-    for (uint32_t i = 0; i < count && !is_allowed; i++) {
-        is_allowed = is_inside(path, allowed[i]);
+    struct view allowed = setting(reference, "param.allowed.paths");
+    bool is_allowed = is_empty_list(allowed);
+    for (struct view top; !is_allowed && setting_take_item(&allowed, ',', &top);) {
+        is_allowed = is_inside(path, top);
     }
     if (!is_allowed) {
         return fail(reference, "the file does not exist or is outside allowed.paths");
@@ -141,15 +145,12 @@ static enum status read_directory_entry(struct reference *reference)
     return read_allowed(reference, (const char *)path.data, &reference->value);
 }
 
-static bool is_enabled(struct reference *reference)
+static bool is_listed(const struct providers *providers, struct view alias)
 {
-    struct view *aliases = NULL;
-    uint32_t count = 0;
-    enum status status =
-        config_list_split(reference->providers->aliases, &reference->scratch, &aliases, &count);
-    bool found = status == STATUS_OK && count == 0;
-    for (uint32_t i = 0; i < count; i++) {
-        found |= view_is(aliases[i], reference->alias);
+    struct view rest = providers->aliases;
+    bool found = false;
+    for (struct view item; !found && setting_take_item(&rest, ',', &item);) {
+        found = view_equal(item, alias);
     }
     return found;
 }
@@ -166,7 +167,8 @@ static enum status look_up(struct reference *reference)
         {"file", CLASS_PREFIX "FileConfigProvider", read_property},
         {"dir", CLASS_PREFIX "DirectoryConfigProvider", read_directory_entry},
     };
-    if (!is_enabled(reference)) {
+    if (!is_listed(reference->providers, view_text(reference->alias)) &&
+        !is_empty_list(reference->providers->aliases)) {
         return fail(reference, "the provider is not listed in config.providers");
     }
     struct view class_name = setting(reference, "class");
@@ -206,7 +208,7 @@ static enum status append_value(const struct providers *providers, struct view b
 }
 
 /* The body of the first reference in the text; the null view when there is none. */
-static struct view find_reference(struct view text)
+static struct view find_reference(const struct providers *providers, struct view text)
 {
     assert(text.data[text.length] == '\0');
     const char *start = (const char *)text.data;
@@ -216,8 +218,12 @@ static struct view find_reference(struct view text)
         if (at == NULL) {
             break;
         }
-        if (memchr(body, ':', (size_t)(at - body)) != NULL) {
-            return view_slice(text, (size_t)(body - start), (size_t)(at - body));
+        struct view inside = view_slice(text, (size_t)(body - start), (size_t)(at - body));
+        size_t alias_length = strcspn(body, ":}");
+        if (alias_length < inside.length &&
+            (!providers->keeps_undeclared ||
+             is_listed(providers, view_slice(inside, 0, alias_length)))) {
+            return inside;
         }
     }
     return VIEW_NULL;
@@ -228,7 +234,7 @@ enum status providers_resolve(const struct providers *providers, struct view tex
 {
     assert(providers != NULL && resolved != NULL && why != NULL);
     assert(text.data != NULL && text.data[text.length] == '\0');
-    struct view body = find_reference(text);
+    struct view body = find_reference(providers, text);
     *resolved = text;
     *why = VIEW_LITERAL("the resolved value is too long");
     if (body.data == NULL) {
@@ -236,7 +242,7 @@ enum status providers_resolve(const struct providers *providers, struct view tex
     }
     struct buffer output = {0};
     enum status status = STATUS_OK;
-    for (; body.data != NULL && status == STATUS_OK; body = find_reference(text)) {
+    for (; body.data != NULL && status == STATUS_OK; body = find_reference(providers, text)) {
         size_t start = (size_t)(body.data - text.data);
         size_t end = start + body.length + strlen("}");
         buffer_append(&output, text.data, start - strlen("${"));
