@@ -4,8 +4,10 @@
 #include <assert.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "client/login.h"
+#include "io/java_options.h"
 #include "security/tls_context.h"
 
 bool client_parse_address(struct arena *arena, const char *text, struct address *address)
@@ -63,6 +65,12 @@ static const char *read_timeouts(struct arena *arena, struct props *props,
         {"retry.backoff.max.ms", &config->backoff_max_ms, 500},
     };
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        const char *text = props_take(props, keys[i].key);
+        int64_t beyond; /* Kafka has 64 bits for most of these */
+        if (text != NULL && text_to_int64(text_trim(arena, text), INT32_MAX, INT64_MAX, &beyond)) {
+            *keys[i].value = INT32_MAX;
+            continue;
+        }
         *keys[i].value = keys[i].default_value;
         const char *error = props_take_int(arena, props, keys[i].key, 0, keys[i].value);
         if (error != NULL) {
@@ -91,6 +99,22 @@ static const char *read_tls(struct arena *arena, struct props *props, struct cli
     return config->tls != NULL ? NULL : text_format(arena, "%s", failure.text);
 }
 
+/* Without a trust store of its own, Kafka uses the one that the JVM is given, if it exists. */
+static void use_java_trust_store(struct arena *arena, struct props *props)
+{
+    const struct java_property *properties = java_options_read(environ, false, arena);
+    const char *path = java_options_value(properties, JAVA_TRUST_STORE);
+    const char *password = java_options_value(properties, JAVA_TRUST_STORE_PASSWORD);
+    if (path == NULL || access(path, F_OK) != 0 || props_take(props, "ssl.truststore.location") ||
+        props_take(props, "ssl.truststore.certificates")) {
+        return;
+    }
+    props_set(arena, props, "ssl.truststore.location", path);
+    if (password != NULL) {
+        props_set(arena, props, "ssl.truststore.password", password);
+    }
+}
+
 static const char *read_security(struct arena *arena, struct props *props,
                                  struct client_config *config)
 {
@@ -103,6 +127,9 @@ static const char *read_security(struct arena *arena, struct props *props,
         return text_format(
             arena, "security.protocol=%s is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL",
             protocol);
+    }
+    if (has_tls) {
+        use_java_trust_store(arena, props);
     }
     const char *error = has_tls ? read_tls(arena, props, config) : NULL;
     error = error == NULL && has_login ? login_read_config(arena, props, config) : error;

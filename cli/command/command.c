@@ -67,6 +67,7 @@ bool command_load_config(struct command *command)
 {
     const char *path = value_if_defined(command, "command-config");
     const char *error = path != NULL ? props_load(command->arena, path, &command->props) : NULL;
+    props_resolve(command->arena, &command->props);
     return error == NULL || command_error("%s", error) == 0;
 }
 
@@ -114,6 +115,7 @@ static bool set_bootstrap(struct command *command)
 bool command_start_client(struct command *command, const char *default_client_id)
 {
     assert(command->client == NULL);
+    props_resolve(command->arena, &command->props);
     if (!set_bootstrap(command)) {
         return false;
     }

@@ -217,6 +217,20 @@ static uint64_t metadata_due(const struct consumer *consumer)
     return consumer->has_metadata ? consumer->metadata_ms + (uint64_t)age_ms : 0;
 }
 
+/* In the consumer protocol, partitions that stay assigned also keep their positions. */
+static void keep_positions(const struct assignment *current, struct assignment *next)
+{
+    EACH(assigned, *next) {
+        const char *topic = assigned->topic;
+        const struct assigned *old =
+            assignment_find(current, view_text(topic), assigned->partition);
+        if (old != NULL) {
+            *assigned = *old;
+            assigned->topic = topic;
+        }
+    }
+}
+
 /* Offsets that cannot be committed before a rebalance are read again by the next owner. */
 static bool rebalance(struct consumer *consumer, uint64_t deadline)
 {
@@ -228,14 +242,19 @@ static bool rebalance(struct consumer *consumer, uint64_t deadline)
         return false;
     }
     assignment_init(&next);
-    install(consumer, next);
-    consumer->has_assignment =
-        membership_join(&consumer->membership, consumer->subscribed, deadline, &next);
+    bool is_classic = !consumer->settings.uses_consumer_protocol;
+    if (is_classic || consumer->membership.generation < 0) {
+        install(consumer, next);
+    }
+    bool is_joined = membership_join(&consumer->membership, consumer->subscribed, deadline, &next);
+    /* The consumer protocol starts with no partitions while their owners still have them. */
+    consumer->has_assignment = is_joined && (is_classic || next.count > 0);
     consumer->rebalance_ms += clock_monotonic_ms() - started;
-    if (!consumer->has_assignment) {
+    if (!is_joined) {
         arena_free(&next.arena);
         return false;
     }
+    keep_positions(&consumer->fetcher.assignment, &next);
     install(consumer, next);
     return true;
 }
@@ -247,11 +266,11 @@ static bool serve_group(struct consumer *consumer, uint64_t deadline)
         return false;
     }
     uint64_t now = clock_monotonic_ms();
-    if (now >= consumer->heartbeat_due) {
+    if (now >= consumer->heartbeat_due || consumer->membership.must_report) {
         if (!membership_heartbeat(&consumer->membership, deadline)) {
             return false;
         }
-        consumer->heartbeat_due = now + (uint64_t)settings->heartbeat_interval_ms;
+        consumer->heartbeat_due = now + (uint64_t)consumer->membership.heartbeat_interval_ms;
     }
     if (settings->commits && now >= consumer->commit_due) {
         consumer->commit_due = now + (uint64_t)settings->commit_interval_ms;
@@ -272,6 +291,7 @@ static bool step(struct consumer *consumer, uint64_t deadline)
     uint64_t due = metadata_due(consumer);
     due = has_group(consumer) && consumer->heartbeat_due < due ? consumer->heartbeat_due : due;
     return consumer_is_at_end(consumer) ||
+           (has_group(consumer) && consumer->membership.needs_join) ||
            fetcher_step(&consumer->fetcher, due < deadline ? due : deadline);
 }
 

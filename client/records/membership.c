@@ -1,4 +1,4 @@
-/* The requests of a classic group member. */
+/* The requests of a classic group member, and the offset requests of both protocols. */
 #include "client/records/membership.h"
 
 #include <assert.h>
@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "client/records/assignor.h"
+#include "client/records/group_heartbeat.h"
 #include "messages/heartbeat.h"
 #include "messages/join_group.h"
 #include "messages/leave_group.h"
@@ -14,21 +15,26 @@
 #include "messages/sync_group.h"
 #include "protocol/codec.h"
 
-enum { LAST_COMMIT_WITH_NAMES = 8, LAST_SINGLE_GROUP_OFFSET_FETCH = 7, FIRST_BATCHED_LEAVE = 3 };
+enum { LAST_COMMIT_WITH_NAMES = 9, LAST_SINGLE_GROUP_OFFSET_FETCH = 7, FIRST_BATCHED_LEAVE = 3 };
 
 void membership_init(struct membership *membership, struct client *client,
                      const struct consumer_settings *settings)
 {
     assert(settings->group_id != NULL);
     *membership = (struct membership){client, settings, .generation = -1, .needs_join = true};
+    membership->heartbeat_interval_ms = settings->heartbeat_interval_ms;
     array_arena_init(&membership->arena);
+    if (settings->uses_consumer_protocol) {
+        membership->heartbeat = group_heartbeat_new(membership);
+    }
 }
 
 bool membership_is_rebalancing(const struct membership *membership)
 {
     int code = client_failure(membership->client).code;
     return code == KAFKA_REBALANCE_IN_PROGRESS || code == KAFKA_ILLEGAL_GENERATION ||
-           code == KAFKA_UNKNOWN_MEMBER_ID || code == KAFKA_MEMBER_ID_REQUIRED;
+           code == KAFKA_UNKNOWN_MEMBER_ID || code == KAFKA_MEMBER_ID_REQUIRED ||
+           code == KAFKA_FENCED_MEMBER_EPOCH || code == KAFKA_STALE_MEMBER_EPOCH;
 }
 
 static void set_member_id(struct membership *membership, struct view id)
@@ -48,7 +54,7 @@ static bool check(struct membership *membership, int code)
         return true;
     }
     membership->needs_join |= membership_is_rebalancing(membership);
-    if (code == KAFKA_UNKNOWN_MEMBER_ID) {
+    if (code == KAFKA_UNKNOWN_MEMBER_ID && membership->heartbeat == NULL) {
         set_member_id(membership, VIEW_NULL);
     }
     if (code == KAFKA_UNKNOWN_MEMBER_ID || code == KAFKA_ILLEGAL_GENERATION) {
@@ -79,14 +85,14 @@ static struct view encode(struct arena *arena, const struct message_type *type, 
     return copy;
 }
 
-static bool decode(struct arena *arena, const struct message_type *type, struct view bytes,
-                   void *message)
+static bool decode(struct arena *arena, const struct message_type *type, int16_t version,
+                   struct view bytes, void *message)
 {
     if (bytes.length < sizeof(int16_t)) {
         return false;
     }
     bytes = view_slice(bytes, sizeof(int16_t), bytes.length - sizeof(int16_t));
-    return message_decode(type, 0, &bytes, arena, message) == STATUS_OK;
+    return message_decode(type, version, &bytes, arena, message) == STATUS_OK;
 }
 
 static bool send_join(struct membership *membership, struct strings topics, struct arena *arena,
@@ -97,8 +103,11 @@ static bool send_join(struct membership *membership, struct strings topics, stru
     subscription.topics = text_views(arena, topics);
     subscription.topics_count = topics.count;
     struct view metadata = encode(arena, &consumer_protocol_subscription_type, &subscription);
-    struct join_group_request_join_group_request_protocol protocols[] = {
-        {VIEW_LITERAL(ASSIGNOR_RANGE), metadata}, {VIEW_LITERAL(ASSIGNOR_ROUND_ROBIN), metadata}};
+    struct join_group_request_join_group_request_protocol protocols[ASSIGNOR_COUNT];
+    for (int32_t i = 0; i < settings->assignor_count; i++) {
+        protocols[i].name = view_text(assignor_name(settings->assignors[i]));
+        protocols[i].metadata = metadata;
+    }
     const struct join_group_request request = {
         .group_id = view_text(settings->group_id),
         .session_timeout_ms = settings->session_timeout_ms,
@@ -107,7 +116,7 @@ static bool send_join(struct membership *membership, struct strings topics, stru
         .group_instance_id = view_text(settings->instance_id),
         .protocol_type = VIEW_LITERAL("consumer"),
         .protocols = protocols,
-        .protocols_count = 2};
+        .protocols_count = settings->assignor_count};
     if (!ask(membership, (struct channel_request){API_JOIN_GROUP, &request}, arena, response,
              deadline)) {
         return false;
@@ -128,6 +137,45 @@ static int64_t count_partitions(struct topic_infos topics)
     return count;
 }
 
+static void add_claims(struct arena *arena, struct assignor_member *member, struct view topic,
+                       struct ints partitions)
+{
+    const char *name = text_of(arena, topic);
+    EACH(partition, partitions) {
+        *ARRAY_PUSH(arena, member->claims) = (struct assignor_claim){name, *partition};
+    }
+}
+
+/* The user data of the eager sticky assignor is a list of partitions and a generation. With a null
+ * in the generation's place, it has the layout of an assignment. */
+static void read_sticky_claims(struct arena *arena, struct view user_data,
+                               struct assignor_member *member)
+{
+    struct consumer_protocol_assignment previous;
+    struct buffer bytes = {0};
+    if (user_data.length < 2 * sizeof(int32_t)) {
+        return;
+    }
+    buffer_append_be16(&bytes, 0);
+    buffer_append(&bytes, user_data.data, user_data.length - sizeof(int32_t));
+    buffer_append_be32(&bytes, UINT32_MAX);
+    if (decode(arena, &consumer_protocol_assignment_type, 0, buffer_view(&bytes), &previous)) {
+        EACH_FIELD(topic, previous.assigned_partitions) {
+            add_claims(arena, member, topic->topic, INTS_OF(topic->partitions));
+        }
+    }
+    buffer_free(&bytes);
+}
+
+static enum assignor assignor_of(const struct join_group_response *joined)
+{
+    enum assignor found = ASSIGNOR_RANGE;
+    for (enum assignor i = 0; i < ASSIGNOR_COUNT; i++) {
+        found = view_is(joined->protocol_name, assignor_name(i)) ? i : found;
+    }
+    return found;
+}
+
 /* A member whose subscription cannot be read gets no partitions. */
 static struct assignor_members read_members(struct membership *membership, struct arena *arena,
                                             const struct join_group_response *joined)
@@ -140,8 +188,16 @@ static struct assignor_members read_members(struct membership *membership, struc
         member->order =
             text_of(arena, listed->group_instance_id.data != NULL ? listed->group_instance_id
                                                                   : listed->member_id);
-        if (!decode(arena, &consumer_protocol_subscription_type, listed->metadata, &subscription)) {
+        struct view bytes = listed->metadata;
+        bool has_owned = bytes.length >= sizeof(int16_t) && (bytes.data[0] | bytes.data[1]) != 0;
+        if (!decode(arena, &consumer_protocol_subscription_type, has_owned, bytes, &subscription)) {
             continue;
+        }
+        EACH_FIELD(topic, subscription.owned_partitions) {
+            add_claims(arena, member, topic->topic, INTS_OF(topic->partitions));
+        }
+        if (assignor_of(joined) == ASSIGNOR_STICKY) {
+            read_sticky_claims(arena, subscription.user_data, member);
         }
         EACH_FIELD(topic, subscription.topics) {
             const char *name = text_of(&membership->arena, *topic);
@@ -167,7 +223,7 @@ static bool assign(struct membership *membership, const struct join_group_respon
     if (joined->skip_assignment) {
         return true;
     }
-    assignor_run(arena, view_is(joined->protocol_name, ASSIGNOR_ROUND_ROBIN), members, topics);
+    assignor_run(arena, assignor_of(joined), members, topics);
     EACH(member, members) {
         *ARRAY_PUSH_TO(arena, request->assignments, request->assignments_count) =
             (struct sync_group_request_sync_group_request_assignment){
@@ -196,7 +252,7 @@ static bool send_sync(struct membership *membership, const struct join_group_res
     }
     struct consumer_protocol_assignment given = {0};
     if (response.assignment.length > 0 &&
-        !decode(arena, &consumer_protocol_assignment_type, response.assignment, &given)) {
+        !decode(arena, &consumer_protocol_assignment_type, 0, response.assignment, &given)) {
         return failure_set(client_last_failure(membership->client), FAILURE_PROTOCOL,
                            "The group leader sent a malformed assignment.");
     }
@@ -252,9 +308,14 @@ bool membership_join(struct membership *membership, struct strings topics, uint6
     array_arena_init(&arena);
     arena_free(&membership->arena);
     membership->group_topics = (struct strings){0};
-    bool is_joined = send_join(membership, topics, &arena, deadline, &joined) &&
-                     send_sync(membership, &joined, &arena, deadline, assignment) &&
-                     fetch_offsets(membership, &arena, deadline, assignment);
+    bool is_joined = membership->heartbeat != NULL
+                         ? group_heartbeat_target(membership, topics, deadline, assignment)
+                         : send_join(membership, topics, &arena, deadline, &joined) &&
+                               send_sync(membership, &joined, &arena, deadline, assignment);
+    is_joined = is_joined && fetch_offsets(membership, &arena, deadline, assignment);
+    if (is_joined && membership->heartbeat != NULL) {
+        group_heartbeat_own(membership);
+    }
     arena_free(&arena);
     membership->needs_join = !is_joined;
     return is_joined;
@@ -263,6 +324,11 @@ bool membership_join(struct membership *membership, struct strings topics, uint6
 bool membership_heartbeat(struct membership *membership, uint64_t deadline)
 {
     assert(!membership->needs_join);
+    if (membership->heartbeat != NULL) {
+        bool is_sent = group_heartbeat_send(membership, deadline);
+        membership->must_report &= !is_sent;
+        return is_sent;
+    }
     const struct heartbeat_request request = {view_text(membership->settings->group_id),
                                               membership->generation, member_id_of(membership),
                                               view_text(membership->settings->instance_id)};
@@ -343,7 +409,9 @@ bool membership_commit(struct membership *membership, struct assignment *assignm
 
 void membership_close(struct membership *membership, uint64_t deadline)
 {
-    if (membership->member_id != NULL && membership->settings->instance_id == NULL) {
+    if (membership->heartbeat != NULL) {
+        group_heartbeat_close(membership, deadline);
+    } else if (membership->member_id != NULL && membership->settings->instance_id == NULL) {
         struct leave_group_request_member_identity member = {.member_id = member_id_of(membership)};
         struct leave_group_request request = leave_group_request_default;
         struct leave_group_response response;

@@ -1,4 +1,5 @@
-/* Membership in a classic consumer group, with eager rebalancing, and its committed offsets.
+/* Membership in a consumer group, and its committed offsets. A classic member rebalances eagerly;
+ * group_heartbeat.h has the requests of the consumer protocol.
  *
  * Each function makes one attempt and leaves the reason of a failure in client_failure(). A failure
  * that only calls for a rebalance sets `needs_join`. */
@@ -9,15 +10,21 @@
 #include "client/records/assignment.h"
 #include "client/records/settings.h"
 
+struct group_heartbeat;
+
 struct membership {
     struct client *client;
     const struct consumer_settings *settings;
     char *member_id;    /* null: none */
-    int32_t generation; /* -1: none */
+    int32_t generation; /* or the member epoch; -1: none */
     bool needs_join;
-    struct arena arena;          /* for the next member */
-    struct strings group_topics; /* of all members if this one is the leader; else empty */
-    int64_t group_partitions;    /* their partitions at the last assignment */
+    bool must_report; /* the next heartbeat is due at once */
+    int32_t heartbeat_interval_ms;
+    struct group_heartbeat *heartbeat; /* null: the classic protocol */
+    struct arena arena;                /* for the next two members */
+    struct strings subscribed;         /* of the consumer protocol */
+    struct strings group_topics;       /* of all members if this one is the leader; else empty */
+    int64_t group_partitions;          /* their partitions at the last assignment */
 };
 
 /* Starts outside the group. */
@@ -27,8 +34,8 @@ void membership_init(struct membership *membership, struct client *client,
 /* Whether client_failure() is an ordinary step of a rebalance. */
 bool membership_is_rebalancing(const struct membership *membership);
 
-/* JoinGroup, SyncGroup and OffsetFetch. Fills the empty assignment; a position is the committed
- * offset. */
+/* JoinGroup and SyncGroup, or ConsumerGroupHeartbeat, and then OffsetFetch. Fills the empty
+ * assignment; a position is the committed offset. The caller must install it before it reads on. */
 MUST_USE bool membership_join(struct membership *membership, struct strings topics,
                               uint64_t deadline, struct assignment *assignment);
 

@@ -108,10 +108,11 @@ static int32_t choose_partition(struct producer *producer, const struct producer
     if (record->partition >= 0) {
         return record->partition;
     }
-    if (record->key.data != NULL && !producer->settings.ignores_keys) {
+    bool rotates = producer->settings.is_round_robin;
+    if (record->key.data != NULL && !producer->settings.ignores_keys && !rotates) {
         return partition_of_key(record->key, count);
     }
-    if (producer->sticky_partition < 0 ||
+    if (producer->sticky_partition < 0 || rotates ||
         producer->sticky_bytes + bytes > (size_t)producer->settings.batch_bytes) {
         int32_t next = producer->sticky_partition < 0 ? (int32_t)random_below((uint64_t)count)
                                                       : (producer->sticky_partition + 1) % count;

@@ -8,7 +8,8 @@
 struct producer_settings {
     int16_t acks;
     bool is_idempotent;
-    bool ignores_keys; /* partitioner.ignore.keys */
+    bool ignores_keys;   /* partitioner.ignore.keys */
+    bool is_round_robin; /* partitioner.class */
     enum compression compression;
     int32_t compression_level;
     int32_t batch_bytes;
@@ -27,10 +28,22 @@ struct producer_settings {
 /* Values of `reset_timestamp` beside a time; the first two are those of ListOffsets. */
 enum { RESET_LATEST = -1, RESET_EARLIEST = -2, RESET_NONE = -100 };
 
+enum assignor {
+    ASSIGNOR_RANGE,
+    ASSIGNOR_ROUND_ROBIN,
+    ASSIGNOR_STICKY,
+    ASSIGNOR_COOPERATIVE_STICKY,
+    ASSIGNOR_COUNT
+};
+
 struct consumer_settings {
-    const char *group_id;    /* null: no group */
-    const char *instance_id; /* null: a dynamic member */
-    int64_t reset_timestamp; /* auto.offset.reset */
+    const char *group_id;                    /* null: no group */
+    const char *instance_id;                 /* null: a dynamic member */
+    int64_t reset_timestamp;                 /* auto.offset.reset */
+    bool uses_consumer_protocol;             /* group.protocol=consumer (KIP-848) */
+    const char *remote_assignor;             /* of that protocol; null: the broker's default */
+    enum assignor assignors[ASSIGNOR_COUNT]; /* of the classic protocol, the preferred first */
+    int32_t assignor_count;
     bool reads_committed;
     bool commits;
     bool auto_creates_topics;

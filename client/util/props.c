@@ -5,9 +5,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "base/properties.h"
 #include "io/config_file.h"
+#include "security/java/providers.h"
 
 static struct prop *find(struct props *props, const char *key)
 {
@@ -138,6 +140,37 @@ const char *props_load(struct arena *arena, const char *path, struct props *prop
     return status == STATUS_NOT_FOUND
                ? NULL
                : text_format(arena, "%s, line %d: malformed \\uXXXX escape", path, reader.line);
+}
+
+static struct view provider_setting(const void *context, const char *name)
+{
+    struct props props = *(const struct props *)context;
+    const struct prop *prop = find(&props, name);
+    return view_text(prop != NULL ? prop->value : NULL);
+}
+
+void props_resolve(struct arena *arena, struct props *props)
+{
+    const struct providers providers = {
+        provider_setting, props, view_text(props_take(props, "config.providers")), environ, true};
+    if (providers.aliases.data == NULL) {
+        return;
+    }
+    EACH(prop, *props) {
+        struct view resolved;
+        struct view why;
+        prop->is_used |= text_starts_with(prop->key, "config.providers.");
+        if (prop->is_resolved) {
+            continue;
+        }
+        prop->is_resolved = true;
+        if (providers_resolve(&providers, view_text(prop->value), arena, &resolved, &why) ==
+            STATUS_OK) {
+            prop->value = text_of(arena, resolved);
+        } else {
+            fprintf(stderr, "WARN %s is taken literally: %.*s.\n", prop->key, VIEW_PRINT(why));
+        }
+    }
 }
 
 void props_warn_unused(struct arena *arena, const struct props *props)

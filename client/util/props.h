@@ -9,6 +9,7 @@ struct prop {
     const char *key;
     const char *value;
     bool is_used;
+    bool is_resolved; /* by props_resolve */
 };
 
 /* In the order of first insertion; keys are unique. */
@@ -40,6 +41,10 @@ MUST_USE const char *props_take_bool(struct arena *arena, struct props *props, c
 
 /* Adds the properties of a Java properties file. Returns an error message, or null. */
 MUST_USE const char *props_load(struct arena *arena, const char *path, struct props *props);
+
+/* Replaces the references to the providers that config.providers declares. As in Kafka, a value
+ * that cannot be resolved stays; it gets a warning on stderr. No value is resolved twice. */
+void props_resolve(struct arena *arena, struct props *props);
 
 /* Reads a text file of at most 1 MiB in any Unicode encoding. Returns an error message, or null. */
 MUST_USE const char *props_read_text(struct arena *arena, const char *path, const char **text);

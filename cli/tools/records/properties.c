@@ -35,6 +35,7 @@ bool properties_of_client(struct command *command, const struct option_property 
             props_set(command->arena, &command->props, row->key, value);
         }
     }
+    props_resolve(command->arena, &command->props);
     return true;
 }
 

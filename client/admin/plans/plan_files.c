@@ -62,7 +62,8 @@ static const char *open_list(struct arena *arena, const char *text, const char *
 {
     assert(text != NULL);
     json_error_t error;
-    *root = json_loads(text, 0, &error);
+    /* Kafka's tools read one document and ignore what follows. */
+    *root = json_loads(text, JSON_DISABLE_EOF_CHECK, &error);
     *list = json_object_get(*root, field);
     if (*root == NULL) {
         return text_format(arena, "The input string is not a valid JSON: line %d, column %d: %s",
@@ -208,6 +209,7 @@ static bool read_csv_entry(struct arena *arena, struct strings fields, const cha
                            struct plan_entry *entry)
 {
     assert(entry->group == NULL);
+    fields.count -= text_trim(arena, fields.items[fields.count - 1])[0] == '\0'; /* a last comma */
     if (fields.count != 4 && (fields.count != 3 || only_group == NULL)) {
         return false;
     }

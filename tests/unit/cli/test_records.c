@@ -71,8 +71,8 @@ START_TEST(assignors_give_each_partition_to_one_subscriber)
     const char *name = "t";
     struct assignor_member members[] = {
         {"c", .topics = {&name, 1}}, {"b"}, {"a", .topics = {&name, 1}}};
-    assignor_run(&arena, _i == 1, (struct assignor_members){members, 3},
-                 (struct topic_infos){&topic, 1});
+    assignor_run(&arena, _i == 1 ? ASSIGNOR_ROUND_ROBIN : ASSIGNOR_RANGE,
+                 (struct assignor_members){members, 3}, (struct topic_infos){&topic, 1});
     ck_assert_int_eq(members[1].assignment.assigned_partitions_count, 0);
     struct ints first = INTS_OF(members[0].assignment.assigned_partitions[0].partitions);
     struct ints last = INTS_OF(members[2].assignment.assigned_partitions[0].partitions);
