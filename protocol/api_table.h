@@ -21,10 +21,10 @@ struct api {
     const struct message_type *request;
     const struct message_type *response;
     int16_t key;
-    int16_t first_version;               /* versions that the schemas can read and write */
-    int16_t last_version;
+    int16_t first_version;               /* Kafka 4's; the schemas also have the legacy versions */
+    int16_t last_version;                /* that it removed, from request->first_version on */
     int16_t first_advertised_version;    /* -1: a stock broker does not list the key. May be less */
-    int16_t last_advertised_version;     /* than first_version: Produce 0-2 are never served */
+    int16_t last_advertised_version;     /* than first_version: it lists Produce 0-2 */
     uint8_t flags;                       /* enum api_flag */
 };
 

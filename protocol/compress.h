@@ -79,8 +79,10 @@ struct compressor {
     void *context;
 };
 
-/* Starts a stream that will get exactly `total_bytes`. Levels are those of compress_pack. All three
- * functions append to `output`. */
+#define COMPRESS_SIZE_UNKNOWN UINT64_MAX
+
+/* Starts a stream that will get exactly `total_bytes`, or COMPRESS_SIZE_UNKNOWN. Levels are those
+ * of compress_pack. All three functions append to `output`. */
 void compressor_start(struct compressor *stream, enum compression compression, int32_t level,
     uint64_t total_bytes, struct buffer *output);
 void compressor_write(struct compressor *stream, struct view input, struct buffer *output);

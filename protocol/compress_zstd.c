@@ -12,6 +12,8 @@ enum {
     OUTPUT_STEP_BYTES = 16 * 1024,
 };
 
+_Static_assert(COMPRESS_SIZE_UNKNOWN == ZSTD_CONTENTSIZE_UNKNOWN, "passed on as it is");
+
 static void write_start(struct compressor *stream, int32_t level, uint64_t total_bytes,
     struct buffer *output)
 {

@@ -451,7 +451,7 @@ def api_line(row, api):
                                    ('API_FORWARDABLE', forwardable == 'true'),
                                    ('API_CLUSTER_ACTION', cluster_action == 'true')) if on]
     return (f'    [{key}] = {{"{name}", &{request.c}_type, &{response.c}_type, {key}, '
-            f'{request.first}, {request.last}, {advertised[0]}, {advertised[1]}, '
+            f'{row[10]}, {request.last}, {advertised[0]}, {advertised[1]}, '
             f'{" | ".join(flags)}}},')
 
 

@@ -5,6 +5,7 @@ protocol_lib = static_library('protocol',
   'codec_print.c', 'codec_random.c',
   'compress.c', 'compress_gzip.c', 'compress_lz4.c', 'compress_snappy.c', 'compress_zstd.c',
   'control.c', 'crc32c.c', 'record_delay.c', 'record_stream.c', 'records.c',
+  'legacy/down_conversion.c', 'legacy/message.c', 'legacy/up_conversion.c',
   include_directories: [root, protocol_include],
   dependencies: [base_dep, isal, lz4, zstd, snappy, zlib])
 # Users include "messages/produce.h"; the headers are made before any of them is compiled.

@@ -3,7 +3,7 @@
  * A broker mostly looks at the 61 bytes in front: it checks length and checksum, writes offset
  * and leader epoch (outside the checksum) and passes the rest on. Produce validates the records
  * with record_stream.h; internal topics read them with record_next. Batches of magic 0
- * and 1 are STATUS_UNSUPPORTED; no 4.x client writes them. All views point into the batch.
+ * and 1 are STATUS_UNSUPPORTED; protocol/legacy/ converts them. All views point into the batch.
  */
 #ifndef OTTLA_PROTOCOL_RECORDS_H
 #define OTTLA_PROTOCOL_RECORDS_H

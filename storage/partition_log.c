@@ -627,3 +627,10 @@ int64_t partition_log_synced(const struct partition_log *log)
 {
     return log->content == NULL ? log->next_offset : log->content->synced_offset;
 }
+
+struct log_segment_info partition_log_segment_info(const struct partition_log *log, size_t index)
+{
+    assert(index < partition_log_segment_count(log));
+    const struct log_segment *segment = log->content->segments[index];
+    return (struct log_segment_info){segment->base_offset, segment->touched_ms};
+}

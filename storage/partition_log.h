@@ -177,6 +177,14 @@ bool partition_log_may_have_gaps(const struct partition_log *log);
 /* How many segments there are; 0 before the first append. */
 size_t partition_log_segment_count(const struct partition_log *log);
 
+struct log_segment_info {
+    int64_t base_offset;
+    int64_t modified_ms; /* the time of its last append */
+};
+
+/* Describes a segment; index 0 is the oldest. */
+struct log_segment_info partition_log_segment_info(const struct partition_log *log, size_t index);
+
 /* Bytes from this offset (its batch) to the end; an estimate, exact to index.interval.bytes. */
 uint64_t partition_log_bytes_from(struct partition_log *log, int64_t offset);
 

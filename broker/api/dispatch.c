@@ -8,6 +8,7 @@
 #include "broker/api/forward.h"
 #include "broker/api/groups/handlers.h"
 #include "broker/api/handlers.h"
+#include "broker/api/legacy/versions.h"
 #include "broker/api/peer/peer_access.h"
 #include "broker/api/security/change_audit.h"
 #include "broker/api/security/sasl_login.h"
@@ -42,8 +43,8 @@ static const struct service services[] = {
     {API_FETCH, ON_BROKER, EACH(READ, TOPIC), fetch_handle},
     {API_LIST_OFFSETS, ON_BROKER | INSIDE, EACH(DESCRIBE, TOPIC), list_offsets_handle},
     {API_METADATA, ON_BROKER, EACH(DESCRIBE, TOPIC), metadata_handle},
-    {API_OFFSET_COMMIT, ON_BROKER, NAMED(READ, GROUP), offset_commit_handle, .changes = true,
-     .is_routine = true, .deny = group_call_refuse},
+    {API_OFFSET_COMMIT, ON_BROKER | INSIDE, NAMED(READ, GROUP), offset_commit_handle,
+     .changes = true, .is_routine = true, .deny = group_call_refuse},
     {API_OFFSET_FETCH, ON_BROKER | INSIDE, EACH(DESCRIBE, GROUP), offset_fetch_handle},
     {API_FIND_COORDINATOR, ON_BROKER, EACH(DESCRIBE, GROUP), find_coordinator_handle},
     {API_JOIN_GROUP, ON_BROKER, NAMED(READ, GROUP), join_group_handle, .deny = group_call_refuse},
@@ -258,6 +259,21 @@ static void serve(const struct service *service, struct request *request)
     }
 }
 
+/* Why the version is not served; null if it is. */
+static const char *version_fault(const struct request *request)
+{
+    const struct api *api = request->api;
+    if (request->api_version < api->request->first_version ||
+        request->api_version > service_last_version(api)) {
+        return "this API version is not supported";
+    }
+    if (request_is_legacy(request) &&
+        request->api_version < first_served_version(request->home->broker, api)) {
+        return "this API version is not supported with ottla.legacy.versions.enable=false";
+    }
+    return NULL;
+}
+
 static void dispatch(struct request *request)
 {
     assert(request->frame_length >= 8);
@@ -305,9 +321,9 @@ static void dispatch(struct request *request)
         request_refuse(request, "this node's metadata log has another history");
         return;
     }
-    if (request->api_version < api->first_version ||
-        request->api_version > service_last_version(api)) {
-        request_refuse(request, "this API version is not supported");
+    const char *fault = version_fault(request);
+    if (fault != NULL) {
+        request_refuse(request, fault);
         return;
     }
     enum status status = request_decode_message(request, input);

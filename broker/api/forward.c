@@ -6,6 +6,7 @@
 
 #include <assert.h>
 
+#include "broker/api/legacy/versions.h"
 #include "broker/api/peer/peer_access.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
@@ -33,14 +34,26 @@ bool forward_is_needed(const struct request *request)
     return broker->in_cluster && !controller_is_here(broker);
 }
 
+static void respond_in_legacy_version(struct request *request, struct view body)
+{
+    const void *response = legacy_decode_response(request, body);
+    if (response == NULL) {
+        service_find(request->api_key)->refuse(request, KAFKA_UNKNOWN_SERVER_ERROR);
+        return;
+    }
+    request_answer(request, request->home, response);
+}
+
 static void forwarded(struct controller_call *call, int16_t error, struct view body)
 {
     struct request *request = container_of(call, struct forward, call)->request;
     request->cancel = NULL;
-    if (error == KAFKA_NONE) {
-        request_answer_as_is(request, body);
-    } else {
+    if (error != KAFKA_NONE) {
         service_find(request->api_key)->refuse(request, error);
+    } else if (request_is_legacy(request)) {
+        respond_in_legacy_version(request, body);
+    } else {
+        request_answer_as_is(request, body);
     }
 }
 
@@ -71,6 +84,10 @@ void forward_to_controller(struct request *request)
                                              .body = request->body,
                                              .repeatable = !service->changes,
                                              .done = forwarded};
+    if (request_is_legacy(request)) {
+        forward->call.api_version = request->api->first_version;
+        forward->call.body = legacy_upgraded_body(request);
+    }
     request->state = forward;
     request->cancel = client_gone;
     controller_call(request->home, &forward->call);
@@ -148,6 +165,7 @@ void peer_forward_handle(struct request *request)
                                           .came_home = came_home,
                                           .asker = request};
     bool is_for_partition = message->api_key == API_PRODUCE ||
+                            message->api_key == API_OFFSET_COMMIT ||
                             message->api_key == API_OFFSET_FETCH ||
                             message->api_key == API_LIST_OFFSETS ||
                             message->api_key == API_ADD_PARTITIONS_TO_TXN ||

@@ -7,6 +7,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
+#include "broker/request/authorize.h"
 #include "broker/request/request.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -54,15 +55,17 @@ static void peer_answered(struct peer_call *peer, enum status status, struct sli
 
 static void send_to_peer(struct node_call *call)
 {
-    const struct peer_forward_request outer = {.api_key = call->api_key,
-                                               .api_version = call->api_version,
-                                               .body = buffer_view(&call->body)};
+    struct peer_forward_request outer = {.api_key = call->api_key,
+                                         .api_version = call->api_version,
+                                         .body = buffer_view(&call->body)};
     struct buffer bytes = {0};
-    enum status status = message_encode_to(&peer_forward_request_type, 0, &outer, &bytes);
+    int16_t version = request_sender_forward(call->sender, call->shard, &outer);
+    enum status status = message_encode_to(&peer_forward_request_type, version, &outer, &bytes);
     assert(status == STATUS_OK);
     (void)status;
     call->peer = (struct peer_call){.node = call->node,
                                     .api_key = API_PEER_FORWARD,
+                                    .api_version = version,
                                     .timeout_ms = call->timeout_ms,
                                     .done = peer_answered};
     peers_call(call->shard, &call->peer, buffer_view(&bytes));
@@ -91,6 +94,7 @@ static bool run_here(struct node_call *call)
     const struct inside_request inside = {.api_key = call->api_key,
                                           .api_version = call->api_version,
                                           .body = buffer_view(&call->body),
+                                          .sender = call->sender,
                                           .came_home = came_home,
                                           .asker = call};
     return request_run_inside(call->shard, &inside);

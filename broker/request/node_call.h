@@ -10,6 +10,7 @@
 #include "broker/peer/peers.h"
 
 struct request;
+struct request_sender;
 struct topic_image;
 
 struct node_call {
@@ -20,6 +21,7 @@ struct node_call {
     /* Runs once, on the shard, never inside node_call or another callback. `response` is the API's
      * response struct, valid during the call. Null: none came, and the effect is unknown. */
     void (*done)(struct node_call *call, const void *response);
+    const struct request_sender *sender; /* null: this node's own request */
 
     /* Private. */
     struct shard *shard;

@@ -196,6 +196,9 @@ void request_encode(struct request *request, const void *response)
     struct buffer *answer = &request->answer;
     struct message_output output = {.buffer = answer};
     struct response_header header = {.correlation_id = request->correlation_id};
+    if (request->quota != NULL) {
+        request_quota_note_response(request, response);
+    }
     answer->length = 0;
     memory_free(request->gaps);
     buffer_append_be32(answer, 0);

@@ -16,6 +16,7 @@ enum { SHOWN_BYTES = 200, NS_PER_PERCENT = 10 * 1000 * 1000 };
 struct request_quota {
     struct quota_account accounts[QUOTA_CLIENT_TYPES]; /* constant: other shards read them */
     int32_t throttle_ms;
+    int32_t controller_ms; /* of a response whose version has no throttle time */
 };
 
 static int shown(struct view text)
@@ -178,14 +179,27 @@ static void write_throttle_time(struct request *request, int32_t throttle_ms)
     }
 }
 
+static bool is_mutation(const struct request *request)
+{
+    return request->api_key == API_CREATE_TOPICS || request->api_key == API_DELETE_TOPICS ||
+           request->api_key == API_CREATE_PARTITIONS;
+}
+
+void request_quota_note_response(struct request *request, const void *response)
+{
+    if (is_mutation(request) && throttle_field(request) == NULL) {
+        const struct message_field *field = request->api->response->body->fields;
+        assert(field->kind == FIELD_INT32);
+        memcpy(&request->quota->controller_ms, (const uint8_t *)response + field->offset,
+               sizeof request->quota->controller_ms);
+    }
+}
+
 /* The active controller, which may be another node, reports a mutation quota in the response. */
 static int32_t controller_throttle_ms(const struct request *request)
 {
-    bool is_mutation = request->api_key == API_CREATE_TOPICS ||
-                       request->api_key == API_DELETE_TOPICS ||
-                       request->api_key == API_CREATE_PARTITIONS;
-    if (!is_mutation || request->silent) {
-        return 0;
+    if (!is_mutation(request) || request->silent || throttle_field(request) == NULL) {
+        return request->quota->controller_ms;
     }
     struct view body = request_answer_body(request);
     assert(throttle_field(request) == request->api->response->body->fields);

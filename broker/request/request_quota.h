@@ -64,6 +64,9 @@ void request_quota_charge_share_fetch(struct request *request, size_t bytes);
 /* Charges automatically created partitions on this broker. Needs request->quota. */
 void request_quota_charge_partitions(struct request *request, int32_t partitions);
 
+/* Keeps the controller's throttle time if the version of the response cannot carry it. */
+void request_quota_note_response(struct request *request, const void *response);
+
 /* On the connection's shard, when the response is encoded: writes the throttle time into it and
  * mutes the connection. Needs request->quota. */
 void request_quota_settle(struct request *request);

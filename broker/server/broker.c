@@ -20,6 +20,7 @@
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
 #include "broker/request/parking.h"
+#include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/records/producer_ids.h"
 #include "broker/api/records/validation.h"
@@ -578,6 +579,7 @@ static void close_shards(struct broker *broker)
         acl_cache_free(shard->acl_cache);
         controller_calls_close(shard);
         validator_close(shard);
+        fetch_converter_close(shard);
         share_shard_close(shard);
         producer_ids_free(shard->producer_ids);
         shard_close(shard);

@@ -215,7 +215,7 @@ bool admin_execute_reset(struct client *client, struct arena *arena, const char 
             REQUEST_TOPIC(arena, request.topics, name, step->key.topic);
         *ADMIN_PUSH(arena, topic->partitions) =
             (struct offset_commit_request_offset_commit_request_partition){
-                step->key.partition, step->offset, -1, VIEW_EMPTY};
+                step->key.partition, step->offset, -1, -1, VIEW_EMPTY};
     }
     const struct call call = {
         TO_COORDINATOR(group),

@@ -148,7 +148,7 @@ static bool send_list_offsets(struct round *round, int32_t leader, struct partit
             REQUEST_TOPIC(arena, request.topics, name, row->key.topic);
         *ADMIN_PUSH(arena, topic->partitions) =
             (struct list_offsets_request_list_offsets_partition){row->key.partition, -1,
-                                                                 round->timestamp};
+                                                                 round->timestamp, 1};
     }
     struct call call = {TO_NODE(leader), {API_LIST_OFFSETS, &request}, &response, arena};
     if (round->timestamp < 0 && round->timestamp >= ADMIN_EARLIEST_PENDING_UPLOAD) {

@@ -94,7 +94,7 @@ static bool list_offsets(struct fetcher *fetcher, int32_t leader, bool is_end, u
                 REQUEST_TOPIC(&arena, request.topics, name, assigned->topic);
             *ARRAY_PUSH_TO(&arena, topic->partitions, topic->partitions_count) =
                 (struct list_offsets_request_list_offsets_partition){
-                    assigned->partition, -1, is_end ? RESET_LATEST : assigned->reset_timestamp};
+                    assigned->partition, -1, is_end ? RESET_LATEST : assigned->reset_timestamp, 1};
         }
     }
     const struct call call = {TO_NODE(leader),

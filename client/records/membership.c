@@ -394,7 +394,7 @@ bool membership_commit(struct membership *membership, struct assignment *assignm
             REQUEST_TOPIC(&arena, request.topics, name, assigned->topic);
         *ARRAY_PUSH_TO(&arena, topic->partitions, topic->partitions_count) =
             (struct offset_commit_request_offset_commit_request_partition){
-                assigned->partition, assigned->position, -1, VIEW_EMPTY};
+                assigned->partition, assigned->position, -1, -1, VIEW_EMPTY};
     }
     /* Without a generation the commit could overwrite that of the partition's next owner. */
     const struct channel_request commit = {API_OFFSET_COMMIT, &request, 0, LAST_COMMIT_WITH_NAMES};

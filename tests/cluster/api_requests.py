@@ -5,11 +5,13 @@ Topics, groups and transactional ids begin with a or b, so that a prefixed ACL c
 
 import struct
 from dataclasses import dataclass
+from pathlib import Path
 
 import acls
 import wire
 from acls import CLUSTER_DENIED, GROUP_DENIED, TOPIC_DENIED, TRANSACTION_DENIED
 from client import NONE, batch, crc32c, wait_for
+from message_sets import Message, message_set
 from transactional import TRANSACTIONAL, TransactionalProducer
 
 NAMES = {
@@ -70,7 +72,8 @@ def record_requests(world):
     operations = {"includeTopicAuthorizedOperations": True, "allowAutoTopicCreation": False}
     return [
         ("Produce", TOPIC_DENIED, produce(batch([b"y"]))),
-        ("Produce", TRANSACTION_DENIED, in_transaction),
+        ("Produce", TRANSACTION_DENIED, in_transaction, 3),
+        ("Produce", TOPIC_DENIED, produce(message_set(0, [Message(0, None, b"y")])), 0, 2),
         ("Fetch", TOPIC_DENIED, {"topics": read}),
         ("Fetch", TOPIC_DENIED, {"topics": read, "sessionEpoch": 0}),
         ("ListOffsets", TOPIC_DENIED, {"replicaId": -1, "topics": each_topic(partitions=[{}])}),
@@ -223,7 +226,7 @@ def admin_requests(world):
         ("DeleteTopics", TOPIC_DENIED, {**by_name, **soon}),
         ("AlterReplicaLogDirs", CLUSTER_DENIED, {"dirs": dirs}),
         ("DescribeLogDirs", CLUSTER_DENIED, {"topics": None}, 3),
-        ("DescribeLogDirs", FILTERED, {"topics": None}, 1, 2),
+        ("DescribeLogDirs", FILTERED, {"topics": None}, 0, 2),
         ("ElectLeaders", CLUSTER_DENIED, {"topicPartitions": each_topic("topic", partitions=[0])}),
         ("AlterPartitionReassignments", CLUSTER_DENIED, {"topics": moves}),
         ("ListPartitionReassignments", CLUSTER_DENIED, {}),
@@ -270,12 +273,15 @@ def requests(world):
 def served(client):
     """{API: its versions}"""
     return {
-        NAMES[api["apiKey"]]: range(
-            max(api["minVersion"], wire.MESSAGES[NAMES[api["apiKey"]] + "Request"].lowest),
-            api["maxVersion"] + 1,
-        )
+        NAMES[api["apiKey"]]: range(api["minVersion"], api["maxVersion"] + 1)
         for api in client.call("ApiVersions", 0)["apiKeys"]
     }
+
+
+def first_of_kafka_4():
+    """{API: its first version that is not a legacy one}"""
+    rows = [line.split("\t") for line in Path(wire.SCHEMAS, "apis.tsv").read_text().splitlines()]
+    return {row[2]: int(row[10]) for row in rows}
 
 
 def calls(world, apis):

@@ -10,7 +10,17 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import acls
 import cases
 from acls import CLUSTER, CLUSTER_DENIED, GROUP, PREFIXED, TOPIC, TRANSACTIONAL_ID, acl
-from api_requests import FILTERED, NAMES, calls, errors_of, make_world, requests, served, values_of
+from api_requests import (
+    FILTERED,
+    NAMES,
+    calls,
+    errors_of,
+    first_of_kafka_4,
+    make_world,
+    requests,
+    served,
+    values_of,
+)
 from client import LOST, Client, wait_for
 from cluster import Cluster
 from format_level import PEER_VERSIONS
@@ -178,7 +188,8 @@ def decisions_of(broker, users, apis):
     with Client(broker.port) as admin:
         world = make_world(admin, len(sets))
         world.node = 99
-        apis = apis or served(admin)
+        first = first_of_kafka_4()
+        apis = apis or {name: range(first[name], own.stop) for name, own in served(admin).items()}
         for number, granted in enumerate(sets):
             acls.revoke(admin)
             acls.grant(admin, *granted)
@@ -193,6 +204,30 @@ def decisions_of(broker, users, apis):
                             raise AssertionError((broker.kind, granted, name, version)) from error
                         found[number, index, name, version] = decisions_in(name, response)
     return apis, found
+
+
+def test_a_legacy_version_needs_the_rights_of_the_first_version_of_kafka_4():
+    first, sets, compared = first_of_kafka_4(), grant_sets(), 0
+    with acls.users() as users, users.secure(Broker(SETTINGS)) as broker:
+        admin = Client(broker.port)
+        world = make_world(admin, len(sets))
+        apis = {name: own for name, own in served(admin).items() if own.start < first[name]}
+        for number, granted in enumerate(sets):
+            acls.revoke(admin)
+            acls.grant(admin, *granted)
+            acls.wait_acls(broker, granted)
+            world.doomed = (f"a-{number}", f"b-{number}")
+            with users.connect(broker, "alice") as client:
+                for name, version, _, fields in calls(world, apis):
+                    if version < first[name]:
+                        old, new = (
+                            decisions_in(name, client.call(name, one, **fields))
+                            for one in (version, first[name])
+                        )
+                        assert old == new, (granted, name, version)
+                        compared += 1
+        admin.close()
+    assert compared > 30 * len(sets)
 
 
 def test_every_api_needs_the_same_rights_as_in_kafka():

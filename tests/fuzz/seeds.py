@@ -39,6 +39,11 @@ def batch_seeds():
             yield bytes.fromhex(row[1])
 
 
+def legacy_seeds():
+    for row in rows('batches.txt.gz'):
+        yield bytes.fromhex(row[1])
+
+
 def unpack_seeds():
     for batch in batch_seeds():
         yield bytes([batch[22] & 7]) + batch[61:]
@@ -147,6 +152,7 @@ def delay_seeds():
 
 def main():
     makers = {'http': http_seeds, 'search': search_seeds, 'delay': delay_seeds,
+              'legacy': legacy_seeds,
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,

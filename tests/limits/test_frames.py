@@ -60,7 +60,7 @@ def test_tls_client_hello_is_refused_and_the_log_names_tls():
 
 def test_unknown_api_key_and_version_are_refused():
     with Watched() as watched:
-        for api, version in ((999, 0), (-1, 0), (METADATA, 99), (METADATA, -1), (0, 0), (1, 1)):
+        for api, version in ((999, 0), (-1, 0), (METADATA, 99), (METADATA, -1), (0, -1), (76, 0)):
             watched.gone(watched.raw(framed(header(api, version) + bytes(40))),
                          "API key %d" % api, "version %d" % version)
 

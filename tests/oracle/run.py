@@ -52,6 +52,7 @@ SETTINGS = {"num.partitions": 2, "group.initial.rebalance.delay.ms": 0, "node.id
             "max.request.partition.size.limit": topic_partitions.BROKER_LIMIT,
             "log.retention.ms": 9000000000000}  # records of 1970 stay
 SHARDS = {"ottla.shards": 3}  # a limit on a response must hold across shards
+KAFKA_4 = {"ottla.legacy.versions.enable": "false"}  # the reference has no legacy versions
 # Scenes in their order, and how often each is played.
 SCENES = {
     records.every_batch: 1, records.produce: 60, records.unanswered: 40, records.idempotent: 40,
@@ -124,7 +125,7 @@ def main():
         return
     print("seed %d" % words.seed)
     with KafkaBroker(overrides=SETTINGS, name="kafka-oracle") as kafka, \
-            new_broker(overrides={**SETTINGS, **SHARDS}, name="broker-oracle") as ottla:
+            new_broker(overrides={**SETTINGS, **SHARDS, **KAFKA_4}, name="broker-oracle") as ottla:
         world = World(Pair(kafka, ottla, known.is_known))
         world.begin()
         for scene, rounds in SCENES.items():

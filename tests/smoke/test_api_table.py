@@ -42,8 +42,12 @@ def served() -> dict[str, Versions]:
         return {"broker": advertised(port), "controller": advertised(controller)}
 
 
+def span(first: int, last: int) -> str:
+    return "" if last < first else str(last) if first == last else f"{first}-{last}"
+
+
 def tables(listeners: dict[str, Versions]) -> str:
-    lines = ["| key | API | versions | listeners |", "|---|---|---|---|"]
+    lines = ["| key | API | versions | of these, legacy | listeners |", "|---|---|---|---|---|"]
     missing = []
     for line in Path(TOP, "protocol", "schemas", "apis.tsv").read_text().splitlines():
         row = line.split("\t")
@@ -51,9 +55,10 @@ def tables(listeners: dict[str, Versions]) -> str:
         kinds = [kind for kind, versions in listeners.items() if key in versions]
         if kinds:
             first, last = listeners[kinds[0]][key]
-            first = max(first, int(row[FIRST_VERSION]))  # Produce advertises more than it serves
-            span = str(last) if first == last else f"{first}-{last}"
-            lines.append(f"| {key} | {row[NAME]} | {span} | {', '.join(kinds)} |")
+            legacy = span(first, int(row[FIRST_VERSION]) - 1)
+            lines.append(
+                f"| {key} | {row[NAME]} | {span(first, last)} | {legacy} | {', '.join(kinds)} |"
+            )
         elif "broker" in row[LISTENERS]:
             missing.append(row[NAME])
     names = f"APIs of Kafka's broker listener that Ottla does not serve: {', '.join(missing)}."

@@ -90,6 +90,18 @@ static struct RESULT *take_denied(struct request *request, int32_t *denied_count
     return denied;
 }
 
+/* Version 0 has a flag in place of the source. As before KIP-226, a topic's value is a default
+ * unless the topic overrides it. */
+static void mark_defaults(const struct RESULT *result)
+{
+    for (int32_t i = 0; i < result->configs_count; i++) {
+        int8_t source = result->configs[i].config_source;
+        result->configs[i].is_default = result->resource_type == CONFIG_RESOURCE_TOPIC
+                                            ? source != CONFIG_SOURCE_TOPIC
+                                            : source == CONFIG_SOURCE_DEFAULT;
+    }
+}
+
 void describe_configs_handle(struct request *request)
 {
     drop_repeated(request);
@@ -107,6 +119,9 @@ void describe_configs_handle(struct request *request)
     (void)status;
     for (int32_t i = 0; i < response.results_count; i++) {
         results[denied_count + i] = response.results[i];
+        if (request->api_version == 0) {
+            mark_defaults(&response.results[i]);
+        }
     }
     response.results = results;
     response.results_count += denied_count;

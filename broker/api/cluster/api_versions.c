@@ -9,6 +9,7 @@
 
 #include "broker/metadata/feature_levels.h"
 #include "broker/api/handlers.h"
+#include "broker/api/legacy/versions.h"
 #include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/api/dispatch.h"
@@ -33,11 +34,14 @@ static bool is_software_name(struct view name)
     return true;
 }
 
-static void fill_range(struct api_versions_response_api_version *range, const struct api *api)
+static void fill_range(const struct request *request,
+                       struct api_versions_response_api_version *range, const struct api *api)
 {
     range->api_key = api->key;
-    bool is_listed = api->first_advertised_version >= 0;
-    range->min_version = is_listed ? api->first_advertised_version : api->first_version;
+    range->min_version = first_served_version(request->home->broker, api);
+    if (api->first_advertised_version >= 0 && api->first_advertised_version < range->min_version) {
+        range->min_version = api->first_advertised_version;
+    }
     range->max_version = service_last_version(api);
 }
 
@@ -50,7 +54,7 @@ static void list_services(struct request *request, struct api_versions_response 
     for (size_t i = 0; i < count && !api_is_private(services[i].key); i++) {
         if (for_controllers ? service_for_controllers(services[i].key)
                             : service_for_brokers(services[i].key)) {
-            fill_range(&response->api_keys[response->api_keys_count++],
+            fill_range(request, &response->api_keys[response->api_keys_count++],
                        api_find(services[i].key));
         }
     }
@@ -90,7 +94,7 @@ static void answer_future_version(struct request *request)
     message_init(&api_versions_response_type, &response);
     response.error_code = KAFKA_UNSUPPORTED_VERSION;
     response.api_keys = request_take(request, 1, sizeof *response.api_keys);
-    fill_range(&response.api_keys[0], request->api);
+    fill_range(request, &response.api_keys[0], request->api);
     response.api_keys_count = 1;
     request_answer(request, request->home, &response);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "broker/api/handlers.h"
+#include "broker/api/legacy/zookeeper_offsets.h"
 #include "broker/api/transactions/verification.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
@@ -226,7 +227,12 @@ void leave_group_handle(struct request *request)
 
 void offset_commit_handle(struct request *request)
 {
-    group_call(request, ((const struct offset_commit_request *)request->message)->group_id);
+    const struct offset_commit_request *message = request->message;
+    if (request->api_version == 0) {
+        zookeeper_offsets_handle(request, message->group_id);
+    } else {
+        group_call(request, message->group_id);
+    }
 }
 
 void txn_offset_commit_handle(struct request *request)

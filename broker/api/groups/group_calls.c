@@ -10,6 +10,7 @@
 #include "broker/api/groups/handlers.h"
 #include "broker/api/groups/share_offsets.h"
 #include "broker/api/handlers.h"
+#include "broker/api/legacy/zookeeper_offsets.h"
 #include "broker/request/name_set.h"
 #include "broker/api/groups/offset_fetch_forward.h"
 #include "broker/metadata/topic_image.h"
@@ -161,6 +162,11 @@ void offset_fetch_handle(struct request *request)
     const struct offset_fetch_request *message = request->message;
     bool many = request->api_version >= 8;
     if (many && names_too_many(request, message->groups_count)) {
+        return;
+    }
+    if (request->api_version == 0 &&
+        request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_GROUP, message->group_id)) {
+        zookeeper_offsets_handle(request, message->group_id);
         return;
     }
     struct calls *calls = calls_begin(request, many ? message->groups_count : 1, merge_fetched);

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "broker/api/records/delay_split.h"
 #include "messages/errors.h"
+#include "protocol/legacy/up_conversion.h"
 
 enum {
     NO_TIME = -1,
@@ -79,7 +80,7 @@ static bool reads_records(const struct batch_check *check)
 
 bool batch_check_uses_codec(const struct batch_check *check)
 {
-    return recompresses(check) ||
+    return check->is_message_set || recompresses(check) ||
            (batch_compression(&check->header) != COMPRESSION_NONE && reads_records(check));
 }
 
@@ -285,14 +286,66 @@ static void end(struct batch_checker *checker)
 {
     checker->check = NULL;
     checker->is_recompressing = false;
+    up_conversion_free(checker->conversion);
+    checker->conversion = NULL;
     compressor_free(&checker->compressor);
     buffer_free(&checker->output);
     decompressor_trim(&checker->stream.decompressor);
 }
 
+static void start_conversion(struct batch_checker *checker, struct batch_check *check)
+{
+    bool keeps_codec = check->settings->compression == TOPIC_COMPRESSION_PRODUCER;
+    const struct up_conversion_options options = {
+        .compression =
+            keeps_codec ? COMPRESSION_COUNT : (enum compression)check->settings->compression,
+        .level = keeps_codec ? COMPRESS_LEVEL_DEFAULT
+                             : topic_settings_compression_level(check->settings),
+        .max_bytes = check->max_bytes,
+        .prefix_bytes = check->prefix_bytes,
+    };
+    checker->check = check;
+    checker->conversion = up_conversion_new(check->batch, &options);
+}
+
+/* Replaces the message set by a batch, or rejects it. False if the credit is spent. */
+static bool convert(struct batch_checker *checker, struct batch_check *check, int64_t *credit)
+{
+    struct view output;
+    if (checker->conversion == NULL) {
+        *credit -= CODEC_START_COST;
+        start_conversion(checker, check);
+    }
+    enum status status = up_conversion_run(checker->conversion, credit, &output, &check->header);
+    if (status == STATUS_BUSY) {
+        return false;
+    }
+    if (status == STATUS_OK) {
+        check->converted = block_copy(output);
+        check->batch = (struct view){check->converted->bytes + check->prefix_bytes,
+                                     output.length - check->prefix_bytes};
+        check->is_message_set = false;
+    } else if (status == STATUS_LIMIT) {
+        reject(check, KAFKA_MESSAGE_TOO_LARGE, NULL);
+    } else {
+        reject(check, status == STATUS_CORRUPT ? KAFKA_CORRUPT_MESSAGE : KAFKA_INVALID_RECORD,
+               NULL);
+    }
+    end(checker);
+    return true;
+}
+
 bool batch_checker_run(struct batch_checker *checker, struct batch_check *check, int64_t *credit)
 {
     assert(checker->check == NULL || checker->check == check);
+    if (check->is_message_set) {
+        if (!convert(checker, check, credit)) {
+            return false;
+        }
+        if (check->error != KAFKA_NONE) {
+            return true;
+        }
+    }
     if (checker->check == NULL && !begin(checker, check, credit)) {
         return true;
     }

@@ -1,6 +1,7 @@
 /* Validation of the records in a produced batch, as Kafka's LogValidator does it: record count,
  * offset deltas, codec framing, timestamps, keys on compacted topics. It also recompresses the
- * batch for a topic with its own compression.type. The work runs in bounded steps. */
+ * batch for a topic with its own compression.type. A message set of magic 0 or 1 is converted to a
+ * batch first. The work runs in bounded steps. */
 #ifndef OTTLA_BROKER_API_RECORDS_BATCH_RULES_H
 #define OTTLA_BROKER_API_RECORDS_BATCH_RULES_H
 
@@ -29,7 +30,9 @@ void refusal_free(struct refusal *refusal);
 /* One batch to validate, and the result. */
 struct batch_check {
     const struct topic_settings *settings;
-    struct view batch;           /* passed batch_validate */
+    struct view batch;           /* passed batch_validate, unless it is a message set */
+    bool is_message_set;         /* until it is converted: then `batch` lies in `converted` */
+    struct block *converted;     /* prefix and batch, or null; the caller's */
     int64_t now_ms;
     size_t max_bytes;            /* of the batch after recompression */
     size_t prefix_bytes;         /* room in front of a recompressed batch */
@@ -52,6 +55,7 @@ struct batch_check {
 /* The state of the check in progress. Starts zeroed; serves one check after the other. */
 struct batch_checker {
     struct batch_check *check;   /* null: none is in progress */
+    struct up_conversion *conversion; /* of its message set; else null */
     struct record_stream stream;
     int32_t record_index;
     int64_t max_timestamp;

@@ -15,6 +15,8 @@
 #include "base/planted.h"
 #include "broker/api/records/fetch_state.h"
 #include "broker/api/handlers.h"
+#include "broker/api/legacy/fetch_conversion.h"
+#include "broker/api/legacy/versions.h"
 #include "broker/node.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
@@ -112,7 +114,8 @@ static int16_t read_log(struct fetch_part *part, struct partition *partition,
     size_t limit = part->max_bytes;
     size_t most = part->fetch->max_bytes;
     size_t left = most > leg->bytes ? most - leg->bytes : 0;
-    bool whole_first = leg->bytes == 0;
+    bool whole_first = leg->bytes == 0 ||
+                       (left > 0 && part->fetch->request->api_version < FETCH_SOFT_LIMIT_VERSION);
     if (left == 0 && !whole_first) { /* a reader who has lost its place need not wait for room */
         return is_in_log(part->asked.fetch_offset, partition)
                    ? KAFKA_NONE
@@ -346,7 +349,10 @@ static void deadline_passed(struct shard_timer *timer)
 /* The client is gone. */
 static void cancelled(struct request *request)
 {
-    give_up_waiting(request->state);
+    struct fetch *fetch = request->state;
+    if (fetch->conversion == NULL || !fetch_conversion_cancel(fetch)) {
+        give_up_waiting(fetch);
+    }
 }
 
 static void add_parts(struct fetch *fetch)
@@ -408,15 +414,33 @@ static bool is_satisfied(const struct fetch *fetch)
            bytes >= bytes_of(message->min_bytes) || bytes >= fetch->max_bytes;
 }
 
+static void respond(struct fetch *fetch)
+{
+    shard_timer_stop(&fetch->timer);
+    if (list_contains(&fetch->wake.link)) {
+        list_remove(&fetch->wake.link);
+    }
+    fetch_answer(fetch);
+}
+
+static void converted(struct fetch *fetch, bool reads_again)
+{
+    if (reads_again) {
+        read_round(fetch);
+    } else {
+        respond(fetch);
+    }
+}
+
 static void read_done(struct request *request)
 {
     struct fetch *fetch = fetch_of(request);
     if (is_satisfied(fetch) || fetch->timed_out || request->connection->closed) {
-        shard_timer_stop(&fetch->timer);
-        if (list_contains(&fetch->wake.link)) {
-            list_remove(&fetch->wake.link);
+        if (fetch->conversion != NULL) {
+            fetch_conversion_start(fetch);
+        } else {
+            respond(fetch);
         }
-        fetch_answer(fetch);
         return;
     }
     if (fetch->timer.run == NULL) {
@@ -537,6 +561,9 @@ static void fetch_release(struct request *request)
         release_read(&fetch->parts[i]);
         topic_image_unref(fetch->parts[i].topic);
     }
+    if (fetch->conversion != NULL) {
+        fetch_conversion_release(fetch);
+    }
     if (fetch->session != NULL) {
         fetch->session->busy = false;
     }
@@ -655,6 +682,9 @@ void fetch_handle(struct request *request)
         take_parts_of_session(fetch);
     } else {
         take_parts_of_request(fetch);
+    }
+    if (request_is_legacy(request)) {
+        fetch_conversion_open(fetch, converted);
     }
     fetch->legs = request_take(request, (size_t)shard_count, sizeof *fetch->legs);
     for (int i = 0; i < shard_count; i++) {

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/records/fetch_state.h"
 #include "broker/api/records/splice.h"
 #include "broker/replica/metrics/topic_traffic.h"
@@ -18,11 +19,42 @@ enum { FIRST_LEADER_VERSION = 12, FIRST_ENDPOINTS_VERSION = 16 };
 static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
 {
     const struct fetch *fetch = request->state;
-    assert(fetch->sent[gap] != NULL && fetch->sent[gap]->has_read);
+    assert(fetch->sent[gap] != NULL);
     assert(out == request->connection->out);
     const struct fetch_part *part = fetch->sent[gap];
+    if (fetch->conversion != NULL) {
+        fetch_conversion_send(part, out);
+        return;
+    }
+    assert(part->has_read);
     splice_log_read(request->connection, &part->read, 0, part->read.total_bytes,
                     part->part.group_id);
+}
+
+static size_t records_bytes(const struct fetch_part *part)
+{
+    if (part->fetch->conversion != NULL) {
+        return fetch_conversion_bytes(part);
+    }
+    return part->has_read ? part->read.total_bytes : 0;
+}
+
+/* The conversion has applied the limits. Legacy clients do not know KAFKA_STORAGE_ERROR, and retry
+ * the error that replaces it. Returns the bytes of all partitions. */
+static size_t finish_converted(struct fetch *fetch)
+{
+    size_t total = 0;
+    for (int32_t i = 0; i < fetch->part_count; i++) {
+        struct fetch_part *part = &fetch->parts[i];
+        if (part->part.error == KAFKA_KAFKA_STORAGE_ERROR) {
+            part->part.error = KAFKA_NOT_LEADER_OR_FOLLOWER;
+        }
+        if (part->part.error != KAFKA_NONE) {
+            part->high_watermark = -1;
+        }
+        total += fetch_conversion_bytes(part);
+    }
+    return total;
 }
 
 /* Each shard applied the response's limit, and exempted its own first batch from all limits. Only
@@ -85,9 +117,7 @@ static void fill_partition(struct fetch *fetch, const struct fetch_part *part,
     out->records.bytes = VIEW_EMPTY;
     out->diverging_epoch.epoch = part->diverging.epoch;
     out->diverging_epoch.end_offset = part->diverging.epoch >= 0 ? part->diverging.end_offset : -1;
-    if (part->has_read) {
-        out->records.external_length = (uint32_t)part->read.total_bytes;
-    }
+    out->records.external_length = (uint32_t)records_bytes(part);
     if (part->has_read && fetch->reads_committed) {
         out->aborted_transactions = (void *)part->aborted.data;
         out->aborted_transactions_count =
@@ -170,7 +200,7 @@ static void count_traffic(const struct fetch *fetch)
         if (counters != NULL) {
             counters[TRAFFIC_FETCHES]++;
             counters[TRAFFIC_FAILED_FETCHES] += part->part.error != KAFKA_NONE ? 1 : 0;
-            uint64_t bytes = part->has_read ? part->read.total_bytes : 0;
+            uint64_t bytes = records_bytes(part);
             counters[TRAFFIC_BYTES_OUT] += bytes;
             fetch->request->home->counters.traffic.bytes_out += bytes;
         }
@@ -194,7 +224,7 @@ void fetch_answer(struct fetch *fetch)
     struct request *request = fetch->request;
     struct fetch_response response = fetch_response_default;
     bool incremental = fetch->session != NULL && !fetch->new_session;
-    size_t bytes = keep_to_limit(fetch);
+    size_t bytes = fetch->conversion != NULL ? finish_converted(fetch) : keep_to_limit(fetch);
     if (request->quota != NULL && !request_quota_admits_fetch(request, bytes)) {
         answer_throttled(fetch);
         return;

@@ -1,5 +1,5 @@
-/* A Fetch under way: shared by fetch.c (reading and waiting) and fetch_answer.c (the response).
- * Nobody else includes this. */
+/* A Fetch under way: shared by fetch.c (reading and waiting), fetch_answer.c (the response) and
+ * legacy/fetch_conversion.c. */
 #ifndef OTTLA_BROKER_API_RECORDS_FETCH_STATE_H
 #define OTTLA_BROKER_API_RECORDS_FETCH_STATE_H
 
@@ -80,6 +80,7 @@ struct fetch {
     uint64_t deadline_ms;
     struct fetch_part **sent;            /* the parts behind the answer's gaps */
     struct told_nodes leaders;           /* that the answer names */
+    struct fetch_conversion *conversion; /* null unless the version is a legacy one */
 };
 
 /* Answers with what the parts hold. */

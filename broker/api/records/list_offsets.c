@@ -11,6 +11,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
+#include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/list_offsets.h"
 #include "storage/log_prefetch.h"
@@ -25,16 +26,18 @@ enum special_time {
     TIME_EARLIEST_PENDING_UPLOAD = -6,
 };
 
-enum { FIRST_EPOCH_VERSION = 4, READ_COMMITTED = 1 };
+enum { FIRST_EPOCH_VERSION = 4, READ_COMMITTED = 1, OLD_STYLE_OFFSETS_MAX = 1000000 };
 
 struct list_part {
     struct confirmed_part confirmed;
     struct view topic_name;
     const struct list_offsets_request_list_offsets_partition *asked;
     struct list_offsets_response_list_offsets_partition_response *out;
+    int32_t max_offsets; /* version 0 */
     bool is_repeated;
     bool needs_search;
     struct log_prefetch prefetch;
+    struct buffer old_style_offsets; /* version 0: int64_t */
 };
 
 struct list_state {
@@ -86,6 +89,44 @@ static void look_up(struct confirmed_part *confirmed, struct partition *partitio
     default:
         part->needs_search = true;
         break;
+    }
+}
+
+static bool add_old_style(struct list_part *part, int64_t offset)
+{
+    struct buffer *offsets = &part->old_style_offsets;
+    if (part->out->old_style_offsets_count >= part->max_offsets) {
+        return false;
+    }
+    buffer_append(offsets, &offset, sizeof offset);
+    part->out->old_style_offsets = (void *)offsets->data;
+    part->out->old_style_offsets_count++;
+    return true;
+}
+
+/* Version 0 returns boundaries in descending order: the log end, and the first offsets of the
+ * segments, from the newest that was last written at or before the time. */
+static void look_up_boundaries(struct confirmed_part *confirmed, struct partition *partition)
+{
+    struct list_part *part = container_of(confirmed, struct list_part, confirmed);
+    const struct partition_log *log = partition->log;
+    int64_t timestamp = part->asked->timestamp;
+    int64_t start = partition_log_start(log);
+    if (timestamp == TIME_EARLIEST) {
+        add_old_style(part, start);
+        return;
+    }
+    int64_t previous = partition_log_end(log);
+    bool is_found = timestamp == TIME_LATEST || timestamp >= clock_wall_ms();
+    bool has_room = !is_found || add_old_style(part, previous);
+    for (size_t i = partition_log_segment_count(log); i > 0 && has_room; i--) {
+        struct log_segment_info segment = partition_log_segment_info(log, i - 1);
+        int64_t offset = segment.base_offset > start ? segment.base_offset : start;
+        if (is_found ? offset < previous : segment.modified_ms <= timestamp) {
+            has_room = add_old_style(part, offset);
+            is_found = true;
+            previous = offset;
+        }
     }
 }
 
@@ -166,7 +207,7 @@ static int32_t count_parts(const struct list_offsets_request *message)
 static int16_t check_asked(const struct request *request, int64_t timestamp)
 {
     static const int16_t first_version[] = {
-        [-TIME_LATEST] = 1,         [-TIME_EARLIEST] = 1,      [-TIME_MAX] = 7,
+        [-TIME_LATEST] = 0,         [-TIME_EARLIEST] = 0,      [-TIME_MAX] = 7,
         [-TIME_EARLIEST_LOCAL] = 8, [-TIME_LATEST_TIERED] = 9, [-TIME_EARLIEST_PENDING_UPLOAD] = 11,
     };
     if (timestamp >= 0) {
@@ -205,13 +246,33 @@ static void mark_repeated(struct request *request)
     }
 }
 
+static void release_boundaries(struct request *request)
+{
+    struct list_state *state = request->state;
+    for (int32_t i = 0; i < state->count; i++) {
+        buffer_free(&state->parts[i].old_style_offsets);
+    }
+}
+
+/* Version 0 may repeat a partition, so its partitions share a limit. */
+static void limit_boundaries(struct request *request)
+{
+    struct list_state *state = request->state;
+    request->release = release_boundaries;
+    for (int32_t i = 0; i < state->count; i++) {
+        int32_t share = OLD_STYLE_OFFSETS_MAX / state->count + 1;
+        int32_t asked = state->parts[i].asked->max_num_offsets;
+        state->parts[i].max_offsets = asked < share ? asked : share;
+    }
+}
+
 static void begin_part(struct request *request, struct fan_out *fan, struct list_part *part)
 {
     struct topic_image *topic = replicas_topic(request->home->replicas, part->topic_name);
     int32_t partition = part->asked->partition_index;
     part->out->partition_index = partition;
     part->confirmed.leader_epoch = part->asked->current_leader_epoch;
-    part->confirmed.look_up = look_up;
+    part->confirmed.look_up = request->api_version == 0 ? look_up_boundaries : look_up;
     if (part->confirmed.part.error != KAFKA_NONE) {
         return; /* denied */
     }
@@ -254,7 +315,11 @@ void list_offsets_handle(struct request *request)
             part->topic_name = asked->name;
         }
     }
-    mark_repeated(request);
+    if (request->api_version == 0) {
+        limit_boundaries(request);
+    } else {
+        mark_repeated(request);
+    }
     for (int32_t i = 0; i < state->count; i++) {
         begin_part(request, fan, &state->parts[i]);
     }

@@ -24,10 +24,11 @@
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/produce.h"
+#include "protocol/legacy/message.h"
 #include "protocol/records.h"
 
 enum { ACKS_NONE = 0, ACKS_LEADER = 1, ACKS_ALL = -1 };
-enum { FIRST_ZSTD_VERSION = 7, FIRST_LEADER_VERSION = 10 };
+enum { FIRST_BATCH_VERSION = 3, FIRST_ZSTD_VERSION = 7, FIRST_LEADER_VERSION = 10 };
 enum { FIRST_ABORTABLE_VERSION = 11, FIRST_ADDING_VERSION = 12 };
 
 struct produce_part {
@@ -38,6 +39,7 @@ struct produce_part {
     struct produce_forward *forward; /* to who leads now; null: no need */
     struct produce_verification *verification; /* of a transactional batch; else null */
     int64_t log_start_offset;
+    bool is_empty; /* a message set without messages, which Kafka acknowledges */
 };
 
 struct produce_verification {
@@ -93,6 +95,10 @@ static int16_t check_batch(const struct request *request, struct produce_part *p
         batch_limit_bytes(request->home, topic_image_group(part->topic, part->part.partition));
     part->check->max_bytes = topic_limit < broker_limit ? topic_limit : broker_limit;
     part->check->delayed_max_bytes = broker_limit / 2;
+    if (request->api_version < FIRST_BATCH_VERSION && is_message_set(batch)) {
+        part->check->is_message_set = true;
+        return KAFKA_NONE;
+    }
     if (batch.length > part->check->max_bytes) {
         part->check->refusal.why = batch.length > topic_limit ? NULL : BATCH_LIMIT_REASON;
         return KAFKA_MESSAGE_TOO_LARGE;
@@ -183,7 +189,7 @@ static void fill_part(struct request *request, const struct produce_part *part,
 {
     out->index = part->part.partition;
     out->error_code = part->part.error;
-    if (part->part.error == KAFKA_NONE) {
+    if (part->part.error == KAFKA_NONE && !part->is_empty) {
         bool stamped = topic_image_settings(part->topic)->uses_append_time;
         out->base_offset = part->append.base_offset;
         int64_t first_ms = part->append.append_time_ms; /* of a duplicate's first copy */
@@ -192,6 +198,10 @@ static void fill_part(struct request *request, const struct produce_part *part,
                                                   : part->check->header.max_timestamp;
         out->log_start_offset = part->log_start_offset;
         return;
+    }
+    if (out->error_code == KAFKA_KAFKA_STORAGE_ERROR &&
+        request->api_version < FIRST_BATCH_VERSION) {
+        out->error_code = KAFKA_NOT_LEADER_OR_FOLLOWER; /* these clients retry only this one */
     }
     out->base_offset = -1;
     out->error_message = view_text(part->check->refusal.why);
@@ -243,7 +253,7 @@ static void count_traffic(struct request *request)
         counters[TRAFFIC_PRODUCES]++;
         if (part->part.error != KAFKA_NONE) {
             counters[TRAFFIC_FAILED_PRODUCES]++;
-        } else {
+        } else if (!part->is_empty) {
             uint64_t records = (uint64_t)part->check->header.last_offset_delta + 1;
             uint64_t bytes = batch_size_bytes(&part->check->header);
             counters[TRAFFIC_MESSAGES_IN] += records;
@@ -388,16 +398,17 @@ static void set_payload(struct request *request, struct produce_part *part)
         part->append.payload = slice_of(check->repacked, 0, check->repacked->capacity);
         return;
     }
-    size_t position = (size_t)(check->batch.data - request->frame->bytes);
+    struct block *block = check->converted != NULL ? check->converted : request->frame;
+    size_t position = (size_t)(check->batch.data - block->bytes);
     struct batch_header came;
     enum status status = batch_read_header(check->batch, &came);
     assert(status == STATUS_OK && position >= GROUP_PAYLOAD_PREFIX);
     (void)status;
     if (came.max_timestamp != check->header.max_timestamp ||
         came.attributes != check->header.attributes) {
-        batch_set_times(request->frame->bytes + position, &check->header);
+        batch_set_times(block->bytes + position, &check->header);
     }
-    part->append.payload = slice_of(request->frame, position - GROUP_PAYLOAD_PREFIX,
+    part->append.payload = slice_of(block, position - GROUP_PAYLOAD_PREFIX,
                                     check->batch.length + GROUP_PAYLOAD_PREFIX);
 }
 
@@ -473,6 +484,10 @@ static void begin_part(struct request *request, struct produce_part *part,
     }
     struct batch_check *check = part->check;
     check->batch = data->records.bytes;
+    part->is_empty = request->api_version < FIRST_BATCH_VERSION && check->batch.length == 0;
+    if (part->is_empty) {
+        return;
+    }
     part->part.error = check_batch(request, part, check->batch);
     /* A forwarded batch was validated by the broker that forwards it. */
     if (part->part.error == KAFKA_NONE && request->connection != NULL) {
@@ -545,6 +560,9 @@ static void validated(struct validation *validation)
     struct produce_state *state = request->state;
     for (int32_t i = 0; i < state->part_count; i++) {
         struct produce_part *part = &state->parts[i];
+        if (part->is_empty) {
+            continue;
+        }
         if (part->part.error == KAFKA_NONE) {
             part->part.error = part->check->error;
         }
@@ -556,6 +574,7 @@ static void validated(struct validation *validation)
         }
     }
     if (state->part_count == 1 && state->parts[0].part.error == KAFKA_NONE &&
+        !state->parts[0].is_empty &&
         request->connection != NULL && !request->connection->closed) {
         connection_works_for(request->connection, part_shard(&state->parts[0].part));
     }
@@ -567,6 +586,7 @@ static void produce_release(struct request *request)
     struct produce_state *state = request->state;
     for (int32_t i = 0; i < state->part_count; i++) {
         topic_image_unref(state->parts[i].topic);
+        block_unref(state->parts[i].check->converted);
         block_unref(state->parts[i].check->repacked);
         block_unref(state->parts[i].check->delayed);
         refusal_free(&state->parts[i].check->refusal);

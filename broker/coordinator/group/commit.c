@@ -29,15 +29,11 @@ enum {
 #define TXN_OUT_PARTITION txn_offset_commit_response_txn_offset_commit_response_partition
 #define TXN_OUT_TOPIC txn_offset_commit_response_txn_offset_commit_response_topic
 
-/* Both APIs have the same topics and partitions, so one code serves both. */
+/* Both APIs have the same topics and responses, so one code serves both. Their partitions differ:
+ * see partition_at. */
 #define SAME_SIZE(a, b) _Static_assert(sizeof(struct a) == sizeof(struct b), "the same layout")
 #define SAME_PLACE(a, b, field) \
     _Static_assert(offsetof(struct a, field) == offsetof(struct b, field), "the same layout")
-SAME_SIZE(IN_PARTITION, TXN_IN_PARTITION);
-SAME_PLACE(IN_PARTITION, TXN_IN_PARTITION, partition_index);
-SAME_PLACE(IN_PARTITION, TXN_IN_PARTITION, committed_offset);
-SAME_PLACE(IN_PARTITION, TXN_IN_PARTITION, committed_leader_epoch);
-SAME_PLACE(IN_PARTITION, TXN_IN_PARTITION, committed_metadata);
 SAME_SIZE(IN_TOPIC, TXN_IN_TOPIC);
 SAME_PLACE(IN_TOPIC, TXN_IN_TOPIC, name);
 SAME_PLACE(IN_TOPIC, TXN_IN_TOPIC, topic_id);
@@ -94,6 +90,21 @@ static enum kafka_error partition_error(const struct found_topic *found, int32_t
     return exists ? KAFKA_NONE : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
 }
 
+static struct IN_PARTITION partition_at(const struct committing *committing,
+                                        const struct IN_TOPIC *topic, int32_t index)
+{
+    if (committing->request->api != API_TXN_OFFSET_COMMIT) {
+        return topic->partitions[index];
+    }
+    const struct TXN_IN_PARTITION *partitions = (const void *)topic->partitions;
+    const struct TXN_IN_PARTITION *in = &partitions[index];
+    return (struct IN_PARTITION){.partition_index = in->partition_index,
+                                 .committed_offset = in->committed_offset,
+                                 .committed_leader_epoch = in->committed_leader_epoch,
+                                 .commit_timestamp = -1,
+                                 .committed_metadata = in->committed_metadata};
+}
+
 static void find_topic(const struct committing *committing, struct found_topic *found,
                        const struct IN_TOPIC *in)
 {
@@ -107,7 +118,7 @@ static void find_topic(const struct committing *committing, struct found_topic *
         by_id ? VIEW_NULL : in->name, in->topic_id, &found->topic);
     coordinator->in_host = false;
     for (int32_t i = 0; i < in->partitions_count; i++) {
-        if (partition_error(found, in->partitions[i].partition_index) != KAFKA_NONE) {
+        if (partition_error(found, partition_at(committing, in, i).partition_index) != KAFKA_NONE) {
             found->has_error = true;
         }
     }
@@ -140,7 +151,7 @@ static bool place_topic(const struct committing *committing, struct found_topic 
         return false;
     }
     for (int32_t i = 0; i < in->partitions_count; i++) {
-        int32_t partition = in->partitions[i].partition_index;
+        int32_t partition = partition_at(committing, in, i).partition_index;
         enum kafka_error error = partition_error(found, partition);
         if (error != KAFKA_NONE) {
             put_partition(found->out, partition, error);
@@ -226,7 +237,7 @@ static enum kafka_error check_modern(const struct committing *committing,
     for (size_t i = 0; i < committing->topic_count; i++) {
         const struct found_topic *found = &committing->found[i];
         for (int32_t k = 0; k < found->in->partitions_count && error == KAFKA_NONE; k++) {
-            int32_t partition = found->in->partitions[k].partition_index;
+            int32_t partition = partition_at(committing, found->in, k).partition_index;
             if (partition_error(found, partition) == KAFKA_NONE) {
                 error = modern_check_commit(group, &committer, &found->topic, partition);
             }
@@ -285,7 +296,8 @@ static enum kafka_error commit_partition(const struct committing *committing,
     }
     struct coordinator_offset offset = {
         .offset = in->committed_offset,
-        .commit_timestamp_ms = coordinator->now_ms,
+        .commit_timestamp_ms =
+            in->commit_timestamp == -1 ? coordinator->now_ms : in->commit_timestamp,
         .expire_timestamp_ms = committing->expire_timestamp_ms,
         .leader_epoch = in->committed_leader_epoch < 0 ? -1 : in->committed_leader_epoch,
         .topic_id = found->topic.id,
@@ -304,7 +316,8 @@ static void fill_valid(const struct committing *committing, enum kafka_error gro
     for (size_t i = 0; i < committing->topic_count; i++) {
         struct found_topic *found = &committing->found[i];
         for (int32_t k = 0; k < found->in->partitions_count; k++) {
-            const struct IN_PARTITION *in = &found->in->partitions[k];
+            const struct IN_PARTITION partition = partition_at(committing, found->in, k);
+            const struct IN_PARTITION *in = &partition;
             if (partition_error(found, in->partition_index) == KAFKA_NONE) {
                 enum kafka_error error = group_error != KAFKA_NONE
                                              ? group_error

@@ -81,9 +81,8 @@ def case_h4_every_core_api_is_advertised_in_its_full_range(bootstrap):
         message = MESSAGES[api + "Request"]
         assert key(api) in offered, api
         low, high = offered[key(api)]
-        if api == "Produce":
-            low = max(low, message.lowest)  # 0 is advertised for librdkafka's sake, KIP-896
-        same(low, message.lowest, api + ": lowest version")
+        if not ottla.REFERENCE:  # Kafka 4 has removed the first versions (KIP-896)
+            same(low, message.lowest, api + ": lowest version")
         assert high >= min(message.top, {"InitProducerId": 5}.get(api, message.top)) - 1, \
             "%s ends at %d" % (api, high)
 
@@ -98,8 +97,9 @@ def case_h4_what_is_advertised_is_served(bootstrap):
         api = names[api_key]
         if ottla.REFERENCE and api not in SERVED:
             continue  # Kafka drops some requests of defaults, e.g. those of transactions
-        message = MESSAGES[api + "Request"]
-        for version in range(max(low, message.lowest), high + 1):
+        if ottla.REFERENCE and api == "Produce":
+            low = 3  # 0 is advertised for librdkafka's sake, KIP-896
+        for version in range(low, high + 1):
             try:
                 with connect(bootstrap, timeout_s=10) as conn:
                     if api == "Produce":

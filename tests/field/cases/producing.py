@@ -303,7 +303,7 @@ def case_p7_records_that_spoil_a_batch_are_named(bootstrap):
 
 
 def case_p7_old_formats_are_refused_or_converted(bootstrap):
-    """Produce v0-2 are not served, and formats 0 and 1 inside v3+ are an error, nothing else."""
+    """Formats 0 and 1 inside v3+ are an error. Produce v0-2 convert them; Kafka 4 closes."""
     topic = name("p7")
     with connect(bootstrap) as conn:
         create(conn, topic)
@@ -314,13 +314,12 @@ def case_p7_old_formats_are_refused_or_converted(bootstrap):
         put(conn, topic, [b"new"])
     for version in (0, 2):
         with connect(bootstrap, timeout_s=5) as conn:
-            body = struct.pack(">hii", -1, 5000, 0)
-            conn.send_body(0, version, body, False)
             try:
-                conn.receive_raw()
-                assert False, "Produce v%d was answered" % version
+                answer = produce(conn, topic, old_message(version // 2, b"old"), version=version)
             except (EOFError, ConnectionError):
-                pass
+                assert ottla.REFERENCE, "Produce v%d is not served" % version
+            else:
+                same((answer["errorCode"], answer["baseOffset"]), (0, 1 + version // 2))
 
 
 def case_p6_compressed_batches_without_records(bootstrap):

@@ -30,7 +30,7 @@ START_TEST(every_api_is_whole)
         ck_assert_int_eq(api->response->id, key);
         ck_assert_int_eq(api->request->first_version, api->response->first_version);
         ck_assert_int_eq(api->request->last_version, api->response->last_version);
-        ck_assert_int_eq(api->first_version, api->request->first_version);
+        ck_assert_int_ge(api->first_version, api->request->first_version);
         ck_assert_int_eq(api->last_version, api->request->last_version);
         ck_assert_int_le(api->last_advertised_version, api->last_version);
     }

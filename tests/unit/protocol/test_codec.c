@@ -175,8 +175,8 @@ END_TEST
 
 START_TEST(versions)
 {
-    ck_assert(!message_has_version(&produce_request_type, 2));
-    ck_assert(message_has_version(&produce_request_type, 3));
+    ck_assert(!message_has_version(&produce_request_type, -1));
+    ck_assert(message_has_version(&produce_request_type, 0));
     ck_assert(message_has_version(&produce_request_type, 13));
     ck_assert(!message_has_version(&produce_request_type, 14));
     ck_assert(!message_has_version(&metadata_request_type, -1));

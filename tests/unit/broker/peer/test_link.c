@@ -27,6 +27,7 @@ struct node {
         struct server server;
         struct broker broker; /* server.node */
     };
+    struct config *config;
     struct listener listener;
     struct acceptor *acceptor;
 };
@@ -51,6 +52,9 @@ static struct node *open_node(int32_t id, const char *cluster_id)
     struct node *node = calloc(1, sizeof *node);
     server_wire(&node->server);
     struct broker *broker = &node->broker;
+    char why[CONFIG_WHY_BYTES];
+    ck_assert_int_eq(config_load(&(struct config_sources){0}, &node->config, why), STATUS_OK);
+    broker->config = node->config;
     broker->node_id = id;
     broker->cluster_id = cluster_id;
     broker->shard_count = SHARDS;
@@ -143,6 +147,7 @@ static void free_node(struct node *node)
     connection_register_free(broker->connection_register);
     directory_free(broker->directory);
     free(broker->shards);
+    config_free(node->config);
     free(node);
 }
 

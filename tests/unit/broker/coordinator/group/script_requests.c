@@ -181,7 +181,22 @@ static void txn_commit(const struct building *b)
     message.generation_id_or_member_epoch = number(b, "gen", -1);
     message.producer_id = number(b, "pid", 1);
     message.producer_epoch = 0;
-    message.topics = (void *)commit_topics(b, &message.topics_count);
+    const struct offset_commit_request_offset_commit_request_topic *topics =
+        commit_topics(b, &message.topics_count);
+    message.topics =
+        arena_take(b->arena, (size_t)message.topics_count + 1, sizeof(*message.topics));
+    for (int32_t i = 0; i < message.topics_count; i++) {
+        const struct offset_commit_request_offset_commit_request_partition *in =
+            topics[i].partitions;
+        struct txn_offset_commit_request_txn_offset_commit_request_partition *out =
+            arena_take(b->arena, 1, sizeof(*out));
+        out->partition_index = in->partition_index;
+        out->committed_offset = in->committed_offset;
+        out->committed_leader_epoch = in->committed_leader_epoch;
+        out->committed_metadata = in->committed_metadata;
+        message.topics[i] = (struct txn_offset_commit_request_txn_offset_commit_request_topic){
+            topics[i].name, topics[i].topic_id, out, 1};
+    }
     send(b, &message);
 }
 
