@@ -6,6 +6,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "client/login.h"
 #include "io/java_options.h"
 #include "security/tls_context.h"
@@ -96,7 +97,13 @@ static const char *read_tls(struct arena *arena, struct props *props, struct cli
     props_take(props, "ssl.keystore.type"); /* the content tells the format */
     props_take(props, "ssl.truststore.type");
     config->tls = tls_context_new(settings, false, &failure);
-    return config->tls != NULL ? NULL : text_format(arena, "%s", failure.text);
+    if (config->tls == NULL) {
+        return text_format(arena, "%s", failure.text);
+    }
+    for (const char *text = NULL; (text = tls_context_next_warning(config->tls, text)) != NULL;) {
+        log_warn("security", "%s", text);
+    }
+    return NULL;
 }
 
 /* Without a trust store of its own, Kafka uses the one that the JVM is given, if it exists. */

@@ -3,17 +3,19 @@
 
 #include <arpa/inet.h>
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 
 #include "base/memory.h"
-#include "security/openssl.h"
 #include "security/subject.h"
+#include "security/tls_setup.h"
 
 struct tls_stream {
     struct tls_context *context;
-    SSL *ssl; /* null before the first use */
+    struct tls_setup *setup; /* null before the first use */
+    SSL *ssl;
     BIO_METHOD *method;
     int fd;
     int socket_error; /* of the last system call; 0: none, or the end of the stream */
@@ -84,30 +86,45 @@ void tls_stream_free(struct tls_stream *stream)
 {
     if (stream != NULL) {
         openssl.SSL_free(stream->ssl);
+        tls_setup_unref(stream->setup);
         openssl.BIO_meth_free(stream->method);
         free(stream->host);
         free(stream);
     }
 }
 
-/* An address is no valid server name for SNI. */
+/* An address is no valid server name for SNI, and a Java server ends the handshake at any other
+ * invalid one, such as a container's name with an underscore. */
+static bool is_server_name(const char *host)
+{
+    struct in_addr address;
+    char previous = '.';
+    for (const char *at = host; *at != '\0'; previous = *at++) {
+        bool is_valid = isalnum((uint8_t)*at) || (*at == '-' && previous != '.') ||
+                        (*at == '.' && isalnum((uint8_t)previous));
+        if (!is_valid) {
+            return false;
+        }
+    }
+    return isalnum((uint8_t)previous) && inet_pton(AF_INET, host, &address) != 1;
+}
+
 static bool name_host(struct tls_stream *stream)
 {
-    struct in6_addr address;
     assert(stream->host != NULL && !tls_context_is_server(stream->context));
-    if (inet_pton(AF_INET, stream->host, &address) != 1 &&
-        inet_pton(AF_INET6, stream->host, &address) != 1) {
+    if (is_server_name(stream->host)) {
         openssl.SSL_ctrl(stream->ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
                          stream->host);
     }
     return !tls_context_verifies_host(stream->context) ||
-           (stream->host[0] != '\0' && openssl.SSL_set1_host(stream->ssl, stream->host) == 1);
+           (stream->host[0] != '\0' && openssl.SSL_set_ex_data(stream->ssl, 0, stream->host) == 1);
 }
 
 static void start(struct tls_stream *stream)
 {
     assert(stream->ssl == NULL);
-    stream->ssl = tls_context_new_session(stream->context);
+    stream->setup = tls_context_setup(stream->context);
+    stream->ssl = openssl.SSL_new(stream->setup->ssl);
     BIO *bio = stream->ssl != NULL ? new_bio(stream) : NULL;
     if (bio == NULL) {
         stream->failure = "out of memory";

@@ -11,6 +11,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "broker/config/listener_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "messages/errors.h"
@@ -67,19 +68,23 @@ static bool is_all_brokers(const struct describer *from)
            from->resource->resource_name.length == 0;
 }
 
+static bool is_asked_for(const struct RESOURCE *resource, struct view name)
+{
+    for (int32_t i = 0; i < resource->configuration_keys_count; i++) {
+        if (view_equal(resource->configuration_keys[i], name)) {
+            return true;
+        }
+    }
+    return resource->configuration_keys_count <= 0;
+}
+
 static bool is_wanted(const struct describer *from, enum config_key key)
 {
     const struct config_key_info *info = &config_keys[key];
     if ((info->internal || is_all_brokers(from)) && !is_set(from, key)) {
         return false;
     }
-    const struct RESOURCE *resource = from->resource;
-    for (int32_t i = 0; i < resource->configuration_keys_count; i++) {
-        if (view_is(resource->configuration_keys[i], info->name)) {
-            return true;
-        }
-    }
-    return resource->configuration_keys_count <= 0;
+    return is_asked_for(from->resource, view_text(info->name));
 }
 
 static bool is_sensitive(const struct config_key_info *info)
@@ -253,7 +258,8 @@ static enum status fill_rows(const struct describer *from, int first, int count,
                              struct RESULT *result)
 {
     assert(first >= 0 && first + count <= CONFIG_KEY_COUNT);
-    result->configs = arena_take(from->arena, (size_t)count, sizeof *result->configs);
+    size_t spare = first == BROKER_CONFIG_FIRST ? from->sources->store_setting_count : 0;
+    result->configs = arena_take(from->arena, (size_t)count + spare, sizeof *result->configs);
     if (result->configs == NULL) {
         return STATUS_LIMIT;
     }
@@ -312,11 +318,47 @@ static bool is_this_broker(const struct describer *from, struct RESULT *result)
     return true;
 }
 
+/* Appends the dynamic listener.name.NAME.ssl.* keys, for which fill_rows has left room. */
+static enum status fill_store_rows(const struct describer *from, struct RESULT *result)
+{
+    for (size_t i = 0; i < from->sources->store_setting_count; i++) {
+        const struct store_setting *set = &from->sources->store_settings[i];
+        struct config_synonym self = {.multiplier = 1};
+        struct view listener;
+        enum config_key key;
+        if (!view_equal(set->broker, from->resource->resource_name) ||
+            !is_asked_for(from->resource, set->name) ||
+            !store_key_parse(set->name, &listener, &key)) {
+            continue;
+        }
+        struct ROW *row = &result->configs[result->configs_count++];
+        row->synonyms = arena_take(from->arena, MOST_SYNONYMS, sizeof *row->synonyms);
+        if (row->synonyms == NULL) {
+            return STATUS_LIMIT;
+        }
+        struct listener_value own = listener_value(from->config, listener, key);
+        add_synonym(row, &config_keys[key], set->value, CONFIG_SOURCE_DYNAMIC_BROKER);
+        row->synonyms[0].name = set->name;
+        if (own.is_own) {
+            add_synonym(row, &config_keys[key], own.value, CONFIG_SOURCE_STATIC_BROKER);
+            row->synonyms[1].name = own.name;
+        }
+        self.key = (uint16_t)key;
+        add_broker_synonyms(from, (struct chain){&self, 1}, row);
+        row->value = set->value;
+        finish_row(from, &config_keys[key], row);
+        row->name = set->name;
+    }
+    return STATUS_OK;
+}
+
 static enum status describe_broker(const struct describer *from, struct RESULT *result)
 {
-    return is_all_brokers(from) || is_this_broker(from, result)
-               ? fill_rows(from, BROKER_CONFIG_FIRST, BROKER_CONFIG_COUNT, result)
-               : STATUS_OK;
+    if (!is_all_brokers(from) && !is_this_broker(from, result)) {
+        return STATUS_OK;
+    }
+    enum status status = fill_rows(from, BROKER_CONFIG_FIRST, BROKER_CONFIG_COUNT, result);
+    return status == STATUS_OK ? fill_store_rows(from, result) : status;
 }
 
 static enum status describe_logger(const struct describer *from, struct RESULT *result)

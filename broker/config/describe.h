@@ -6,6 +6,7 @@
 #include "base/arena.h"
 #include "base/status.h"
 #include "broker/config/config.h"
+#include "broker/config/store_keys.h"
 #include "broker/config/topic_config.h"
 #include "messages/describe_configs.h"
 
@@ -32,6 +33,8 @@ struct describe_sources {
     /* The group's own value; null when it has none. */
     struct view (*find_group_value)(void *context, struct view group, enum config_key key);
     void *context;
+    const struct store_setting *store_settings; /* of all brokers */
+    size_t store_setting_count;
 };
 
 /* Fills the answer to a request in any version; whatever it points to lives in the arena, the

@@ -270,10 +270,10 @@ Names that are not on this page are listed in the log as unknown.
 | update mode | meaning |
 |---|---|
 | cluster-wide | It can be changed while brokers run, for one broker or for all. |
-| per-broker | It can be changed while brokers run, for one broker. |
+| per-broker | It can be changed while brokers run, for one broker; the keys of TLS stores [for one listener](tls.md#replace-a-certificate). |
 | per-topic, per-group, per-entity | A change takes effect at once. |
 | read-only | It is read at startup, and a dynamic change is rejected. |
-| read-only\\* | The same. Kafka can change it at run time, and DescribeConfigs does not mark it as read-only. Key and trust stores are [reloaded when their files change](tls.md#replace-a-certificate). |
+| read-only\\* | The same. Kafka can change it at run time, and DescribeConfigs does not mark it as read-only. |
 
 `max.connections` and `max.connections.per.ip` cannot be set below 10 dynamically, because a tool
 needs some connections to undo that.

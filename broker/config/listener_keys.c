@@ -26,6 +26,11 @@ static bool names_key_of(struct view name, struct view listener, const char *key
     return is_same;
 }
 
+bool listener_key_names(struct view name, struct view listener, enum config_key key)
+{
+    return names_key_of(name, listener, config_keys[key].name);
+}
+
 struct listener_value listener_value(const struct config *config, struct view listener,
                                      enum config_key key)
 {
@@ -49,6 +54,7 @@ bool listener_key_is_used(enum config_key key)
     const char *name = config_keys[key].name;
     return (strncmp(name, "ssl.", strlen("ssl.")) == 0 ||
             strncmp(name, "sasl.", strlen("sasl.")) == 0 ||
+            key == CONFIG_OTTLA_SSL_ALLOW_WEAK_CERTIFICATES ||
             key == CONFIG_CONNECTIONS_MAX_REAUTH_MS) &&
            config_keys[key].status == CONFIG_STATUS_SUPPORTED;
 }

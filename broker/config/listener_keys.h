@@ -21,6 +21,9 @@ struct listener_value {
 struct listener_value listener_value(const struct config *config, struct view listener,
                                      enum config_key key);
 
+/* Whether the name is that listener's own form of the key, compared as above. */
+bool listener_key_names(struct view name, struct view listener, enum config_key key);
+
 /* Whether listener_value is asked for the key. */
 bool listener_key_is_used(enum config_key key);
 

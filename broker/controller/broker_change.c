@@ -1,15 +1,17 @@
 /* What may be set while brokers run (config/settings.h), for one or for all of them: defaults of
  * topics, the rates to which moving replicas may be held (KIP-73), that a broker takes no new
- * replicas (KIP-1066). Every other key of a broker is read at its start alone. Owns nothing. */
+ * replicas (KIP-1066). store_change.c has the listeners' TLS stores. Every other key of a broker is
+ * read at its start alone. Owns nothing. */
 #include "broker/controller/broker_change.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "broker/config/describe.h"
 #include "broker/config/group_keys.h"
 #include "broker/config/settings.h"
+#include "broker/config/store_keys.h"
 #include "broker/config/value.h"
+#include "broker/controller/store_change.h"
 
 /* What there will be of one broker's settings, by key. */
 struct wanted {
@@ -44,12 +46,17 @@ static struct refusal check_broker(const struct command *command, struct view na
 static struct refusal check_key(struct arena *arena, struct view broker, struct view name,
                                 enum config_key *key)
 {
-    if (!config_key_find(CONFIG_SCOPE_BROKER, name, key) || !setting_is_key(*key)) {
-        bool is_store = memmem(name.data, name.length, "store.", strlen("store.")) != NULL;
+    bool is_known = config_key_find(CONFIG_SCOPE_BROKER, name, key);
+    if (is_known && store_key_is_dynamic(*key)) {
         return refuse(KAFKA_INVALID_REQUEST,
-                      arena_format(arena, "%.*s cannot be changed while the broker runs%s",
-                                   VIEW_PRINT(name),
-                                   is_store ? ". Replace the file instead; it is reloaded" : ""));
+                      arena_format(arena, "These security configs can be dynamically updated only "
+                                          "per-listener using the listener prefix: [%.*s]",
+                                   VIEW_PRINT(name)));
+    }
+    if (!is_known || !setting_is_key(*key)) {
+        return refuse(KAFKA_INVALID_REQUEST,
+                      arena_format(arena, "%.*s cannot be changed while the broker runs",
+                                   VIEW_PRINT(name)));
     }
     if (broker.length == 0 && !setting_is_for_all(*key)) {
         return refuse(KAFKA_INVALID_REQUEST,
@@ -183,12 +190,18 @@ enum status broker_change(struct command *command, struct view broker,
     assert(command != NULL && refusal != NULL && count >= 0);
     *refusal = check_broker(command, broker);
     for (int32_t i = 0; i < count && refusal->error == KAFKA_NONE; i++) {
-        enum status status = take_wish(command, broker, &wishes[i], &wanted, refusal);
+        enum status status = store_change_has_key(wishes[i].name)
+                                 ? STATUS_OK
+                                 : take_wish(command, broker, &wishes[i], &wanted, refusal);
         if (status != STATUS_OK) {
             return status;
         }
     }
+    if (refusal->error == KAFKA_NONE) {
+        *refusal = store_change_check(command, broker, wishes, count, replaces);
+    }
     if (refusal->error == KAFKA_NONE && !validate_only) {
+        store_change_record(command, broker, wishes, count, replaces);
         record_all(command, broker, &wanted, replaces);
     }
     return STATUS_OK;

@@ -144,6 +144,34 @@ static void copy_settings(struct cluster_image *image, const struct image *metad
     image->settings = settings;
 }
 
+static bool is_store_setting(const struct image_config *config)
+{
+    struct view listener;
+    enum config_key key;
+    return config->resource_type == CONFIG_RESOURCE_BROKER &&
+           store_key_parse(config->name, &listener, &key);
+}
+
+static void copy_store_settings(struct cluster_image *image, const struct image *metadata)
+{
+    struct image_config config;
+    size_t count = 0;
+    size_t cursor = 0;
+    while (image_next_config(metadata, &cursor, &config)) {
+        count += is_store_setting(&config);
+    }
+    struct store_setting *settings = take(image, count, sizeof *settings);
+    cursor = 0;
+    while (image_next_config(metadata, &cursor, &config)) {
+        if (is_store_setting(&config)) {
+            settings[image->store_setting_count++] = (struct store_setting){
+                arena_copy(&image->arena, config.resource), arena_copy(&image->arena, config.name),
+                arena_copy(&image->arena, config.value)};
+        }
+    }
+    image->store_settings = settings;
+}
+
 /* A throttle's rate of the broker, or of all. */
 static int64_t rate_of(const struct cluster_image *image, struct view broker, enum config_key key)
 {
@@ -161,6 +189,7 @@ static void set_settings(struct cluster_image *image, const struct image *metada
                          struct cluster_broker *brokers)
 {
     copy_settings(image, metadata);
+    copy_store_settings(image, metadata);
     for (int32_t i = 0; i < image->broker_count; i++) {
         struct view id = id_text(image, brokers[i].id);
         brokers[i].leader_rate = rate_of(image, id, CONFIG_LEADER_REPLICATION_THROTTLED_RATE);

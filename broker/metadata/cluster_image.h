@@ -13,6 +13,7 @@
 #include "base/uuid.h"
 #include "base/view.h"
 #include "broker/config/config.h"
+#include "broker/config/store_keys.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/image.h"
 
@@ -64,6 +65,8 @@ struct cluster_image {
     bool is_registered;          /* this very process is */
     const struct cluster_setting *settings; /* in no order */
     int setting_count;
+    const struct store_setting *store_settings; /* of all brokers, in no order */
+    size_t store_setting_count;
     const struct quorum_voter *voters;    /* image_voters */
     int voter_count;
     int32_t removed_voter;       /* image_removed_voter */

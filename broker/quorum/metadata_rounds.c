@@ -252,6 +252,8 @@ static void send_round(struct metadata_log *log, struct metadata_update *update)
     if (update->brokers_changed) {
         update->cluster = cluster_image_new(log->image, &broker->self);
         credentials_update(node_security_credentials(broker->security), &update->cluster->security);
+        node_tls_update(node_security_tls(broker->security), update->cluster->store_settings,
+                        update->cluster->store_setting_count);
     }
     atomic_init(&update->shards_left, broker->shard_count);
     for (int i = 0; i < broker->shard_count; i++) {

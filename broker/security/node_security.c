@@ -6,7 +6,6 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -17,13 +16,10 @@
 
 enum { ENTRIES_MOST = 3 * LISTENER_LIMIT, RELOAD_EVERY_MS = 1000 };
 
-enum entry_kind { ENTRY_LISTENER, ENTRY_HTTP, ENTRY_DIAL };
-
 struct entry {
     char *name; /* of the listener */
     enum security_protocol protocol;
     bool is_server;
-    bool is_http;
     struct tls_context *tls;
     struct listener_security listener;
     struct dial_security dial;
@@ -33,6 +29,8 @@ struct entry {
 struct node_security {
     const struct config *config;
     struct view controller_name; /* of the listener on which controllers are reached */
+    struct view inter_broker_name;
+    struct node_tls *tls;
     struct credentials *credentials;
     pthread_mutex_t lock; /* for adding entries and reading their count */
     struct entry *entries[ENTRIES_MOST];
@@ -40,55 +38,6 @@ struct node_security {
     const struct dial_security *controller;
     uint64_t next_reload_ms;
 };
-
-static struct tls_context *make_tls(const struct config *config, struct entry *entry)
-{
-    static const enum config_key keys[TLS_KEY_COUNT] = {
-        [TLS_KEYSTORE_LOCATION] = CONFIG_SSL_KEYSTORE_LOCATION,
-        [TLS_KEYSTORE_PASSWORD] = CONFIG_SSL_KEYSTORE_PASSWORD,
-        [TLS_KEYSTORE_KEY] = CONFIG_SSL_KEYSTORE_KEY,
-        [TLS_KEYSTORE_CERTIFICATE_CHAIN] = CONFIG_SSL_KEYSTORE_CERTIFICATE_CHAIN,
-        [TLS_KEY_PASSWORD] = CONFIG_SSL_KEY_PASSWORD,
-        [TLS_TRUSTSTORE_LOCATION] = CONFIG_SSL_TRUSTSTORE_LOCATION,
-        [TLS_TRUSTSTORE_PASSWORD] = CONFIG_SSL_TRUSTSTORE_PASSWORD,
-        [TLS_TRUSTSTORE_CERTIFICATES] = CONFIG_SSL_TRUSTSTORE_CERTIFICATES,
-        [TLS_ENABLED_PROTOCOLS] = CONFIG_SSL_ENABLED_PROTOCOLS,
-        [TLS_CIPHER_SUITES] = CONFIG_SSL_CIPHER_SUITES,
-        [TLS_CLIENT_AUTH] = CONFIG_SSL_CLIENT_AUTH,
-        [TLS_ENDPOINT_IDENTIFICATION_ALGORITHM] = CONFIG_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM,
-    };
-    struct tls_setting settings[TLS_KEY_COUNT];
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX / 2);
-    for (int i = 0; i < TLS_KEY_COUNT; i++) {
-        struct listener_value found = listener_value(config, view_text(entry->name), keys[i]);
-        assert(view_is(view_text(config_keys[keys[i]].name), tls_key_name((enum tls_key)i)));
-        settings[i].name = (const char *)arena_copy(&arena, found.name).data;
-        settings[i].value = (const char *)arena_copy(&arena, found.value).data;
-        /* As in Kafka, a SASL listener asks for certificates only by a key of its own. */
-        if (i == TLS_CLIENT_AUTH && entry->protocol == SECURITY_SASL_SSL && !found.is_own) {
-            settings[i].value = "none";
-        }
-    }
-    const char **client_auth = &settings[TLS_CLIENT_AUTH].value;
-    if (entry->is_http && *client_auth != NULL && strcasecmp(*client_auth, "required") == 0) {
-        *client_auth = "requested";
-        entry->listener.requires_certificate = true;
-    }
-    struct tls_context *tls = tls_context_new(settings, entry->is_server, &entry->failure);
-    arena_free(&arena);
-    return tls;
-}
-
-static void warn_if_expired(const struct entry *entry)
-{
-    if (entry->is_server && tls_context_has_expired(entry->tls)) {
-        log_warn("security",
-                 "The certificate of listener %s has expired, so clients will reject it. "
-                 "Replace the key store; it is reloaded without a restart.",
-                 entry->name);
-    }
-}
 
 static bool prepare_server(const struct config *config, struct entry *entry)
 {
@@ -102,16 +51,22 @@ static bool prepare_server(const struct config *config, struct entry *entry)
     if (entry->listener.principal_rules != NULL) {
         principal_rules_warn(entry->listener.principal_rules, rules.name);
     }
-    warn_if_expired(entry);
     return entry->listener.principal_rules != NULL ||
            security_fail(&entry->failure, "%.*s: %s", VIEW_PRINT(rules.name), entry->failure.text);
 }
 
-static bool prepare_tls(const struct config *config, struct entry *entry)
+static bool prepare_tls(struct node_security *security, struct entry *entry, enum tls_side side)
 {
-    entry->tls = make_tls(config, entry);
+    const struct tls_use use = {.listener = entry->name,
+                                .side = side,
+                                .has_sasl = entry->protocol == SECURITY_SASL_SSL,
+                                .is_inter_broker =
+                                    view_is(security->inter_broker_name, entry->name)};
+    entry->tls = node_tls_add(security->tls, use, &entry->failure);
     entry->dial.tls = entry->tls;
-    return entry->tls != NULL && (!entry->is_server || prepare_server(config, entry));
+    entry->listener.requires_certificate =
+        side == TLS_SIDE_HTTP && node_tls_requires_certificate(security->tls, use);
+    return entry->tls != NULL && (!entry->is_server || prepare_server(security->config, entry));
 }
 
 static bool prepare_login(struct node_security *security, struct entry *entry, struct view name,
@@ -143,17 +98,16 @@ static bool prepare_sasl(struct node_security *security, struct entry *entry)
 
 /* An entry that has failed stays in the table, with dial.failure set. */
 static struct entry *add_entry(struct node_security *security, struct view name,
-                               enum security_protocol protocol, enum entry_kind kind)
+                               enum security_protocol protocol, enum tls_side side)
 {
-    bool is_server = kind != ENTRY_DIAL;
+    bool is_server = side != TLS_SIDE_DIAL;
     assert(protocol != SECURITY_PLAINTEXT && security->count < ENTRIES_MOST);
     struct entry *entry = memory_new_zero(1, sizeof *entry);
     security->entries[security->count++] = entry;
     entry->name = view_copy_text(name);
     entry->protocol = protocol;
     entry->is_server = is_server;
-    entry->is_http = kind == ENTRY_HTTP;
-    if ((protocol != SECURITY_SASL_PLAINTEXT && !prepare_tls(security->config, entry)) ||
+    if ((protocol != SECURITY_SASL_PLAINTEXT && !prepare_tls(security, entry, side)) ||
         (protocol != SECURITY_SSL && !prepare_sasl(security, entry))) {
         entry->dial.failure = entry->failure.text;
         log_error("security", "Cannot %s listener %s: %s.", is_server ? "secure" : "connect to",
@@ -180,7 +134,7 @@ const struct dial_security *node_security_dial(struct node_security *security, s
     }
     if (dial == NULL) {
         dial = security->count < ENTRIES_MOST
-                   ? &add_entry(security, name, protocol, ENTRY_DIAL)->dial
+                   ? &add_entry(security, name, protocol, TLS_SIDE_DIAL)->dial
                    : &too_many;
     }
     pthread_mutex_unlock(&security->lock);
@@ -196,6 +150,12 @@ struct credentials *node_security_credentials(const struct node_security *securi
 {
     assert(security != NULL);
     return security->credentials;
+}
+
+struct node_tls *node_security_tls(const struct node_security *security)
+{
+    assert(security != NULL);
+    return security->tls;
 }
 
 static bool can_dial(struct node_security *security, const struct listener *listener)
@@ -225,13 +185,16 @@ static void log_unused_keys(const struct config *config, const struct listeners 
 }
 
 enum status node_security_open(const struct config *config, struct listeners *listeners,
-                               bool in_cluster, const atomic_bool *is_serving,
-                               struct node_security **security)
+                               const char *directory, bool in_cluster,
+                               const atomic_bool *is_serving, struct node_security **security)
 {
     assert(*security == NULL);
     struct node_security *made = memory_new_zero(1, sizeof *made);
     made->config = config;
     made->controller_name = listeners->to_controllers.name;
+    const struct listener *inter_broker = listeners_inter_broker(listeners);
+    made->inter_broker_name = inter_broker != NULL ? inter_broker->name : VIEW_EMPTY;
+    made->tls = node_tls_new(config, directory);
     made->credentials = credentials_new(config, is_serving);
     pthread_mutex_init(&made->lock, NULL);
     *security = made;
@@ -242,7 +205,7 @@ enum status node_security_open(const struct config *config, struct listeners *li
             continue;
         }
         const struct entry *entry =
-            add_entry(made, listener->name, listener->protocol, ENTRY_LISTENER);
+            add_entry(made, listener->name, listener->protocol, TLS_SIDE_LISTENER);
         if (entry->dial.failure != NULL) {
             return STATUS_INVALID;
         }
@@ -253,15 +216,13 @@ enum status node_security_open(const struct config *config, struct listeners *li
     }
     const struct listener *controller = &listeners->to_controllers;
     made->controller = node_security_dial(made, controller->name, controller->protocol);
-    return can_dial(made, controller) && can_dial(made, listeners_inter_broker(listeners))
-               ? STATUS_OK
-               : STATUS_INVALID;
+    return can_dial(made, controller) && can_dial(made, inter_broker) ? STATUS_OK : STATUS_INVALID;
 }
 
 const struct listener_security *node_security_add_http(struct node_security *security,
                                                        const struct listener *like)
 {
-    const struct entry *entry = add_entry(security, like->name, like->protocol, ENTRY_HTTP);
+    const struct entry *entry = add_entry(security, like->name, like->protocol, TLS_SIDE_HTTP);
     return entry->dial.failure == NULL ? &entry->listener : NULL;
 }
 
@@ -272,34 +233,16 @@ void node_security_free(struct node_security *security)
     }
     for (int i = 0; i < security->count; i++) {
         struct entry *entry = security->entries[i];
-        tls_context_free(entry->tls);
         principal_rules_free(entry->listener.principal_rules);
         sasl_listener_free(entry->listener.sasl);
         sasl_provider_free(entry->dial.sasl);
         free(entry->name);
         free(entry);
     }
+    node_tls_free(security->tls);
     credentials_free(security->credentials);
     pthread_mutex_destroy(&security->lock);
     free(security);
-}
-
-static void reload(const struct entry *entry)
-{
-    struct security_failure failure;
-    enum tls_reload result =
-        entry->tls != NULL ? tls_context_reload(entry->tls, &failure) : TLS_UNCHANGED;
-    const char *side = entry->is_server ? "of" : "for connections to";
-    side = entry->is_http ? "for HTTP of" : side;
-    if (result == TLS_RELOADED) {
-        log_info("security", "Reloaded the certificates %s listener %s.", side, entry->name);
-        warn_if_expired(entry);
-    } else if (result == TLS_RELOAD_FAILED) {
-        log_error("security",
-                  "Cannot reload the certificates %s listener %s: %s. The previous ones "
-                  "stay in use until the file changes again.",
-                  side, entry->name, failure.text);
-    }
 }
 
 void node_security_tick(struct node_security *security, uint64_t now_ms)
@@ -309,10 +252,5 @@ void node_security_tick(struct node_security *security, uint64_t now_ms)
         return;
     }
     security->next_reload_ms = now_ms + RELOAD_EVERY_MS;
-    pthread_mutex_lock(&security->lock);
-    int count = security->count;
-    pthread_mutex_unlock(&security->lock);
-    for (int i = 0; i < count; i++) {
-        reload(security->entries[i]);
-    }
+    node_tls_reload(security->tls);
 }

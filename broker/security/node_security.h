@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
+#include "broker/security/node_tls.h"
 #include "broker/security/principal_rules.h"
 #include "broker/security/sasl_listener.h"
 #include "security/tls_context.h"
@@ -33,9 +34,10 @@ struct dial_security {
 
 /* Sets the `security` of each listener, and prepares the connections to other nodes if there are
  * any. On a failure it logs the key and the cause. The result is to be freed in any case, and the
- * configuration and `is_serving` must outlive it. */
+ * configuration, the data directory's path and `is_serving` must outlive it. */
 MUST_USE enum status node_security_open(const struct config *config, struct listeners *listeners,
-                                        bool in_cluster, const atomic_bool *is_serving,
+                                        const char *directory, bool in_cluster,
+                                        const atomic_bool *is_serving,
                                         struct node_security **security);
 
 /* The security of the HTTP listener, by the name and protocol of `like`; before the shards run. Its
@@ -57,6 +59,9 @@ const struct dial_security *node_security_dial_controller(const struct node_secu
 
 /* The users that SCRAM logins are checked against. */
 struct credentials *node_security_credentials(const struct node_security *security);
+
+/* The TLS contexts, for changes of their stores. */
+struct node_tls *node_security_tls(const struct node_security *security);
 
 /* Reloads the key stores and trust stores that have changed, at most once a second. One thread
  * calls it. */

@@ -722,8 +722,8 @@ enum status broker_configure(struct broker *broker)
         status = cluster_read_voters(broker);
     }
     if (status == STATUS_OK) {
-        status = node_security_open(broker->config, &broker->listeners, broker->in_cluster,
-                                    &broker->serving, &broker->security);
+        status = node_security_open(broker->config, &broker->listeners, broker->data_path,
+                                    broker->in_cluster, &broker->serving, &broker->security);
     }
     if (status == STATUS_OK) {
         status = open_authorization(broker);

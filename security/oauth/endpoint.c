@@ -18,9 +18,9 @@
 #include "io/clock.h"
 #include "io/config_file.h"
 #include "io/file_whole.h"
-#include "security/key_store.h"
 #include "security/library.h"
 #include "security/setting.h"
+#include "security/stores/key_store.h"
 
 /* curl.h also defines this function as a macro. */
 #undef curl_easy_setopt
@@ -80,8 +80,8 @@ static void append_pem(const struct key_store *store, struct buffer *pem)
 {
     assert(pem->length == 0);
     BIO *memory = openssl.BIO_new(openssl.BIO_s_mem());
-    for (size_t i = 0; i < store->certificate_count && memory != NULL; i++) {
-        openssl.PEM_write_bio_X509(memory, store->certificates[i]);
+    for (int i = 0; i < certificates_count(store->trusted) && memory != NULL; i++) {
+        openssl.PEM_write_bio_X509(memory, certificates_at(store->trusted, i));
     }
     char *text = NULL;
     long length = openssl.BIO_ctrl(memory, BIO_CTRL_INFO, 0, (void *)&text);

@@ -20,23 +20,14 @@ import wire
 from certificates import JAVA_KEY_PASSWORD, JAVA_PASSWORD, PASSWORD, Authority, read
 from client import NONE, Client, wait_for
 from cluster import Cluster
-from ottla import Broker, free_port
+from ottla import free_port
+from tls_workshop import AUTHORITY, secured, workshop
 
 
 @contextlib.contextmanager
 def authority():
     with tempfile.TemporaryDirectory(prefix="ottla-tls-") as folder:
         yield Authority(folder)
-
-
-def secured(settings):
-    """A broker with a plain listener, and an SSL one at its `tls_port`."""
-    broker = Broker(settings)
-    broker.tls_port = free_port()
-    broker.overrides["listeners"] = (
-        f"PLAINTEXT://{broker.bootstrap},SSL://127.0.0.1:{broker.tls_port}"
-    )
-    return broker
 
 
 def connect(broker, context):
@@ -251,6 +242,78 @@ def test_versions_and_suites_are_those_configured():
             old = ca.client_context()
             old.maximum_version = ssl.TLSVersion.TLSv1_2
             assert is_served(broker, ca.client_context()) and not is_served(broker, old)
+
+
+def test_skipped_suites_and_versions_get_one_line_each():
+    with authority() as ca:
+        settings = {
+            "ssl.keystore.location": ca.issue("broker").pem,
+            "ssl.cipher.suites": "TLS_RSA_WITH_NULL_SHA,TLS_AES_128_GCM_SHA256,ROT13",
+            "ssl.enabled.protocols": "TLSv1.3,TLSv1",
+            "ottla.http.listener": f"127.0.0.1:{free_port()}",
+            "ottla.http.listener.name": "SSL",
+        }
+        with secured(settings) as broker:
+            assert is_served(broker, ca.client_context())
+            log = broker.log_tail(1000)
+            assert log.count("TLS_RSA_WITH_NULL_SHA, ROT13.") == 1, log
+            assert log.count("disabled or unknown: TLSv1.") == 1, log
+
+
+def test_weak_certificates_get_a_warning_and_one_key_makes_them_errors():
+    strict = {"ottla.ssl.allow.weak.certificates": "false"}
+    with workshop() as shop:
+        shop.issue("ca", extensions=AUTHORITY, key="rsa:2048")
+        shop.openssl("dsaparam -out dsa.parameters 1024")
+        good = shop.pem(shop.issue("localhost", "ca")) | shop.trusting("ca")
+        good["ssl.client.auth"] = "required"
+
+        def start_error(settings):
+            with contextlib.closing(shop.broker(settings)) as broker:
+                done = subprocess.run(broker.command(), capture_output=True, text=True, timeout=30)
+            assert done.returncode == 1, done
+            return done.stderr
+
+        for how, weakness in (
+            ({"options": "-sha1"}, "a SHA-1 signature"),
+            ({"key": "rsa:1024"}, "an RSA key of fewer than 2048 bits"),
+            ({"key": "dsa:dsa.parameters"}, "a DSA key"),
+        ):
+            weak = shop.pem(shop.issue("weak", "ca", **how)) | shop.trusting("ca")
+            with shop.broker(weak) as broker:
+                assert broker.log_tail(1000).count(f"CN=weak is weak: it has {weakness}") == 1
+            assert weakness in start_error(weak | strict)
+            shop.properties("client.properties", weak)
+            for options in ({}, strict) if "DSA" not in weakness else ():
+                with shop.broker(good | options) as broker:
+                    words = ("connect", "client.properties", "localhost", broker.tls_port)
+                    outcomes = {shop.ask(*words) for _ in range(2)}
+                    assert outcomes == {"rejected" if options else "CN=weak to CN=localhost"}
+                    assert broker.log_tail(1000).count(weakness) == (0 if options else 1)
+        for how in ({"options": "-md5"}, {"key": "rsa:768"}):
+            assert "Java rejects too" in start_error(shop.pem(shop.issue("broken", "ca", **how)))
+
+
+def test_a_password_variable_is_read_literally_or_with_escapes():
+    with authority() as ca:
+        own = ca.issue("broker")
+        for password in (r"a\$b", "a$b"):
+            broker = secured({"ssl.keystore.location": own.pkcs12(password)})
+            broker.env["KAFKA_SSL_KEYSTORE_PASSWORD"] = r"a\$b"
+            with broker:
+                assert is_served(broker, ca.client_context())
+
+
+def test_the_jvms_default_trust_store_replaces_the_systems():
+    with authority() as ca:
+        own = {"ssl.keystore.location": ca.issue("broker").pem, "ssl.client.auth": "required"}
+        broker = secured(own)
+        broker.env["KAFKA_OPTS"] = (
+            f"-Djavax.net.ssl.trustStore={ca.pkcs12('secret')}"
+            " -Djavax.net.ssl.trustStorePassword=secret"
+        )
+        with broker:
+            assert is_served(broker, ca.client_context(ca.issue("alice")))
 
 
 def test_certificates_are_reloaded_without_dropping_connections():

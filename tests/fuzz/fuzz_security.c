@@ -1,9 +1,7 @@
-/* The readers of JKS and PEM stores, and ssl.principal.mapping.rules. PKCS#12 is left out: OpenSSL
- * parses it, and the file chooses how long its key derivation takes. */
+/* ssl.principal.mapping.rules. */
 #include <assert.h>
 
 #include "broker/security/principal_rules.h"
-#include "security/key_store.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -26,15 +24,6 @@ static void apply_rules(struct view text)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct view bytes = size > 0 ? (struct view){data, size} : VIEW_EMPTY;
-    const struct key_store_passwords passwords = {.key = "p\xc3\xa4ss\xf0\x9f"};
-    struct security_failure failure = {0};
-    struct key_store store = {0};
-    assert(openssl_load(&failure));
-    assert(jks_read(&store, bytes, &passwords, &failure) || failure.text[0] != '\0');
-    key_store_free(&store);
-    failure.text[0] = '\0';
-    assert(pem_read(&store, bytes, &passwords, &failure) || failure.text[0] != '\0');
-    key_store_free(&store);
     apply_rules(bytes);
     return 0;
 }

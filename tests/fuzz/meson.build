@@ -15,6 +15,8 @@ executable('fuzz_container', 'fuzz_container.c', '../../cli/container/mounts.c',
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_cli', 'fuzz_cli.c', dependencies: cli_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
+executable('fuzz_stores', 'fuzz_stores.c', dependencies: node_security_dep,
+  c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_security', 'fuzz_security.c', dependencies: node_security_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_tokens', 'fuzz_tokens.c', dependencies: security_dep, c_args: '-fsanitize=fuzzer',

@@ -8,6 +8,8 @@ import hashlib
 import os
 import sys
 
+from store_seeds import stores_seeds
+
 GOLDEN = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'golden')
 SEED_LIMIT_BYTES = 2000
 
@@ -89,14 +91,6 @@ def cli_seeds():
 def security_seeds():
     yield b'RULE:^CN=(.*?),OU=(b)\\/?$/$1@$2/L, DEFAULT'
     yield br'RULE:(?iux)CN=(?<a>[\w&&[^\p{Digit}]]+)\Q,\E\b\k<a>?\u0041{0,2}.*/${a}$3/U'
-    for label in (b'CERTIFICATE', b'PRIVATE KEY', b'ENCRYPTED PRIVATE KEY'):
-        yield b'x\r\n-----BEGIN %s----- MAMCAQE= -----END %s-----' % (label, label)
-    key = b'\x30\x39\x30\x05\x06\x03\x2b\x06\x01\x04\x30' + bytes(48)
-    certificate = b'\0\5X.509\0\0\0\2\x30\0'
-    key_entry = len(key).to_bytes(4, 'big') + key + b'\0\0\0\1' + certificate
-    for tag, entry in ((b'\1', key_entry), (b'\2', certificate)):
-        header = b'\xfe\xed\xfe\xed\0\0\0\2\0\0\0\1'
-        yield header + b'\0\0\0' + tag + b'\0\1a' + bytes(8) + entry + bytes(20)
 
 
 def acls_seeds():
@@ -156,6 +150,7 @@ def main():
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
+              'stores': stores_seeds,
               'login': login_seeds, 'tokens': tokens_seeds, 'acls': acls_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)
     for seed in makers[sys.argv[1]]():

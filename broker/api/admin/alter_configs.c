@@ -1,15 +1,17 @@
 /* IncrementalAlterConfigs and AlterConfigs: commands of the controller, see
  * broker/api/controller_request.h. What only the broker itself can tell, whether a directory is one
- * of its own (cordoned.log.dirs, KIP-1066), is looked at first, where the client asks: tools ask
- * the broker that it is about. */
+ * of its own (cordoned.log.dirs, KIP-1066) and whether it can load a TLS store, is looked at
+ * first, where the client asks: tools ask the broker that it is about. */
 #include <assert.h>
 
 #include "broker/api/admin/broker_logger.h"
+#include "broker/api/admin/store_validation.h"
 #include "broker/api/controller_request.h"
 #include "broker/api/handlers.h"
 #include "broker/config/cordon.h"
 #include "broker/config/describe.h"
 #include "broker/config/value.h"
+#include "broker/controller/topic_change.h"
 #include "broker/node.h"
 #include "broker/request/authorize.h"
 #include "messages/errors.h"
@@ -59,22 +61,32 @@ static struct view fault_of(struct request *request, int8_t type, struct view re
 static struct view fault_of_plain(struct request *request, const struct PLAIN *resource)
 {
     struct view why = VIEW_NULL;
+    struct store_changes stores = {0};
     for (int32_t i = 0; i < resource->configs_count && why.data == NULL; i++) {
         why = fault_of(request, resource->resource_type, resource->resource_name,
                        resource->configs[i].name, resource->configs[i].value);
+        store_changes_add(request, &stores, resource->configs[i].name, resource->configs[i].value);
     }
-    return why;
+    return why.data != NULL ? why
+                            : store_changes_fault(request, resource->resource_type,
+                                                  resource->resource_name, &stores, true);
 }
 
 static struct view fault_of_incremental(struct request *request,
                                         const struct INCREMENTAL *resource)
 {
     struct view why = VIEW_NULL;
+    struct store_changes stores = {0};
     for (int32_t i = 0; i < resource->configs_count && why.data == NULL; i++) {
         why = fault_of(request, resource->resource_type, resource->resource_name,
                        resource->configs[i].name, resource->configs[i].value);
+        bool is_set = resource->configs[i].config_operation == CONFIG_OPERATION_SET;
+        store_changes_add(request, &stores, resource->configs[i].name,
+                          is_set ? resource->configs[i].value : VIEW_NULL);
     }
-    return why;
+    return why.data != NULL ? why
+                            : store_changes_fault(request, resource->resource_type,
+                                                  resource->resource_name, &stores, false);
 }
 
 static enum status make_plain(const struct controller *controller, struct request *request,

@@ -108,10 +108,13 @@ void describe_configs_handle(struct request *request)
     int32_t denied_count = 0;
     struct RESULT *results = take_denied(request, &denied_count);
     struct describe_configs_response response = describe_configs_response_default;
+    const struct cluster_image *cluster = request->home->replicas->cluster;
     struct describe_sources sources = {.find_topic = find_topic,
                                        .find_setting = find_setting,
                                        .find_group_value = find_group_value,
-                                       .context = request->home->replicas};
+                                       .context = request->home->replicas,
+                                       .store_settings = cluster->store_settings,
+                                       .store_setting_count = cluster->store_setting_count};
     assert(request->message != NULL);
     enum status status = describe_configs(request->home->broker->config, &sources, request->message,
                                           &request->arena, &response);

@@ -1,4 +1,4 @@
-foreach name : ['jaas', 'kerberos_rules', 'oauth']
+foreach name : ['jaas', 'kerberos_rules', 'names', 'oauth']
   test(name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [security_dep, check]), suite: ['unit', 'security'], protocol: 'tap')
 endforeach
