@@ -66,10 +66,10 @@ static struct quorum_voter find_self(const struct config *config, const struct l
     for (int i = 0; i < listeners->count && self.port == 0; i++) {
         const struct listener *listener = &listeners->items[i];
         bool has_host = listener->advertised_host.data != NULL;
-        if (listener->is_controller) {
+        if (listener->is_controller || listener->hosts_quorum) {
             self.host = has_host ? listener->advertised_host : listener->host;
-            self.host = self.host.length == 0 || host_is_wildcard(self.host) ? host_name
-                                                                             : self.host;
+            self.host =
+                self.host.length == 0 || host_is_wildcard(self.host) ? host_name : self.host;
             self.port = has_host && listener->advertised_port != 0 ? listener->advertised_port
                                                                    : listener->port;
         }
@@ -101,7 +101,8 @@ static bool read_list(const char *text, struct arena *arena, struct quorum_list 
     for (uint32_t i = 0; i < count; i++) {
         struct quorum_voter voter;
         if (!quorum_voter_parse_first(items[i], &voter) || voter.port == 0) {
-            fprintf(stderr, "ottla: --initial-controllers: %.*s must look like "
+            fprintf(stderr,
+                    "ottla: --initial-controllers: %.*s must look like "
                     "id@host:port:directoryId, with a directory id as random-uuid prints them\n",
                     VIEW_PRINT(items[i]));
             return false;
@@ -148,8 +149,8 @@ bool format_find_voters(const struct config *config, const struct format_setting
 static bool check_feature(const char *text, const struct feature features[FEATURE_COUNT])
 {
     const char *mark = strrchr(text, '=');
-    struct view name = mark == NULL ? VIEW_NULL
-                                    : (struct view){(const uint8_t *)text, (size_t)(mark - text)};
+    struct view name =
+        mark == NULL ? VIEW_NULL : (struct view){(const uint8_t *)text, (size_t)(mark - text)};
     int64_t level = -1;
     if (mark == NULL || !config_number_parse(view_text(mark + 1), &level) || level < 0) {
         fprintf(stderr, "ottla: --feature takes name=level, not %s\n", text);
@@ -159,8 +160,10 @@ static bool check_feature(const char *text, const struct feature features[FEATUR
     int64_t fixed = feature == NULL ? 0 : feature->level;
     /* Release 0.1.0 took level 0 for the features of transactions and groups. */
     if (level < fixed && feature->lowest == 0 && !view_is(name, "kraft.version")) {
-        fprintf(stderr, "ottla: --feature %s has no effect: the level is %d, and clients of the "
-                "older protocols work with it\n", text, feature->level);
+        fprintf(stderr,
+                "ottla: --feature %s has no effect: the level is %d, and clients of the "
+                "older protocols work with it\n",
+                text, feature->level);
         return true;
     }
     if (level != fixed) {
@@ -177,9 +180,8 @@ static bool check_feature(const char *text, const struct feature features[FEATUR
 static bool is_release(const char *text)
 {
     size_t length = strcspn(FEATURES_RELEASE, "-");
-    return strcmp(text, FEATURES_RELEASE) == 0 ||
-           (strncmp(text, FEATURES_RELEASE, length) == 0 &&
-            (text[length] == '\0' || text[length] == '.'));
+    return strcmp(text, FEATURES_RELEASE) == 0 || (strncmp(text, FEATURES_RELEASE, length) == 0 &&
+                                                   (text[length] == '\0' || text[length] == '.'));
 }
 
 bool format_check_features(const struct config *config, const struct format_settings *settings)

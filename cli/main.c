@@ -10,6 +10,7 @@
 
 #include "cli/help.h"
 #include "cli/container/container.h"
+#include "cli/container/zookeeper/stand_in.h"
 #include "cli/node_command.h"
 #include "cli/shortcuts/people.h"
 #include "cli/tools/tools.h"
@@ -32,13 +33,10 @@ static const struct {
     const char *name;
     int (*main)(int count, char **words);
 } commands[] = {
-    {"--list-tools", list_tools},
-    {"cluster", people_cluster_main},
-    {"consume", people_consume_main},
-    {"container-health", container_health_main},
-    {"group", people_group_main},
-    {"produce", people_produce_main},
-    {"replay", people_replay_main},
+    {"--list-tools", list_tools},           {"cluster", people_cluster_main},
+    {"consume", people_consume_main},       {"container-health", container_health_main},
+    {"container-zookeeper", stand_in_main}, {"group", people_group_main},
+    {"produce", people_produce_main},       {"replay", people_replay_main},
     {"topic", people_topic_main},
 };
 

@@ -434,11 +434,13 @@ static int32_t find_self(const struct client_proxy *proxy, struct addresses addr
 bool channel_connect(struct channel *channel, struct addresses addresses, uint64_t deadline)
 {
     const struct client_config *config = channel->config;
-    int32_t chosen = find_self(config->proxy, addresses);
+    int32_t chosen = config->tunnel != NULL ? 0 : find_self(config->proxy, addresses);
     bool is_local = chosen >= 0;
     assert(!channel_is_open(channel));
     if (is_local) {
-        channel->socket.fd = config->proxy->connect_local(config->proxy->context);
+        channel->socket.fd = config->tunnel != NULL
+                                 ? config->connect_tunnel(config->tunnel)
+                                 : config->proxy->connect_local(config->proxy->context);
         if (!channel_is_open(channel)) {
             return failure_set(&channel->failure, KAFKA_NETWORK_EXCEPTION,
                                "The broker has no file descriptor left");

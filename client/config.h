@@ -46,6 +46,9 @@ struct client_config {
     int interrupt_fd; /* -1, or a descriptor (a signalfd) that ends every wait */
     uint64_t end_ms;  /* no retry loop lasts beyond this monotonic time; 0: no bound */
     const struct client_proxy *proxy; /* null in a tool */
+    /* Returns a socket that stands for every broker and needs no login, or -1. May be null. */
+    int (*connect_tunnel)(void *tunnel);
+    void *tunnel;
 };
 
 /* Parses "host:port", "[v6]:port" or "PROTOCOL://host:port". */

@@ -58,6 +58,12 @@ client_lib = static_library('client',
   'util/pattern.c',
   'util/props.c',
   'util/text.c',
+  'zookeeper/digest.c',
+  'zookeeper/jaas_login.c',
+  'zookeeper/relay.c',
+  'zookeeper/roster.c',
+  'zookeeper/session.c',
+  'zookeeper/wire.c',
   include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep])
 client_dep = declare_dependency(link_with: client_lib,
   dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep])

@@ -22,8 +22,8 @@ static const struct name_pair aliases[] = {
 
 /* Names, or beginnings of names when they end in a dot, that mean nothing here. */
 static const struct name_pair excuses[] = {
-    {"zookeeper.connect", "Ottla does not use ZooKeeper; brokers form a cluster only through "
-                          "controller.quorum.voters"},
+    {"zookeeper.connect", "brokers meet in ZooKeeper only in the container image, and only without "
+                          "controller.quorum.voters or .bootstrap.servers"},
     {"zookeeper.", ""},
     {"heap.opts", ""},
     {"opts", ""},

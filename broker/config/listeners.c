@@ -446,6 +446,7 @@ static enum status choose_inter_broker(struct resolver *to)
         chosen->is_inter_broker = true;
     }
     if (chosen != NULL && to->listeners->to_controllers.name.length == 0) {
+        chosen->hosts_quorum = true;
         to->listeners->to_controllers = *chosen; /* the voters have no listener of their own */
     }
     return STATUS_OK;
@@ -497,7 +498,10 @@ bool listeners_have(const struct listeners *listeners, struct view address)
                        (listener->host.length == 0 && view_is(host, "127.0.0.1")) ||
                        (listener->advertised_host.data != NULL &&
                         view_equal(host, listener->advertised_host));
-        if (listener->port == port && is_here) {
+        /* Brokers in containers bind one port, and advertise several of one host. */
+        bool is_mapped = listener->hosts_quorum && listener->advertised_port != 0 &&
+                         view_equal(host, listener->advertised_host);
+        if ((is_mapped ? listener->advertised_port : listener->port) == port && is_here) {
             return true;
         }
     }

@@ -34,6 +34,7 @@ struct listener {
     struct view advertised_host; /* what clients are told; null when they are told nothing */
     enum security_protocol protocol;
     bool is_controller;          /* for controllers alone, never told to clients */
+    bool hosts_quorum;           /* the inter-broker listener, without controller.listener.names */
     bool is_inter_broker;        /* where the other brokers come in */
     const struct listener_security *security; /* broker/security/; null for PLAINTEXT */
 };

@@ -54,7 +54,9 @@ static int32_t at_most(int32_t value, int32_t limit)
 static int32_t most_replicas(const struct command *command)
 {
     int32_t most = image_broker_count(command->controller->image) + command->brokers_to_come;
-    return most > 0 ? most : 1; /* a node that stands alone does not register */
+    int32_t least = config_int(controller_config(command->controller),
+                               CONFIG_OTTLA_INTERNAL_TOPIC_MIN_BROKERS);
+    return most > least ? most : least; /* a node that stands alone does not register */
 }
 
 /* Topics' own segment.bytes has a least value, which these settings do not have. */

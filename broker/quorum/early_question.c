@@ -82,11 +82,16 @@ static bool send_all(const struct channel *channel, struct view bytes)
 static bool send_question(const struct channel *channel, const struct early_question *question)
 {
     struct buffer frame = {0};
-    peer_frame_begin(&frame, question->api_key, question->version, 0);
-    enum status status =
-        message_encode_to(question->type, question->version, question->request, &frame);
-    assert(status == STATUS_OK);
-    (void)status;
+    if (question->frame.data != NULL) {
+        buffer_append_be32(&frame, 0);
+        buffer_append(&frame, question->frame.data, question->frame.length);
+    } else {
+        peer_frame_begin(&frame, question->api_key, question->version, 0);
+        enum status status =
+            message_encode_to(question->type, question->version, question->request, &frame);
+        assert(status == STATUS_OK);
+        (void)status;
+    }
     store_be32(frame.data, (uint32_t)(frame.length - 4));
     bool is_sent = send_all(channel, buffer_view(&frame));
     buffer_free(&frame);
@@ -138,8 +143,8 @@ static bool log_in(const struct channel *channel, const struct early_target *tar
     node_login_begin(&login, target->dial, host);
     while (outcome == SASL_CONTINUE && send_login(channel, &login) &&
            receive_answer(channel, &response)) {
-        outcome = node_login_step(&login, view_slice(buffer_view(&response), 4,
-                                                     response.length - 4));
+        outcome =
+            node_login_step(&login, view_slice(buffer_view(&response), 4, response.length - 4));
         response.length = 0;
     }
     if (outcome == SASL_FAILED) {
@@ -193,7 +198,7 @@ bool early_question_cluster(const struct early_target *target, struct buffer *an
 {
     struct describe_cluster_request request = describe_cluster_request_default;
     request.endpoint_type = ENDPOINT_CONTROLLERS;
-    const struct early_question question = {
-        API_DESCRIBE_CLUSTER, EARLY_CLUSTER_VERSION, &describe_cluster_request_type, &request};
+    const struct early_question question = {API_DESCRIBE_CLUSTER, EARLY_CLUSTER_VERSION,
+                                            &describe_cluster_request_type, &request};
     return early_question_ask(&question, target, answer, body);
 }

@@ -13,9 +13,10 @@
 
 struct early_question {
     int16_t api_key;
-    int16_t version;             /* a flexible one */
+    int16_t version; /* a flexible one */
     const struct message_type *type;
     const void *request;
+    struct view frame; /* in place of the above: a request with its header */
 };
 
 struct early_target {

@@ -22,7 +22,9 @@ static bool is_early(const struct request *request)
 {
     const struct connection *connection = request->connection;
     bool is_for_voters = request->api_key == API_DESCRIBE_CLUSTER && connection != NULL &&
-                         connection->listener != NULL && connection->listener->is_controller;
+                         connection->listener != NULL &&
+                         (connection->listener->is_controller ||
+                          (connection->listener->hosts_quorum && request->client_id.data == NULL));
     /* Nodes log in before they have the metadata log; they send no client id. */
     bool is_login = request->api_key == API_SASL_AUTHENTICATE ||
                     (request->api_key == API_SASL_HANDSHAKE && connection != NULL &&

@@ -42,6 +42,8 @@ struct ready_listener {
     /* On the main thread, when the shards have ended; also after a failed start. */
     void (*stopped)(void *context);
     void *context;
+    /* Once, before the first start, when threads may be created. May be null. */
+    void (*starting)(void *context);
 };
 
 struct server {

@@ -134,6 +134,9 @@ int broker_run(const struct config *config, const struct ready_listener *listene
     raise_file_limit();
     block_signals(&signals);
     harden(config);
+    if (listener != NULL && listener->starting != NULL) {
+        listener->starting(listener->context);
+    }
     enum log_level level = log_level();
     int code;
     /* Storage has recovered or the cluster has grown: restart from the state on disk. It happens

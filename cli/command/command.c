@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "broker/version.h"
-
-#define BOOTSTRAP_VARIABLE "OTTLA_BOOTSTRAP_SERVER"
+#include "cli/command/zookeeper.h"
+#include "client/zookeeper/relay.h"
 
 static int usage_code(const struct command *command)
 {
@@ -71,28 +71,12 @@ bool command_load_config(struct command *command)
     return error == NULL || command_error("%s", error) == 0;
 }
 
-/* Old scripts name only ZooKeeper. A container image can supply the broker's address for them. */
-static bool replace_zookeeper(const char **servers)
-{
-    const char *replacement = *servers != NULL ? *servers : getenv(BOOTSTRAP_VARIABLE);
-    if (replacement == NULL || replacement[0] == '\0') {
-        command_error("--zookeeper is not supported: the cluster does not use ZooKeeper. Write "
-                      "--bootstrap-server HOST:PORT with the address of a broker instead, for "
-                      "example --bootstrap-server localhost:9092.");
-        return false;
-    }
-    command_error("WARN --zookeeper is ignored; connecting to %s from %s.", replacement,
-                  *servers != NULL ? "--bootstrap-server" : BOOTSTRAP_VARIABLE);
-    *servers = replacement;
-    return true;
-}
-
 /* The options replace both bootstrap properties of the file. */
 static bool set_bootstrap(struct command *command)
 {
     const char *servers = value_if_defined(command, "bootstrap-server");
     const char *controllers = value_if_defined(command, "bootstrap-controller");
-    if (value_if_defined(command, "zookeeper") != NULL && !replace_zookeeper(&servers)) {
+    if (!command_ask_zookeeper(command, &servers)) {
         return false;
     }
     if (servers != NULL && controllers != NULL) {
@@ -127,6 +111,8 @@ bool command_start_client(struct command *command, const char *default_client_id
         return false;
     }
     props_warn_unused(command->arena, &command->props);
+    config.connect_tunnel = relay_connect;
+    config.tunnel = command->relay;
     command->client = client_new(&config);
     return true;
 }
@@ -239,6 +225,7 @@ int command_main(const struct command_spec *spec, int count, char **words)
     if (command.client != NULL) {
         client_free(command.client);
     }
+    relay_free(command.relay);
     arena_free(&arena);
     return code;
 }

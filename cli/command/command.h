@@ -11,8 +11,11 @@
 /* The rows that command_connect reads. */
 #define OPTIONS_BOOTSTRAP                                                            \
     {"bootstrap-server|broker-list", "host:port,...", "The brokers to connect to."}, \
-    {                                                                                \
-        "zookeeper", "connect string", "", OPTION_HIDDEN                             \
+        OPTIONS_ZOOKEEPER
+#define OPTIONS_ZOOKEEPER                               \
+    {"zookeeper", "connect string", "", OPTION_HIDDEN}, \
+    {                                                   \
+        "zk-tls-config-file", "file", "", OPTION_HIDDEN \
     }
 #define OPTION_BOOTSTRAP_CONTROLLER                                               \
     {                                                                             \
@@ -49,6 +52,8 @@ struct command {
     const struct options *options; /* its words exclude the sub-command */
     struct props props;            /* client properties */
     struct client *client;         /* set by command_connect */
+    struct relay *relay;           /* set by it too if the requests go through ZooKeeper */
+    bool needs_no_broker;          /* then it waits neither for one nor for a missing ZooKeeper */
 };
 
 /* Runs a command; words[0] is its name. Returns the exit code, which is 1 when stdout cannot be

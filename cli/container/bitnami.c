@@ -371,7 +371,7 @@ static enum status derive_listeners(struct derivation *own, const struct listene
     for (int i = 0; i <= listeners->count && status == STATUS_OK; i++) {
         struct listener one =
             i < listeners->count ? listeners->items[i] : listeners->to_controllers;
-        if (i == listeners->count && (has_controller || one.name.length == 0)) {
+        if (i == listeners->count && (has_controller || one.hosts_quorum || one.name.length == 0)) {
             break;
         }
         one.is_controller |= i == listeners->count;

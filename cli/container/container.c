@@ -20,6 +20,7 @@
 #include "cli/container/startup.h"
 #include "cli/container/variables.h"
 #include "cli/container/volume.h"
+#include "cli/container/zookeeper/meeting.h"
 #include "io/random.h"
 
 struct container {
@@ -27,6 +28,7 @@ struct container {
     struct plan plan;
     const struct config_sources *sources;
     int health_file;
+    struct member *member; /* null unless the cluster meets in ZooKeeper */
 };
 
 /* Where stacks mount or edit a broker's properties. The image's own copies have no settings. */
@@ -139,8 +141,8 @@ enum status container_configure(struct container *container, struct config **con
                  container->sources->file_path);
     }
     enum status status = volume_choose(plan, *config);
-    if (status == STATUS_OK && container->purpose != CONTAINER_MAINTAIN) {
-        status = rules_check_zookeeper(plan, *config);
+    if (status == STATUS_OK) {
+        status = meeting_prepare(plan, *config, &container->member);
     }
     if (status == STATUS_OK) {
         rules_derive(plan, *config);
@@ -152,6 +154,11 @@ enum status container_configure(struct container *container, struct config **con
     }
     if (container->purpose == CONTAINER_SERVE) {
         early_users_take(plan);
+    }
+    if (status == STATUS_OK && container->member != NULL) {
+        status =
+            meeting_hold(plan, *config, container->member, container->purpose == CONTAINER_SERVE);
+        status = status == STATUS_OK ? reload(container, config) : status;
     }
     if (status == STATUS_OK && container->purpose != CONTAINER_INSPECT) {
         status = owner_become(plan, *config, container->health_file);
@@ -205,9 +212,11 @@ static int format_if_needed(struct container *container, const struct config *co
 int container_serve(struct container *container, const struct config *config)
 {
     assert(container->purpose == CONTAINER_SERVE && container->plan.data_path != NULL);
-    int code = format_if_needed(container, config);
+    int code = container->member != NULL
+                   ? meeting_format(&container->plan, config, container->member)
+                   : format_if_needed(container, config);
     fflush(stdout);
-    return code != 0 ? code : startup_run_broker(config, container->health_file);
+    return code != 0 ? code : startup_run_broker(config, container->health_file, container->member);
 }
 
 void container_close(struct container *container)
@@ -218,6 +227,7 @@ void container_close(struct container *container)
     if (container->health_file >= 0) {
         close(container->health_file);
     }
+    member_release(container->member);
     arena_free(&container->plan.arena);
     free(container);
 }

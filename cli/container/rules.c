@@ -17,13 +17,10 @@
 
 /* The default of apache/kafka. All nodes of a new cluster need the same id. */
 #define DEFAULT_CLUSTER_ID "5L6g3nShT-eMCtK--X86sw"
-#define QUORUM_ADVICE                                                                          \
-    "set KAFKA_CONTROLLER_QUORUM_VOTERS=1@HOST1:9093,2@HOST2:9093,3@HOST3:9093 on each, with " \
-    "their broker ids and host names and a free port"
 
 enum { CONTROLLER_PORT = 9093 };
 
-static bool has_quorum(const struct config *config)
+bool rules_has_quorum(const struct config *config)
 {
     return plan_is_given(config, CONFIG_CONTROLLER_QUORUM_VOTERS) ||
            plan_is_given(config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS);
@@ -81,12 +78,12 @@ static void derive_ids(struct plan *plan, const struct config *config)
     const char *stored = plan->stored.cluster_id;
     bool has_cluster_id = plan_is_given(config, CONFIG_CLUSTER_ID);
     if (stored[0] == '\0') {
-        if (!has_cluster_id && has_quorum(config) && config_has_role(config, "controller")) {
+        if (!has_cluster_id && rules_has_quorum(config) && config_has_role(config, "controller")) {
             plan_set(plan, CONFIG_CLUSTER_ID, DEFAULT_CLUSTER_ID);
         }
         return;
     }
-    if (!plan_is_given(config, CONFIG_NODE_ID) && !has_quorum(config)) {
+    if (!plan_is_given(config, CONFIG_NODE_ID) && !rules_has_quorum(config)) {
         plan_set(plan, CONFIG_NODE_ID, plan_text(plan, "%d", plan->stored.node_id));
     }
     if (has_cluster_id && !view_is(config_text(config, CONFIG_CLUSTER_ID), stored) &&
@@ -114,7 +111,7 @@ static uint16_t own_controller_port(struct plan *plan, const struct config *conf
     struct quorum_voter *voters = NULL;
     int count = 0;
     struct view why = VIEW_NULL;
-    if (!config_has_role(config, "controller") || !has_quorum(config) ||
+    if (!config_has_role(config, "controller") || !rules_has_quorum(config) ||
         quorum_voters_parse(config, &plan->arena, &voters, &count, &why) != STATUS_OK) {
         return 0; /* the broker reports a malformed list */
     }
@@ -160,7 +157,7 @@ static const char *bind_list(struct plan *plan, const struct config *config, con
  * Those advertise the container's host name by default, and a bare container localhost. */
 static bool is_stack(const struct config *config)
 {
-    return plan_is_given(config, CONFIG_PROCESS_ROLES) || has_quorum(config) ||
+    return plan_is_given(config, CONFIG_PROCESS_ROLES) || rules_has_quorum(config) ||
            config_extra(config, "zookeeper.connect").length > 0 || variable("NODE_ID") != NULL ||
            variable("BROKER_ID") != NULL;
 }
@@ -209,46 +206,4 @@ void rules_derive(struct plan *plan, const struct config *config)
     if (config_origin(config, CONFIG_OTTLA_HTTP_LISTENER) == CONFIG_ORIGIN_DEFAULT) {
         plan_set(plan, CONFIG_OTTLA_HTTP_LISTENER, ":9404");
     }
-}
-
-/* The setting that only makes sense with other brokers; null when there is none. Stacks number
- * their brokers from 0, 1, 101 or 1001. */
-static const char *sign_of_other_brokers(struct plan *plan, const struct config *config)
-{
-    static const enum config_key counts[] = {CONFIG_OFFSETS_TOPIC_REPLICATION_FACTOR,
-                                             CONFIG_DEFAULT_REPLICATION_FACTOR,
-                                             CONFIG_MIN_INSYNC_REPLICAS};
-    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
-        if (plan_is_given(config, counts[i]) && config_int(config, counts[i]) > 1) {
-            return plan_text(plan, "%s=%d", config_keys[counts[i]].name,
-                             config_int(config, counts[i]));
-        }
-    }
-    int32_t id = config_int(config, CONFIG_NODE_ID);
-    return id % 100 >= 2 && id % 100 <= 9 ? plan_text(plan, "broker.id=%d", id) : NULL;
-}
-
-enum status rules_check_zookeeper(struct plan *plan, const struct config *config)
-{
-    assert(plan->data_path != NULL);
-    struct view connect = config_trim(config_extra(config, "zookeeper.connect"));
-    if (connect.length == 0 || has_quorum(config)) {
-        return STATUS_OK;
-    }
-    plan_consume(plan, "zookeeper.connect");
-    /* A directory with data has already run as a single node, and keeps doing so. */
-    const char *sign = sign_of_other_brokers(plan, config);
-    if (sign != NULL && !log_dir_has_data(plan->data_path)) {
-        log_error(PLAN_LOG,
-                  "%s indicates several brokers, but Ottla does not use ZooKeeper, so "
-                  "each would run as a separate single node. To form one cluster, " QUORUM_ADVICE
-                  ". If this is the only broker, remove KAFKA_ZOOKEEPER_CONNECT.",
-                  sign);
-        return STATUS_INVALID;
-    }
-    log_warn(PLAN_LOG,
-             "Ottla does not use ZooKeeper (%.*s) and runs as a single node. If the "
-             "stack has several brokers, they do NOT form a cluster until you " QUORUM_ADVICE ".",
-             VIEW_PRINT(connect));
-    return STATUS_OK;
 }

@@ -16,6 +16,7 @@
 #include "cli/container/health.h"
 #include "cli/container/topic_list.h"
 #include "cli/container/variables.h"
+#include "cli/container/zookeeper/presence.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 
@@ -37,6 +38,8 @@ struct startup {
     pthread_t thread;
     bool has_thread;
     sem_t stop;
+    struct member *member;
+    struct presence *presence;
 };
 
 /* Testcontainers and shell scripts wait for one of these phrases of Kafka's, at any log level. */
@@ -166,6 +169,7 @@ static void on_ready(void *context, const struct broker *broker)
     startup->own = target_of(startup, listener);
     startup->node_id = broker->node_id;
     startup->in_cluster = broker->in_cluster;
+    presence_ready(startup->presence, broker->security, listener, startup->own);
     if (startup->pending.topics_count > 0) {
         startup->own.dial =
             node_security_dial(broker->security, listener->name, listener->protocol);
@@ -178,9 +182,16 @@ static void on_ready(void *context, const struct broker *broker)
     announce(startup);
 }
 
+static void on_starting(void *context)
+{
+    struct startup *startup = context;
+    startup->presence = startup->member != NULL ? presence_start(startup->member) : NULL;
+}
+
 static void on_stopped(void *context)
 {
     struct startup *startup = context;
+    presence_unready(startup->presence);
     if (startup->has_thread) {
         sem_post(&startup->stop);
         pthread_join(startup->thread, NULL);
@@ -190,9 +201,9 @@ static void on_stopped(void *context)
     health_withdraw(startup->health_file);
 }
 
-int startup_run_broker(const struct config *config, int health_file)
+int startup_run_broker(const struct config *config, int health_file, struct member *member)
 {
-    struct startup startup = {.health_file = health_file};
+    struct startup startup = {.health_file = health_file, .member = member};
     const char *list = config_has_role(config, "broker") ? variable(VARIABLE_TOPICS) : NULL;
     const char *separators = variable(VARIABLE_TOPICS_SEPARATOR);
     arena_init(&startup.arena, SIZE_MAX / 2); /* the kernel bounds a variable */
@@ -202,8 +213,9 @@ int startup_run_broker(const struct config *config, int health_file)
     assert(status == STATUS_OK);
     startup.pending.timeout_ms = CREATE_TIMEOUT_MS;
     sem_init(&startup.stop, 0, 0);
-    int code =
-        broker_run(config, &(struct ready_listener){on_ready, on_stopped, &startup}, &json_api);
+    const struct ready_listener listener = {on_ready, on_stopped, &startup, on_starting};
+    int code = broker_run(config, &listener, &json_api);
+    code = presence_stop(startup.presence) ? code : 1;
     sem_destroy(&startup.stop);
     arena_free(&startup.arena);
     return code;

@@ -5,7 +5,10 @@
 
 #include "broker/config/config.h"
 
-/* Runs the broker with these steps; returns as broker_run. `health_file` is from health_begin. */
-int startup_run_broker(const struct config *config, int health_file);
+struct member;
+
+/* Runs the broker with these steps; returns as broker_run. `health_file` is from health_begin,
+ * and `member` is null unless the cluster meets in ZooKeeper. */
+int startup_run_broker(const struct config *config, int health_file, struct member *member);
 
 #endif

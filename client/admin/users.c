@@ -137,15 +137,15 @@ static bool salt_password(struct client *client, struct arena *arena,
                        openssl_reason());
 }
 
-bool admin_alter_scram(struct client *client, struct arena *arena, const char *user,
-                       struct scram_credentials changes)
+bool admin_scram_request(struct client *client, struct arena *arena, const char *user,
+                         struct scram_credentials changes,
+                         struct alter_user_scram_credentials_request *request)
 {
     assert(user != NULL);
-    struct alter_user_scram_credentials_request request = {0};
-    struct alter_user_scram_credentials_response response;
+    *request = (struct alter_user_scram_credentials_request){0};
     EACH(change, changes) {
         if (change->password == NULL) {
-            *ADMIN_PUSH(arena, request.deletions) =
+            *ADMIN_PUSH(arena, request->deletions) =
                 (struct alter_user_scram_credentials_request_scram_credential_deletion){
                     view_text(user), (int8_t)change->mechanism};
             continue;
@@ -157,9 +157,18 @@ bool admin_alter_scram(struct client *client, struct arena *arena, const char *u
         if (!salt_password(client, arena, change, upsertion.salt, &upsertion.salted_password)) {
             return false;
         }
-        *ADMIN_PUSH(arena, request.upsertions) = upsertion;
+        *ADMIN_PUSH(arena, request->upsertions) = upsertion;
     }
-    if (!client_request(client, TO_CONTROLLER, API_ALTER_USER_SCRAM_CREDENTIALS, &request, arena,
+    return true;
+}
+
+bool admin_alter_scram(struct client *client, struct arena *arena, const char *user,
+                       struct scram_credentials changes)
+{
+    struct alter_user_scram_credentials_request request;
+    struct alter_user_scram_credentials_response response;
+    if (!admin_scram_request(client, arena, user, changes, &request) ||
+        !client_request(client, TO_CONTROLLER, API_ALTER_USER_SCRAM_CREDENTIALS, &request, arena,
                         &response)) {
         return false;
     }

@@ -77,6 +77,13 @@ enum scram_mechanism admin_scram_mechanism(const char *name);
 MUST_USE bool admin_describe_scram(struct client *client, struct arena *arena, const char *user,
                                    struct scram_users *users);
 
+struct alter_user_scram_credentials_request;
+
+/* The request of admin_alter_scram, in the arena. */
+MUST_USE bool admin_scram_request(struct client *client, struct arena *arena, const char *user,
+                                  struct scram_credentials changes,
+                                  struct alter_user_scram_credentials_request *request);
+
 /* Sets and deletes credentials. Only the salted password is sent. */
 MUST_USE bool admin_alter_scram(struct client *client, struct arena *arena, const char *user,
                                 struct scram_credentials changes);

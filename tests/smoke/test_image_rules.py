@@ -145,19 +145,21 @@ def test_ids():
 
 
 def test_zookeeper():
+    """Printing the settings does not connect; tests/cluster/test_zookeeper.py has the meeting."""
     with Root() as root:
-        for single in (0, 1, 101, 1001):
-            root.settings(**ZOOKEEPER, KAFKA_BROKER_ID=single, KAFKA_LOG4J_ROOT_LOGLEVEL="WARN")
-            (line,) = [line for line in root.log.splitlines() if "zookeeper" in line.lower()]
-            assert "WARN" in line and "KAFKA_CONTROLLER_QUORUM_VOTERS=" in line
-        for sign in ({"KAFKA_BROKER_ID": 2}, {"BROKER_ID": 1003}, {"KAFKA_MIN_INSYNC_REPLICAS": 2},
-                     {"KAFKA_CFG_OFFSETS_TOPIC_REPLICATION_FACTOR": 3}):
-            assert "KAFKA_CONTROLLER_QUORUM_VOTERS=" in root.error(**ZOOKEEPER, **sign)
+        for env in ({"KAFKA_BROKER_ID": 2}, {"KAFKA_CFG_OFFSETS_TOPIC_REPLICATION_FACTOR": 3}, {}):
+            assert root.settings(**ZOOKEEPER, **env)["controller.listener.names"] == ""
+            assert "looks for its cluster in ZooKeeper at zookeeper:2181" in root.log
         root.settings(**ZOOKEEPER, KAFKA_BROKER_ID=2, KAFKA_CONTROLLER_QUORUM_VOTERS=VOTERS)
-        assert "single node" not in root.log
-        root.put_data("/data", node_id=2)
-        root.settings(**ZOOKEEPER, KAFKA_BROKER_ID=2)
+        assert "looks for its cluster" not in root.log
+        assert "HOST:PORT" in root.error(KAFKA_ZOOKEEPER_CONNECT="z:port", KAFKA_BROKER_ID=2)
+        root.settings(KAFKA_ZOOKEEPER_CONNECT="z:port")
         assert "single node" in root.log
+        root.put_data("/data", node_id=2)
+        found = root.settings(**ZOOKEEPER, KAFKA_BROKER_ID=2)
+        assert not [key for key in found if key.startswith("controller.")], found
+        root.write("/data/zookeeper.roster", "{")
+        assert "zookeeper.roster" in root.error(**ZOOKEEPER, KAFKA_BROKER_ID=2)
 
 
 def test_jvm_keys_take_one_line():

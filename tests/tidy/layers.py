@@ -37,6 +37,7 @@ LAYERS = (
     "client/util/",
     "client/",
     "client/admin/",
+    "client/zookeeper/",
     "services/http_api/",
     "cli/command/",
     "cli/records/",
@@ -48,7 +49,7 @@ LAYERS = (
 )
 # Clients of any Kafka broker: these include nothing of broker/.
 CLIENT_LAYERS = {"client/util/", "client/", "client/admin/", "cli/command/", "cli/tools/"}
-CLIENT_LAYERS |= {"cli/records/", "cli/shortcuts/"}
+CLIENT_LAYERS |= {"client/zookeeper/", "cli/records/", "cli/shortcuts/"}
 # A service runs in the broker's process as a Kafka client, and includes only these of broker/.
 SERVICE_INTERFACES = {"broker/http/api/call.h", "broker/security/node_security.h"}
 LAYERED_FOLDERS = ("broker", "client", "services", "cli")

@@ -95,7 +95,7 @@ def test_client_properties():
 
 
 def test_zookeeper_option():
-    words = (*LIST, "--zookeeper", "localhost:2181")
+    words = (*LIST, "--zookeeper", f"127.0.0.1:{ottla.free_port()}")
     fails("Write --bootstrap-server", *words, env={"OTTLA_BOOTSTRAP_SERVER": ""})
     result = ours(*words, env={"OTTLA_BOOTSTRAP_SERVER": broker().bootstrap})
     assert result.code == 0 and result.err.count("\n") == 1, result

@@ -49,11 +49,22 @@ static void add_controllers(struct request *request, struct describe_cluster_res
     response->controller_id = directory_get(broker->directory, METADATA_GROUP_ID).leader;
 }
 
+/* An inter-broker listener that hosts the quorum describes both kinds, and only the voters until
+ * the broker is ready. */
+static bool offers_controllers(const struct request *request)
+{
+    const struct describe_cluster_request *message = request->message;
+    const struct listener *listener = request->connection->listener;
+    return listener->is_controller ||
+           (listener->hosts_quorum && (message->endpoint_type == ENDPOINT_CONTROLLERS ||
+                                       !atomic_load(&request->home->broker->serving)));
+}
+
 /* Refuses a question for the other kind of nodes, or for one that there is not. */
 static bool check_type(const struct request *request, struct describe_cluster_response *response)
 {
     const struct describe_cluster_request *message = request->message;
-    bool here_controllers = request->connection->listener->is_controller;
+    bool here_controllers = offers_controllers(request);
     int8_t offered = here_controllers ? ENDPOINT_CONTROLLERS : ENDPOINT_BROKERS;
     if (message->endpoint_type == offered) {
         return true;
@@ -61,13 +72,10 @@ static bool check_type(const struct request *request, struct describe_cluster_re
     bool known = message->endpoint_type == ENDPOINT_CONTROLLERS ||
                  message->endpoint_type == ENDPOINT_BROKERS;
     response->cluster_id = VIEW_EMPTY;
-    response->error_code =
-        known ? KAFKA_MISMATCHED_ENDPOINT_TYPE : KAFKA_UNSUPPORTED_ENDPOINT_TYPE;
-    response->error_code =
-        request->api_version == 0 ? KAFKA_INVALID_REQUEST : response->error_code;
-    response->error_message = here_controllers
-                                  ? VIEW_LITERAL("This listener is one of controllers")
-                                  : VIEW_LITERAL("This listener is one of brokers");
+    response->error_code = known ? KAFKA_MISMATCHED_ENDPOINT_TYPE : KAFKA_UNSUPPORTED_ENDPOINT_TYPE;
+    response->error_code = request->api_version == 0 ? KAFKA_INVALID_REQUEST : response->error_code;
+    response->error_message = here_controllers ? VIEW_LITERAL("This listener is one of controllers")
+                                               : VIEW_LITERAL("This listener is one of brokers");
     return false;
 }
 
@@ -75,7 +83,7 @@ static bool check_type(const struct request *request, struct describe_cluster_re
  * ClusterAction. */
 static bool is_allowed(const struct request *request)
 {
-    return !request->connection->listener->is_controller ||
+    return !offers_controllers(request) ||
            request_may_quietly(request, request->home, ACL_CLUSTER_ACTION, ACL_CLUSTER,
                                ACL_CLUSTER_NAME) ||
            request_may_on_cluster(request, request->home, ACL_ALTER);
@@ -89,9 +97,11 @@ void describe_cluster_handle(struct request *request)
     response.endpoint_type = message->endpoint_type;
     if (!is_allowed(request)) {
         response.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
-        response.error_message = arena_format(
-            &request->arena, "User:%.*s lacks Alter on the cluster. If it is a node, add it to "
-            "super.users.", VIEW_PRINT(request_principal(request)->user));
+        response.error_message =
+            arena_format(&request->arena,
+                         "User:%.*s lacks Alter on the cluster. If it is a node, add it to "
+                         "super.users.",
+                         VIEW_PRINT(request_principal(request)->user));
     } else if (check_type(request, &response)) {
         response.cluster_id = view_text(request->home->broker->cluster_id);
         if (message->endpoint_type == ENDPOINT_CONTROLLERS) {

@@ -106,7 +106,8 @@ bool peer_access_allows_node(struct shard *shard, const struct listener *listene
 {
     const struct broker *broker = shard->broker;
     assert(peer_access_allows_listener(broker, listener));
-    return listener->is_controller || static_voter(broker) != NULL || lacks_metadata(broker) ||
+    return listener->is_controller || (listener->hosts_quorum && broker->changes_voters) ||
+           static_voter(broker) != NULL || lacks_metadata(broker) ||
            liveness_knows_process(broker->liveness, node, incarnation) ||
            replicas_knows_node(shard->replicas, node) || holds_replica(shard->replicas, node);
 }

@@ -20,14 +20,14 @@ bool voter_address_own(const struct broker *broker, struct view *name, struct vi
 {
     for (int i = 0; i < broker->listeners.count; i++) {
         const struct listener *listener = &broker->listeners.items[i];
-        if (!listener->is_controller) {
+        if (!listener->is_controller && !listener->hosts_quorum) {
             continue;
         }
         bool is_told = listener->advertised_host.data != NULL;
         *name = listener->name;
         *host = is_told ? listener->advertised_host : listener->host;
-        *port = is_told && listener->advertised_port != 0 ? listener->advertised_port
-                                                          : listener->port;
+        *port =
+            is_told && listener->advertised_port != 0 ? listener->advertised_port : listener->port;
         return host->length > 0 && !host_is_wildcard(*host);
     }
     return false;
@@ -75,8 +75,10 @@ static void answered(struct controller_call *call, int16_t error, struct view bo
     address->is_asking = false;
     error = error == KAFKA_NONE ? read_answer(body) : error;
     if (error != KAFKA_NONE && error != KAFKA_NOT_CONTROLLER && address->is_new) {
-        log_warn("cluster", "The active controller has not stored this voter's endpoint yet (%s); "
-                 "retrying.", kafka_error_name(error));
+        log_warn("cluster",
+                 "The active controller has not stored this voter's endpoint yet (%s); "
+                 "retrying.",
+                 kafka_error_name(error));
     }
 }
 
@@ -84,8 +86,7 @@ static void tell(struct metadata_log *log, struct view name, struct view host, u
 {
     struct voter_address *address = &log->address;
     const struct broker *broker = log->broker;
-    struct update_raft_voter_request_listener listener = {
-        .name = name, .host = host, .port = port};
+    struct update_raft_voter_request_listener listener = {.name = name, .host = host, .port = port};
     struct update_raft_voter_request request = update_raft_voter_request_default;
     request.cluster_id = view_text(broker->cluster_id);
     request.current_leader_epoch = -1; /* whoever leads */
@@ -123,8 +124,10 @@ void voter_address_tick(struct metadata_log *log, uint64_t now_ms)
                     is_own_directory(log, self->directory_id);
     bool is_lost = !log->ready && now_ms >= address->next_try_ms;
     if (is_lost || (!is_known && (is_first || now_ms >= address->next_try_ms))) {
-        log_at(is_known ? LOG_DEBUG : LOG_INFO, "cluster", "Sending this voter's directory id and "
-               "its endpoint %.*s:%u to the active controller.", VIEW_PRINT(host), port);
+        log_at(is_known ? LOG_DEBUG : LOG_INFO, "cluster",
+               "Sending this voter's directory id and "
+               "its endpoint %.*s:%u to the active controller.",
+               VIEW_PRINT(host), port);
         address->is_new = !is_known;
         address->next_try_ms = now_ms + TRY_AGAIN_MS;
         tell(log, name, host, port);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/admin/configs.h"
+#include "cli/container/early_users.h"
 #include "cli/tools/configs/entities.h"
 #include "cli/tools/tools.h"
 
@@ -199,6 +200,8 @@ static int run(struct command *command)
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
+    command->needs_no_broker =
+        options_has(command->options, "zookeeper") && early_users_are_possible();
     if (!command_connect(command)) {
         return 1;
     }

@@ -7,6 +7,7 @@
 
 #include "client/admin/users.h"
 #include "cli/container/early_users.h"
+#include "client/zookeeper/relay.h"
 #include "cli/tools/configs/entities.h"
 
 #define CLIENT_QUOTAS \
@@ -142,6 +143,14 @@ static bool add_early(struct command *command, const char *user, struct scram_cr
     return true;
 }
 
+/* An init container must be able to finish before the brokers start. */
+static bool queue_scram(struct command *command, const char *user, struct scram_credentials changes)
+{
+    struct alter_user_scram_credentials_request request;
+    return admin_scram_request(command->client, command->arena, user, changes, &request) &&
+           relay_queue_users(command->relay, &request, client_last_failure(command->client));
+}
+
 static bool alter_scram(struct command *command, const struct entities *entities)
 {
     assert(is_only(entities, "users"));
@@ -160,14 +169,19 @@ static bool alter_scram(struct command *command, const struct entities *entities
             return false;
         }
     }
-    if (options_has(command->options, "zookeeper") && entities->deleted.count == 0 &&
-        early_users_are_possible()) {
-        return add_early(command, user, changes);
+    bool is_early = command->needs_no_broker && entities->deleted.count == 0;
+    if (is_early && !add_early(command, user, changes)) {
+        return false;
+    }
+    if (is_early && command->relay == NULL) {
+        return true;
     }
     /* A request may name a user only once, and scripts often set both mechanisms. */
     EACH(change, changes) {
-        if (!admin_alter_scram(command->client, command->arena, user,
-                               (struct scram_credentials){change, 1})) {
+        struct scram_credentials one = {change, 1};
+        if (command->relay != NULL
+                ? !queue_scram(command, user, one)
+                : !admin_alter_scram(command->client, command->arena, user, one)) {
             return false;
         }
     }

@@ -11,7 +11,7 @@
 static const struct option_spec specs[] = {
     {"bootstrap-server", "host:port,...", "The brokers to connect to."},
     {"bootstrap-controller", "host:port,...", "The controllers to connect to.", 0, "list|cancel"},
-    {"zookeeper", "connect string", "", OPTION_HIDDEN},
+    OPTIONS_ZOOKEEPER,
     OPTION_COMMAND_CONFIG,
     {"generate", NULL, "Propose a reassignment."},
     {"execute", NULL, "Start a reassignment."},

@@ -181,10 +181,6 @@ static const char *check_principals(const struct command *command)
 static const char *check_combinations(const struct options *options)
 {
     bool is_producer = options_has(options, "producer");
-    if (options_has(options, "authorizer-properties")) {
-        return "--authorizer-properties is not supported: there is no ZooKeeper. Write "
-               "--bootstrap-server HOST:PORT instead.";
-    }
     if (options_count(options, "add|remove|list") != 1) {
         return "Command must include exactly one action: --list, --add, --remove.";
     }
