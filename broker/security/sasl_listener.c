@@ -109,22 +109,24 @@ static void warn_of_module(const struct listener_settings *own, const struct jaa
     }
 }
 
-/* Kafka starts as long as there is some login module, and then rejects the mechanism's logins. */
-static bool lacks_module(const struct listener_settings *own)
+/* Kafka starts as long as there is some login module, and then rejects the mechanism's logins.
+ * Returns the missing class in that case. Signed tokens are checked without a module here. */
+static const char *missing_module(const struct listener_settings *own)
 {
     const struct sasl_settings *settings = &own->settings;
-    bool has_service = setting_of(settings, "sasl.kerberos.service.name").value != NULL ||
-                       jaas_any_option(settings->modules, "serviceName") != NULL;
-    bool is_lacking =
-        settings->jaas == NULL && settings->modules != NULL &&
-        (own->mechanism == SASL_PLAIN || (own->mechanism == SASL_GSSAPI && has_service));
-    if (is_lacking) {
-        log_warn("security", "Nobody can log in with %s on listener %.*s: %s has no %s.",
-                 sasl_mechanism_name(own->mechanism), VIEW_PRINT(own->listener),
-                 settings->jaas_source,
-                 own->mechanism == SASL_PLAIN ? "PlainLoginModule" : "Krb5LoginModule");
+    if (settings->jaas != NULL || settings->modules == NULL) {
+        return NULL;
     }
-    return is_lacking;
+    if (own->mechanism == SASL_GSSAPI) {
+        bool has_service = setting_of(settings, "sasl.kerberos.service.name").value != NULL ||
+                           jaas_any_option(settings->modules, "serviceName") != NULL;
+        return has_service ? "Krb5LoginModule" : NULL;
+    }
+    if (own->mechanism == SASL_OAUTHBEARER) {
+        bool is_signed = setting_of(settings, "sasl.oauthbearer.jwks.endpoint.url").value != NULL;
+        return settings->modules->section != NULL && !is_signed ? "OAuthBearerLoginModule" : NULL;
+    }
+    return own->mechanism == SASL_PLAIN ? "PlainLoginModule" : NULL;
 }
 
 static bool enable(struct sasl_listener *listener, const struct listener_settings *own,
@@ -135,7 +137,13 @@ static bool enable(struct sasl_listener *listener, const struct listener_setting
     for (const struct jaas_entry *at = own->settings.modules; at != NULL; at = at->next) {
         warn_of_module(own, at);
     }
-    if (lacks_module(own) && mechanism == SASL_GSSAPI) {
+    const char *missing = missing_module(own);
+    if (missing != NULL) {
+        log_warn("security", "Nobody can log in with %s on listener %.*s: %s has no %s.",
+                 sasl_mechanism_name(mechanism), VIEW_PRINT(own->listener),
+                 own->settings.jaas_source, missing);
+    }
+    if (missing != NULL && mechanism != SASL_PLAIN) {
         return true;
     }
     if (listener->servers[mechanism] == NULL) {

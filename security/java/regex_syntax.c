@@ -454,6 +454,12 @@ static void put_atom(struct parser *parser, struct buffer *output)
         int character = is_escaped ? take_escaped_character(parser) : take_character(parser);
         add_range(parser, &members, character, character);
     }
+    if (members.others.length > 0) {
+        /* A negated set is a class already, which PCRE2 repeats without copying it. */
+        buffer_append(output, members.others.data + 1, members.others.length - 1);
+        buffer_free(&members.others);
+        return;
+    }
     put_members(parser, &members, false, output);
 }
 
