@@ -5,8 +5,8 @@
 #include "client/channel.h"
 
 /* Sets the configuration's mechanism and provider from the sasl.* properties. Without
- * sasl.jaas.config, the login module is in the KafkaClient section of the JAAS file that KAFKA_OPTS
- * names. Returns an error message, or null. */
+ * sasl.jaas.config, the login module is in the KafkaClient section of the JAAS file that the Java
+ * options name. Returns an error message, or null. */
 MUST_USE const char *login_read_config(struct arena *arena, struct props *props,
                                        struct client_config *config);
 

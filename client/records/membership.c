@@ -15,7 +15,8 @@
 #include "messages/sync_group.h"
 #include "protocol/codec.h"
 
-enum { LAST_COMMIT_WITH_NAMES = 9, LAST_SINGLE_GROUP_OFFSET_FETCH = 7, FIRST_BATCHED_LEAVE = 3 };
+enum { LAST_CLASSIC_COMMIT = 8, COMMIT_WITH_EPOCH = 9 };
+enum { LAST_SINGLE_GROUP_OFFSET_FETCH = 7, FIRST_BATCHED_LEAVE = 3 };
 
 void membership_init(struct membership *membership, struct client *client,
                      const struct consumer_settings *settings)
@@ -397,7 +398,9 @@ bool membership_commit(struct membership *membership, struct assignment *assignm
                 assigned->partition, assigned->position, -1, -1, VIEW_EMPTY};
     }
     /* Without a generation the commit could overwrite that of the partition's next owner. */
-    const struct channel_request commit = {API_OFFSET_COMMIT, &request, 0, LAST_COMMIT_WITH_NAMES};
+    const struct channel_request commit = {API_OFFSET_COMMIT, &request, 0,
+                                           membership->heartbeat != NULL ? COMMIT_WITH_EPOCH
+                                                                         : LAST_CLASSIC_COMMIT};
     bool is_done =
         request.topics_count == 0 ||
         (check(membership, membership->generation < 0 ? KAFKA_ILLEGAL_GENERATION : KAFKA_NONE) &&

@@ -3,8 +3,10 @@
 #include "cli/records/formatter.h"
 #include "cli/tools/records/properties.h"
 #include "cli/tools/tools.h"
+#include "io/random.h"
 
 #include <inttypes.h>
+#include <string.h>
 #include <strings.h>
 
 static const struct option_spec options[] = {
@@ -79,6 +81,26 @@ static const char *read_subscription(struct command *command, struct consume_rec
     return offset != NULL ? read_offset(command->arena, offset, run) : NULL;
 }
 
+/* Whoever asks for the consumer protocol expects a group, so one is made up, as in Kafka's tool. */
+static void imply_group(struct command *command)
+{
+    struct props *props = &command->props;
+    bool is_wanted = false;
+    EACH(prop, *props) {
+        is_wanted |= strcmp(prop->key, "group.protocol") == 0 &&
+                     strcasecmp(text_trim(command->arena, prop->value), "consumer") == 0;
+    }
+    if (!is_wanted || options_has(command->options, "partition") ||
+        props_take(props, "group.id") != NULL) {
+        return;
+    }
+    props_set(command->arena, props, "group.id",
+              text_format(command->arena, "console-consumer-%d", (int)random_below(100000)));
+    if (props_take(props, "enable.auto.commit") == NULL) {
+        props_set(command->arena, props, "enable.auto.commit", "false");
+    }
+}
+
 static const char *read_settings(struct command *command, struct consume_records *run)
 {
     const struct options *given = command->options;
@@ -89,6 +111,7 @@ static const char *read_settings(struct command *command, struct consume_records
     if (error == NULL && options_has(given, "from-beginning")) {
         error = properties_imply(command, "from-beginning", "auto.offset.reset", "earliest");
     }
+    imply_group(command);
     error = error ? error : consumer_settings_read(command->arena, &command->props, &run->settings);
     run->idle_ms = options_number(given, "timeout-ms", -1);
     run->max_records = options_number(given, "max-messages", -1);

@@ -82,6 +82,60 @@ START_TEST(assignors_give_each_partition_to_one_subscriber)
 }
 END_TEST
 
+enum { STICKY_MEMBERS = 4, STICKY_PARTITIONS = 23 };
+
+/* One cooperative rebalance of the first `count` members. Returns the partitions without owner. */
+static int rebalance(int count, int owners[STICKY_PARTITIONS])
+{
+    static const char *const ids[STICKY_MEMBERS] = {"a", "b", "c", "d"};
+    struct assignor_member members[STICKY_MEMBERS] = {0};
+    struct partition_info partitions[STICKY_PARTITIONS] = {0};
+    struct topic_info topic = {.name = "t", .partitions = {partitions, STICKY_PARTITIONS}};
+    int before[STICKY_PARTITIONS];
+    int free_count = STICKY_PARTITIONS;
+    struct arena arena;
+    array_arena_init(&arena);
+    for (int i = 0; i < count; i++) {
+        members[i].order = ids[i];
+        strings_add(&arena, &members[i].topics, "t");
+    }
+    for (int p = 0; p < STICKY_PARTITIONS; p++) {
+        partitions[p].index = p;
+        before[p] = owners[p] < count ? owners[p] : -1;
+        owners[p] = -1;
+        if (before[p] >= 0) {
+            *ARRAY_PUSH(&arena, members[before[p]].claims) = (struct assignor_claim){"t", p};
+        }
+    }
+    assignor_run(&arena, ASSIGNOR_COOPERATIVE_STICKY, (struct assignor_members){members, count},
+                 (struct topic_infos){&topic, 1});
+    for (int i = 0; i < count; i++) {
+        EACH_FIELD(entry, members[i].assignment.assigned_partitions) {
+            ck_assert_int_le(entry->partitions_count, (STICKY_PARTITIONS + count - 1) / count);
+            EACH_FIELD(p, entry->partitions) {
+                ck_assert(owners[*p] == -1 && (before[*p] == -1 || before[*p] == i));
+                owners[*p] = i;
+                free_count--;
+            }
+        }
+    }
+    arena_free(&arena);
+    return free_count;
+}
+
+START_TEST(a_cooperative_group_settles_in_two_rebalances_and_never_shares_a_partition)
+{
+    int owners[STICKY_PARTITIONS] = {0};
+    uint32_t state = 7;
+    for (int round = 0; round < 200; round++) {
+        state = state * 1664525 + 1013904223;
+        int count = 1 + (int)(state >> 16) % STICKY_MEMBERS;
+        rebalance(count, owners);
+        ck_assert_int_eq(rebalance(count, owners), 0);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cli_records");
@@ -90,6 +144,8 @@ int main(void)
     tcase_add_test(cases, parsers_hold_their_properties);
     tcase_add_loop_test(cases, only_read_committed_hides_aborted_records, 0, 2);
     tcase_add_loop_test(cases, assignors_give_each_partition_to_one_subscriber, 0, 2);
+    tcase_add_test(cases,
+                   a_cooperative_group_settles_in_two_rebalances_and_never_shares_a_partition);
     suite_add_tcase(suite, cases);
     SRunner *runner = srunner_create(suite);
     srunner_set_tap(runner, "-");
