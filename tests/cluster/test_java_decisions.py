@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Principal rules, JAAS texts, properties files and variables are read as Kafka's classes read them.
+"""Principal rules, JAAS texts, properties files and variables, beside Kafka's own classes.
 
 Two programs read the same lines of hexadecimal fields, and print a result for each: a text, "!no"
 for a client that is rejected, or "!invalid" for a setting that stops the start.
@@ -63,7 +63,7 @@ TLS_RULES = (
     r"RULE:^CN=(.*?),.*$/$1",
     "",
 )
-PRINCIPALS = ("alice@A.COM", "App.One@B.COM", "kafka/h1.a.com@A.COM", "web/app@B.COM", "\u00c4b@AxCOM")
+PRINCIPALS = ("alice@A.COM", "App.One@B.COM", "kafka/h.a@A.COM", "web/app@B.COM", "\u00c4b@AxCOM")
 KERBEROS_RULES = (
     "DEFAULT",
     r"RULE:[1:$1@$0](.*@B\.COM)s/@.*//",
@@ -83,11 +83,14 @@ KERBEROS_RULES = (
     r"RULE:[1:$1]((a))",
 )
 
+KINDS = (("tls", TLS_RULES, SUBJECTS), ("kerberos", KERBEROS_RULES, PRINCIPALS))
+
 # None is beyond U+FFFF, where Java's search may stop between two surrogates.
 LETTERS = "aabAB1 _-.k\u00e9\u00c9\u0416\n\r\u2028"
 CHARACTERS = (
     *"aabAB1_k\u00e9\u0416\U0001f600",
-    *(r"\.", r"\-", r"\x41", r"\u00e9", r"\0141", r"\x{416}", r"\ud83d\ude00", r"\n", r"\cM", r"\ "),
+    *(r"\.", r"\-", r"\x41", r"\u00e9", r"\0141", r"\x{416}", r"\ud83d\ude00", r"\n"),
+    *(r"\cM", r"\ "),
 )
 SETS = (
     *(rf"\{letter}" for letter in "dDwWsShHvV"),
@@ -143,7 +146,7 @@ def generated_patterns(rng):
 
 
 def tutorial_rules(rng):
-    for kind, rules, names in (("tls", TLS_RULES, SUBJECTS), ("kerberos", KERBEROS_RULES, PRINCIPALS)):
+    for kind, rules, names in KINDS:
         lists = [[rule] for rule in rules] + [rng.sample(rules, 3) for _ in range(100)]
         for chosen in lists:
             text = rng.choice((",", ", ", ",\n  ")).join(chosen)
@@ -152,7 +155,7 @@ def tutorial_rules(rng):
 
 def rules_in_variables(rng):
     """Written for an image, so with doubled backslashes, and perhaps with continued lines."""
-    for kind, rules, names in (("tls", TLS_RULES, SUBJECTS), ("kerberos", KERBEROS_RULES, PRINCIPALS)):
+    for kind, rules, names in KINDS:
         # A doubled backslash in a replacement can be meant literally.
         for rule in (one for one in rules if "\\$" not in one):
             text = rule.replace("\\", "\\\\") + rng.choice((",", ",\\\n  ")) + "DEFAULT"
@@ -177,7 +180,8 @@ PACKAGE = "org.apache.kafka.common.security."
 MODULES = (PACKAGE + "plain.PlainLoginModule", PACKAGE + "scram.ScramLoginModule")
 PASSWORDS = {
     '"one"': "one", "'two'": "two", "three": "three", '"a b;c"': "a b;c", '"q\\"\\\\"': 'q"\\',
-    '"\\344\\t"': "\u00e4\t", '"\u00e4//"': "\u00e4//", '"open\n': "open", '"${secret}"': "from-property",
+    '"\\344\\t"': "\u00e4\t", '"\u00e4//"': "\u00e4//", '"open\n': "open",
+    '"${secret}"': "from-property",
 }  # fmt: skip
 BLANKS = (" ", " ", "\n  ", "\r\n\t", " /* user_a=one */ ", " // user_a=one\n", " / user_a=one\n")
 
