@@ -228,6 +228,8 @@ The first of these that has a key wins:
    ISO 8859-1, except for directories and `cluster.id`, which are taken byte for byte.
 6. The default below.
 
+Variables may have [the escapes of a properties file](java-settings.md#variables).
+
 An invalid value stops the start with one line that gives the key and what is allowed. A value has
 at most 32,767 bytes.
 
@@ -242,8 +244,7 @@ A value from any of these sources may contain references, which are resolved onc
 | `${dir:/run/secrets:rack}` | the content of a file in a directory | `DirectoryConfigProvider` |
 
 These three names work without a declaration. Kafka's declarations work too, with
-`param.allowed.paths` (file, dir) and `param.allowlist.pattern` (env; a POSIX extended regular
-expression here):
+`param.allowed.paths` (file, dir) and `param.allowlist.pattern` (env):
 
 ```properties
 config.providers=secrets
