@@ -115,12 +115,21 @@ static bool is_own_default(const char *name)
     return strcmp(name, "log.dir") == 0 || strcmp(name, "metric.reporters") == 0;
 }
 
+/* Keys of which Kafka can change some at run time, and Ottla none. */
+static bool is_read_at_start(const char *name)
+{
+    return strncmp(name, "sasl.", strlen("sasl.")) == 0 || strcmp(name, "listeners") == 0 ||
+           strcmp(name, "listener.security.protocol.map") == 0 ||
+           strcmp(name, "principal.builder.class") == 0;
+}
+
 static void row_is_kafkas(struct RESULT *result, char **fields)
 {
     struct ROW *row = row_of(result, fields[1]);
     ck_assert_msg(row != NULL, "%s is missing", fields[1]);
     ck_assert_msg(row->config_type == atoi(fields[2]), "type of %s", fields[1]);
-    ck_assert_msg(row->read_only == atoi(fields[3]), "read_only of %s", fields[1]);
+    ck_assert_msg(row->read_only == (atoi(fields[3]) || is_read_at_start(fields[1])),
+                  "read_only of %s", fields[1]);
     ck_assert_msg(row->is_sensitive == atoi(fields[4]), "sensitive of %s", fields[1]);
     if (strcmp(fields[6], "*") == 0 || is_own_default(fields[1])) {
         return;
