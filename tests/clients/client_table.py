@@ -38,6 +38,10 @@ PACKAGES = {
     "sarama": ("Go", "sarama", "go/go.mod"),
     "kafkajs": ("Node.js", "kafkajs", "node/package.json"),
     "platformatic": ("Node.js", "@platformatic/kafka", "node/package.json"),
+    "kafka-node": ("Node.js", "kafka-node", "legacy/package.json"),
+    "pykafka": ("Python", "pykafka", "legacy/requirements.txt"),
+    "faust": ("Python", "faust-streaming", "legacy/requirements.txt"),
+    "old-sarama": ("Go", "sarama", "go/legacy.go.mod"),
 }
 
 
@@ -79,8 +83,13 @@ def lines_of(results):
         if name in PACKAGES:
             language, package, pins = PACKAGES[name]
             title = package + (f", set to Kafka {protocol}" if protocol else "")
+            release = version(package, pins)
+            if name == "java" and protocol:  # an old release, not a setting
+                title, release = f"{package} {protocol.rpartition('.')[0]}", protocol
+            elif name == "old-sarama":
+                title = "old " + title + ("" if protocol else ", with its default of Kafka 1.0.0")
             cells = [cell(scenarios, patterns) for patterns in COLUMNS.values()]
-            lines[language, title] = [version(package, pins), *cells]
+            lines[language, title] = [release, *cells]
     return lines
 
 

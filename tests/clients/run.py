@@ -19,6 +19,7 @@ sys.path[:0] = [os.path.join(HERE, "..", "lib"), HERE]
 
 import client_table  # noqa: E402
 import kafka_peer  # noqa: E402
+import legacy_clients  # noqa: E402
 import tiers  # noqa: E402
 import toolchains  # noqa: E402
 from jobs import Job, run_jobs  # noqa: E402
@@ -73,6 +74,8 @@ CLIENTS = {
     "java": (java, SCENARIOS + ["rebalance_cooperative"]),
     "kafka-tools": (lambda: [sys.executable, script("client_kafka_tools.py")], TOOL_SCENARIOS),
 }
+if not REFERENCE:  # Kafka 4 does not serve them
+    CLIENTS.update(legacy_clients.CLIENTS)
 
 
 def commands(names):

@@ -1,4 +1,5 @@
-// sarama through every client scenario; SARAMA_VERSION fixes the protocol version it speaks.
+// sarama through every client scenario; SARAMA_VERSION fixes the protocol version it speaks,
+// or is "default" for sarama's own choice.
 package main
 
 import (
@@ -19,8 +20,9 @@ var codecs = map[string]sarama.CompressionCodec{"none": sarama.CompressionNone,
 
 func config() *sarama.Config {
 	c := sarama.NewConfig()
-	c.Version = sarama.MaxVersion
-	if name := os.Getenv("SARAMA_VERSION"); name != "" {
+	if name := os.Getenv("SARAMA_VERSION"); name == "" {
+		c.Version = sarama.MaxVersion
+	} else if name != "default" {
 		version, err := sarama.ParseKafkaVersion(name)
 		scenario.Must(err)
 		c.Version = version
@@ -337,7 +339,8 @@ func admin(args []string) {
 	topic := create(args[0], 2)
 	a, err := sarama.NewClusterAdmin(addresses(), config())
 	scenario.Must(err)
-	if config().Version.IsAtLeast(sarama.V1_1_0_0) { // DescribeConfigs v0 is gone since Kafka 4
+	// Before 1.1 it sends DescribeConfigs v0. Only the default runs where that is known to be served.
+	if config().Version.IsAtLeast(sarama.V1_1_0_0) || os.Getenv("SARAMA_VERSION") == "default" {
 		describeConfigs(a, topic)
 	}
 	scenario.Must(a.CreatePartitions(topic, 3, nil, false))
