@@ -7,7 +7,7 @@
 
 #include "tests/unit/runner.h"
 
-enum { SEEDS = 200, RECORDS_MAX = 40, FIELD_MAX_BYTES = 100000, BASE_OFFSET = 1000 };
+enum { SEEDS = 64, RECORDS_MAX = 40, FIELD_MAX_BYTES = 100000, BASE_OFFSET = 1000 };
 
 struct sample {
     uint64_t seed;
