@@ -60,7 +60,7 @@ subdir('services/http_api')
 subdir('cli')
 subdir('console')
 executable('ottla', cli_sources, http_api_sources, console_sources, version_header,
-  dependencies: [cli_dep, broker_dep], install: true)
+  dependencies: [cli_dep, broker_dep, yaml_headers], install: true)
 subdir('packaging')
 if get_option('tests')
   subdir('tests')

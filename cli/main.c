@@ -12,6 +12,7 @@
 #include "cli/container/container.h"
 #include "cli/container/zookeeper/stand_in.h"
 #include "cli/node_command.h"
+#include "cli/redpanda/rpk.h"
 #include "cli/shortcuts/people.h"
 #include "cli/tools/tools.h"
 #include "io/java_options.h"
@@ -36,7 +37,8 @@ static const struct {
     {"--list-tools", list_tools},           {"cluster", people_cluster_main},
     {"consume", people_consume_main},       {"container-health", container_health_main},
     {"container-zookeeper", stand_in_main}, {"group", people_group_main},
-    {"produce", people_produce_main},       {"replay", people_replay_main},
+    {"produce", people_produce_main},       {"redpanda", rpk_redpanda_main},
+    {"replay", people_replay_main},         {"rpk", rpk_main},
     {"topic", people_topic_main},
 };
 

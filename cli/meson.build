@@ -16,6 +16,9 @@ cli_lib = static_library('cli',
   include_directories: root, dependencies: client_dep)
 cli_dep = declare_dependency(link_with: cli_lib, dependencies: client_dep)
 
+# libyaml is loaded at run time (redpanda/yaml_props.h).
+yaml_headers = dependency('yaml-0.1').partial_dependency(compile_args: true, includes: true)
+
 # The rest of the program.
 cli_sources = files(
   'format.c',
@@ -25,11 +28,13 @@ cli_sources = files(
   'container/bitnami.c',
   'container/container.c',
   'container/early_users.c',
+  'container/families.c',
   'container/health.c',
   'container/mounts.c',
   'container/owner.c',
   'container/plan.c',
   'container/rules.c',
+  'container/secrets.c',
   'container/startup.c',
   'container/topic_list.c',
   'container/variables.c',
@@ -50,6 +55,14 @@ cli_sources = files(
   'shortcuts/report.c',
   'shortcuts/topic.c',
   'recover.c',
+  'redpanda/broker_keys.c',
+  'redpanda/rpk.c',
+  'redpanda/rpk_call.c',
+  'redpanda/rpk_cluster.c',
+  'redpanda/rpk_topic.c',
+  'redpanda/start.c',
+  'redpanda/start_flags.c',
+  'redpanda/yaml_props.c',
   'settings.c',
   'tools/cluster.c',
   'tools/configs/main.c',

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "io/kept_files.h"
 
 #define UTF8_BOM "\xef\xbb\xbf"
 
@@ -87,7 +88,7 @@ enum status config_file_read(const char *path, struct arena *arena, struct view 
                              struct view *why)
 {
     assert(path != NULL && text != NULL && why != NULL);
-    FILE *file = fopen(path, "re");
+    FILE *file = fopen(kept_files_path(path), "re");
     if (file == NULL) {
         *why = arena_format(arena, "cannot read %s: %s", path, strerror(errno));
         return STATUS_IO;

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "base/memory.h"
+#include "io/kept_files.h"
 #include "security/stores/key_choice.h"
 #include "security/subject.h"
 
@@ -29,7 +30,7 @@ void tls_setup_warn(struct tls_setup *setup, const char *format, ...)
 static bool read_file(const char *path, struct buffer *bytes, struct security_failure *failure)
 {
     assert(bytes->length == 0);
-    FILE *file = fopen(path, "rbe");
+    FILE *file = fopen(kept_files_path(path), "rbe");
     if (file == NULL) {
         return security_fail(failure, "%s", strerror(errno));
     }

@@ -71,6 +71,14 @@ static void get_ready(const struct http_call *call)
                       reason == NULL ? "ready" : reason);
 }
 
+/* Redpanda's path, which the health checks of its stacks request. */
+static void get_status(const struct http_call *call)
+{
+    bool is_ready = health_unready_reason(call->server->broker) == NULL;
+    http_respond_text(call->request, is_ready ? HTTP_OK : HTTP_SERVUNAVAIL,
+                      is_ready ? "{\"status\":\"ready\"}" : "{\"status\":\"booting\"}");
+}
+
 static void get_metrics(const struct http_call *call)
 {
     if (http_gate_authorize(call->server->gate, call->request, call->principal, ACL_DESCRIBE,
@@ -90,6 +98,7 @@ static const struct route {
     {"/health/live", get_live, .is_open = true, .takes_any_host = true},
     {"/health/ready", get_ready, .is_open = true, .takes_any_host = true},
     {"/metrics", get_metrics, .takes_any_host = true},
+    {"/v1/status/ready", get_status, .is_open = true, .takes_any_host = true},
 };
 
 static const struct route *route_of(struct evhttp_request *request)

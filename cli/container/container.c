@@ -14,6 +14,7 @@
 #include "cli/format.h"
 #include "cli/container/bitnami.h"
 #include "cli/container/early_users.h"
+#include "cli/container/families.h"
 #include "cli/container/health.h"
 #include "cli/container/owner.h"
 #include "cli/container/rules.h"
@@ -143,6 +144,9 @@ enum status container_configure(struct container *container, struct config **con
     enum status status = volume_choose(plan, *config);
     if (status == STATUS_OK) {
         status = meeting_prepare(plan, *config, &container->member);
+    }
+    if (status == STATUS_OK && families_derive_confluent_local(plan, *config)) {
+        status = reload(container, config);
     }
     if (status == STATUS_OK) {
         rules_derive(plan, *config);

@@ -14,8 +14,10 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "cli/container/secrets.h"
 #include "cli/container/volume.h"
 #include "io/file_whole.h"
+#include "io/kept_files.h"
 
 /* The user and group `ottla` of the Dockerfile. */
 enum { IMAGE_USER = 999 };
@@ -40,13 +42,32 @@ static void create_directory(const char *path)
     free(prefix);
 }
 
-static void hand_over(const char *path)
+/* The owner of the secrets can also read those that replace them. */
+static void hand_over(const char *path, uid_t secrets_user)
 {
     struct stat info;
-    if (stat(path, &info) == 0 && info.st_uid == 0 && volume_is_fresh(path) &&
-        chown(path, IMAGE_USER, info.st_gid == 0 ? IMAGE_USER : info.st_gid) != 0) {
-        log_warn(PLAN_LOG, "Cannot give %s to uid %d: %s.", path, IMAGE_USER, strerror(errno));
+    uid_t user = secrets_user != 0 ? secrets_user : IMAGE_USER;
+    if (stat(path, &info) != 0 || (info.st_uid != 0 && info.st_uid != IMAGE_USER) ||
+        info.st_uid == user || !volume_is_fresh(path)) {
+        return;
     }
+    if (chown(path, user, info.st_gid == 0 ? IMAGE_USER : info.st_gid) != 0) {
+        log_warn(PLAN_LOG, "Cannot give %s to uid %u: %s.", path, user, strerror(errno));
+    }
+}
+
+/* Those of --group-add stay. The call is denied in some user namespaces. */
+static void drop_root_group(struct plan *plan)
+{
+    int count = getgroups(0, NULL);
+    gid_t *groups = ARRAY_NEW(&plan->arena, count > 0 ? count : 1, gid_t);
+    size_t kept = 0;
+    count = count > 0 ? getgroups(count, groups) : 0;
+    for (int i = 0; i < count; i++) {
+        groups[kept] = groups[i];
+        kept += groups[i] != 0;
+    }
+    (void)setgroups(kept, groups);
 }
 
 static bool can_write(const char *path)
@@ -55,23 +76,35 @@ static bool can_write(const char *path)
 }
 
 /* Tries the effective ids first, because the real ones cannot be changed back. */
-static bool drop_to(const struct stat *owner, const char *path, int open_file)
+static bool drop_to(struct plan *plan, const struct stat *owner, struct strings secrets,
+                    int open_file)
 {
+    struct strings unreadable = {0};
     assert(geteuid() == 0 && owner->st_uid != 0);
     gid_t group = getegid();
-    bool works = setegid(owner->st_gid) == 0 && seteuid(owner->st_uid) == 0 && can_write(path);
+    drop_root_group(plan);
+    bool works =
+        setegid(owner->st_gid) == 0 && seteuid(owner->st_uid) == 0 && can_write(plan->data_path);
     int cause = errno;
+    EACH(path, secrets) {
+        if (faccessat(AT_FDCWD, *path, R_OK, AT_EACCESS) != 0) {
+            strings_add(&plan->arena, &unreadable, *path);
+        }
+    }
     if (seteuid(0) != 0 || setegid(group) != 0 || !works) {
         errno = cause;
         return false;
     }
     int ignored = open_file >= 0 ? fchown(open_file, owner->st_uid, owner->st_gid) : 0;
     (void)ignored;
-    (void)setgroups(0, NULL); /* denied in some user namespaces, where the groups mean nothing */
+    secrets_keep(unreadable);
     if (setgid(owner->st_gid) != 0 || setuid(owner->st_uid) != 0) {
         return false;
     }
     prctl(PR_SET_DUMPABLE, 1); /* setuid made /proc/self root's */
+    if (getenv("KRB5_CONFIG") != NULL) {
+        setenv("KRB5_CONFIG", kept_files_path(getenv("KRB5_CONFIG")), 1);
+    }
     assert(getuid() == owner->st_uid && geteuid() == owner->st_uid);
     return true;
 }
@@ -81,12 +114,13 @@ enum status owner_become(struct plan *plan, const struct config *config, int ope
     const char *path = plan->data_path;
     uint32_t count = 0;
     const struct view *paths = config_data_directories(config, &count);
+    struct strings secrets = geteuid() == 0 ? secrets_find(plan, config) : (struct strings){0};
     assert(path != NULL && count > 0);
     for (uint32_t i = 0; i < count; i++) {
         const char *one = plan_text(plan, "%.*s", (int)paths[i].length, paths[i].data);
         create_directory(one);
         if (geteuid() == 0) {
-            hand_over(one);
+            hand_over(one, secrets_owner(secrets));
         }
     }
     struct stat owner;
@@ -100,7 +134,7 @@ enum status owner_become(struct plan *plan, const struct config *config, int ope
     if (geteuid() == 0 && owner.st_uid == 0) {
         log_warn(PLAN_LOG, "Running as root, who owns %s. To run unprivileged: chown -R %d:%d %s",
                  path, IMAGE_USER, IMAGE_USER, path);
-    } else if (geteuid() == 0 && !drop_to(&owner, path, open_file)) {
+    } else if (geteuid() == 0 && !drop_to(plan, &owner, secrets, open_file)) {
         log_warn(PLAN_LOG,
                  "Running as root: cannot use %s as its owner, uid %u (%s). Start the "
                  "container with that user.",

@@ -13,6 +13,7 @@
 #include "broker/config/endpoint.h"
 #include "broker/config/listeners.h"
 #include "broker/config/value.h"
+#include "cli/container/families.h"
 #include "cli/container/variables.h"
 
 /* The default of apache/kafka. All nodes of a new cluster need the same id. */
@@ -180,6 +181,7 @@ static void derive_listeners(struct plan *plan, const struct config *config)
         list = "";
     } else if (!has_listeners && !has_advertised) {
         const char *port = port_setting(plan, config, "port", "9092");
+        host = host.length > 0 ? host : view_text(families_default_host(plan));
         host = host.length > 0 ? host : is_stack(config) ? VIEW_EMPTY : VIEW_LITERAL("localhost");
         list = plan_text(plan, "PLAINTEXT://:%s", port);
         plan_set(plan, CONFIG_ADVERTISED_LISTENERS,

@@ -45,14 +45,15 @@ struct startup {
 /* Testcontainers and shell scripts wait for one of these phrases of Kafka's, at any log level. */
 static void announce(const struct startup *startup)
 {
+    const char *more = variable(VARIABLE_READY_TEXT);
     assert(startup->health.port != 0);
     health_publish(startup->health_file, startup->health.host, startup->health.port,
                    startup->is_health_secured);
     log_write(LOG_INFO, PLAN_LOG,
               "Ready. For scripts that wait for Kafka's log: Transitioning "
               "from RECOVERY to RUNNING; Kafka Server started; [KafkaServer id=%d] started "
-              "(kafka.server.KafkaServer)",
-              startup->node_id);
+              "(kafka.server.KafkaServer)%s%s",
+              startup->node_id, more != NULL ? "; " : "", more != NULL ? more : "");
 }
 
 /* Whether the topic is settled, as created or as impossible to create. */

@@ -13,6 +13,7 @@
 #include "broker/config/environment.h"
 #include "broker/config/value.h"
 #include "cli/container/bitnami.h"
+#include "cli/container/families.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 #define FILE_SUFFIX "_FILE"
@@ -55,6 +56,7 @@ static const struct rule commands[] = {
     {"KAFKA_BROKER_ID_COMMAND", "KAFKA_CFG_BROKER_ID"},
     {"KAFKA_CONTROLLER_QUORUM_VOTERS_COMMAND", "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS"},
     {"BROKER_ID_COMMAND", "KAFKA_BROKER_ID"},
+    {"ADVERTISED_HOST_CMD", "ADVERTISED_HOST"},
     {"RACK_COMMAND", "KAFKA_BROKER_RACK"},
 };
 
@@ -87,7 +89,7 @@ const char *variable(const char *name)
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
-static void fill(const char *name, const char *value)
+void variable_fill(const char *name, const char *value)
 {
     assert(name[0] != '\0' && strchr(name, '=') == NULL);
     if (value != NULL && variable(name) == NULL) {
@@ -174,7 +176,8 @@ static void read_secrets(struct plan *plan)
     for (size_t i = 0; i < COUNT(secret_paths); i++) {
         const char *file = variable(secret_paths[i].from);
         if (file != NULL) {
-            fill(secret_paths[i].to, plan_text(plan, "%s" SECRETS "/%s", plan->root, file));
+            variable_fill(secret_paths[i].to,
+                          plan_text(plan, "%s" SECRETS "/%s", plan->root, file));
             unsetenv(secret_paths[i].from);
         }
     }
@@ -249,7 +252,7 @@ static enum status run_commands(struct plan *plan)
     enum status status = substitute(plan, "HOSTNAME_COMMAND", &host);
     status = status == STATUS_OK ? substitute(plan, "PORT_COMMAND", &port) : status;
     if (variable("KAFKA_LISTENERS") == NULL && variable("KAFKA_ADVERTISED_LISTENERS") == NULL) {
-        fill("KAFKA_ADVERTISED_HOST_NAME", host);
+        variable_fill("KAFKA_ADVERTISED_HOST_NAME", host);
     }
     for (size_t i = 0; i < COUNT(commands) && status == STATUS_OK; i++) {
         const char *output = NULL;
@@ -298,15 +301,15 @@ static void apply_aliases(struct plan *plan)
         unsetenv("NODE_ID");
     }
     for (size_t i = 0; i < COUNT(aliases); i++) {
-        fill(aliases[i].to, variable(aliases[i].from));
+        variable_fill(aliases[i].to, variable(aliases[i].from));
     }
     for (size_t i = 0; i < COUNT(renames); i++) {
-        fill(renames[i].to, variable(renames[i].from));
+        variable_fill(renames[i].to, variable(renames[i].from));
         unsetenv(renames[i].from);
     }
     const char *role = variable("NODE_ROLE");
-    fill("KAFKA_PROCESS_ROLES",
-         role != NULL && strcmp(role, "combined") == 0 ? "broker,controller" : role);
+    variable_fill("KAFKA_PROCESS_ROLES",
+                  role != NULL && strcmp(role, "combined") == 0 ? "broker,controller" : role);
     apply_log_level(plan);
 }
 
@@ -323,6 +326,7 @@ enum status variables_normalize(struct plan *plan)
     if (status == STATUS_OK) {
         read_secrets(plan);
         apply_aliases(plan);
+        families_take_variables(plan);
         bitnami_take_variables(plan);
     }
     return status;

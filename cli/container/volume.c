@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -38,6 +39,8 @@ static const struct known_path {
     {"/tmp/kraft-*-logs", ""},
     {"/opt/kafka/data", ""},
     {"/opt/kafka/kafka-logs", ""},
+    {"/var/lib/redpanda/data", ""},
+    {"/var/lib/redpanda", "/data"},
     {IMAGE_VOLUME, ""},
     {KAFKA_DATA "/*", "", true},
     {"/kafka/data/*", "", true},
@@ -288,6 +291,12 @@ enum status volume_choose(struct plan *plan, const struct config *config)
         plan->data_path = given;
     } else {
         plan_set(plan, CONFIG_LOG_DIRS, plan->data_path);
+    }
+    if (access(plan_text(plan, "%s/redpanda/controller", plan->data_path), F_OK) == 0) {
+        log_error(PLAN_LOG,
+                  "%s holds Redpanda's data, which Ottla cannot read. Use an empty volume.",
+                  plan->data_path);
+        return STATUS_INVALID;
     }
     status = log_dir_read(plan->data_path, &plan->stored);
     if (status == STATUS_OK) {

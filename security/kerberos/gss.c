@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "io/kept_files.h"
 #include "security/library.h"
 #include "security/setting.h"
 
@@ -72,7 +73,7 @@ const char *gss_keytab(const struct sasl_settings *settings)
 {
     const char *name = setting_of_option(settings, "keyTab").value;
     bool has_prefix = name != NULL && strncasecmp(name, "file:", strlen("file:")) == 0;
-    return has_prefix ? name + strlen("file:") : name;
+    return kept_files_path(has_prefix ? name + strlen("file:") : name);
 }
 
 bool gss_acquire(const char *principal, gss_cred_usage_t usage, const gss_key_value_set_desc *store,

@@ -18,6 +18,7 @@
 #include "io/clock.h"
 #include "io/config_file.h"
 #include "io/file_whole.h"
+#include "io/kept_files.h"
 #include "security/library.h"
 #include "security/setting.h"
 #include "security/stores/key_store.h"
@@ -113,7 +114,7 @@ static bool read_trust(struct oauth_endpoint *endpoint, const struct sasl_settin
     bool is_read =
         openssl_load(failure) &&
         (file.value == NULL ||
-         file_read_whole(file.value, KEY_STORE_MAX_BYTES, &bytes) == STATUS_OK ||
+         file_read_whole(kept_files_path(file.value), KEY_STORE_MAX_BYTES, &bytes) == STATUS_OK ||
          security_fail(failure, "cannot read %s", file.value)) &&
         key_store_read(&store, file.value != NULL ? buffer_view(&bytes) : view_text(text.value),
                        &passwords, failure);

@@ -1,15 +1,49 @@
-/* The image's parsers: the mount table and KAFKA_CREATE_TOPICS. */
+/* The image's parsers: the mount table, KAFKA_CREATE_TOPICS, the roster in ZooKeeper and Redpanda's
+ * flags. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/log.h"
 #include "cli/container/mounts.h"
 #include "cli/container/topic_list.h"
+#include "cli/redpanda/broker_keys.h"
+#include "cli/redpanda/start_flags.h"
+#include "client/zookeeper/relay.h"
 #include "protocol/codec.h"
 
 enum { ARENA_BYTES = 1 << 19 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void fuzz_roster(struct arena *arena, struct view text)
+{
+    struct roster roster;
+    struct roster again;
+    struct alter_user_scram_credentials_request users;
+    if (!roster_parse(arena, text, &roster)) {
+        return;
+    }
+    const char *formatted = roster_format(arena, &roster);
+    assert(roster_parse(arena, view_text(formatted), &again));
+    assert(strcmp(roster_format(arena, &again), formatted) == 0);
+    EACH(request, roster.requests) {
+        assert(!relay_read_users(request->request, arena, &users) ||
+               relay_allows(request->request));
+    }
+}
+
+static void fuzz_redpanda(struct arena *arena, const char *line)
+{
+    struct props flags = {0};
+    struct props props = {0};
+    struct broker_keys keys;
+    if (start_flags_parse(arena, text_split(arena, line, ' '), &flags) == NULL &&
+        start_flags_apply(arena, &flags, &props) == NULL &&
+        broker_keys_derive(arena, &props, props_take(&flags, "user"), &keys) == NULL) {
+        assert(keys.local_server != NULL && props_take(&keys.keys, "listeners") != NULL);
+    }
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -30,7 +64,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(message_encode_to(&create_topics_request_type, 7, &request, &encoded) == STATUS_OK);
         buffer_free(&encoded);
     }
-    free(list);
     arena_free(&arena);
+    array_arena_init(&arena);
+    fuzz_roster(&arena, text);
+    fuzz_redpanda(&arena, list);
+    arena_free(&arena);
+    free(list);
     return 0;
 }

@@ -11,7 +11,9 @@ executable('fuzz_delay', 'fuzz_delay.c', '../../storage/delay/schedule_format.c'
 executable('fuzz_config', 'fuzz_config.c', dependencies: config_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
 executable('fuzz_container', 'fuzz_container.c', '../../cli/container/mounts.c',
-  '../../cli/container/topic_list.c', dependencies: [config_dep, protocol_dep],
+  '../../cli/container/topic_list.c', '../../cli/redpanda/broker_keys.c',
+  '../../cli/redpanda/start_flags.c', '../../cli/redpanda/yaml_props.c',
+  dependencies: [config_dep, client_dep, yaml_headers],
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_cli', 'fuzz_cli.c', dependencies: cli_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')

@@ -77,6 +77,12 @@ def config_seeds():
 def container_seeds():
     yield b'2 1 8:1 /v/volumes/' + b'0f' * 32 + b'/_data /a\\040b ro,x master:1 - tmpfs x rw\n'
     yield b'a:3:1, b:1:1:compact,c\nd::-1'
+    yield (b'{"version":1,"cluster_id":"c","created_ms":5,"brokers":[{"id":1,"state":"member",'
+           b'"generated_id":false,"relays":true,"sets_acl":false,"process":"p","endpoints":'
+           b'["SSL://[::1]:9"]}],"requests":[{"id":"i","queued":true,"taken":false,'
+           b'"request":"ADMAAAAAAAD//wABAQA=","response":""}]}')
+    yield (b'--kafka-addr a://0.0.0.0:1|sasl,b://h --advertise-kafka-addr=a://k --user u:p -s r:1 '
+           b'--advertise-rpc-addr r-2 --set redpanda.superusers=[a,b] --set redpanda.enable_sasl=true')
 
 
 def cli_seeds():

@@ -4,8 +4,10 @@
 A temporary directory stands for the container's root, with a mount table of its own.
 """
 import glob
+import ipaddress
 import os
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -160,6 +162,31 @@ def test_zookeeper():
         assert not [key for key in found if key.startswith("controller.")], found
         root.write("/data/zookeeper.roster", "{")
         assert "zookeeper.roster" in root.error(**ZOOKEEPER, KAFKA_BROKER_ID=2)
+
+
+def test_other_images():
+    local = "PLAINTEXT://broker:29092,PLAINTEXT_HOST://localhost:39092"
+    assert listeners(KAFKA_ADVERTISED_LISTENERS=local) == \
+        ("PLAINTEXT://:29092,PLAINTEXT_HOST://:9092", local)
+    bound = "PLAINTEXT://b:29092,CONTROLLER://b:29093,PLAINTEXT_HOST://0.0.0.0:9092"
+    assert listeners(KAFKA_LISTENERS=bound, KAFKA_CONTROLLER_QUORUM_VOTERS="1@b:29093") == \
+        (bound, "PLAINTEXT://localhost:29092,PLAINTEXT_HOST://localhost:9092")
+    for debezium in ({"ZOOKEEPER_CONNECT": "z"}, {"NODE_ID": 1}, {"ZOOKEEPER_IP": "z"}):
+        host = listeners(**debezium)[1].removeprefix("PLAINTEXT://").removesuffix(":9092")
+        with socket.socket() as own:
+            own.bind((str(ipaddress.ip_address(host)), 0))
+    assert listeners(NODE_ID=1, HOST_NAME="h")[1] == "PLAINTEXT://h:9092"
+    found = settings(ADVERTISED_HOST="h", ADVERTISED_PORT=1, NUM_PARTITIONS=4)
+    assert (found["advertised.listeners"], found["num.partitions"]) == ("PLAINTEXT://h:1", "4")
+    assert "num.partitions" not in settings(NUM_PARTITIONS=4)
+    assert listeners(ADV_HOST="h", BROKER_PORT=9) == ("PLAINTEXT://:9", "PLAINTEXT://h:9")
+    assert listeners(KRAFT_CONTAINER_HOST_NAME="k")[1] == \
+        "INTERNAL://k:9092,EXTERNAL://localhost:9093"
+    with Root("/var/lib/redpanda/data") as root:
+        root.settings(ZOOKEEPER_HOST="zk", ZOOKEEPER_PORT="tcp://10.0.0.1:2181")
+        assert "ZooKeeper at zk:2181." in root.log
+        root.write("/var/lib/redpanda/data/redpanda/controller/0_0/0-1-v1.log", "records")
+        assert "Redpanda's data" in root.error()
 
 
 def test_jvm_keys_take_one_line():

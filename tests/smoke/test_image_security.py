@@ -4,6 +4,7 @@
 import contextlib
 import os
 import shutil
+import socket
 import subprocess
 import tempfile
 
@@ -154,6 +155,37 @@ def test_bitnami_certificates():
                 assert root.run(*anonymous)[0] == 0, root.log
             os.remove(f"{certs}kafka.truststore.{kind.lower()}")
             assert "KAFKA_TLS_TRUSTSTORE_FILE" in root.error(**env)
+
+
+def test_private_secrets_stay_readable():
+    """Those of one user make it the broker's; those of root, or of a second user, are copied."""
+    if os.geteuid() != 0:
+        raise cases.Skip("needs root, to change users")
+    for owner, has_data in ((1000, False), (0, False), (1000, True)):
+        with ImageRoot() as root:
+            port, folder = free_port(), root.path + "/etc/kafka/secrets"
+            os.makedirs(folder, 0o700)
+            authority = Authority(folder)
+            jaas = f'KafkaServer {{ {PLAIN_MODULE} user_ann="a"; }};'
+            env = {
+                "KAFKA_LISTENERS": f"SASL_SSL://localhost:{port}",
+                "KAFKA_SASL_ENABLED_MECHANISMS": "PLAIN",
+                "KAFKA_SSL_KEYSTORE_LOCATION": authority.issue("broker").pkcs12(),
+                "KAFKA_SSL_KEYSTORE_PASSWORD": PASSWORD,
+                "KAFKA_OPTS": "-Djava.security.auth.login.config="
+                + root.write("/etc/kafka/secrets/jaas.conf", jaas),
+            }
+            for name in ["", *os.listdir(folder)]:
+                os.chown(f"{folder}/{name}", owner, owner)
+                os.chmod(f"{folder}/{name}", 0o700)
+            if has_data:
+                with root.serving(KAFKA_LISTENERS=f"PLAINTEXT://localhost:{port}"):
+                    pass
+            with root.serving(**env), socket.create_connection(("localhost", port)) as link:
+                authority.client_context().wrap_socket(link, server_hostname="localhost").close()
+            is_copied = owner == 0 or has_data
+            assert os.stat(root.path + "/data/journal").st_uid == (999 if is_copied else 1000)
+            assert root.broker_log.count("read once as root") == (2 if is_copied else 0)
 
 
 def test_users_created_through_zookeeper():

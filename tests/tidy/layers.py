@@ -44,6 +44,7 @@ LAYERS = (
     "cli/",
     "cli/tools/",
     "cli/shortcuts/",
+    "cli/redpanda/",
     "cli/help",
     "cli/main.c",
 )

@@ -47,6 +47,8 @@ MUTABLE_STATICS = {"base/log.c"}
 MUTABLE_STATICS |= {"base/memory.c", "base/memory_cache.c"}
 # So is a loaded library: these are set once, under pthread_once.
 MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/oauth/endpoint.c"}
+# So are the copies of secrets, which are made before the first thread starts.
+MUTABLE_STATICS |= {"io/kept_files.c"}
 HALF_DONE = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK")) + r")\b")
 MACHINE_PATH = re.compile(r"(?<![\w./-])/(" + "|".join(("wo" + "rk", "ro" + "ot")) + r")/[\w.]")
 MARKER = re.compile(r"\[(disk|wire)\]")

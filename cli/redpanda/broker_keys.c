@@ -1,0 +1,415 @@
+/* A Redpanda listener's name is only a label; its TLS and login are properties of their own. Nodes
+ * use only the RPC address among each other, so it becomes the inter-broker listener and hosts the
+ * quorum. A node without that address runs in single-node mode. */
+#include "cli/redpanda/broker_keys.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/redpanda/start_flags.h"
+#include "protocol/crc32c.h"
+
+#define RPC "REDPANDA_RPC"
+#define SCRAM_MODULE "org.apache.kafka.common.security.scram.ScramLoginModule required"
+
+enum { HASHED_IDS_FROM = 1000, HASHED_IDS = 1000000 };
+
+struct addresses_of_key {
+    struct redpanda_address *items;
+    int32_t count;
+};
+
+struct derivation {
+    struct arena *arena;
+    struct props *props;
+    struct broker_keys *result;
+    struct strings listeners;
+    struct strings advertised;
+    struct strings protocols;
+    const char *user_name; /* of RP_BOOTSTRAP_USER; may be null */
+    const char *password;
+    const char *mechanism;
+};
+
+static const struct {
+    const char *property;
+    const char *key;
+} plain_keys[] = {
+    {"auto_create_topics_enabled", "auto.create.topics.enable"},
+    {"cluster_id", "cluster.id"},
+    {"data_directory", "log.dirs"},
+    {"default_topic_partitions", "num.partitions"},
+    {"default_topic_replications", "default.replication.factor"},
+    {"delete_retention_ms", "log.retention.ms"},
+    {"group_initial_rebalance_delay", "group.initial.rebalance.delay.ms"},
+    {"group_max_session_timeout_ms", "group.max.session.timeout.ms"},
+    {"group_min_session_timeout_ms", "group.min.session.timeout.ms"},
+    {"group_topic_partitions", "offsets.topic.num.partitions"},
+    {"kafka_batch_max_bytes", "message.max.bytes"},
+    {"kafka_request_max_bytes", "socket.request.max.bytes"},
+    {"log_cleanup_policy", "log.cleanup.policy"},
+    {"log_compression_type", "compression.type"},
+    {"log_message_timestamp_type", "log.message.timestamp.type"},
+    {"log_retention_ms", "log.retention.ms"},
+    {"log_segment_ms", "log.roll.ms"},
+    {"log_segment_size", "log.segment.bytes"},
+    {"node_id", "node.id"},
+    {"rack", "broker.rack"},
+    {"retention_bytes", "log.retention.bytes"},
+    {"transaction_max_timeout_ms", "transaction.max.timeout.ms"},
+};
+
+const char *broker_keys_find(const char *property)
+{
+    for (size_t i = 0; i < sizeof plain_keys / sizeof *plain_keys; i++) {
+        if (strcmp(plain_keys[i].property, property) == 0) {
+            return plain_keys[i].key;
+        }
+    }
+    return NULL;
+}
+
+static void set(struct derivation *own, const char *key, const char *value)
+{
+    props_set(own->arena, &own->result->keys, key, value);
+}
+
+/* `otherwise` also stands for an empty value and for YAML's null. */
+static const char *take(struct derivation *own, const char *name, const char *otherwise)
+{
+    const char *value = props_take(own->props, text_format(own->arena, "redpanda.%s", name));
+    bool is_set =
+        value != NULL && value[0] != '\0' && strcmp(value, "null") != 0 && strcmp(value, "~") != 0;
+    return is_set ? value : otherwise;
+}
+
+/* Anything but a plain "false" turns security on. */
+static bool take_switch(struct derivation *own, const char *name, bool otherwise)
+{
+    const char *value = take(own, name, NULL);
+    return value != NULL ? strcasecmp(value, "false") != 0 : otherwise;
+}
+
+/* The name of an item of a list, which may be written as a single item; null after the last. */
+static const char *item_name(struct derivation *own, const char *list, int index)
+{
+    const char *item = text_format(own->arena, "redpanda.%s[%d]", list, index);
+    const char *single = text_format(own->arena, "redpanda.%s", list);
+    const char *found = NULL;
+    EACH(prop, *own->props) {
+        if (text_starts_with(prop->key, item)) {
+            return item + strlen("redpanda.");
+        }
+        bool is_single = text_starts_with(prop->key, single) && prop->value[0] != '\0' &&
+                         (prop->key[strlen(single)] == '.' || prop->key[strlen(single)] == '\0');
+        found = index == 0 && is_single ? list : found;
+    }
+    return found;
+}
+
+static const char *field(struct derivation *own, const char *item, const char *name,
+                         const char *otherwise)
+{
+    return take(own, text_format(own->arena, "%s.%s", item, name), otherwise);
+}
+
+static struct addresses_of_key take_addresses(struct derivation *own, const char *list,
+                                              const char *port)
+{
+    struct addresses_of_key found = {0};
+    for (const char *item; (item = item_name(own, list, found.count)) != NULL;) {
+        const char *host = field(own, item, "address", field(own, item, "host.address", "0.0.0.0"));
+        bool needs_brackets = strchr(host, ':') != NULL && host[0] != '[';
+        field(own, item, "host.name", NULL);
+        field(own, item, "host.authentication_method", NULL);
+        *ARRAY_PUSH(own->arena, found) =
+            (struct redpanda_address){field(own, item, "name", ""),
+                                      needs_brackets ? text_format(own->arena, "[%s]", host) : host,
+                                      field(own, item, "port", field(own, item, "host.port", port)),
+                                      field(own, item, "authentication_method", "")};
+    }
+    return found;
+}
+
+static const char *host_port(struct derivation *own, const struct redpanda_address *address)
+{
+    return text_format(own->arena, "%s:%s", address->host, address->port);
+}
+
+static bool is_everywhere(const char *host)
+{
+    return strcmp(host, "0.0.0.0") == 0 || strcmp(host, "[::]") == 0;
+}
+
+/* As rpk does, a listener on all addresses is advertised as loopback. */
+static const char *reachable(struct derivation *own, const struct redpanda_address *address)
+{
+    return is_everywhere(address->host) ? text_format(own->arena, "127.0.0.1:%s", address->port)
+                                        : host_port(own, address);
+}
+
+static void add_listener(struct derivation *own, const char *name, const char *protocol,
+                         const char *bound, const char *advertised)
+{
+    strings_add(own->arena, &own->listeners, text_format(own->arena, "%s://%s", name, bound));
+    strings_add(own->arena, &own->advertised, text_format(own->arena, "%s://%s", name, advertised));
+    strings_add(own->arena, &own->protocols, text_format(own->arena, "%s:%s", name, protocol));
+}
+
+static void set_own(struct derivation *own, const char *listener, const char *key,
+                    const char *value)
+{
+    char *name = text_mutable(own->arena, listener);
+    for (char *at = name; *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    set(own, text_format(own->arena, "listener.name.%s.%s", name, key), value);
+}
+
+static const char *derive_tls(struct derivation *own, const char *item, const char *listener)
+{
+    static const char *const files[][2] = {{"key_file", "ssl.keystore.key"},
+                                           {"cert_file", "ssl.keystore.certificate.chain"},
+                                           {"truststore_file", "ssl.truststore.certificates"}};
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        const char *path = field(own, item, files[i][0], NULL);
+        const char *text = NULL;
+        const char *error = path != NULL ? props_read_text(own->arena, path, &text) : NULL;
+        if (error != NULL) {
+            return text_format(own->arena, "redpanda.%s.%s: %s", item, files[i][0], error);
+        }
+        if (text != NULL) {
+            set_own(own, listener, files[i][1], text);
+        }
+    }
+    if (take_switch(own, text_format(own->arena, "%s.require_client_auth", item), false)) {
+        set_own(own, listener, "ssl.client.auth", "required");
+    }
+    return NULL;
+}
+
+static const char *tls_item(struct derivation *own, const char *label)
+{
+    const char *item;
+    for (int i = 0; (item = item_name(own, "kafka_api_tls", i)) != NULL; i++) {
+        if (strcmp(field(own, item, "name", ""), label) == 0 &&
+            take_switch(own, text_format(own->arena, "%s.enabled", item), false)) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
+/* Labels may have any characters, and may equal the default name of the controller listener. */
+static const char *listener_name(struct derivation *own, const char *label)
+{
+    char *name = text_mutable(own->arena, label[0] != '\0' ? label : "KAFKA");
+    for (char *at = name; *at != '\0'; at++) {
+        *at = isalnum((unsigned char)*at) ? (char)toupper((unsigned char)*at) : '_';
+    }
+    return strcmp(name, "CONTROLLER") == 0 ? "CONTROLLER_" : name;
+}
+
+static const char *derive_listeners(struct derivation *own, bool has_sasl)
+{
+    struct addresses_of_key bound = take_addresses(own, "kafka_api", "9092");
+    struct addresses_of_key advertised = take_addresses(own, "advertised_kafka_api", "9092");
+    if (bound.count == 0) {
+        const char *label = advertised.count == 1 ? advertised.items[0].name : "";
+        *ARRAY_PUSH(own->arena, bound) = (struct redpanda_address){label, "0.0.0.0", "9092", ""};
+    }
+    EACH(address, bound) {
+        const char *name = listener_name(own, address->name);
+        const char *told = reachable(own, address);
+        EACH(other, advertised) {
+            if (strcmp(other->name, address->name) == 0 || bound.count + advertised.count == 2) {
+                told = reachable(own, other);
+            }
+        }
+        const char *tls = tls_item(own, address->name);
+        bool logs_in =
+            strcmp(address->login, "sasl") == 0 || (address->login[0] == '\0' && has_sasl);
+        if (!logs_in && address->login[0] != '\0' && strcmp(address->login, "none") != 0) {
+            return text_format(own->arena,
+                               "the authentication method %s of Redpanda is not supported",
+                               address->login);
+        }
+        const char *protocol = logs_in ? (tls != NULL ? "SASL_SSL" : "SASL_PLAINTEXT")
+                                       : (tls != NULL ? "SSL" : "PLAINTEXT");
+        add_listener(own, name, protocol, host_port(own, address), told);
+        own->result->has_login |= logs_in;
+        if (address == bound.items) {
+            own->result->local_server = reachable(own, address);
+            own->result->is_local_open = !logs_in && tls == NULL;
+        }
+        const char *error = tls != NULL ? derive_tls(own, tls, name) : NULL;
+        if (error != NULL) {
+            return error;
+        }
+    }
+    return NULL;
+}
+
+static struct strings take_list(struct derivation *own, const char *list)
+{
+    struct strings values = {0};
+    for (const char *item; (item = item_name(own, list, values.count)) != NULL;) {
+        strings_add(own->arena, &values, take(own, item, ""));
+    }
+    return values;
+}
+
+static void derive_access(struct derivation *own, bool has_sasl)
+{
+    struct strings mechanisms = take_list(own, "sasl_mechanisms");
+    struct strings users = take_list(own, "superusers");
+    if (own->result->has_login) {
+        set(own, "sasl.enabled.mechanisms",
+            mechanisms.count == 0 || strings_contain(mechanisms, "SCRAM")
+                ? "SCRAM-SHA-256,SCRAM-SHA-512"
+                : strings_join(own->arena, mechanisms, ","));
+    }
+    if (own->user_name != NULL && own->result->has_login) {
+        strings_add(own->arena, &users, own->user_name);
+    }
+    if (take_switch(own, "kafka_enable_authorization", has_sasl)) {
+        set(own, "authorizer.class.name",
+            "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+        if (users.count > 0) {
+            set(own, "super.users",
+                text_format(own->arena, "User:%s", strings_join(own->arena, users, ";User:")));
+        }
+    }
+}
+
+/* Redpanda numbers nodes as they join. Here the id must follow from the node's own address. */
+static const char *joiner_id(struct derivation *own, const struct redpanda_address *self,
+                             struct addresses_of_key seeds)
+{
+    EACH(seed, seeds) {
+        if (strcmp(host_port(own, seed), host_port(own, self)) == 0) {
+            return text_number(own->arena, seed - seeds.items);
+        }
+    }
+    size_t end = isdigit((unsigned char)self->host[0]) ? 0 : strcspn(self->host, ".");
+    size_t start = end;
+    while (start > 0 && end - start < 3 && isdigit((unsigned char)self->host[start - 1])) {
+        start--;
+    }
+    long number = start < end ? strtol(self->host + start, NULL, 10) : 0;
+    const char *address = host_port(own, self);
+    if (number < seeds.count || strcmp(self->host, seeds.items[0].host) == 0) {
+        number = HASHED_IDS_FROM + crc32c(view_text(address)) % HASHED_IDS;
+    }
+    return text_number(own->arena, number);
+}
+
+static void secure_rpc(struct derivation *own)
+{
+    set(own, "sasl.mechanism.inter.broker.protocol", own->mechanism);
+    set(own, "sasl.mechanism.controller.protocol", own->mechanism);
+    set_own(own, RPC, "sasl.enabled.mechanisms", own->mechanism);
+    set_own(own, text_format(own->arena, RPC ".%s", own->mechanism), "sasl.jaas.config",
+            text_format(own->arena, SCRAM_MODULE " username=\"%s\" password=\"%s\";",
+                        own->user_name, own->password));
+}
+
+/* This RPC port serves Kafka's protocol too, so it must not be a way around a login. */
+static const char *derive_quorum(struct derivation *own)
+{
+    struct addresses_of_key bound = take_addresses(own, "rpc_server", "33145");
+    struct addresses_of_key told = take_addresses(own, "advertised_rpc_api", "33145");
+    struct addresses_of_key seeds = take_addresses(own, "seed_servers", "33145");
+    const struct redpanda_address *self = told.count > 0 ? told.items : bound.items;
+    bool is_secured = false;
+    EACH(protocol, own->protocols) {
+        is_secured |= strcmp(strrchr(*protocol, ':'), ":PLAINTEXT") != 0;
+    }
+    is_secured |= props_take(&own->result->keys, "authorizer.class.name") != NULL;
+    bool can_secure = own->result->has_login && own->user_name != NULL;
+    if (self == NULL || is_everywhere(self->host) || (is_secured && !can_secure)) {
+        bool is_alone =
+            seeds.count == 0 || (seeds.count == 1 && self != NULL &&
+                                 strcmp(host_port(own, seeds.items), host_port(own, self)) == 0);
+        return is_alone ? NULL
+               : is_secured && !can_secure
+                   ? "several Redpanda nodes with TLS or a login need SASL and RP_BOOTSTRAP_USER, "
+                     "with which they log in to each other"
+                   : "a Redpanda node with --seeds needs --advertise-rpc-addr";
+    }
+    struct strings servers = {0};
+    EACH(seed, seeds) {
+        strings_add(own->arena, &servers, host_port(own, seed));
+    }
+    bool is_first = servers.count == 0 || strcmp(servers.items[0], host_port(own, self)) == 0;
+    if (is_first && servers.count > 1) {
+        own->result->other_seeds = (struct strings){servers.items + 1, servers.count - 1};
+    }
+    add_listener(own, RPC, is_secured ? "SASL_PLAINTEXT" : "PLAINTEXT",
+                 bound.count > 0 ? host_port(own, bound.items) : "0.0.0.0:33145",
+                 host_port(own, self));
+    set(own, "inter.broker.listener.name", RPC);
+    set(own, "controller.listener.names", "");
+    set(own, "controller.quorum.auto.join.enable", "true");
+    set(own, "controller.quorum.bootstrap.servers",
+        is_first ? host_port(own, self) : strings_join(own->arena, servers, ","));
+    set(own, "node.id", is_first ? "0" : joiner_id(own, self, seeds));
+    if (is_secured) {
+        secure_rpc(own);
+    }
+    return NULL;
+}
+
+static const char *read_user(struct derivation *own, const char *text)
+{
+    struct strings parts = text_split(own->arena, text, ':');
+    own->mechanism = parts.count > 2 ? parts.items[2] : "SCRAM-SHA-256";
+    if (parts.count < 2 || parts.count > 3 || strpbrk(text, "\"\\") != NULL ||
+        !text_starts_with(own->mechanism, "SCRAM-SHA-")) {
+        return "RP_BOOTSTRAP_USER must be NAME:PASSWORD[:SCRAM-SHA-512], without quotes and "
+               "backslashes";
+    }
+    own->user_name = parts.items[0];
+    own->password = parts.items[1];
+    own->result->user = text_format(own->arena, "%s=[name=\"%s\",password=\"%s\"]", own->mechanism,
+                                    own->user_name, own->password);
+    return NULL;
+}
+
+/* The admin port has the HTTP API and the console here. */
+static void derive_admin(struct derivation *own)
+{
+    struct addresses_of_key admin = take_addresses(own, "admin", "9644");
+    if (getenv("KAFKA_OTTLA_HTTP_LISTENER") == NULL) {
+        set(own, "ottla.http.listener", admin.count > 0 ? host_port(own, admin.items) : ":9644");
+    }
+    if (take_switch(own, "admin_api_require_auth", false) && !own->result->has_login) {
+        set(own, "ottla.http.api.enable", "false");
+    }
+}
+
+const char *broker_keys_derive(struct arena *arena, struct props *props, const char *bootstrap_user,
+                               struct broker_keys *result)
+{
+    struct derivation own = {arena, props, result};
+    *result = (struct broker_keys){0};
+    bool has_sasl = take_switch(&own, "enable_sasl", false);
+    set(&own, "node.id", "0");
+    set(&own, "group.initial.rebalance.delay.ms", "0");
+    const char *error = bootstrap_user != NULL ? read_user(&own, bootstrap_user) : NULL;
+    error = error != NULL ? error : derive_listeners(&own, has_sasl);
+    derive_access(&own, has_sasl);
+    error = error != NULL ? error : derive_quorum(&own);
+    derive_admin(&own);
+    set(&own, "listeners", strings_join(arena, own.listeners, ","));
+    set(&own, "advertised.listeners", strings_join(arena, own.advertised, ","));
+    set(&own, "listener.security.protocol.map", strings_join(arena, own.protocols, ","));
+    for (size_t i = 0; i < sizeof plain_keys / sizeof *plain_keys; i++) {
+        const char *value = take(&own, plain_keys[i].property, NULL);
+        if (value != NULL) {
+            set(&own, plain_keys[i].key, value);
+        }
+    }
+    return error;
+}

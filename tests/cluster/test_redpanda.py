@@ -1,0 +1,155 @@
+#!/usr/bin/env python3
+"""Stacks written for Redpanda (docs/docker.md): `redpanda start`, its files, and rpk."""
+
+import os
+import re
+import sys
+import tempfile
+import urllib.request
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+from certificates import Authority
+from client import wait_for
+from image_nodes import WAIT_S, Stack, has_record, keep_record, one_cluster
+from ottla import free_port
+
+HEALTHY = re.compile(r"^Healthy: +true$", re.MULTILINE)
+
+
+def redpanda(stack, *flags, **env):
+    node = stack.add(**env)
+    node.words = ("redpanda", "start", f"--kafka-addr in://127.0.0.1:{node.port}", *flags)
+    return node
+
+
+def settings(*flags, **env):
+    with Stack() as stack:
+        out = stack.add().output("redpanda", "start", "--print-settings", *flags, **env)
+        return dict(line.split("=", 1) for line in out.splitlines() if "=" in line)
+
+
+def test_flags_become_settings():
+    assert settings()["advertised.listeners"] == "KAFKA://127.0.0.1:9092"
+    found = settings(
+        "--smp 1\n--overprovisioned --check=false --node-id=3 --unknown x",
+        "--kafka-addr=SASL_SSL://0.0.0.0:29092",
+        "--kafka-addr",
+        "out-side://0.0.0.0",
+        "--advertise-kafka-addr out-side://localhost:1,SASL_SSL://redpanda:29092",
+        "--set redpanda.auto_create_topics_enabled=false --set 'redpanda.log_segment_size=9999999'",
+    )
+    assert found["listeners"] == "SASL_SSL://0.0.0.0:29092,OUT_SIDE://0.0.0.0:9092"
+    assert found["advertised.listeners"] == "SASL_SSL://redpanda:29092,OUT_SIDE://localhost:1"
+    assert found["listener.security.protocol.map"] == "SASL_SSL:PLAINTEXT,OUT_SIDE:PLAINTEXT"
+    assert (found["node.id"], found["auto.create.topics.enable"]) == ("3", "false")
+    assert found["log.segment.bytes"] == "9999999"
+    assert settings(REDPANDA_ADVERTISE_KAFKA_ADDRESS="r")["advertised.listeners"] == "KAFKA://r:9092"
+    assert settings("--seeds r-0 --advertise-rpc-addr r-2")["node.id"] == "2"
+    with Stack() as stack:
+        node = stack.add()
+        code, _, log = node.run("redpanda", "start", "-p", "--print-settings", "--pandaproxy-addr=a")
+        assert code == 0 and re.search("WARN.*no HTTP proxy.*--pandaproxy-addr", log), log
+        for flags, cause in (
+            ("--seeds a", "needs --advertise-rpc-addr"),
+            ("--set redpanda.enable_sasl=true -s a --rpc-addr b", "RP_BOOTSTRAP_USER"),
+            ("--set redpanda.superusers=[a", "is not YAML"),
+            ("--kafka-addr a://b:1|mtls_identity", "mtls_identity"),
+        ):
+            code, _, log = node.run("redpanda", "start", "--print-settings", flags)
+            assert code == 1 and cause in log, log
+        node.write("/etc/redpanda/redpanda.yaml", "a: &a [*a, *a]\n")
+        assert "levels" in node.run("redpanda", "start", "--print-settings")[2]
+
+
+def test_rpk_in_health_checks_and_init_containers():
+    with Stack() as stack:
+        admin = f"127.0.0.1:{free_port()}"
+        node = redpanda(stack, KAFKA_OTTLA_HTTP_LISTENER=admin)
+        init = stack.add(RPK_BROKERS=f"127.0.0.1:{node.port}")
+        assert init.run("rpk", "cluster", "health")[0] == 1
+        node.start().wait_for_line("Successfully started Redpanda!")
+        assert HEALTHY.search(node.output("rpk", "cluster", "health"))
+        words = ("rpk", "cluster", "health", "--exit-when-healthy", "-X", f"admin.hosts={admin}")
+        assert HEALTHY.search(stack.add().output(*words))
+        with urllib.request.urlopen(f"http://{admin}/v1/status/ready") as response:
+            assert response.read().strip() == b'{"status":"ready"}'
+        create = ("rpk", "topic", "create", "a", "orders", "-p3", "-r", "1", "-c", "retention.ms=9")
+        assert init.output(*create) == "TOPIC   STATUS\na       OK\norders  OK\n"
+        code, out, _ = init.run(*create)
+        assert code == 1 and "orders  TOPIC_ALREADY_EXISTS: " in out
+        assert "OK (topic already exists)" in init.output(*create, "--if-not-exists")
+        assert "OK" in init.output("rpk", "topic", "delete", "a")
+        table = "NAME    PARTITIONS  REPLICAS\norders  3           1\n"
+        assert node.output("rpk", "topic", "list") == table
+        assert init.output("rpk", "--brokers", f"127.0.0.1:{node.port}", "cluster", "info") == (
+            f"CLUSTER\n=======\n{node.view()[0]}\n\nBROKERS\n=======\nID    HOST       PORT\n"
+            f"0*    127.0.0.1  {node.port}\n\nTOPICS\n======\n{table}\n"
+        )
+        init.output("rpk", "topic", "alter-config", "orders", "--set", "retention.ms=77777")
+        assert "retention.ms=77777" in init.output("rpk", "topic", "describe", "orders")
+        assert init.run("rpk", "topic", "describe", "missing")[0] == 1
+        init.output("rpk", "topic", "produce", "kept", stdin="one\n")
+        assert has_record(node)
+        init.output("rpk", "cluster", "config", "set", "auto_create_topics_enabled", "true")
+        assert "--set" in init.run("rpk", "cluster", "config", "set", "node_id=7")[2]
+        assert "not supported" in init.run("rpk", "topic", "list", "--regex")[2]
+        assert "topic create" in init.run("rpk", "transform", "list")[2]
+
+
+def test_nodes_join_their_seeds():
+    with Stack() as stack:
+        rpc = [f"127.0.0.1:{free_port()}" for _ in range(3)]
+        flags = [f"--rpc-addr {own} --advertise-rpc-addr {own} -s {','.join(rpc)}" for own in rpc]
+        nodes = [redpanda(stack, own) for own in flags]
+        for node in nodes:
+            node.start()
+        cluster_id = one_cluster(nodes, [0, 1, 2])
+        keep_record(nodes[0], 3)
+        nodes[0].wipe()
+
+        def health():
+            return nodes[1].run("rpk", "cluster", "health")
+
+        wait_for("a node down", lambda: re.search(r"Nodes down: +\[0\]", health()[1]), WAIT_S, 0.2)
+        assert health()[0] == 10
+        nodes[0].start()
+        assert one_cluster(nodes, [0, 1, 2]) == cluster_id and has_record(nodes[0])
+        assert HEALTHY.search(nodes[0].output("rpk", "cluster", "health", "-e"))
+
+
+def test_tls_and_sasl_from_the_files_keep_clients_out():
+    with tempfile.TemporaryDirectory() as folder, Stack() as stack:
+        authority = Authority(folder)
+        identity = authority.issue("redpanda")
+        node, rpc = stack.add(("redpanda", "start"), RP_BOOTSTRAP_USER="admin:secret"), free_port()
+        node.write("/etc/redpanda/.bootstrap.yaml", "\ufeffenable_sasl: true\r\n")
+        node.write(
+            "/etc/redpanda/redpanda.yaml",
+            f"""redpanda:
+  rpc_server: {{address: 127.0.0.1, port: {rpc}}}
+  kafka_api:
+    - name: secure
+      address: 127.0.0.1
+      port: {node.port}
+  kafka_api_tls:
+    - name: secure
+      enabled: true
+      cert_file: {identity.certificate}
+      key_file: {identity.key}
+""",
+        )
+        node.start().ready()
+        tls = ("rpk", "-X", f"tls.ca={authority.certificate}")
+        admin = (*tls, "--user", "admin", "--password", "secret")
+        node.output(*admin, "security", "user", "create", "ann", "-p", "a")
+        node.output(*admin, "topic", "create", "t")
+        code, out, _ = node.run(*tls, "-X", "user=ann", "-X", "pass=a", "topic", "create", "u")
+        assert code == 1 and "TOPIC_AUTHORIZATION_FAILED" in out
+        for words in (tls, ("rpk",), ("rpk", "--brokers", f"127.0.0.1:{rpc}")):
+            assert node.run(*words, "cluster", "info")[0] == 1, words
+
+
+if __name__ == "__main__":
+    cases.main("cluster", globals())
