@@ -57,6 +57,8 @@ static const char node_commands[] =
     "\n"
     "  ottla random-uuid               prints a new cluster id or directory id\n"
     "  ottla container-health          exits with 0 if the container's broker serves clients\n"
+    "  ottla container-zookeeper H P   runs the image's stand-in for ZooKeeper at that address\n"
+    "  ottla redpanda, ottla rpk       take the command lines of stacks written for Redpanda\n"
     "  ottla --help, -h                prints this text\n"
     "  ottla --version, -V             prints the version\n"
     "  ottla --list-tools              prints the names of Kafka's tools\n"

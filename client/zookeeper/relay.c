@@ -72,7 +72,6 @@ bool relay_allows(struct view frame)
                                    API_ALTER_CLIENT_QUOTAS,
                                    API_DESCRIBE_USER_SCRAM_CREDENTIALS,
                                    API_ALTER_USER_SCRAM_CREDENTIALS,
-                                   API_ALTER_PARTITION_REASSIGNMENTS,
                                    API_LIST_PARTITION_REASSIGNMENTS,
                                    API_ELECT_LEADERS};
     for (size_t i = 0; i < sizeof keys / sizeof *keys && frame.length >= sizeof(int16_t); i++) {
