@@ -45,7 +45,8 @@ def test_flags_become_settings():
     assert found["listener.security.protocol.map"] == "SASL_SSL:PLAINTEXT,OUT_SIDE:PLAINTEXT"
     assert (found["node.id"], found["auto.create.topics.enable"]) == ("3", "false")
     assert found["log.segment.bytes"] == "9999999"
-    assert settings(REDPANDA_ADVERTISE_KAFKA_ADDRESS="r")["advertised.listeners"] == "KAFKA://r:9092"
+    found = settings(REDPANDA_ADVERTISE_KAFKA_ADDRESS="r")
+    assert found["advertised.listeners"] == "KAFKA://r:9092"
     assert settings("--seeds r-0 --advertise-rpc-addr r-2")["node.id"] == "2"
     with Stack() as stack:
         node = stack.add()

@@ -162,9 +162,8 @@ static void yield_to(struct presence *presence, const struct roster *roster)
     presence->has_warned = true;
     if (stops) {
         atomic_store(&presence->has_stopped_broker, true);
-        pthread_kill(
-            presence->main_thread,
-            SIGTERM); // NOLINT(bugprone-bad-signal-to-kill-thread,cert-pos44-c): it is blocked
+        // NOLINTNEXTLINE(bugprone-bad-signal-to-kill-thread): that thread waits for the signal.
+        pthread_kill(presence->main_thread, SIGTERM);
     }
 }
 
