@@ -50,7 +50,7 @@ def test_flags_become_settings():
     assert settings("--seeds r-0 --advertise-rpc-addr r-2")["node.id"] == "2"
     with Stack() as stack:
         node = stack.add()
-        code, _, log = node.run("redpanda", "start", "-p", "--print-settings", "--pandaproxy-addr=a")
+        code, _, log = node.run("redpanda", "start", "--print-settings", "--pandaproxy-addr=a")
         assert code == 0 and re.search("WARN.*no HTTP proxy.*--pandaproxy-addr", log), log
         for flags, cause in (
             ("--seeds a", "needs --advertise-rpc-addr"),
