@@ -56,7 +56,7 @@ static int32_t most_replicas(const struct command *command)
     int32_t most = image_broker_count(command->controller->image) + command->brokers_to_come;
     int32_t least = config_int(controller_config(command->controller),
                                CONFIG_OTTLA_INTERNAL_TOPIC_MIN_BROKERS);
-    return most > least ? most : least; /* a node that stands alone does not register */
+    return most > least ? most : least; /* in single-node mode no broker registers */
 }
 
 /* Topics' own segment.bytes has a least value, which these settings do not have. */

@@ -139,7 +139,7 @@ static bool enable(struct sasl_listener *listener, const struct listener_setting
     }
     const char *missing = missing_module(own);
     if (missing != NULL) {
-        log_warn("security", "Nobody can log in with %s on listener %.*s: %s has no %s.",
+        log_warn("security", "No client can log in with %s on listener %.*s: %s has no %s.",
                  sasl_mechanism_name(mechanism), VIEW_PRINT(own->listener),
                  own->settings.jaas_source, missing);
     }

@@ -3,7 +3,7 @@
 
 #include "client/records/assignor.h"
 
-enum { NOBODY = -1, SEVERAL = -2 };
+enum { NO_MEMBER = -1, SEVERAL = -2 };
 
 struct slot {
     int32_t claimant; /* the member that has the partition now */
@@ -26,7 +26,7 @@ static void read_claims(struct assignor_members members, struct topic_infos topi
             if (partition != NULL) {
                 struct slot *slot =
                     &plans[topic - topics.items].slots[partition - topic->partitions.items];
-                slot->claimant = slot->claimant == NOBODY || slot->claimant == i ? i : SEVERAL;
+                slot->claimant = slot->claimant == NO_MEMBER || slot->claimant == i ? i : SEVERAL;
             }
         }
     }
@@ -45,10 +45,10 @@ static bool deal(struct topic_infos topics, struct topic_plan *plans, int32_t *l
             EACH(member, subscribers) {
                 least = loads[*member] < loads[least] ? *member : least;
             }
-            if (slot->owner != NOBODY && (!balances || loads[slot->owner] < loads[least] + 2)) {
+            if (slot->owner != NO_MEMBER && (!balances || loads[slot->owner] < loads[least] + 2)) {
                 continue;
             }
-            if (slot->owner != NOBODY) {
+            if (slot->owner != NO_MEMBER) {
                 loads[slot->owner]--;
             }
             slot->owner = least;
@@ -68,7 +68,7 @@ static struct topic_plan *new_plans(struct arena *arena, struct assignor_members
         plans[t].subscribers = assignor_subscribers(arena, members, topics.items[t].name);
         plans[t].slots = ARRAY_NEW(arena, count, struct slot);
         for (int32_t p = 0; p < count; p++) {
-            plans[t].slots[p] = (struct slot){NOBODY, NOBODY};
+            plans[t].slots[p] = (struct slot){NO_MEMBER, NO_MEMBER};
         }
     }
     return plans;
@@ -95,11 +95,12 @@ void assignor_run_sticky(struct arena *arena, bool is_cooperative, struct assign
     for (int32_t t = 0; t < topics.count; t++) {
         for (int32_t p = 0; p < topics.items[t].partitions.count; p++) {
             struct slot slot = plans[t].slots[p];
-            assert(slot.owner != NOBODY || plans[t].subscribers.count == 0);
+            assert(slot.owner != NO_MEMBER || plans[t].subscribers.count == 0);
             /* A cooperative member reads on during a rebalance. It must first give the partition
              * up, and then starts the rebalance that assigns it. */
-            bool is_held = is_cooperative && slot.claimant != NOBODY && slot.claimant != slot.owner;
-            if (slot.owner != NOBODY && !is_held) {
+            bool is_held =
+                is_cooperative && slot.claimant != NO_MEMBER && slot.claimant != slot.owner;
+            if (slot.owner != NO_MEMBER && !is_held) {
                 assignor_give(arena, &members.items[slot.owner], &topics.items[t], p);
             }
         }

@@ -123,7 +123,7 @@ def test_a_mechanism_without_its_module_starts_and_lets_nobody_in():
             response = client.call("SaslHandshake", 1, mechanism="OAUTHBEARER")
             assert response["errorCode"] != NONE and response["mechanisms"] == ["PLAIN"], response
         for mechanism in mechanisms.split(","):
-            is_logged(broker, "Nobody can log in with " + mechanism)
+            is_logged(broker, "No client can log in with " + mechanism)
 
 
 def tls_broker(env):

@@ -1,4 +1,4 @@
-/* A Fetch under way: shared by fetch.c (reading and waiting), fetch_answer.c (the response) and
+/* A running Fetch: shared by fetch.c (reading and waiting), fetch_answer.c (the response) and
  * legacy/fetch_conversion.c. */
 #ifndef OTTLA_BROKER_API_RECORDS_FETCH_STATE_H
 #define OTTLA_BROKER_API_RECORDS_FETCH_STATE_H
@@ -25,56 +25,56 @@ enum { READ_COMMITTED = 1 };
 struct fetch_part {
     struct part part;
     struct watch watch;
-    struct list_link queued;             /* in its leg's queue */
-    struct confirm confirm;              /* before an answer that moves the reader */
+    struct list_link queued; /* in its leg's queue */
+    struct confirm confirm;  /* before an answer that moves the reader */
     struct shard *confirm_shard;
     bool is_confirmed;
     struct fetch *fetch;
     struct fetch_request_fetch_partition asked;
-    size_t max_bytes;                    /* partition_max_bytes, at least 0 */
-    struct topic_image *topic;           /* a reference; null when it is not known */
+    size_t max_bytes;          /* partition_max_bytes, at least 0 */
+    struct topic_image *topic; /* a reference; null when it is not known */
     struct view topic_name;
     struct uuid topic_id;
     struct session_partition *remembered; /* in the session; null without one */
     int64_t high_watermark;
     int64_t last_stable;
     int64_t log_start;
-    int32_t preferred_replica;           /* where it shall be read instead; -1: here */
-    int64_t seen_end;                    /* the log's end when it was read last */
-    struct log_epoch_end diverging;      /* epoch -1: it does not diverge */
+    int32_t preferred_replica;      /* where it shall be read instead; -1: here */
+    int64_t seen_end;               /* the log's end when it was read last */
+    struct log_epoch_end diverging; /* epoch -1: it does not diverge */
     struct log_read read;
-    struct buffer aborted;               /* of `read`: struct fetch_response_aborted_transaction */
-    bool has_read;                       /* `read` holds references */
+    struct buffer aborted; /* of `read`: struct fetch_response_aborted_transaction */
+    bool has_read;         /* `read` holds references */
 };
 
 /* What one shard does for a fetch. Its fields are touched by that shard only, but for `posted`. */
 struct fetch_leg {
-    struct mail mail;                    /* tells home that a watched partition moved */
+    struct mail mail; /* tells home that a watched partition moved */
     struct fetch *fetch;
     atomic_bool posted;
-    size_t bytes;                        /* read so far in this round */
-    struct fetch_part *loading;          /* waits for a reader thread; null: none does */
-    struct log_prefetch prefetch;        /* of that part */
-    struct list queue;                   /* parts that wait behind it, in order */
+    size_t bytes;                 /* read so far in this round */
+    struct fetch_part *loading;   /* waits for a reader thread; null: none does */
+    struct log_prefetch prefetch; /* of that part */
+    struct list queue;            /* parts that wait behind it, in order */
 };
 
 struct fetch {
-    struct shard_task wake;              /* a watched partition of the home shard moved */
+    struct shard_task wake; /* a watched partition of the home shard moved */
     struct request *request;
-    struct fetch_session *session;       /* null: none, or none yet */
-    size_t max_bytes;                    /* of the response: the request's limit or the broker's */
-    bool any_replica;                    /* a follower may serve it (fetch_replica.h) */
-    bool nearer;                         /* it wants a replica in its own rack */
-    bool reads_committed;                /* the isolation level */
+    struct fetch_session *session; /* null: none, or none yet */
+    size_t max_bytes;              /* of the response: the request's limit or the broker's */
+    bool any_replica;              /* a follower may serve it (fetch_replica.h) */
+    bool nearer;                   /* it wants a replica in its own rack */
+    bool reads_committed;          /* the isolation level */
     bool new_session;
     bool waiting;
     bool timed_out;
     bool woken;
     bool is_topic_allowed;
-    struct view authorized_topic;        /* the last one, while the parts are being listed */
-    struct fetch_part *parts;            /* in the order they are answered */
+    struct view authorized_topic; /* the last one, while the parts are being listed */
+    struct fetch_part *parts;     /* in the order they are answered */
     int32_t part_count;
-    struct fetch_leg *legs;              /* one for each shard */
+    struct fetch_leg *legs; /* one for each shard */
     struct fan_out *fan;
     struct shard_timer timer;
     uint64_t deadline_ms;
