@@ -15,6 +15,7 @@
 #include "base/uuid.h"
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
+#include "broker/data_dir.h"
 #include "broker/metadata/cluster_image.h"
 
 enum { SHARDS_MAX = 64 };
@@ -65,9 +66,9 @@ struct broker {
     struct quota_ledger *quotas;
 
     /* storage/ */
-    struct log_dir *log_dir;
-    struct disk_space *disk_space;
-    struct journal *journal;
+    struct data_dir *dirs;
+    int dir_count;
+    struct log_dir *log_dir; /* that of dirs[METADATA_DIR] */
 
     /* net/ */
     struct connection_limits *connection_limits;
@@ -88,7 +89,6 @@ struct broker {
     const struct peer_listener *peer_listener;
 
     /* replica/ */
-    struct boot *boot;
     struct admission *admission;
     struct throttle *throttle;
 

@@ -83,7 +83,7 @@ static void load_step(struct shard_task *task)
 {
     struct hosted *hosted = container_of(task, struct hosted, load);
     assert(hosted->state == HOSTED_LOADING);
-    log_prefetch_begin(&hosted->prefetch, hosted->shard->replicas->logs, range_loaded);
+    log_prefetch_begin(&hosted->prefetch, hosted->partition->group->dir->logs, range_loaded);
     enum status status = log_reader_step(&hosted->reader, LOAD_STEP_BYTES);
     if (log_prefetch_submit(&hosted->prefetch)) {
         return;

@@ -619,7 +619,7 @@ void link_send_raft(struct peer_link *link, uint64_t group, const struct raft_me
     if (link->outbox.bytes >= FRAME_BYTES) {
         raft_outbox_write(&link->outbox, 0, link->out);
     }
-    link->outbox.is_disk_full = disk_space_is_full(link->shard->broker->disk_space);
+    link->outbox.is_disk_full = disk_space_is_full(link->shard->broker->dirs->disk_space);
     raft_outbox_add(&link->outbox, group, message, place);
     link->sent = true;
     peers_due(link);

@@ -237,8 +237,8 @@ void cluster_keep_voters(struct shard *shard, const struct cluster_image *before
     struct quorum_list list = list_in(broker, now);
     assert(shard->number == 0);
     if (broker->changes_voters && !are_same(list, list_in(broker, before))) {
-        quorum_file_submit(shard->replicas->writer, shard->replicas->logs,
-                           log_dir_path(broker->log_dir), first, list);
+        const struct shard_dir *dir = &shard->replicas->dirs[METADATA_DIR];
+        quorum_file_submit(dir->writer, dir->logs, log_dir_path(broker->log_dir), first, list);
     }
 }
 

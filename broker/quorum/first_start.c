@@ -99,7 +99,7 @@ static void judge(struct metadata_log *log, uint64_t now_ms)
 
 void first_start_open(struct broker *broker)
 {
-    const struct journal_boot *part = boot_find(broker->boot, METADATA_GROUP_ID);
+    const struct journal_boot *part = boot_find(broker->dirs[METADATA_DIR].boot, METADATA_GROUP_ID);
     assert(!atomic_load(&broker->keeps_metadata));
     /* A vote alone is nothing: nobody leads a group without entries. */
     if (part != NULL && (part->count > 0 || part->mark > 0)) {

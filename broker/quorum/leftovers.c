@@ -116,7 +116,7 @@ static void discard_strays(void *context, enum status status)
     assert(discard->count > 0 && discard->image == NULL);
     for (size_t i = 0; i < discard->count && status == STATUS_OK; i++) {
         if (!planted(PLANT_STRAYS_FIRST)) {
-            boot_forget(broker->boot, discard->groups[i]);
+            boot_forget(broker->dirs[METADATA_DIR].boot, discard->groups[i]);
         }
         discard_partition(discard, discard->strays[i].topic, discard->strays[i].partition);
     }
@@ -145,7 +145,8 @@ void leftovers_discard_partitions(struct group *carrier, const struct image *ima
     } else if (planted(PLANT_STRAYS_FIRST)) {
         discard_strays(discard, STATUS_OK);
     } else {
-        group_removal_steps(carrier, discard->groups, discard->count, discard_strays, discard);
+        group_removal_steps(carrier, carrier->dir, discard->groups, discard->count, discard_strays,
+                            discard);
     }
 }
 
@@ -170,17 +171,17 @@ static void removed(struct log_job *job, enum status status)
 
 void leftovers_forget_groups(struct broker *broker)
 {
-    for (struct journal_boot *part = broker->boot->groups; part != NULL; part = part->hh.next) {
+    struct shard_dir *dir = &broker->shards[0].replicas->dirs[METADATA_DIR];
+    for (struct journal_boot *part = dir->data->boot->groups; part != NULL; part = part->hh.next) {
         if (!part->used) {
-            journal_forget(broker->journal, part->group);
+            journal_forget(dir->journal, part->group);
         }
     }
     if (log_dir_is_new(broker->log_dir)) {
         return;
     }
-    struct replicas *replicas = broker->shards[0].replicas;
     struct removal *removal = memory_new_zero(1, sizeof *removal);
     removal->broker = broker;
     removal->job = (struct log_job){.run = remove_renamed, .done = removed};
-    log_writer_submit(replicas->writer, replicas->logs, &removal->job);
+    log_writer_submit(dir->writer, dir->logs, &removal->job);
 }

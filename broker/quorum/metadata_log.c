@@ -261,11 +261,13 @@ static void open_group_with(struct metadata_log *log, struct shard *shard, bool 
     struct raft_member *members = metadata_members_at_start(log->broker, &member_count);
     struct raft_member *latest = metadata_members_latest(log->broker, &latest_count);
     latest_count = planted(PLANT_FIRST_VOTERS_AGAIN) ? 0 : latest_count;
+    struct shard_dir *dir = &shard->replicas->dirs[METADATA_DIR];
     struct group_start start = {
         .id = METADATA_GROUP_ID,
         .machine = &metadata_machine,
         .machine_state = log,
-        .boot = is_discarded ? NULL : boot_find(log->broker->boot, METADATA_GROUP_ID),
+        .dir = dir,
+        .boot = is_discarded ? NULL : boot_find(dir->data->boot, METADATA_GROUP_ID),
         .members = members,
         .member_count = member_count,
         .latest = latest,
@@ -308,7 +310,7 @@ static void reopen_group(struct metadata_log *log, enum repair_action action)
                                      : status;
     }
     if (status != STATUS_OK) {
-        log_writer_fail(shard->replicas->writer, status);
+        log_writer_fail(shard->replicas->dirs[METADATA_DIR].writer, status);
         return;
     }
     log->closed = false;

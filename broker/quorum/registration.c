@@ -191,7 +191,8 @@ static void encode(struct registration *registration)
     struct broker_registration_request_feature features[] = {
         {.name = VIEW_LITERAL(CLUSTER_BATCH_FEATURE),
          .max_supported_version =
-             (int16_t)(batch_limit_replicated_bytes(broker->journal) / CLUSTER_BATCH_UNIT_BYTES)},
+             (int16_t)(batch_limit_replicated_bytes(broker->dirs[METADATA_DIR].journal) /
+                       CLUSTER_BATCH_UNIT_BYTES)},
         {.name = VIEW_LITERAL(CLUSTER_DATA_LINKS_FEATURE), .max_supported_version = 1}};
     request.features = features;
     request.features_count = sizeof features / sizeof features[0];

@@ -23,7 +23,7 @@ static bool is_full(const struct group *group)
 {
     const struct broker *broker = group->shard->broker;
     const struct admissions *here = &group->shard->replicas->admissions;
-    if (log_shard_is_behind(group->shard->replicas->logs)) {
+    if (log_shard_is_behind(group->dir->logs)) {
         return true;
     }
     if (!group_is_replicated(group)) {

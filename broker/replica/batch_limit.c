@@ -25,13 +25,14 @@ size_t batch_limit_replicated_bytes(const struct journal *journal)
 
 static size_t limit_of(const struct replicas *replicas, bool is_replicated)
 {
-    if (replicas->journal == NULL) {
+    const struct journal *journal = replicas->dirs[METADATA_DIR].journal; /* all have one size */
+    if (journal == NULL) {
         return BATCH_LIMIT_MAX_BYTES; /* shutdown: the append fails anyway */
     }
     if (!is_replicated) {
-        return batch_bytes(journal_max_payload_bytes(replicas->journal));
+        return batch_bytes(journal_max_payload_bytes(journal));
     }
-    size_t own = batch_limit_replicated_bytes(replicas->journal);
+    size_t own = batch_limit_replicated_bytes(journal);
     size_t others = replicas->cluster->max_batch_bytes;
     return own < others ? own : others;
 }

@@ -82,7 +82,7 @@ static void mark_dirty(struct group *group)
 {
     if (!list_contains(&group->dirty)) {
         group->dirty_since_ms = clock_monotonic_ms();
-        list_push_back(&replicas_of(group)->dirty, &group->dirty);
+        list_push_back(&group->dir->dirty, &group->dirty);
     }
 }
 
@@ -424,7 +424,7 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
 static enum status read_checkpoint(struct group *group, const struct group_start *start,
                                    struct checkpoint *checkpoint)
 {
-    const char *groups_path = log_dir_groups_path(group->shard->broker->log_dir);
+    const char *groups_path = log_dir_groups_path(group->dir->data->log_dir);
     bool existed = start->existed || start->topic == NULL;
     enum status status = checkpoint_read(groups_path, group->id, checkpoint);
     if (!existed && (status == STATUS_OK || status == STATUS_CORRUPT)) {
@@ -502,8 +502,8 @@ static void could_not_open(struct group *group)
     if (group->is_unread && group->topic == NULL) {
         unread_metadata(group, status);
     } else if (status != STATUS_CORRUPT &&
-               log_dir_probe(group->shard->broker->log_dir, 0) != STATUS_OK) {
-        log_writer_fail(replicas_of(group)->writer, status);
+               log_dir_probe(group->dir->data->log_dir, 0) != STATUS_OK) {
+        log_writer_fail(group->dir->writer, status);
     }
 }
 
@@ -546,6 +546,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
     struct group *group = memory_new_zero(1, sizeof *group);
     group->id = start->id;
     group->shard = shard;
+    group->dir = start->dir;
     group->machine = start->machine;
     group->machine_state = start->machine_state;
     group->start_deadline_ms = clock_monotonic_ms() + GROUP_START_MS;

@@ -22,6 +22,7 @@
 #include "broker/metadata/partition_label.h"
 #include "broker/net/shard.h"
 #include "broker/replica/bypass/placing.h"
+#include "broker/replica/dirs/shard_dir.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 #include "storage/partition_log.h"
@@ -74,6 +75,7 @@ struct group {
     UT_hash_handle by_id;             /* in the shard's replicas */
     uint64_t id;
     struct shard *shard;
+    struct shard_dir *dir;            /* where its journal records and logs are */
     struct raft *raft;
     struct topic_image *topic;        /* a reference; null for the metadata group */
     char *topic_name;
@@ -148,6 +150,7 @@ struct group {
 /* What a group starts from. */
 struct group_start {
     uint64_t id;
+    struct shard_dir *dir;
     struct topic_image *topic;          /* the group takes its own ref; null: metadata */
     const struct group_machine *machine;
     void *machine_state;

@@ -37,13 +37,13 @@ static void run_ended(struct checkpoint_run *run)
 {
     struct group *group = run->group;
     struct replicas *replicas = group->shard->replicas;
-    if (run->status == STATUS_OK && !group->closed && replicas->journal != NULL) {
-        journal_mark(replicas->journal, group->id, run->checkpoint.index);
+    if (run->status == STATUS_OK && !group->closed && group->dir->journal != NULL) {
+        journal_mark(group->dir->journal, group->id, run->checkpoint.index);
         group->marked_index = run->checkpoint.index;
         placing_release(group, run->checkpoint.index);
         group_loss_checkpointed(group);
     } else if (run->status != STATUS_OK &&
-               (run->status != STATUS_CLOSED || replicas->journal != NULL)) {
+               (run->status != STATUS_CLOSED || group->dir->journal != NULL)) {
         group_fail(group, run->status); /* a checkpoint cut short by shutdown is no failure */
     }
     bool again = group->checkpoint_again && run->status == STATUS_OK;
@@ -81,7 +81,6 @@ static bool is_still_needed(struct log_job *job)
 static void all_flushed(struct checkpoint_run *run)
 {
     struct group *group = run->group;
-    struct replicas *replicas = group->shard->replicas;
     if (run->status != STATUS_OK || group->closed) {
         run_ended(run);
         return;
@@ -90,7 +89,7 @@ static void all_flushed(struct checkpoint_run *run)
         topic_log_checkpoint_partitions(group, &run->checkpoint.partitions);
     run->job = (struct log_job){.run = write_file, .done = file_written,
                                 .waits_for_space = is_still_needed, .fatal = true};
-    log_writer_submit(replicas->writer, replicas->logs, &run->job);
+    log_writer_submit(group->dir->writer, group->dir->logs, &run->job);
 }
 
 static void flushed(void *context, enum status status, int64_t synced_offset)
@@ -124,14 +123,14 @@ void group_checkpoint(struct group *group)
     struct checkpoint_run *run = memory_new_zero(1, sizeof *run);
     run->group = group;
     assert(group->applied_index >= group->marked_index);
-    run->groups_path = log_dir_groups_path(group->shard->broker->log_dir);
+    run->groups_path = log_dir_groups_path(group->dir->data->log_dir);
     run->checkpoint.group = group->id;
     run->checkpoint.index = group->applied_index;
     if (planted(PLANT_CHECKPOINT_AHEAD)) {
         run->checkpoint.index = raft_last_index(group->raft);
     }
-    if (planted(PLANT_MARK_WITHOUT_CHECKPOINT) && replicas->journal != NULL) {
-        journal_mark(replicas->journal, group->id, group->applied_index);
+    if (planted(PLANT_MARK_WITHOUT_CHECKPOINT) && group->dir->journal != NULL) {
+        journal_mark(group->dir->journal, group->id, group->applied_index);
     }
     run->checkpoint.term = group->applied_term;
     group_members_save(group, &run->checkpoint);

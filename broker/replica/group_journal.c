@@ -21,6 +21,7 @@ struct group_write {
     uint64_t begun_ms;
     struct mail mail;
     struct group *group;
+    struct shard_dir *dir;   /* whose journal takes it */
     enum status status;
     void (*done)(void *context, enum status status); /* may be null */
     void *context;
@@ -34,6 +35,7 @@ static struct group_write *write_new(struct group *group, size_t record_count)
     struct group_write *write =
         memory_new_zero(1, sizeof *write + record_count * sizeof write->records[0]);
     write->group = group;
+    write->dir = group->dir;
     write->op.records = write->records;
     write->op.record_count = record_count;
     group->io_pending++;
@@ -59,7 +61,7 @@ static void write_ended(struct shard *shard, struct mail *mail)
         list_remove(&write->under_way);
         group->shard->replicas->written_ms = clock_monotonic_ms();
     }
-    if (write->status != STATUS_OK) {
+    if (write->status != STATUS_OK && write->dir == group->dir) {
         group_fail(group, write->status);
     } else if (write->after.kind != 0 && !group->closed) {
         group_step(group, &write->after);
@@ -82,25 +84,32 @@ static void journal_done(struct journal_op *op, enum status status)
 
 /* At the end of the turn: all that the turn's requests want written leaves together, so that it
  * goes into one write of the journal and not the first alone into one, the rest into the next. */
-void group_journal_submit(struct shard_task *task)
+static void submit_writes(struct shard_dir *dir)
 {
-    struct replicas *replicas = container_of(task, struct replicas, submit);
     struct list_link *link;
     struct list ops;
     list_init(&ops);
-    while ((link = list_pop_front(&replicas->writes)) != NULL) {
+    while ((link = list_pop_front(&dir->writes)) != NULL) {
         struct group_write *write = container_of(link, struct group_write, link);
         if (planted(PLANT_ACK_BEFORE_SYNC) && write->after.kind != 0 && !write->group->closed) {
             group_step(write->group, &write->after);
         }
-        if (replicas->journal != NULL) {
+        if (dir->journal != NULL) {
             list_push_back(&ops, &write->op.link);
         } else {
             journal_done(&write->op, STATUS_CLOSED); /* the process ends */
         }
     }
     if (!list_is_empty(&ops)) {
-        journal_submit_all(replicas->journal, &ops);
+        journal_submit_all(dir->journal, &ops);
+    }
+}
+
+void group_journal_submit(struct shard_task *task)
+{
+    struct replicas *replicas = container_of(task, struct replicas, submit);
+    for (int i = 0; i < replicas->dir_count; i++) {
+        submit_writes(&replicas->dirs[i]);
     }
 }
 
@@ -109,7 +118,7 @@ static void enqueue(struct group_write *write)
     struct replicas *replicas = write->group->shard->replicas;
     assert(write->references == NULL);
     write->op.done = journal_done;
-    list_push_back(&replicas->writes, &write->link);
+    list_push_back(&write->dir->writes, &write->link);
     shard_defer(write->group->shard, &replicas->submit);
 }
 
@@ -337,11 +346,13 @@ void group_journal_truncate(struct group *group, uint64_t index)
     submit(write);
 }
 
-void group_journal_forget(struct group *carrier, const uint64_t *ids, size_t count,
-                          void (*done)(void *context, enum status status), void *context)
+void group_journal_forget(struct group *carrier, struct shard_dir *dir, const uint64_t *ids,
+                          size_t count, void (*done)(void *context, enum status status),
+                          void *context)
 {
     struct group_write *write = write_new(carrier, count);
     assert(count > 0);
+    write->dir = dir;
     write->done = done;
     write->context = context;
     for (size_t i = 0; i < count; i++) {

@@ -32,10 +32,11 @@ void group_journal_return(struct group *group, const struct journal_record *reco
 void group_journal_truncate(struct group *group, uint64_t index);
 
 /* Submits, behind what was submitted before, that all of these groups so far is void: they leave
- * this node, and may come back. The carrier's writes take it along; it may be one of them. `done`
+ * `dir`, and may come back. The carrier's writes take it along; it may be one of them. `done`
  * runs on the shard when that is durable or has failed. */
-void group_journal_forget(struct group *carrier, const uint64_t *ids, size_t count,
-                          void (*done)(void *context, enum status status), void *context);
+void group_journal_forget(struct group *carrier, struct shard_dir *dir, const uint64_t *ids,
+                          size_t count, void (*done)(void *context, enum status status),
+                          void *context);
 
 /* When the oldest write was submitted that is still under way; UINT64_MAX: there is none. Kept for
  * groups with peers only. */

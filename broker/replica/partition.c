@@ -68,13 +68,12 @@ struct log_deletion *partition_remove(struct partition *partition,
                                       void (*renamed)(void *context, enum status status),
                                       void *context)
 {
-    struct replicas *replicas = partition->group->shard->replicas;
     struct log_identity identity = topic_log_identity(partition);
     for (struct partition *at = partition; at != NULL && at->log != NULL; at = at->next_log) {
         partition_log_cancel_write(at->log);
     }
     partition_end(partition);
-    return log_deletion_new(replicas->logs, &identity,
+    return log_deletion_new(partition->group->dir->logs, &identity,
                             partition->group->log_settings.file_delete_delay_ms, renamed, context);
 }
 

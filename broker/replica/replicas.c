@@ -38,10 +38,17 @@ struct drain_mail {
     struct shard *shard;
 };
 
+static void drain_dirs(struct replicas *replicas)
+{
+    for (int i = 0; i < replicas->dir_count; i++) {
+        log_shard_drain(replicas->dirs[i].logs);
+    }
+}
+
 static void drain_jobs(struct shard *shard, struct mail *mail)
 {
     memory_free(container_of(mail, struct drain_mail, mail));
-    log_shard_drain(shard->replicas->logs);
+    drain_dirs(shard->replicas);
     admission_wake(shard->replicas);
 }
 
@@ -101,14 +108,36 @@ static size_t placed_from_bytes(const struct config *config)
     return bytes > 0 && is_durable ? (size_t)bytes + GROUP_PAYLOAD_PREFIX : SIZE_MAX;
 }
 
+static void open_dirs(struct replicas *replicas, const struct replicas_parts *parts)
+{
+    struct broker *broker = replicas->shard->broker;
+    size_t count = (size_t)broker->dir_count;
+    struct log_shard_settings settings = {
+        .tail_budget_bytes = parts->tail_bytes / count + 1, /* 0 would select the default */
+        .open_file_limit = open_files(broker) / (size_t)broker->shard_count / count + 1,
+        .placed_limit_bytes = (size_t)config_long(broker->config, CONFIG_JOURNAL_SIZE_BYTES) / 2 /
+                              (size_t)broker->shard_count,
+        .wake = wake_for_jobs,
+        .context = replicas->shard,
+    };
+    replicas->dirs = memory_new_zero(count, sizeof *replicas->dirs);
+    replicas->dir_count = broker->dir_count;
+    for (size_t i = 0; i < count; i++) {
+        struct shard_dir *dir = &replicas->dirs[i];
+        dir->data = &broker->dirs[i];
+        dir->journal = dir->data->journal;
+        dir->writer = dir->data->writer;
+        dir->logs = log_shard_new(dir->writer, &settings);
+        list_init(&dir->writes);
+        list_init(&dir->dirty);
+    }
+}
+
 void replicas_open(struct replicas *replicas, struct shard *shard,
                    const struct replicas_parts *parts)
 {
     const struct config *config = shard->broker->config;
-    *replicas = (struct replicas){.shard = shard,
-                                  .listener = parts->listener,
-                                  .writer = parts->writer,
-                                  .journal = parts->journal};
+    *replicas = (struct replicas){.shard = shard, .listener = parts->listener};
     topic_index_init(&replicas->topics_by_name, TOPIC_INDEX_NAME);
     topic_index_init(&replicas->topics_by_id, TOPIC_INDEX_ID);
     replicas->cluster = cluster_image_new(NULL, &shard->broker->self);
@@ -125,21 +154,11 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
     delay_queue_init(&replicas->delay_queue);
     elections_init(&replicas->elections, (int)config_long(config, CONFIG_OTTLA_ELECTIONS_MAX));
     linger_init(&replicas->linger, (uint32_t)config_int(config, CONFIG_OTTLA_REPLICA_LINGER_MS));
-    list_init(&replicas->writes);
     replicas->submit.run = group_journal_submit;
-    list_init(&replicas->dirty);
     for (int i = 0; i < REPLICAS_STEP_DEPTH; i++) {
         raft_actions_init(&replicas->actions[i]);
     }
-    struct log_shard_settings settings = {
-        .tail_budget_bytes = parts->tail_bytes + 1, /* 0 would select the default */
-        .open_file_limit = open_files(shard->broker) / (size_t)shard->broker->shard_count + 1,
-        .placed_limit_bytes = (size_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES) / 2 /
-                              (size_t)shard->broker->shard_count,
-        .wake = wake_for_jobs,
-        .context = shard,
-    };
-    replicas->logs = log_shard_new(parts->writer, &settings);
+    open_dirs(replicas, parts);
     replicas->placed_from_bytes = placed_from_bytes(config);
     replicas->listener->open(shard);
     replicas->next_retention_ms =
@@ -164,7 +183,7 @@ void replicas_close_groups(struct replicas *replicas)
         group_close(group, false);
     }
     delay_queue_end(&replicas->delay_queue);
-    log_shard_drain(replicas->logs);
+    drain_dirs(replicas);
 }
 
 void replicas_close(struct replicas *replicas)
@@ -176,8 +195,11 @@ void replicas_close(struct replicas *replicas)
     topic_index_free(&replicas->topics_by_name);
     topic_index_free(&replicas->topics_by_id);
     cluster_image_unref(replicas->cluster);
-    log_shard_drain(replicas->logs);
-    log_shard_free(replicas->logs);
+    drain_dirs(replicas);
+    for (int i = 0; i < replicas->dir_count; i++) {
+        log_shard_free(replicas->dirs[i].logs);
+    }
+    free(replicas->dirs);
     early_free(&replicas->early);
     elections_end(&replicas->elections);
     for (int i = 0; i < REPLICAS_STEP_DEPTH; i++) {
@@ -258,8 +280,8 @@ void replicas_add_group(struct replicas *replicas, struct group *group)
 void replicas_drop_group(struct replicas *replicas, struct group *group)
 {
     HASH_DELETE(by_id, replicas->groups, group);
-    if (replicas->journal != NULL) {
-        journal_set_flush_rule(replicas->journal, group->id, NULL);
+    if (group->dir->journal != NULL) {
+        journal_set_flush_rule(group->dir->journal, group->id, NULL);
     }
     if (list_contains(&group->dirty)) {
         list_remove(&group->dirty);
@@ -293,11 +315,13 @@ void replicas_open_group(struct replicas *replicas, const struct group_start *fr
 
 static void open_group(struct replicas *replicas, struct topic_image *topic, uint64_t id)
 {
+    struct shard_dir *dir = &replicas->dirs[METADATA_DIR];
     struct group_start start = {
         .id = id,
+        .dir = dir,
         .topic = topic,
         /* What comes later comes anew: the journal has at most something of an earlier stay. */
-        .boot = replicas->has_image ? NULL : boot_find(replicas->shard->broker->boot, id),
+        .boot = replicas->has_image ? NULL : boot_find(dir->data->boot, id),
         .existed = !replicas->has_image && id < replicas->shard->broker->groups_before,
     };
     replicas_open_group(replicas, &start);
@@ -351,7 +375,7 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
  * or a replica is being discarded. */
 static bool must_defer(const struct replicas *replicas, const struct image_changes *changes)
 {
-    struct pending_deletions *deletions = log_writer_deletions(replicas->writer);
+    struct pending_deletions *deletions = log_writer_deletions(replicas->dirs[METADATA_DIR].writer);
     for (size_t i = 0; i < changes->count; i++) {
         const struct topic_image *topic = changes->items[i].after;
         if (topic != NULL && pending_deletions_contain(deletions, topic->name)) {
@@ -396,7 +420,7 @@ void replicas_change(struct replicas *replicas, const struct image_changes *chan
  * batches, and keep the journal from growing. */
 static void run_retention(struct replicas *replicas, uint64_t now_ms)
 {
-    bool is_urgent = disk_space_is_full(replicas->shard->broker->disk_space) &&
+    bool is_urgent = disk_space_is_full(replicas->dirs[METADATA_DIR].data->disk_space) &&
                      now_ms >= replicas->last_retention_ms + FULL_DISK_RETENTION_MS;
     if (now_ms < replicas->next_retention_ms && !is_urgent) {
         return;
@@ -420,28 +444,28 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
 
 /* While the journal fills, the groups that were dirty for longest are checkpointed a few at a time,
  * so that it does not run full and all of them are due at once. */
-static void checkpoint_ahead(struct replicas *replicas)
+static void checkpoint_ahead(struct replicas *replicas, struct shard_dir *dir)
 {
     struct journal_stats stats;
     struct list_link *link;
-    if (list_is_empty(&replicas->dirty) || replicas->journal == NULL) {
+    if (list_is_empty(&dir->dirty) || dir->journal == NULL) {
         return;
     }
-    journal_read_stats(replicas->journal, &stats);
+    journal_read_stats(dir->journal, &stats);
     if (stats.used_bytes < stats.limit_bytes / 4) {
         return;
     }
     unsigned most = stats.used_bytes < stats.limit_bytes / 2 ? AHEAD_AT_ONCE : AHEAD_AT_ONCE * 4;
     while (replicas->checkpoints_pending < most &&
-           (link = list_first(&replicas->dirty)) != NULL) {
+           (link = list_first(&dir->dirty)) != NULL) {
         group_checkpoint(container_of(link, struct group, dirty));
     }
 }
 
-static void checkpoint_due(struct replicas *replicas, uint64_t now_ms)
+static void checkpoint_due(struct replicas *replicas, struct shard_dir *dir, uint64_t now_ms)
 {
     for (int i = 0; i < CHECKPOINTS_PER_TICK; i++) {
-        struct list_link *link = list_first(&replicas->dirty);
+        struct list_link *link = list_first(&dir->dirty);
         if (link == NULL) {
             return;
         }
@@ -453,6 +477,27 @@ static void checkpoint_due(struct replicas *replicas, uint64_t now_ms)
     }
 }
 
+void replicas_read_log_stats(const struct replicas *replicas, struct log_shard_stats *stats)
+{
+    log_shard_read_stats(replicas->dirs[0].logs, stats);
+    for (int i = 1; i < replicas->dir_count; i++) {
+        struct log_shard_stats more;
+        log_shard_read_stats(replicas->dirs[i].logs, &more);
+        stats->tail_bytes += more.tail_bytes;
+        stats->open_files += more.open_files;
+        stats->written_bytes += more.written_bytes;
+        stats->writes += more.writes;
+        stats->syncs += more.syncs;
+        stats->compacted_rolls += more.compacted_rolls;
+        stats->cleaner_read_bytes += more.cleaner_read_bytes;
+        stats->cleaner_written_bytes += more.cleaner_written_bytes;
+        stats->corruptions += more.corruptions;
+        stats->repairs += more.repairs;
+        stats->index_rebuilds += more.index_rebuilds;
+        stats->verified_bytes += more.verified_bytes;
+    }
+}
+
 void replicas_tick(struct replicas *replicas, uint64_t now_ms)
 {
     apply_deferred_changes(replicas);
@@ -461,9 +506,11 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     awaited_tick(replicas, now_ms);
     group_balance_tick(replicas, now_ms);
     group_leave_tick(replicas, now_ms);
-    log_shard_tick(replicas->logs, clock_wall_ms());
-    checkpoint_due(replicas, now_ms);
-    checkpoint_ahead(replicas);
+    for (int i = 0; i < replicas->dir_count; i++) {
+        log_shard_tick(replicas->dirs[i].logs, clock_wall_ms());
+        checkpoint_due(replicas, &replicas->dirs[i], now_ms);
+        checkpoint_ahead(replicas, &replicas->dirs[i]);
+    }
     run_retention(replicas, now_ms);
     cleaner_tick(replicas, now_ms);
     unread_tick(replicas, now_ms, replicas_open_group);
@@ -474,8 +521,10 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
 void replicas_checkpoint_all(struct replicas *replicas)
 {
     struct list_link *link;
-    while ((link = list_first(&replicas->dirty)) != NULL) {
-        group_checkpoint(container_of(link, struct group, dirty));
+    for (int i = 0; i < replicas->dir_count; i++) {
+        while ((link = list_first(&replicas->dirs[i].dirty)) != NULL) {
+            group_checkpoint(container_of(link, struct group, dirty));
+        }
     }
 }
 

@@ -59,8 +59,6 @@ struct replicas_listener {
 
 /* What the replicas of a shard are given; they own none of it. */
 struct replicas_parts {
-    struct log_writer *writer;
-    struct journal *journal;
     const struct replicas_listener *listener;
     uint64_t tail_bytes;              /* the shard's shares of the memory budget */
     uint64_t raft_log_bytes;
@@ -74,13 +72,10 @@ struct replicas {
     struct topic_index topics_by_id;
     struct topic_traffic *traffic;    /* uthash by topic id (metrics/topic_traffic.h) */
     struct cluster_image *cluster;    /* a reference; never null, always with this node */
-    struct log_shard *logs;
-    struct log_writer *writer;        /* the process's; not owned */
-    struct journal *journal;          /* the process's; not owned; null when it is closed */
-    struct list writes;               /* of this turn, on their way to the journal */
-    struct shard_task submit;         /* hands them over (group_journal.h) */
+    struct shard_dir *dirs;           /* one for each of the node's, in the same order */
+    int dir_count;
+    struct shard_task submit;         /* hands their writes over (group_journal.h) */
     uint64_t written_ms;              /* when one of a group with peers was done */
-    struct list dirty;                /* groups with something to checkpoint, oldest first */
     struct list ticking;              /* groups that need Raft's ticks */
     struct elections elections;
     struct lingering linger;
@@ -164,6 +159,15 @@ void replicas_open_group(struct replicas *replicas, const struct group_start *fr
 void replicas_add_group(struct replicas *replicas, struct group *group);
 void replicas_drop_group(struct replicas *replicas, struct group *group);
 void replicas_group_started(struct replicas *replicas);
+
+/* The counters of the shard's logs, summed over the data directories. */
+void replicas_read_log_stats(const struct replicas *replicas, struct log_shard_stats *stats);
+
+/* Whether the journals are closed, because the process ends. */
+static inline bool replicas_journals_closed(const struct replicas *replicas)
+{
+    return replicas->dirs[METADATA_DIR].journal == NULL;
+}
 
 /* Time passes: Raft, retention, checkpoints. */
 void replicas_tick(struct replicas *replicas, uint64_t now_ms);

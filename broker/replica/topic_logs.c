@@ -88,7 +88,7 @@ static uint32_t count_messages(const struct journal_record *record)
 static void set_flush_rule(const struct group *group)
 {
     const struct log_settings *logs = &group->log_settings;
-    struct journal *journal = group->shard->replicas->journal;
+    struct journal *journal = group->dir->journal;
     struct journal_flush_rule rule = {
         .messages = (uint64_t)logs->flush_messages,
         .delay_ms = logs->flush_ms > 0 ? (uint64_t)logs->flush_ms : 0,
@@ -143,7 +143,7 @@ struct log_identity topic_log_identity(const struct partition *partition)
 {
     const struct group *group = partition->group;
     return (struct log_identity){
-        .data_path = log_dir_path(group->shard->broker->log_dir),
+        .data_path = log_dir_path(group->dir->data->log_dir),
         .topic = topic_log_name(group),
         .partition = log_owner_of(partition->number),
         .topic_id = topic_log_id(group),
@@ -170,7 +170,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     };
     placed_boot_keep(boot, partition->number, &recovery);
     *damage = (struct log_damage){.file = ""};
-    struct log_shard *logs = group->shard->replicas->logs;
+    struct log_shard *logs = group->dir->logs;
     bool is_nested = identity.subdirectory != NULL;
     const struct log_settings *settings =
         is_nested ? &partition->delay->settings : &group->log_settings;
@@ -182,7 +182,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     if (status == STATUS_INVALID) {
         /* The directory is that of an earlier topic of this name: a crash cut its deletion off. */
         status = is_nested ? log_subdirectory_remove(&identity)
-                           : log_dir_discard_partition(group->shard->broker->log_dir,
+                           : log_dir_discard_partition(group->dir->data->log_dir,
                                                        identity.topic, identity.partition);
     } else {
         return status;

@@ -333,8 +333,9 @@ static enum status open_directory(struct broker *broker)
     }
     if (status == STATUS_OK) {
         broker->cluster_id = log_dir_identity(broker->log_dir)->cluster_id;
+        broker->dirs->log_dir = broker->log_dir;
         int64_t reserve_bytes = config_long(broker->config, CONFIG_OTTLA_DISK_RESERVE_BYTES);
-        broker->disk_space = disk_space_new(broker->data_path, (uint64_t)reserve_bytes);
+        broker->dirs->disk_space = disk_space_new(broker->data_path, (uint64_t)reserve_bytes);
         status = node_level_open(broker);
     }
     return status;
@@ -361,8 +362,8 @@ static enum status open_journal(struct broker *broker)
 {
     struct journal_settings settings = broker_journal_settings(
         broker->config, log_dir_journal_path(broker->log_dir), broker->threaded);
-    settings.space = broker->disk_space;
-    settings.pacer = &server_of(broker)->pacer;
+    settings.space = broker->dirs->disk_space;
+    settings.pacer = &broker->dirs->pacer;
     settings.pacer->step_bytes =
         (size_t)config_int(broker->config, CONFIG_OTTLA_BACKGROUND_WRITE_BYTES);
     if (settings.flush != JOURNAL_FLUSH_DURABLE) {
@@ -371,8 +372,8 @@ static enum status open_journal(struct broker *broker)
                  config_string(broker->config, CONFIG_FLUSH_POLICY));
     }
     const struct journal_handler handler = storage_watch_handler(broker);
-    enum status status = journal_open(&settings, &handler, &broker->journal);
-    boot_replayed(broker->boot);
+    enum status status = journal_open(&settings, &handler, &broker->dirs->journal);
+    boot_replayed(broker->dirs->boot);
     return status;
 }
 
@@ -420,11 +421,9 @@ static void open_replicas(struct broker *broker)
     struct log_writer_settings settings = storage_watch_writer(broker);
     settings.threaded = broker->threaded;
     struct server *server = server_of(broker);
-    settings.pacer = &server->pacer;
-    server->writer = log_writer_new(&settings);
+    settings.pacer = &broker->dirs->pacer;
+    broker->dirs->writer = log_writer_new(&settings);
     const struct replicas_parts parts = {
-        .writer = server->writer,
-        .journal = broker->journal,
         .listener = &server_replicas_listener,
         .tail_bytes = server->memory.tail_bytes / (unsigned)broker->shard_count,
         .raft_log_bytes = server->memory.raft_log_bytes / (unsigned)broker->shard_count,
@@ -503,7 +502,7 @@ static void broker_ready(struct broker *broker)
 
 static void broker_opened(struct broker *broker)
 {
-    journal_running(broker->journal);
+    journal_running(broker->dirs->journal);
     if (!broker->in_cluster) {
         format_upgrade_before(broker, broker_ready);
     } else if (broker->registration == NULL) {
@@ -594,31 +593,31 @@ static void close_shards(struct broker *broker)
 void broker_free(struct broker *broker)
 {
     close_acceptors(broker);
-    if (broker->journal != NULL && journal_status(broker->journal) == STATUS_OK) {
-        journal_close(broker->journal);
-    } else if (broker->journal != NULL) {
-        journal_abandon(broker->journal);
+    if (broker->dirs->journal != NULL && journal_status(broker->dirs->journal) == STATUS_OK) {
+        journal_close(broker->dirs->journal);
+    } else if (broker->dirs->journal != NULL) {
+        journal_abandon(broker->dirs->journal);
     }
     for (int i = 0; i < broker->shard_count; i++) {
         if (broker->shards[i].replicas != NULL) {
-            broker->shards[i].replicas->journal = NULL;
+            broker->shards[i].replicas->dirs->journal = NULL;
         }
     }
-    if (server_of(broker)->writer != NULL) {
-        log_writer_stop(server_of(broker)->writer);
+    if (broker->dirs->writer != NULL) {
+        log_writer_stop(broker->dirs->writer);
     }
     close_shards(broker);
     metadata_log_free(broker->metadata);
     registration_free(broker->registration);
     departure_free(broker->departure);
-    if (server_of(broker)->writer != NULL) {
-        log_writer_free(server_of(broker)->writer);
+    if (broker->dirs->writer != NULL) {
+        log_writer_free(broker->dirs->writer);
     }
     if (broker->log_dir != NULL) {
         log_dir_close(broker->log_dir);
     }
-    disk_space_free(broker->disk_space);
-    boot_free(broker->boot);
+    disk_space_free(broker->dirs->disk_space);
+    boot_free(broker->dirs->boot);
     connection_register_free(broker->connection_register);
     connection_quota_free(broker->connection_quota);
     quota_ledger_free(broker->quotas);

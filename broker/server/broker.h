@@ -59,6 +59,7 @@ struct server {
     struct only_voter only_voter;
     struct node_level node_level;
     struct directory directory;
+    struct data_dir dir;
     struct boot boot;
     struct admission admission;
     struct throttle throttle;
@@ -66,8 +67,6 @@ struct server {
     struct acceptor *acceptors[LISTENER_LIMIT];
     int acceptor_count;
     bool accepting;
-    struct log_writer *writer;
-    struct write_pacer pacer;
     struct memory_budget memory;
     struct memory_trimmer trimmers[SHARDS_MAX]; /* each belongs to its shard */
     _Atomic uint64_t stop_deadline_ms;          /* monotonic */

@@ -49,7 +49,7 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals)
     for (unsigned seconds = 1;; seconds++) {
         struct timespec second = {.tv_sec = 1};
         if (atomic_load(&broker->storage_failure) == STATUS_OK) {
-            disk_space_refill(broker->disk_space);
+            disk_space_refill(broker->dirs->disk_space);
         }
         int got = sigtimedwait(signals, NULL, &second);
         if (got > 0) {

@@ -101,13 +101,13 @@ static void journal_pressed(void *context, const uint64_t *groups, size_t count,
 static void replay(void *context, const struct journal_record *record)
 {
     struct broker *broker = context;
-    boot_replay(broker->boot, record);
+    boot_replay(broker->dirs->boot, record);
 }
 
 static void damaged(void *context, const struct journal_damage *damage)
 {
     struct broker *broker = context;
-    boot_damage(broker->boot, damage);
+    boot_damage(broker->dirs->boot, damage);
 }
 
 struct journal_handler storage_watch_handler(struct broker *broker)
@@ -127,7 +127,8 @@ struct log_writer_settings storage_watch_writer(struct broker *broker)
 {
     return (struct log_writer_settings){
         .group_max = GROUP_MOST, .max_open_files = replicas_max_open_files(broker),
-        .space = broker->disk_space, .threaded = true, .failed = tell_all, .context = broker};
+        .space = broker->dirs->disk_space, .threaded = true, .failed = tell_all,
+        .context = broker};
 }
 
 bool storage_watch_recovered(struct broker *broker)
@@ -136,7 +137,7 @@ bool storage_watch_recovered(struct broker *broker)
         return false;
     }
     enum status status = log_dir_probe(broker->log_dir, RECOVERED_FREE_BYTES);
-    if (status == STATUS_NO_SPACE && disk_space_release(broker->disk_space,
+    if (status == STATUS_NO_SPACE && disk_space_release(broker->dirs->disk_space,
                                                         4 * RECOVERED_FREE_BYTES)) {
         status = log_dir_probe(broker->log_dir, RECOVERED_FREE_BYTES);
     }

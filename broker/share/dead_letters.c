@@ -209,14 +209,15 @@ static enum status copy_read(struct originals *originals, struct partition_log *
 
 /* STATUS_BUSY: the read has missed the page cache. */
 static enum status read_originals(struct dead_letters *job, struct originals *originals,
-                                  struct partition_log *log, int64_t from)
+                                  const struct partition *partition, int64_t from)
 {
+    struct partition_log *log = partition->log;
     if (from < partition_log_start(log) || from >= partition_log_end(log)) {
         originals->below = from < partition_log_start(log) ? partition_log_start(log) : INT64_MAX;
         return STATUS_OK;
     }
     struct log_read read;
-    log_prefetch_begin(&job->prefetch, job->leader->shard->replicas->logs, range_loaded);
+    log_prefetch_begin(&job->prefetch, partition->group->dir->logs, range_loaded);
     enum status status = partition_log_read(log, from, BATCH_MAX_BYTES, true, &read);
     bool has_missed = log_prefetch_submit(&job->prefetch);
     if (status == STATUS_OK) {
@@ -386,7 +387,7 @@ static void write_batch(struct dead_letters *job, struct partition *partition,
     enum status status = STATUS_OK;
     if (view_is(text_of(job->leader, GROUP_CONFIG_ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE),
                 "true")) {
-        status = read_originals(job, &originals, partition->log, from);
+        status = read_originals(job, &originals, partition, from);
     }
     if (status == STATUS_OK) {
         struct letter_batch batch = {.source = partition->group->topic->name,

@@ -262,7 +262,7 @@ static void seek(struct share_leader *leader, struct partition *partition)
         found.offset = partition_log_start(partition->log);
     } else if (config_by_duration_parse(reset, &duration_ms)) {
         int64_t now_ms = clock_wall_ms();
-        log_prefetch_begin(&leader->prefetch, leader->shard->replicas->logs, range_loaded);
+        log_prefetch_begin(&leader->prefetch, partition->group->dir->logs, range_loaded);
         enum status status = partition_log_find_time(
             partition->log, duration_ms < now_ms ? now_ms - duration_ms : 0, &found);
         leader->is_prefetching = log_prefetch_submit(&leader->prefetch);

@@ -23,6 +23,7 @@ LAYERS = (
     "broker/coordinator/group/",
     "broker/coordinator/transaction/",
     "broker/coordinator/share/",
+    "broker/data_dir.h",
     "broker/node.h",
     "broker/net/",
     "broker/peer/",

@@ -151,7 +151,8 @@ static void try_read(struct log_prefetch *prefetch)
     size_t most = wire->max_bytes < 1 ? 1 : (size_t)wire->max_bytes;
     most = most > READ_BYTES_MAX ? READ_BYTES_MAX : most;
     int64_t allowed_offset = allowed_offset_of(group, wire->partition_index);
-    log_prefetch_begin(prefetch, shard->replicas->logs, try_read);
+    const struct shard_dir *dir = group != NULL ? group->dir : &shard->replicas->dirs[METADATA_DIR];
+    log_prefetch_begin(prefetch, dir->logs, try_read);
     if (group == NULL || wire->partition_index < 0) {
         response.error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     } else if (!replicas_knows_sender(shard->replicas, group, state->sender)) {

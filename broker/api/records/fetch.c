@@ -191,7 +191,7 @@ static bool try_read(struct shard *shard, struct fetch_part *part, struct partit
 {
     struct fetch_leg *leg = &part->fetch->legs[shard->number];
     enum status failure = STATUS_OK;
-    log_prefetch_begin(&leg->prefetch, shard->replicas->logs, range_loaded);
+    log_prefetch_begin(&leg->prefetch, partition->group->dir->logs, range_loaded);
     part->seen_end = partition_log_end(partition->log);
     part->preferred_replica = fetch_replica_nearer(part, partition);
     if (part->preferred_replica < 0) {

@@ -153,7 +153,7 @@ static void search(struct shard *shard, struct part *base)
     }
     struct log_time_offset found;
     int64_t timestamp = part->asked->timestamp;
-    log_prefetch_begin(&part->prefetch, shard->replicas->logs, range_loaded);
+    log_prefetch_begin(&part->prefetch, partition->group->dir->logs, range_loaded);
     enum status status = timestamp == TIME_MAX
                              ? partition_log_find_max_time(partition->log, &found)
                              : partition_log_find_time(partition->log, timestamp, &found);

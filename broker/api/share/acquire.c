@@ -191,7 +191,7 @@ static enum status attempt(struct share_part *part, struct share_leader *leader,
         return STATUS_NOT_FOUND;
     }
     struct scan scan = {0};
-    log_prefetch_begin(&part->prefetch, part->shard->replicas->logs, range_loaded);
+    log_prefetch_begin(&part->prefetch, partition->group->dir->logs, range_loaded);
     enum status status = read_log(part, leader, partition, from, below);
     bool has_read = status == STATUS_OK;
     if (has_read && leader->reads_committed && part->read.total_bytes > 0) {

@@ -282,7 +282,7 @@ static bool shard_slice(struct shard_job *job)
     sample->connections = atomic_load(&job->shard->connections->count);
     sample->raft_log_bytes = job->shard->replicas->window_bytes;
     sample->cleaner = cleaner_read_stats(job->shard->replicas);
-    log_shard_read_stats(job->shard->replicas->logs, &sample->logs);
+    replicas_read_log_stats(job->shard->replicas, &sample->logs);
     sample->corrupt_groups = repair_count(job->shard->replicas);
     sample->share = share_stats_of(job->shard);
     return false;

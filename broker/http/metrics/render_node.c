@@ -115,8 +115,8 @@ static void render_storage(struct exposition *out, const struct broker *broker)
     struct journal_stats stats;
     uint64_t free_bytes = 0;
     uint64_t total_bytes = 0;
-    assert(broker->journal != NULL);
-    journal_read_stats(broker->journal, &stats);
+    assert(broker->dirs[METADATA_DIR].journal != NULL);
+    journal_read_stats(broker->dirs[METADATA_DIR].journal, &stats);
     metric_counter(out, "ottla_journal_writes_total", (double)stats.frames,
                    "Journal writes; each is one group commit.");
     metric_counter(out, "ottla_journal_write_seconds_total", (double)stats.write_ns / 1e9,
@@ -134,7 +134,7 @@ static void render_storage(struct exposition *out, const struct broker *broker)
     metric_gauge(out, "kafka_log_logmanager_offlinelogdirectorycount",
                  atomic_load(&broker->storage_failure) != STATUS_OK,
                  "1 while the data directory has failed.");
-    metric_gauge(out, "ottla_disk_full", disk_space_is_full(broker->disk_space),
+    metric_gauge(out, "ottla_disk_full", disk_space_is_full(broker->dirs[METADATA_DIR].disk_space),
                  "1 while producers are rejected because the disk is full.");
     if (file_space(broker->data_path, &free_bytes, &total_bytes) == STATUS_OK) {
         metric_gauge(out, "ottla_disk_free_bytes", (double)free_bytes,

@@ -83,9 +83,9 @@ static bool may_place(const struct group *group)
 }
 
 /* A checkpoint releases places, so that new batches can have some. */
-static void make_room(const struct replicas *replicas)
+static void make_room(const struct shard_dir *dir)
 {
-    struct log_place_owner *owner = log_place_owner_to_release(replicas->logs);
+    struct log_place_owner *owner = log_place_owner_to_release(dir->logs);
     struct group *oldest = owner != NULL ? container_of(owner, struct group, placing.owner) : NULL;
     if (oldest != NULL && !oldest->checkpointing) {
         group_checkpoint(oldest);
@@ -94,7 +94,6 @@ static void make_room(const struct replicas *replicas)
 
 struct slice placing_begin(struct group *group, const struct raft_entry *entry)
 {
-    const struct replicas *replicas = group->shard->replicas;
     struct slice payload = entry->payload;
     struct batch_header header;
     int32_t number;
@@ -102,7 +101,7 @@ struct slice placing_begin(struct group *group, const struct raft_entry *entry)
         payload.data[0] != PAYLOAD_BATCH) {
         return (struct slice){0};
     }
-    make_room(replicas);
+    make_room(group->dir);
     struct partition *partition = group_partition(group, number);
     struct log_place_request request = {.batch = {payload.block,
                                                   payload.data + GROUP_PAYLOAD_PREFIX,

@@ -74,6 +74,12 @@ static void note_success(const struct run *run, const struct cleaning_result *re
            run->start_bytes, partition_log_size_bytes(log), result->map_bytes / 1024);
 }
 
+/* log.cleaner.threads is a limit for the node, so one writer counts all cleanings. */
+static struct log_writer *slot_keeper(const struct replicas *replicas)
+{
+    return replicas->dirs[METADATA_DIR].writer;
+}
+
 static void cleaned(void *context, const struct cleaning_result *result)
 {
     struct run *run = context;
@@ -91,7 +97,7 @@ static void cleaned(void *context, const struct cleaning_result *result)
         assert(cleaner->is_cleaning_internal);
         cleaner->is_cleaning_internal = false;
     } else {
-        log_writer_release_cleaning(replicas->writer);
+        log_writer_release_cleaning(slot_keeper(replicas));
     }
     group_io_done(run->group);
     free(run);
@@ -136,7 +142,7 @@ static void start(const struct candidate *candidate, bool is_internal)
     if (is_internal) {
         assert(!cleaner->is_cleaning_internal);
         cleaner->is_cleaning_internal = true;
-    } else if (!log_writer_claim_cleaning(replicas->writer, slot_count(settings))) {
+    } else if (!log_writer_claim_cleaning(slot_keeper(replicas), slot_count(settings))) {
         scan_after(cleaner, SHARD_IDLE_MS);
         return;
     } else if (cleaner->turn_end_ms <= now_ms) {
@@ -227,7 +233,7 @@ struct cleaner_stats cleaner_read_stats(const struct replicas *replicas)
 {
     struct cleaner_stats stats = replicas->cleaner.stats;
     struct log_shard_stats logs;
-    log_shard_read_stats(replicas->logs, &logs);
+    replicas_read_log_stats(replicas, &logs);
     stats.read_bytes = logs.cleaner_read_bytes;
     stats.written_bytes = logs.cleaner_written_bytes;
     return stats;
@@ -237,10 +243,11 @@ void cleaner_tick(struct replicas *replicas, uint64_t now_ms)
 {
     struct cleaner *cleaner = &replicas->cleaner;
     struct log_shard_stats logs;
-    if (replicas->cluster->format_level < FORMAT_LEVEL_TRANSACTIONS || replicas->journal == NULL) {
+    if (replicas->cluster->format_level < FORMAT_LEVEL_TRANSACTIONS ||
+        replicas_journals_closed(replicas)) {
         return;
     }
-    log_shard_read_stats(replicas->logs, &logs);
+    replicas_read_log_stats(replicas, &logs);
     if (now_ms >= cleaner->next_scan_ms) {
         cleaner->next_scan_ms = UINT64_MAX;
         scan(replicas, SCAN_INTERNAL | SCAN_OTHERS | SCAN_POLLS);

@@ -241,7 +241,7 @@ static void run_step(struct delay_store *store)
     int64_t intake_offset = 0;
     assert(store->logs[LOG_SCHEDULE]->next_offset == partition_log_end(input.log));
     leader->step_ms = clock_monotonic_ms();
-    log_prefetch_begin(&leader->prefetch, group_of(store)->shard->replicas->logs, range_loaded);
+    log_prefetch_begin(&leader->prefetch, group_of(store)->dir->logs, range_loaded);
     if (!leader->is_loaded) {
         step.status = schedule_load(&leader->state, input.intake, input.log);
         leader->is_loaded = step.status == STATUS_OK;
@@ -281,7 +281,9 @@ static void run_queue(struct shard_task *task)
     size_t turn_end_bytes = queue->pending_bytes + STEP_MAX_BYTES / 2;
     for (int steps = 0; !list_is_empty(&queue->ready) && queue->pending_bytes <= max_bytes;
          steps++) {
-        if (log_shard_is_behind(replicas->logs) || disk_space_is_full(broker->disk_space)) {
+        const struct shard_dir *dir =
+            group_of(container_of(list_first(&queue->ready), struct delay_store, leader.link))->dir;
+        if (log_shard_is_behind(dir->logs) || disk_space_is_full(dir->data->disk_space)) {
             shard_timer_set(replicas->shard, &queue->retry, STEP_INTERVAL_MS);
             return;
         }

@@ -27,8 +27,7 @@
 
 struct steps {
     struct log_job job;
-    struct replicas *replicas;
-    struct log_dir *dir;
+    struct shard_dir *dir;
     void (*ended)(void *context, enum status status);
     void *context;
     size_t count;
@@ -50,12 +49,12 @@ static void steps_ended(struct steps *steps, enum status status)
 static enum status remove_checkpoints(struct log_job *job)
 {
     struct steps *steps = container_of(job, struct steps, job);
-    const char *groups_path = log_dir_groups_path(steps->dir);
+    const char *groups_path = log_dir_groups_path(steps->dir->data->log_dir);
     enum status status = STATUS_OK;
     for (size_t i = 0; i < steps->count && status == STATUS_OK; i++) {
         status = checkpoint_remove(groups_path, steps->ids[i]);
     }
-    job->fatal = status != STATUS_OK && log_dir_probe(steps->dir, 0) != STATUS_OK;
+    job->fatal = status != STATUS_OK && log_dir_probe(steps->dir->data->log_dir, 0) != STATUS_OK;
     return status;
 }
 
@@ -67,27 +66,26 @@ static void checkpoints_removed(struct log_job *job, enum status status)
 static void forgotten(void *context, enum status status)
 {
     struct steps *steps = context;
-    struct replicas *replicas = steps->replicas;
     if (status != STATUS_OK) {
         steps_ended(steps, status);
         return;
     }
     steps->job = (struct log_job){.run = remove_checkpoints, .done = checkpoints_removed};
-    log_writer_submit(replicas->writer, replicas->logs, &steps->job);
+    log_writer_submit(steps->dir->writer, steps->dir->logs, &steps->job);
 }
 
-void group_removal_steps(struct group *carrier, const uint64_t *ids, size_t count,
-                         void (*ended)(void *context, enum status status), void *context)
+void group_removal_steps(struct group *carrier, struct shard_dir *dir, const uint64_t *ids,
+                         size_t count, void (*ended)(void *context, enum status status),
+                         void *context)
 {
     assert(count > 0 && ended != NULL);
     struct steps *steps = memory_new_zero(1, sizeof *steps + count * sizeof steps->ids[0]);
-    steps->replicas = carrier->shard->replicas;
-    steps->dir = carrier->shard->broker->log_dir;
+    steps->dir = dir;
     steps->ended = ended;
     steps->context = context;
     steps->count = count;
     memcpy(steps->ids, ids, count * sizeof ids[0]);
-    group_journal_forget(carrier, steps->ids, count, forgotten, steps);
+    group_journal_forget(carrier, dir, steps->ids, count, forgotten, steps);
 }
 
 /* A group renames one batch of directories at a time, so that the log writer's other jobs run in
@@ -108,7 +106,7 @@ static void end_removal(struct removal *removal)
     struct replicas *replicas = removal->replicas;
     assert(removal->renamed == removal->log_count);
     if (removal->background_topic != NULL) {
-        pending_deletions_remove(log_writer_deletions(replicas->writer),
+        pending_deletions_remove(log_writer_deletions(replicas->dirs[METADATA_DIR].writer),
                                  view_text(removal->background_topic));
     } else {
         replicas_group_started(replicas);
@@ -164,7 +162,8 @@ void group_removal_begin(struct group *group)
     removal->replicas = replicas;
     if (topic->partition_count > RENAME_BATCH && !replicas_topic_by_id(replicas, topic->id)) {
         removal->background_topic = view_copy_text(topic->name);
-        pending_deletions_add(log_writer_deletions(replicas->writer), topic->name);
+        pending_deletions_add(log_writer_deletions(replicas->dirs[METADATA_DIR].writer),
+                              topic->name);
     } else {
         replicas->groups_starting++;
     }
@@ -172,5 +171,5 @@ void group_removal_begin(struct group *group)
         removal->logs[removal->log_count] =
             partition_remove(group->partitions[removal->log_count], log_renamed, removal);
     }
-    group_removal_steps(group, &group->id, 1, remove_logs, removal);
+    group_removal_steps(group, group->dir, &group->id, 1, remove_logs, removal);
 }

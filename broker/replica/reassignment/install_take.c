@@ -150,7 +150,6 @@ static void fill_checkpoint(struct install *install)
 static void all_flushed(struct install *install)
 {
     struct group *group = install->group;
-    struct replicas *replicas = group->shard->replicas;
     if (install->status != STATUS_OK || group->closed || group->storage != STATUS_OK) {
         end(install, KAFKA_KAFKA_STORAGE_ERROR);
         return;
@@ -164,10 +163,10 @@ static void all_flushed(struct install *install)
     }
     group->checkpointing = true;
     fill_checkpoint(install);
-    install->groups_path = log_dir_groups_path(group->shard->broker->log_dir);
+    install->groups_path = log_dir_groups_path(group->dir->data->log_dir);
     install->job = (struct log_job){.run = write_checkpoint, .done = checkpoint_written,
                                     .waits_for_space = is_checkpoint_needed, .fatal = true};
-    log_writer_submit(replicas->writer, replicas->logs, &install->job);
+    log_writer_submit(group->dir->writer, group->dir->logs, &install->job);
 }
 
 static void flushed(void *context, enum status status, int64_t synced_offset)

@@ -29,14 +29,15 @@ static void renamed(void *context, enum status status)
 {
     struct discard *discard = context;
     struct replicas *replicas = discard->replicas;
+    const struct shard_dir *dir = discard->start.dir;
     assert(discard->pending > 0 && replicas->discards_pending > 0);
     discard->status = status == STATUS_OK ? discard->status : status;
     if (--discard->pending > 0) {
         return;
     }
     if (discard->status != STATUS_OK && discard->status != STATUS_CLOSED) {
-        log_writer_fail(replicas->writer, discard->status);
-    } else if (discard->status == STATUS_OK && replicas->journal != NULL && !replicas->is_closing) {
+        log_writer_fail(dir->writer, discard->status);
+    } else if (discard->status == STATUS_OK && dir->journal != NULL && !replicas->is_closing) {
         assert(replicas_group(replicas, discard->start.id) == NULL);
         replicas_open_group(replicas, &discard->start);
         atomic_fetch_sub(&replicas->shard->broker->groups_catching_up, 1);
@@ -75,8 +76,9 @@ void group_discard(struct group *group)
     discard->job =
         (struct log_job){.run = remove_checkpoint, .done = checkpoint_removed, .fatal = true};
     discard->replicas = replicas;
-    discard->groups_path = log_dir_groups_path(group->shard->broker->log_dir);
+    discard->groups_path = log_dir_groups_path(group->dir->data->log_dir);
     discard->start = (struct group_start){.id = group->id,
+                                          .dir = group->dir,
                                           .topic = topic_image_ref(group->topic),
                                           .existed = true,
                                           .is_discarded = true};
@@ -89,6 +91,6 @@ void group_discard(struct group *group)
     for (size_t i = 0; i < count; i++) {
         discard->logs[i] = partition_remove(group->partitions[i], renamed, discard);
     }
-    log_writer_submit(replicas->writer, replicas->logs, &discard->job);
+    log_writer_submit(group->dir->writer, group->dir->logs, &discard->job);
     group_io_done(group);
 }

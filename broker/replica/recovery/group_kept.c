@@ -23,7 +23,7 @@ enum { RECORD_BYTES = 64 }; /* without its payload, in the ring */
 
 static const char *groups_path_of(const struct group *group)
 {
-    return log_dir_groups_path(group->shard->broker->log_dir);
+    return log_dir_groups_path(group->dir->data->log_dir);
 }
 
 /* What the records take in the ring at most, together, leaves room for what comes behind them and
@@ -32,7 +32,7 @@ static bool has_room(const struct group *group, const struct journal_boot *boot)
 {
     uint64_t bytes = 0;
     struct journal_stats stats;
-    journal_read_stats(group->shard->replicas->journal, &stats);
+    journal_read_stats(group->dir->journal, &stats);
     for (size_t i = 0; i < boot->count; i++) {
         bytes += RECORD_BYTES + boot->records[i].payload.length;
     }
@@ -87,7 +87,6 @@ static void removed(struct log_job *job, enum status status)
 static void returned(void *context, enum status status)
 {
     struct group *group = context;
-    struct replicas *replicas = group->shard->replicas;
     if (status != STATUS_OK || group->closed) {
         return; /* with the group's folder, or at the next start */
     }
@@ -95,7 +94,7 @@ static void returned(void *context, enum status status)
     removal->group = group;
     removal->job = (struct log_job){.run = remove_file, .done = removed};
     group->io_pending++;
-    log_writer_submit(replicas->writer, replicas->logs, &removal->job);
+    log_writer_submit(group->dir->writer, group->dir->logs, &removal->job);
 }
 
 void group_kept_return(struct group *group, struct journal_boot *boot, bool is_void)
@@ -127,7 +126,7 @@ struct aside {
 static enum status write_file(struct log_job *job)
 {
     struct aside *aside = container_of(job, struct aside, job);
-    struct log_dir *dir = aside->group->shard->broker->log_dir;
+    struct log_dir *dir = aside->group->dir->data->log_dir;
     enum status status = kept_records_write(log_dir_groups_path(dir), &aside->kept);
     job->fatal = status != STATUS_OK && log_dir_probe(dir, 0) != STATUS_OK;
     return status;
@@ -139,8 +138,8 @@ static void let_go(struct group *group)
 {
     struct replicas *replicas = group->shard->replicas;
     const struct group *here = replicas_group(replicas, group->id);
-    if (replicas->journal != NULL && (here == NULL || here == group)) {
-        journal_mark(replicas->journal, group->id, BOOT_ALL_KEPT);
+    if (group->dir->journal != NULL && (here == NULL || here == group)) {
+        journal_mark(group->dir->journal, group->id, BOOT_ALL_KEPT);
     }
 }
 
@@ -168,7 +167,6 @@ static void file_written(struct log_job *job, enum status status)
 void group_kept_write(struct group *group)
 {
     const struct journal_boot *boot = group->boot;
-    struct replicas *replicas = group->shard->replicas;
     assert(group->takes_no_part && !group->closed);
     if (boot == NULL || boot->is_unread || group->checkpointing) {
         return;
@@ -194,5 +192,5 @@ void group_kept_write(struct group *group)
     aside->job = (struct log_job){.run = write_file, .done = file_written};
     group->checkpointing = true;
     group->io_pending++;
-    log_writer_submit(replicas->writer, replicas->logs, &aside->job);
+    log_writer_submit(group->dir->writer, group->dir->logs, &aside->job);
 }

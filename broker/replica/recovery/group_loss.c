@@ -53,10 +53,10 @@ static bool has_several_voters(const struct group *group)
 
 /* A directory stays incomplete across crashes until all of its groups have been opened and have
  * caught up; a journal alone that was removed shows by holding nothing. */
-static bool has_lost(const struct broker *broker)
+static bool has_lost(const struct data_dir *dir)
 {
-    return log_dir_is_incomplete(broker->log_dir) || broker->boot->groups == NULL ||
-           broker->boot->all_damaged;
+    return log_dir_is_incomplete(dir->log_dir) || dir->boot->groups == NULL ||
+           dir->boot->all_damaged;
 }
 
 /* Whoever finds the voters by asking does so in a cluster that is not new: the only voter can only
@@ -189,12 +189,12 @@ void group_loss_begin(struct group *group, const struct group_start *start,
     if (boot != NULL) {
         return; /* what it promised is there, or it has made up for what was lost */
     }
-    bool has_nothing = checkpoint_is_lost || (start->existed && has_lost(group->shard->broker));
+    bool has_nothing = checkpoint_is_lost || (start->existed && has_lost(group->dir->data));
     bool is_shared = has_nothing && has_several_voters(group);
     bool is_lost = is_shared || (start->existed && is_only_voter(group));
     if (!is_lost && (!is_newcomer(group) || planted(PLANT_NEWCOMER_BELIEVES))) {
         if (checkpoint_is_lost) {
-            journal_forget(group->shard->broker->journal, group->id);
+            journal_forget(group->dir->journal, group->id);
         }
         return;
     }

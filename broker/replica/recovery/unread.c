@@ -65,8 +65,8 @@ static void open_again(struct replicas *replicas, struct group *group,
 {
     assert(group->topic != NULL && group->io_pending == 0);
     struct topic_image *topic = topic_image_ref(group->topic);
-    struct group_start start = {
-        .id = group->id, .topic = topic, .boot = group->boot, .existed = group->existed};
+    struct group_start start = {.id = group->id, .dir = group->dir, .topic = topic,
+                                .boot = group->boot, .existed = group->existed};
     group_close(group, false);
     if (start.boot != NULL) {
         start.boot->used = false; /* it has all that the journal had */
@@ -141,5 +141,5 @@ void unread_metadata(struct group *group, enum status status)
 {
     assert(group->topic == NULL && status != STATUS_OK);
     atomic_store(&group->shard->broker->metadata_is_unread, true);
-    log_writer_fail(group->shard->replicas->writer, status);
+    log_writer_fail(group->dir->writer, status);
 }

@@ -202,6 +202,7 @@ static void reset_raft(struct group *group)
     assert(group->topic != NULL && group->storage == STATUS_CORRUPT);
     struct replicas *replicas = group->shard->replicas;
     struct group_start start = {.id = group->id,
+                                .dir = group->dir,
                                 .topic = topic_image_ref(group->topic),
                                 .boot = group->boot,
                                 .existed = true,
@@ -270,7 +271,7 @@ static void advance(struct repair *repair, uint64_t now_ms)
 static void notice_corruption(struct replicas *replicas)
 {
     struct log_shard_stats stats;
-    log_shard_read_stats(replicas->logs, &stats);
+    replicas_read_log_stats(replicas, &stats);
     if (stats.corruptions == 0 || stats.corruptions == repairs_of(replicas)->seen_corruptions) {
         return;
     }
@@ -308,7 +309,7 @@ void repair_end_finished(struct replicas *replicas)
 void repair_tick(struct replicas *replicas, uint64_t now_ms)
 {
     notice_corruption(replicas);
-    if (repair_count(replicas) == 0 || replicas->journal == NULL || replicas->is_closing) {
+    if (repair_count(replicas) == 0 || replicas_journals_closed(replicas) || replicas->is_closing) {
         return;
     }
     struct list *list = &replicas->repairs->list;

@@ -194,7 +194,7 @@ static void want(struct source_check *check, struct wanted_log log)
 static void list_logs(struct source_check *check, const struct group *group, bool keeps_logs)
 {
     struct checkpoint checkpoint;
-    const char *groups_path = log_dir_groups_path(group->shard->broker->log_dir);
+    const char *groups_path = log_dir_groups_path(group->dir->data->log_dir);
     if (group->storage != STATUS_OK &&
         checkpoint_read(groups_path, group->id, &checkpoint) == STATUS_OK) {
         for (size_t i = 0; i < checkpoint.partition_count; i++) {

@@ -27,7 +27,7 @@ bool full_disk_on(const struct group *group, int32_t node)
 {
     const struct broker *broker = group->shard->broker;
     if (node == broker->node_id) {
-        return disk_space_is_full(broker->disk_space);
+        return disk_space_is_full(group->dir->data->disk_space);
     }
     const struct liveness_node *peer = liveness_find(broker->liveness, node);
     return peer != NULL && atomic_load_explicit(&peer->is_disk_full, memory_order_relaxed);

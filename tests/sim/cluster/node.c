@@ -166,7 +166,7 @@ static void journal_turn(void *context, uint64_t life)
     enter(node);
     node->journal_has_work = false;
     node->journal_turns++;
-    bool any = journal_run_once(node->broker->journal, world.now_ns / MS_NS);
+    bool any = journal_run_once(node->broker->dirs->journal, world.now_ns / MS_NS);
     leave();
     if (any) {
         node->journal_has_work = true;
@@ -188,7 +188,7 @@ static void writer_turn(void *context, uint64_t life)
     }
     enter(node);
     node->writer_has_work = false;
-    bool any = log_writer_run_once(server_of(node->broker)->writer, clock_wall_ms());
+    bool any = log_writer_run_once(node->broker->dirs->writer, clock_wall_ms());
     leave();
     if (any) {
         node->writer_has_work = true;

@@ -16,6 +16,7 @@ struct bench {
         struct broker broker; /* server.node */
     };
     struct replicas replicas;
+    struct shard_dir dir;
     struct shard shard;
     struct group group;
     struct raft_actions actions;
@@ -39,6 +40,10 @@ static inline struct bench *bench_new(size_t count)
     bench->shard.broker = &bench->broker;
     bench->shard.replicas = &bench->replicas;
     bench->replicas.window_max_bytes = (uint64_t)256 << 20;
+    bench->dir.data = bench->broker.dirs;
+    bench->replicas.dirs = &bench->dir;
+    bench->replicas.dir_count = 1;
+    bench->group.dir = &bench->dir;
     bench->group.shard = &bench->shard;
     bench->group.raft = raft_create(&config);
     proposals_init(&bench->group);

@@ -68,12 +68,12 @@ START_TEST(an_entry_that_is_dropped_within_the_turn_is_written_whole)
     uint8_t expected[BYTES];
     memset(expected, 'a', BYTES);
     list_init(&bench->shard.after);
-    list_init(&bench->replicas.writes);
+    list_init(&bench->dir.writes);
     list_init(&bench->group.writes);
     list_init(&bench->group.placing.held);
     bench->replicas.placed_from_bytes = SIZE_MAX;
     bench->replicas.submit.run = group_journal_submit;
-    bench->replicas.journal = (struct journal *)(void *)&journal;
+    bench->dir.journal = (struct journal *)(void *)&journal;
 
     lead_with(bench, 'a');
     group_journal_append(&bench->group, 1, 1, 1);

@@ -1,0 +1,17 @@
+/* One shard's part of a data directory. Only the shard's thread uses it. */
+#ifndef OTTLA_BROKER_REPLICA_DIRS_SHARD_DIR_H
+#define OTTLA_BROKER_REPLICA_DIRS_SHARD_DIR_H
+
+#include "base/list.h"
+#include "broker/data_dir.h"
+
+struct shard_dir {
+    struct data_dir *data;
+    struct journal *journal;   /* the directory's; null while it is not open */
+    struct log_writer *writer; /* the directory's */
+    struct log_shard *logs;    /* owned */
+    struct list writes;        /* of this turn, not yet submitted to the journal */
+    struct list dirty;         /* partition groups that need a checkpoint, oldest first */
+};
+
+#endif
