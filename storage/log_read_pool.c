@@ -15,7 +15,8 @@ struct log_read_pool {
     struct list queue;
     const char *name;
     size_t thread_count;
-    size_t job_count; /* queued or running */
+    size_t max_threads;
+    atomic_size_t job_count; /* queued or running */
     bool has_warned;
     bool is_stopping;
     void (*finish)(struct log_job *job, enum status status);
@@ -41,26 +42,29 @@ static void *reader_main(void *context)
             assert(pages != NULL);
         }
         job->pages = pages;
-        pool->finish(job, job->run(job));
+        enum status status = job->run(job);
+        /* Before `finish`, or the job that follows this one would start another thread. */
+        size_t jobs_before = atomic_fetch_sub(&pool->job_count, 1);
+        assert(jobs_before > 0);
+        pool->finish(job, status);
         pthread_mutex_lock(&pool->lock);
-        assert(pool->job_count > 0);
-        pool->job_count--;
     }
     pthread_mutex_unlock(&pool->lock);
     free(pages);
     return NULL;
 }
 
-struct log_read_pool *log_read_pool_new(const char *name,
+struct log_read_pool *log_read_pool_new(const char *name, size_t max_threads,
                                         void (*finish)(struct log_job *job, enum status status))
 {
-    assert(finish != NULL);
+    assert(finish != NULL && max_threads <= LOG_READ_POOL_THREADS);
     struct log_read_pool *pool = memory_new_zero(1, sizeof *pool);
     pthread_mutex_init(&pool->lock, NULL);
     pthread_cond_init(&pool->wake, NULL);
     list_init(&pool->queue);
     pool->finish = finish;
     pool->name = name;
+    pool->max_threads = max_threads;
     return pool;
 }
 
@@ -82,16 +86,16 @@ bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job)
     pthread_mutex_lock(&pool->lock);
     assert(!pool->is_stopping || pool->thread_count == 0);
     if (!pool->is_stopping && pool->job_count >= pool->thread_count &&
-        pool->thread_count < LOG_READ_POOL_THREADS) {
+        pool->thread_count < pool->max_threads) {
         add_thread(pool);
     }
     bool is_accepted = pool->thread_count > 0;
     if (is_accepted) {
         pool->job_count++;
         list_push_back(&pool->queue, &job->link);
-        pthread_cond_signal(&pool->wake);
     }
     pthread_mutex_unlock(&pool->lock);
+    pthread_cond_signal(&pool->wake);
     return is_accepted;
 }
 

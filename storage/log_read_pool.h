@@ -9,11 +9,11 @@
 
 struct log_read_pool;
 
-enum { LOG_READ_POOL_THREADS = 8 };
+enum { LOG_READ_POOL_THREADS = 64 };
 
-/* Threads of that name start when jobs need them. `finish` gets each job after it has run, on its
- * thread. */
-struct log_read_pool *log_read_pool_new(const char *name,
+/* Threads of that name start when jobs need them; `max_threads` is at most LOG_READ_POOL_THREADS.
+ * `finish` gets each job after it has run, on its thread. */
+struct log_read_pool *log_read_pool_new(const char *name, size_t max_threads,
                                         void (*finish)(struct log_job *job, enum status status));
 
 /* Queues a job. False if the pool has stopped or has no thread. From any thread. */

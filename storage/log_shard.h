@@ -16,6 +16,7 @@
 
 struct log_shard {
     struct log_writer *writer;
+    struct writer_lane *lane;  /* null until the first job */
     struct log_shard_settings settings;
     pthread_mutex_t lock;      /* guards `finished` */
     struct list finished;

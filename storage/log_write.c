@@ -441,7 +441,8 @@ void log_write_submit(struct partition_log *log)
     write->note_gaps = content->has_gaps && !content->gaps_noted;
     content->names_unsynced = content->names_unsynced || !segment->on_disk || write->note_gaps;
     write->sync = needs_sync(log, segment, write);
-    write->direct = patience(log) > 1 && write->bytes >= log->shard->settings.direct_from_bytes;
+    write->job.wants_pages = patience(log) > 1 && write->skips == NULL
+        && write->bytes >= log->shard->settings.direct_from_bytes;
     content->sync_wanted = content->sync_wanted && !is_active;
     write->make_directory = !content->directory_made
         || (write->sync && !content->metadata_durable);

@@ -1,7 +1,8 @@
-/* The log writer: one thread per data directory that does everything slow to files of partition
- * logs: writing gathered batches, syncing, rolling, deleting, replacing small files.
+/* The log writer of a data directory does everything slow to files of partition logs: writing
+ * gathered batches, syncing, rolling, deleting, replacing small files.
  *
- * It runs jobs one after another in the order they were submitted. A job is made by a shard (an
+ * It has one thread for each shard (storage/flush/writer_lane.h). The jobs of a shard run in the
+ * order they were submitted; those of different shards have no order. A job is made by a shard (an
  * event loop thread); when it has run, it goes to that shard's list of finished jobs, and the shard
  * is woken when the list was empty; `done` then runs on the shard, inside log_shard_drain. So a
  * shard never waits for the disk, and a job's memory needs no lock: it belongs to the shard, then
@@ -52,8 +53,8 @@ struct log_job {
     bool (*waits_for_space)(struct log_job *job);
     bool fatal;      /* a failure of run takes the writer offline */
     bool is_replayable; /* the journal has its data, so a slow stop may skip it */
-    bool wants_pages; /* of log_writer_submit_placed */
-    uint8_t *pages;   /* then during run: as log_writer_pages; null on the writer's thread */
+    bool wants_pages; /* for direct writes */
+    uint8_t *pages;   /* then during run: LOG_DIRECT_BYTES, aligned */
     bool even_offline; /* run also when the writer is offline (probing, cleaning up) */
     int64_t not_before_ms; /* waits in the writer until then; 0 means now (delayed deletion) */
 };
@@ -125,10 +126,6 @@ bool log_writer_run_once(struct log_writer *writer, int64_t now_ms);
 
 /* STATUS_OK, or the failure that took the writer offline. From any thread. */
 enum status log_writer_status(struct log_writer *writer);
-
-/* Memory for direct writes of the job that runs: LOG_DIRECT_BYTES, aligned; the writer's, which has
- * it from the first call on. On the writer's thread. */
-uint8_t *log_writer_pages(struct log_writer *writer);
 
 /* Takes the writer offline from outside: another part of the directory failed. */
 void log_writer_fail(struct log_writer *writer, enum status status);

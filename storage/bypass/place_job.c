@@ -29,9 +29,7 @@ struct place_job {
 static enum status run(struct log_job *log_job)
 {
     struct place_job *job = container_of(log_job, struct place_job, job);
-    uint8_t *pages = log_job->pages == NULL && job->direct != NULL
-                         ? log_writer_pages(log_job->shard->writer)
-                         : log_job->pages;
+    uint8_t *pages = log_job->pages;
     enum status status = STATUS_OK;
     for (size_t i = 0; i < job->count && status == STATUS_OK; i++) {
         struct view batch = slice_view(job->places[i].batch);

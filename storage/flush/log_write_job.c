@@ -96,13 +96,13 @@ static enum status write_batches(struct log_write *write)
         return place_file_write_around(write->log_file, write->position, write->parts, write->skips,
                                        write->part_count);
     }
-    if (!write->direct) {
+    if (!write->job.wants_pages) {
         return write_pacer_write(log_writer_pacer(write->job.shard->writer), write->log_file,
                                  write->position, write->parts, write->part_count);
     }
     log_file_path(write->directory, write->base_offset, LOG_FILE_LOG, path);
     return log_direct_write(path, write->log_file, write->position, write->parts, write->part_count,
-                            log_writer_pages(write->job.shard->writer));
+                            write->job.pages);
 }
 
 /* Aborts are rare, so the file is opened for each job that needs it. */

@@ -18,7 +18,6 @@ struct log_write {
     bool is_nested;      /* `directory` is a subdirectory of the partition's */
     bool sync;
     bool sync_names;
-    bool direct;           /* past the page cache */
     bool finishes;         /* the segment takes no more */
     bool note_gaps;        /* make LOG_GAPS_NAME */
     struct file *log_file; /* null: to be opened; results stay here */

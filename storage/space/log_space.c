@@ -49,7 +49,6 @@ void log_space_tick(struct log_shard *shard)
         struct log_job *job = container_of(link, struct log_job, link);
         assert(job->not_before_ms == 0);
         if (job->waits_for_space(job)) {
-            job->pages = NULL;
             log_writer_submit(shard->writer, shard, job);
         } else {
             job->done(job, STATUS_CLOSED);
