@@ -284,7 +284,7 @@ static void hold_payloads(const struct journal_op *op)
     assert(op->done != NULL && op->record_count > 0);
     for (size_t i = 0; i < op->record_count; i++) {
         assert(op->records[i].payload.length <= JOURNAL_PAYLOAD_MAX);
-        if (op->records[i].payload.block != NULL) {
+        if (op->records[i].payload.block != NULL && !op->keeps_payloads) {
             block_ref(op->records[i].payload.block);
         }
     }

@@ -61,6 +61,10 @@ struct journal_record {
 
 enum { JOURNAL_PAYLOAD_MAX = 512 * 1024 * 1024 };
 
+/* The bytes that a record takes besides its payload, and the size up to which records should be
+ * joined into one operation. */
+enum { JOURNAL_RECORD_OVERHEAD = 64, JOURNAL_OP_BYTES = 60 * 1024 };
+
 /* Something to be made durable. Memory is the caller's; it and the records array stay untouched
  * from submit to done. The journal holds its own references on the payload blocks meanwhile. */
 struct journal_op {
@@ -71,6 +75,8 @@ struct journal_op {
      * are on the disk (flush policy durable) or written (interval). May free the op and may submit
      * others; must not block. */
     void (*done)(struct journal_op *op, enum status status);
+    bool keeps_payloads; /* the caller holds them until `done`, so the journal does not */
+    struct journal_layout *layout; /* see journal_op_lay_out; start it null */
 };
 
 /* What is wrong, found at open. The records of [position, position + length) of the file are
@@ -157,6 +163,10 @@ void journal_close(struct journal *journal);
 /* Closes without writing anything more; operations that wait end with STATUS_CLOSED. For a
  * directory that failed, and for simulated crashes. */
 void journal_abandon(struct journal *journal);
+
+/* Optional, before the submit: copies and checksums the records on the calling thread instead of
+ * the journal's. After `done`, the caller passes `layout` to memory_free. */
+void journal_op_lay_out(struct journal_op *op);
 
 /* Adds an operation (records but marks). From any thread; never blocks on the disk. The
  * order of submits is the order in the journal. */

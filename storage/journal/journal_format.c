@@ -50,7 +50,7 @@ static void store_header(struct journal_piece_header header, struct view payload
     header.skip = (uint32_t)skip;
     header.extent = (uint32_t)extent;
     header.payload_crc = crc32c(payload);
-    header.crc = header_crc(&header, sizeof header, 4);
+    header.crc = header.sequence > 0 ? header_crc(&header, sizeof header, 4) : 0;
     memcpy(at, &header, sizeof header);
 }
 
@@ -70,6 +70,18 @@ void journal_piece_store_apart(struct journal_piece_header header, struct view p
 {
     assert(payload.length > 0);
     store_header(header, payload, skip, extent, at);
+}
+
+void journal_piece_stamp(uint8_t *at, uint64_t sequence, size_t more_skip)
+{
+    struct journal_piece_header header;
+    assert(sequence > 0 && more_skip % JOURNAL_PIECE_ALIGNMENT == 0);
+    memcpy(&header, at, sizeof header);
+    header.sequence = sequence;
+    header.skip += (uint32_t)more_skip;
+    header.extent += (uint32_t)more_skip;
+    header.crc = header_crc(&header, sizeof header, 4);
+    memcpy(at, &header, sizeof header);
 }
 
 static bool piece_header_is_good(const struct journal_piece_header *header, uint64_t sequence,

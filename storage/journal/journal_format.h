@@ -131,6 +131,10 @@ size_t journal_piece_store(struct journal_piece_header header, struct view paylo
 void journal_piece_store_apart(struct journal_piece_header header, struct view payload, size_t skip,
     size_t extent, uint8_t *at);
 
+/* Completes a piece header that was stored with sequence 0. Its payload lies `more_skip` bytes
+ * further away than it did. */
+void journal_piece_stamp(uint8_t *at, uint64_t sequence, size_t more_skip);
+
 enum journal_piece_state {
     JOURNAL_PIECE_WHOLE,
     JOURNAL_PIECE_BAD_PAYLOAD, /* the header can be trusted */

@@ -6,10 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    PIECE_HEADER_BYTES = sizeof(struct journal_piece_header),
-    APART_BYTES = 8 * 1024 /* less is copied sooner than another part is written */
-};
+enum { PIECE_HEADER_BYTES = sizeof(struct journal_piece_header) };
 
 void journal_frame_init(struct journal_frame *frame)
 {
@@ -51,8 +48,7 @@ static size_t payload_that_fits(const struct journal_frame *frame, size_t wanted
                                                     * JOURNAL_PIECE_ALIGNMENT;
 }
 
-/* Ends the part that is being filled, if there is anything in it. */
-static void end_part(struct journal_frame *frame)
+void journal_frame_end_part(struct journal_frame *frame)
 {
     if (frame->filled > frame->part_start) {
         frame->parts[frame->part_count++] = (struct iovec){
@@ -66,8 +62,9 @@ static size_t fits_apart(const struct journal_frame *frame, struct slice payload
 {
     size_t start = journal_sector_up(frame->length + PIECE_HEADER_BYTES);
     size_t before = (uintptr_t)payload.data % JOURNAL_SECTOR;
-    if (!frame->takes_apart || payload.length < APART_BYTES || !payload.block->has_pages
-        || frame->part_count + 3 > JOURNAL_FRAME_PARTS || frame->limit < start + APART_BYTES) {
+    if (!frame->takes_apart || payload.length < JOURNAL_APART_BYTES || !payload.block->has_pages
+        || frame->part_count + 3 > JOURNAL_FRAME_PARTS
+        || frame->limit < start + JOURNAL_APART_BYTES) {
         return 0;
     }
     size_t room = frame->limit - start - before;
@@ -88,7 +85,7 @@ static void add_apart(struct journal_frame *frame, struct journal_piece_header h
     memset(frame->bytes + frame->filled + PIECE_HEADER_BYTES, 0,
         filled - frame->filled - PIECE_HEADER_BYTES);
     frame->filled = filled;
-    end_part(frame);
+    journal_frame_end_part(frame);
     frame->parts[frame->part_count++] = (struct iovec){
         (void *)((uintptr_t)payload.data - before), sectors};
     frame->length = start + sectors;
@@ -132,6 +129,6 @@ size_t journal_frame_finish(struct journal_frame *frame, struct journal_frame_he
     size_t padded = (size_t)journal_page_align(frame->length);
     memset(frame->bytes + frame->filled, 0, padded - frame->length);
     frame->filled += padded - frame->length;
-    end_part(frame);
+    journal_frame_end_part(frame);
     return padded;
 }

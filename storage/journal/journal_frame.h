@@ -10,7 +10,10 @@
 
 #include "storage/journal/journal_format.h"
 
-enum { JOURNAL_FRAME_PARTS = 64 };
+enum {
+    JOURNAL_FRAME_PARTS = 256,
+    JOURNAL_APART_BYTES = 8 * 1024 /* less is copied sooner than another part is written */
+};
 
 struct journal_frame {
     uint8_t *bytes;        /* JOURNAL_FRAME_MAX of them, page aligned */
@@ -42,6 +45,9 @@ bool journal_frame_has_room(const struct journal_frame *frame);
  * is finished when that is its length. */
 size_t journal_frame_add(struct journal_frame *frame, const struct journal_record *record,
     size_t done_bytes);
+
+/* Ends the part that is being filled, if there is anything in it. */
+void journal_frame_end_part(struct journal_frame *frame);
 
 /* Fills in the header (sequence, length and piece count are known here), pads to whole pages and
  * ends `parts`. Returns the padded length. */

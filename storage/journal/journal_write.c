@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "io/clock.h"
 #include "storage/journal/journal_flush.h"
+#include "storage/journal/journal_layout.h"
 #include "storage/flush/write_pacer.h"
 
 /* Notes and packs a record that the journal itself writes. */
@@ -35,9 +36,30 @@ static void pack_votes_and_marks(struct journal *journal)
     pthread_mutex_unlock(&journal->groups_lock);
 }
 
+static void note_operation(struct journal *journal, const struct journal_op *op)
+{
+    pthread_mutex_lock(&journal->groups_lock);
+    for (size_t i = 0; i < op->record_count; i++) {
+        journal_groups_note(journal->groups, &op->records[i], journal->ring.generation);
+    }
+    pthread_mutex_unlock(&journal->groups_lock);
+    for (size_t i = 0; i < op->record_count; i++) {
+        journal_flush_note(journal, &op->records[i]);
+    }
+}
+
 /* Packs records of one operation until it or the frame ends; whether the operation is whole. */
 static bool pack_operation(struct journal *journal, const struct journal_op *op)
 {
+    if (op->layout != NULL && journal->record_at == 0 && journal->payload_at == 0) {
+        if (journal_layout_add(op->layout, &journal->frame)) {
+            note_operation(journal, op);
+            return true;
+        }
+        if (journal->frame.limit == JOURNAL_FRAME_MAX && !list_is_empty(&journal->packed)) {
+            return false; /* it starts the next frame; only the end of a file splits it */
+        }
+    }
     while (journal->record_at < op->record_count) {
         const struct journal_record *record = &op->records[journal->record_at];
         if (!journal_frame_has_room(&journal->frame)) {
@@ -75,7 +97,7 @@ static void pack_operations(struct journal *journal)
 
 static void end_operation(struct journal_op *op, enum status status)
 {
-    for (size_t i = 0; i < op->record_count; i++) {
+    for (size_t i = 0; i < op->record_count && !op->keeps_payloads; i++) {
         block_unref(op->records[i].payload.block);
     }
     op->done(op, status);

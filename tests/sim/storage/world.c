@@ -134,6 +134,7 @@ static void submission_done(struct journal_op *op, enum status status)
             note_acked(world, submission->first_serial + i);
         }
     }
+    memory_free(op->layout);
     free(submission);
 }
 
@@ -190,6 +191,9 @@ static void submit(struct world *world)
     submission->op.records = submission->records;
     submission->op.record_count = count;
     submission->op.done = submission_done;
+    if (submission->first_serial % 4 != 0) {
+        journal_op_lay_out(&submission->op);
+    }
     journal_submit(world->journal, &submission->op);
     for (size_t i = 0; i < count; i++) {
         block_unref(submission->records[i].payload.block); /* the journal has its own */
