@@ -48,7 +48,7 @@ static void unref_pool(struct block_pool *pool)
 }
 
 /* Twice as much is asked for, so that a well aligned part of it can be kept. */
-static uint8_t *map_memory(void)
+uint8_t *block_region_map(void)
 {
     enum { BYTES = BLOCK_REGION_BYTES };
     int flags = MAP_PRIVATE | MAP_ANONYMOUS;
@@ -66,7 +66,7 @@ static uint8_t *map_memory(void)
 static struct block_region *new_region(struct block_pool *pool)
 {
     struct block_region *region = memory_new_zero(1, sizeof *region);
-    region->memory = map_memory();
+    region->memory = block_region_map();
     region->pool = pool;
     atomic_fetch_add_explicit(&pool->references, 1, memory_order_relaxed);
     return region;

@@ -27,6 +27,9 @@ void block_pool_free(struct block_pool *pool);
 /* A new block as of block_new_pages. */
 struct block *block_pool_take(struct block_pool *pool, size_t capacity);
 
+/* The bare memory of a region, to be released with munmap. */
+uint8_t *block_region_map(void);
+
 /* For block.c: one block of the region less. From any thread. */
 void block_region_unref(struct block_region *region);
 

@@ -18,7 +18,8 @@ struct data_dir {
     struct journal *journal;
     struct log_writer *writer;
     struct write_pacer pacer;
-    struct boot *boot; /* what the journal held at startup */
+    _Atomic uint64_t mean_backlog_bytes; /* replica/bypass/run_queue.h */
+    struct boot *boot;                   /* what the journal held at startup */
 };
 
 #endif

@@ -14,6 +14,7 @@
 #include "broker/metadata/image.h"
 #include "broker/metadata/format_level.h"
 #include "broker/peer/node_level.h"
+#include "broker/replica/bypass/placed_boot.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/server/broker.h"
 #include "broker/server/data_directory.h"
@@ -126,7 +127,9 @@ static bool find_end(struct recovery *recovery, struct journal_boot *part,
     checkpoint_free(&checkpoint);
     struct raft *raft = raft_create(&config);
     bool fits = boot_restore(part, raft) == STATUS_OK;
-    *index = raft_last_index(raft);
+    /* The broker would truncate a torn run, and the new membership with it. */
+    uint64_t torn = placed_boot_find_torn(part, raft, log_dir_path(recovery->dir));
+    *index = torn > 0 ? torn - 1 : raft_last_index(raft);
     *term = raft_term(raft) > config.start_term ? raft_term(raft) : config.start_term;
     if (part->group == METADATA_GROUP_ID) {
         recovery->metadata_index = *index;

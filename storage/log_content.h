@@ -105,6 +105,7 @@ struct log_content {
     struct list_link tail_use;
     int64_t last_append_ms;
     int64_t last_read_ms;      /* -1: never */
+    int64_t last_file_read_ms; /* of a read that the tail could not serve; -1: never */
     bool directory_made;
     bool metadata_durable;     /* partition.metadata was synced */
     bool has_gaps;             /* a compacted log, or a copy of one: offsets may be missing */

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "storage/bypass/log_place.h"
 #include "storage/compaction/cleaned_segment.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_cleaner.h"
@@ -39,6 +40,7 @@ struct listing {
     bool rebuilds_producers; /* from the first segment on, without a snapshot */
     bool has_metadata;
     bool has_gaps;
+    bool has_placed;
     bool has_swap;
     bool has_cleaner_checkpoint;
     bool has_purge_offset;
@@ -110,6 +112,8 @@ static bool list_entry(void *context, const char *name, bool is_directory)
         listing->has_metadata = true;
     } else if (strcmp(name, LOG_GAPS_NAME) == 0) {
         listing->has_gaps = true;
+    } else if (strcmp(name, LOG_PLACED_NAME) == 0) {
+        listing->has_placed = true;
     } else if (strcmp(name, CLEANER_CHECKPOINT_NAME) == 0) {
         listing->has_cleaner_checkpoint = true;
     } else if (strcmp(name, PURGE_OFFSET_NAME) == 0) {
@@ -419,6 +423,17 @@ static enum status recover_segments(struct log_recover *recover, const struct li
 
 /* The log as a whole ------------------------------------------------------------------------ */
 
+/* Checkpoints and producer snapshots cover only committed batches. */
+static int64_t known_committed(const struct log_recovery *given, const struct listing *listing)
+{
+    const struct offsets *snapshots = &listing->snapshots;
+    int64_t snapshot = snapshots->count > 0 ? snapshots->values[snapshots->count - 1] : -1;
+    if (!listing->has_placed || given->is_only_copy) {
+        return INT64_MAX;
+    }
+    return snapshot > given->next_offset ? snapshot : given->next_offset;
+}
+
 /* From where headers must be read again, by what else is there to start from. */
 static enum status plan(struct log_recover *recover, struct listing *listing)
 {
@@ -575,7 +590,7 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     struct listing *listing)
 {
     struct log_recover recover = {.log = log, .recovery_point = given->next_offset,
-        .expected = -1, .given = given};
+        .expected = -1, .committed = known_committed(given, listing), .given = given};
     if (listing->segments.count == 0) {
         settle_empty(&recover, given);
         if (log->content != NULL) {

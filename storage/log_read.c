@@ -576,6 +576,7 @@ enum status partition_log_read_below(struct partition_log *log, int64_t offset, 
         return STATUS_OK;
     }
     struct first_batch first = {0};
+    content->last_file_read_ms = log->shard->now_ms;
     enum status status = locate(log, offset, limit_of(log, max_bytes, whole_first), &first);
     if (status == STATUS_NOT_FOUND && tail->count > 0) {
         read_tail(content, 0, below, max_bytes, whole_first, read); /* after a compaction gap */

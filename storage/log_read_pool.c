@@ -4,9 +4,12 @@
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 
+#include "base/block_pool.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "io/clock.h"
 #include "storage/log_direct.h"
 
 struct log_read_pool {
@@ -15,13 +18,35 @@ struct log_read_pool {
     struct list queue;
     const char *name;
     size_t thread_count;
-    size_t max_threads;
     atomic_size_t job_count; /* queued or running */
     bool has_warned;
     bool is_stopping;
     void (*finish)(struct log_job *job, enum status status);
     pthread_t threads[LOG_READ_POOL_THREADS];
 };
+
+enum { IDLE_PAGES_S = 2 };
+
+_Static_assert((int)LOG_DIRECT_BYTES <= (int)BLOCK_REGION_BYTES, "a region holds a direct write");
+
+static void free_pages(uint8_t **pages)
+{
+    if (*pages != NULL) {
+        munmap(*pages, BLOCK_REGION_BYTES);
+        *pages = NULL;
+    }
+}
+
+/* An idle thread returns its pages to the system. */
+static void wait_for_job(struct log_read_pool *pool, uint8_t **pages)
+{
+    const struct timespec until = {.tv_sec = (time_t)(clock_monotonic_ms() / 1000 + IDLE_PAGES_S)};
+    if (*pages == NULL) {
+        pthread_cond_wait(&pool->wake, &pool->lock);
+    } else if (pthread_cond_clockwait(&pool->wake, &pool->lock, CLOCK_MONOTONIC, &until) != 0) {
+        free_pages(pages);
+    }
+}
 
 static void *reader_main(void *context)
 {
@@ -32,14 +57,13 @@ static void *reader_main(void *context)
     while (!pool->is_stopping) {
         struct list_link *link = list_pop_front(&pool->queue);
         if (link == NULL) {
-            pthread_cond_wait(&pool->wake, &pool->lock);
+            wait_for_job(pool, &pages);
             continue;
         }
         pthread_mutex_unlock(&pool->lock);
         struct log_job *job = container_of(link, struct log_job, link);
         if (job->wants_pages && pages == NULL) {
-            pages = aligned_alloc(FILE_ALIGNMENT, LOG_DIRECT_BYTES);
-            assert(pages != NULL);
+            pages = block_region_map(); /* one huge page is a cheaper request for the device */
         }
         job->pages = pages;
         enum status status = job->run(job);
@@ -50,21 +74,20 @@ static void *reader_main(void *context)
         pthread_mutex_lock(&pool->lock);
     }
     pthread_mutex_unlock(&pool->lock);
-    free(pages);
+    free_pages(&pages);
     return NULL;
 }
 
-struct log_read_pool *log_read_pool_new(const char *name, size_t max_threads,
+struct log_read_pool *log_read_pool_new(const char *name,
                                         void (*finish)(struct log_job *job, enum status status))
 {
-    assert(finish != NULL && max_threads <= LOG_READ_POOL_THREADS);
+    assert(finish != NULL);
     struct log_read_pool *pool = memory_new_zero(1, sizeof *pool);
     pthread_mutex_init(&pool->lock, NULL);
     pthread_cond_init(&pool->wake, NULL);
     list_init(&pool->queue);
     pool->finish = finish;
     pool->name = name;
-    pool->max_threads = max_threads;
     return pool;
 }
 
@@ -80,13 +103,13 @@ static void add_thread(struct log_read_pool *pool)
     }
 }
 
-bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job)
+bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job, size_t max_threads)
 {
     assert(job->run != NULL && !list_contains(&job->link));
     pthread_mutex_lock(&pool->lock);
     assert(!pool->is_stopping || pool->thread_count == 0);
     if (!pool->is_stopping && pool->job_count >= pool->thread_count &&
-        pool->thread_count < pool->max_threads) {
+        pool->thread_count < max_threads && pool->thread_count < LOG_READ_POOL_THREADS) {
         add_thread(pool);
     }
     bool is_accepted = pool->thread_count > 0;

@@ -11,13 +11,14 @@ struct log_read_pool;
 
 enum { LOG_READ_POOL_THREADS = 64 };
 
-/* Threads of that name start when jobs need them; `max_threads` is at most LOG_READ_POOL_THREADS.
- * `finish` gets each job after it has run, on its thread. */
-struct log_read_pool *log_read_pool_new(const char *name, size_t max_threads,
+/* Threads of that name start when jobs need them. `finish` gets each job after it has run, on its
+ * thread. */
+struct log_read_pool *log_read_pool_new(const char *name,
                                         void (*finish)(struct log_job *job, enum status status));
 
-/* Queues a job. False if the pool has stopped or has no thread. From any thread. */
-bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job);
+/* Queues a job, and adds a thread if all are busy and fewer than `max_threads`. False if the pool
+ * has stopped or has no thread. From any thread. */
+bool log_read_pool_submit(struct log_read_pool *pool, struct log_job *job, size_t max_threads);
 
 /* Waits for running jobs, finishes queued ones with STATUS_CLOSED and ends the threads. */
 void log_read_pool_stop(struct log_read_pool *pool);

@@ -107,6 +107,23 @@ static void load_times(struct log_segment *segment, const struct buffer *offsets
     segment->offsets.written_bytes = *good * LOG_OFFSET_ENTRY_BYTES;
 }
 
+/* Only committed batches get an index entry. The last entries may be ahead of the segment. */
+static enum status raise_committed(struct log_recover *recover, struct log_segment *segment,
+    const struct buffer *offsets)
+{
+    enum status status = STATUS_OK;
+    for (size_t i = offsets->length / LOG_OFFSET_ENTRY_BYTES; i > 0 && status == STATUS_OK; i--) {
+        struct log_offset_entry entry = offset_entry(offsets, i - 1);
+        bool is_true = false;
+        if (segment->base_offset + entry.offset < recover->committed) {
+            break;
+        }
+        status = open_check_entry(recover->log, segment, entry, &is_true);
+        recover->committed = is_true ? segment->base_offset + entry.offset + 1 : recover->committed;
+    }
+    return status;
+}
+
 /* Keeps what fits of both indexes; the rest of the files goes. `*start` is a position from which
  * headers must be read: that of an entry, at or below the offset the caller wants to read from. */
 static enum status load_indexes(struct log_recover *recover, struct log_segment *segment,
@@ -119,6 +136,9 @@ static enum status load_indexes(struct log_recover *recover, struct log_segment 
     enum status status = read_index(recover, segment, LOG_FILE_INDEX, &offsets);
     if (status == STATUS_OK) {
         status = read_index(recover, segment, LOG_FILE_TIME_INDEX, &times);
+    }
+    if (status == STATUS_OK && segment == log_active(recover->log->content)) {
+        status = raise_committed(recover, segment, &offsets);
     }
     size_t good = status == STATUS_OK ? good_offset_entries(recover, segment, &offsets) : 0;
     load_times(segment, &offsets, &times, &good);
@@ -326,8 +346,9 @@ static enum status settle_end(struct log_recover *recover, struct log_segment *s
     bool whole = position == segment->size_bytes
         && !(is_last && recover->expected < recover->recovery_point);
     bool follows = !whole && recover->recovery_point < 0 && !is_last;
+    bool is_uncommitted = is_last && recover->expected >= recover->committed;
     enum status status = STATUS_OK;
-    if (!whole && recover->recovery_point < 0) {
+    if (!whole && recover->recovery_point < 0 && !is_uncommitted) {
         status = find_good_batch(file, position, segment->size_bytes, recover->expected, &resume);
         follows = follows || status == STATUS_OK;
     }
@@ -395,7 +416,8 @@ static enum status scan_batches(struct log_recover *recover, struct log_segment 
     struct batch_header header;
     struct view bytes;
     struct resync resync = {0};
-    while ((status = check_batch(recover, segment, &scan, &header, &bytes)) == STATUS_OK) {
+    while ((status = check_batch(recover, segment, &scan, &header, &bytes)) == STATUS_OK
+        && !(is_last && recover->expected >= recover->committed)) {
         if (header.base_offset >= recover->recovery_point) {
             note_unsynced(&resync, scan.position, bytes);
         }
@@ -409,7 +431,7 @@ static enum status scan_batches(struct log_recover *recover, struct log_segment 
     if (status == STATUS_OK && (is_last || *result != LOG_RECOVER_WHOLE)) {
         plan_resync(recover->log->content, segment, resync);
     }
-    /* A torn tail may have any byte there, and a placed batch has no header before its commit. */
+    /* A torn tail may have any byte there. */
     if (has_other_magic && status == STATUS_OK
         && (*result == LOG_RECOVER_LOST || *result == LOG_RECOVER_CORRUPT)) {
         log_error("log", "%s has a batch at position %" PRIu64 " whose magic is not supported; this"

@@ -9,6 +9,8 @@
  *   C  R >= 0                                                 cut: never synced, the journal has it
  *   D  R = -1, a good batch or another segment follows        damage
  *   E  R = -1, nothing follows                                cut: a torn tail
+ *
+ * A log with placed batches also ends, as in case C, where no commit is known any more.
  */
 #ifndef OTTLA_STORAGE_LOG_RECOVER_H
 #define OTTLA_STORAGE_LOG_RECOVER_H
@@ -25,6 +27,7 @@ struct log_recover {
     int64_t scan_from;      /* headers are read from this offset on, at least */
     int64_t producers_from; /* batches from here on count for the producer state */
     int64_t expected;       /* next offset, by what was read so far */
+    int64_t committed;      /* the last segment's batches from here on may be uncommitted */
     bool expected_is_exact; /* false: a batch may start above it */
     bool has_true_epochs;   /* they match the checkpoint's checksum */
     uint64_t unknown_from;  /* of the segment: where corruption of unknown extent starts */

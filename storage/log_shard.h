@@ -27,7 +27,6 @@ struct log_shard {
     struct list gathering;     /* likewise: logs without readers that wait for longer */
     struct list tails;         /* log_content.tail_use, longest silent first */
     struct list paused_cleanings; /* see cleaner_state_resume */
-    struct list placed;        /* log_place.by_age: appended and not released, oldest first */
     size_t placed_bytes;       /* of all places */
     size_t tail_bytes;
     size_t unwritten_bytes;    /* of those, not in files yet */

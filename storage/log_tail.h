@@ -15,7 +15,7 @@ struct tail_batch {
     int64_t last_offset;
     int64_t segment;        /* base offset of its segment */
     uint64_t position;      /* in the segment's file */
-    bool is_placed;         /* only its header is left to be written */
+    bool is_placed;         /* its place in the file has it already */
 };
 
 struct log_tail {

@@ -21,7 +21,7 @@
 #include "storage/bypass/log_places.h"
 
 enum { TRIM_AT_ONCE = 64, JOB_BATCHES_MAX = 4096, JOB_BYTES_MAX = 8 * 1024 * 1024,
-    UNREAD_PATIENCE = 16, GATHERED_PART = 4 };
+    UNREAD_PATIENCE = 16, PLACED_PATIENCE = 4, GATHERED_PART = 4 };
 
 /* Back on the shard ------------------------------------------------------------------------- */
 
@@ -180,10 +180,13 @@ static size_t patience(const struct partition_log *log)
     return log_has_readers(log) ? 1 : UNREAD_PATIENCE;
 }
 
+/* Placed batches need only their index entries, and cannot leave memory before. */
 static bool is_enough(const struct partition_log *log)
 {
+    const struct log_tail *tail = &log->content->tail;
+    bool is_placed = tail->count > 0 && log_tail_at(tail, tail->count - 1)->is_placed;
     return log->content->unwritten_bytes
-        >= log->shard->settings.write_after_bytes * patience(log);
+        >= log->shard->settings.write_after_bytes * (is_placed ? PLACED_PATIENCE : patience(log));
 }
 
 static bool has_unwritten(const struct log_content *content)
@@ -297,16 +300,18 @@ static bool collect_batches(struct log_content *content, struct log_segment *seg
         struct tail_batch *batch = log_tail_at(tail, at + i);
         struct iovec *last = write->part_count == 0 ? NULL : &write->parts[write->part_count - 1];
         write->blocks[i] = block_ref(batch->slice.block);
-        size_t length = batch->is_placed ? BATCH_HEADER_BYTES : batch->slice.length;
-        if (last != NULL && (uint8_t *)last->iov_base + last->iov_len == batch->slice.data) {
+        size_t length = batch->is_placed ? 0 : batch->slice.length;
+        bool continues = last != NULL && (!has_places || write->skips[write->part_count - 1] == 0)
+            && (uint8_t *)last->iov_base + last->iov_len == batch->slice.data;
+        if (continues) {
             last->iov_len += length;
-        } else {
+        } else if (last == NULL || !batch->is_placed) {
             write->parts[write->part_count++] =
                 (struct iovec){(void *)(uintptr_t)batch->slice.data, length};
         }
         if (batch->is_placed) {
-            write->skips[write->part_count - 1] = (uint32_t)(batch->slice.length - length);
-            segment->placed_unsynced += batch->slice.length - length;
+            write->skips[write->part_count - 1] += (uint32_t)batch->slice.length;
+            segment->placed_unsynced += batch->slice.length;
         }
         write->end_offset = batch->last_offset + 1;
     }
@@ -439,7 +444,12 @@ void log_write_submit(struct partition_log *log)
     bool all = collect_batches(content, segment, write);
     write->finishes = all && !is_active;
     write->note_gaps = content->has_gaps && !content->gaps_noted;
-    content->names_unsynced = content->names_unsynced || !segment->on_disk || write->note_gaps;
+    if (content->places != NULL && content->places->wants_note) {
+        write->note_placed = !content->places->is_noted;
+        content->places->is_noted = true;
+    }
+    content->names_unsynced = content->names_unsynced || !segment->on_disk || write->note_gaps
+        || write->note_placed;
     write->sync = needs_sync(log, segment, write);
     write->job.wants_pages = patience(log) > 1 && write->skips == NULL
         && write->bytes >= log->shard->settings.direct_from_bytes;

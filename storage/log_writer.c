@@ -16,7 +16,7 @@
 #include "storage/flush/write_pacer.h"
 #include "storage/flush/writer_lane.h"
 
-enum { MAX_LANES = 256, READER_THREADS = 8 };
+enum { MAX_LANES = 256, MIN_POOL_THREADS = 8, SHARD_POOL_THREADS = 2 };
 
 struct log_writer {
     struct writer_lane_context shared;
@@ -29,6 +29,7 @@ struct log_writer {
     struct log_read_pool *readers; /* null when not threaded */
     struct log_read_pool *placers; /* likewise */
     struct pending_deletions *deletions;
+    atomic_size_t shard_count;
     atomic_int cleanings;        /* see log_writer_claim_cleaning */
     atomic_size_t open_files;    /* see log_writer_count_file */
 };
@@ -101,8 +102,8 @@ struct log_writer *log_writer_new(const struct log_writer_settings *settings)
     assert(own->group_min > 0 && own->group_min <= WRITER_LANE_LOOKAHEAD);
     writer->deletions = pending_deletions_new();
     if (settings->threaded) {
-        writer->readers = log_read_pool_new("log-reader", READER_THREADS, hand_back);
-        writer->placers = log_read_pool_new("log-placer", LOG_READ_POOL_THREADS, hand_back);
+        writer->readers = log_read_pool_new("log-reader", hand_back);
+        writer->placers = log_read_pool_new("log-placer", hand_back);
     }
     writer->lanes[writer->lane_count++] = writer_lane_new(&writer->shared);
     assert(writer->lanes[0] != NULL);
@@ -164,12 +165,19 @@ void log_writer_submit(struct log_writer *writer, struct log_shard *shard, struc
     writer_lane_submit(shard->lane, job);
 }
 
+size_t log_writer_pool_threads(struct log_writer *writer)
+{
+    size_t threads = SHARD_POOL_THREADS * atomic_load(&writer->shard_count);
+    return threads > MIN_POOL_THREADS ? threads : MIN_POOL_THREADS;
+}
+
 /* False if the pool does not take it. */
 static bool submit_to_pool(struct log_read_pool *pool, struct log_shard *shard, struct log_job *job)
 {
     assert(job->sync == NULL && !job->fatal && job->not_before_ms == 0);
     job->shard = shard;
-    bool is_taken = pool != NULL && log_read_pool_submit(pool, job);
+    bool is_taken = pool != NULL
+        && log_read_pool_submit(pool, job, log_writer_pool_threads(shard->writer));
     shard->job_count += is_taken ? 1 : 0;
     return is_taken;
 }
@@ -250,6 +258,7 @@ struct log_shard *log_shard_new(struct log_writer *writer,
 {
     struct log_shard *shard = memory_new_zero(1, sizeof *shard);
     shard->writer = writer;
+    atomic_fetch_add(&writer->shard_count, 1);
     shard->settings = *settings;
     struct log_shard_settings *own = &shard->settings;
     own->tail_budget_bytes = or_default(own->tail_budget_bytes, DEFAULT_TAIL_BYTES);
@@ -263,7 +272,6 @@ struct log_shard *log_shard_new(struct log_writer *writer,
     int error = pthread_mutex_init(&shard->lock, NULL);
     assert(error == 0);
     list_init(&shard->finished);
-    list_init(&shard->placed);
     list_init(&shard->open_handles);
     list_init(&shard->dirty);
     list_init(&shard->gathering);

@@ -96,6 +96,9 @@ void log_writer_submit_read(struct log_writer *writer, struct log_shard *shard,
 void log_writer_submit_placed(struct log_writer *writer, struct log_shard *shard,
     struct log_job *job);
 
+/* How many jobs each of those pools should run at once; it grows with the shards. */
+size_t log_writer_pool_threads(struct log_writer *writer);
+
 /* Counts a segment or index file, just opened, towards max_open_files until it is closed, which
  * must be before log_writer_free. From any thread. */
 void log_writer_count_file(struct log_writer *writer, struct file *file);
@@ -177,6 +180,8 @@ struct log_shard_stats {
     uint64_t written_bytes;
     uint64_t writes;
     uint64_t syncs;
+    uint64_t runs;            /* of placed batches */
+    uint64_t run_bytes;
     uint64_t compacted_rolls; /* segments of compacted logs that were finished */
     uint64_t cleaner_read_bytes;
     uint64_t cleaner_written_bytes;

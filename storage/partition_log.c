@@ -132,6 +132,7 @@ struct log_content *log_content_of(struct partition_log *log)
         content->synced_offset = log->next_offset;
         content->unsynced_since_ms = -1;
         content->last_read_ms = -1;
+        content->last_file_read_ms = -1;
         content->roll_snapshot_offset = -1;
         list_init(&content->waiters);
         list_init(&content->pins);

@@ -85,6 +85,7 @@ struct log_recovery {
     int64_t placed_segment;
     uint64_t placed_bytes;
     struct view checksums; /* from log_checksums_save; may be empty */
+    bool is_only_copy;     /* every valid batch is taken, also a placed one of unknown fate */
 };
 
 struct log_damage {

@@ -113,9 +113,7 @@ static void apply_up_to(struct group *group, uint64_t last)
     if (group->installing) {
         return; /* goes on when its logs are up to date */
     }
-    if (group->placing.truncations > 0 && last >= group->placing.truncated_from) {
-        last = group->placing.truncated_from - 1;
-    }
+    last = placing_apply_limit(group, last);
     while (group->applied_index < last && group->storage == STATUS_OK) {
         struct raft_entry entry = *raft_entry_at(group->raft, group->applied_index + 1);
         assert(entry.index == group->applied_index + 1);
@@ -534,6 +532,7 @@ static void start_raft(struct group *group, const struct group_start *start,
     group->takes_no_part = group->storage != STATUS_OK && group->topic != NULL;
     group_kept_return(group, start->boot, checkpoint_is_lost);
     group_loss_record(group);
+    placed_boot_settle(group, boot);
     if (group->takes_no_part) {
         group->boot = boot;
     } else if (boot != NULL) {
@@ -639,10 +638,10 @@ void group_close(struct group *group, bool deleted)
         group->machine->close(group);
     }
     group->closed = true;
-    group_journal_release(group, false);
     elections_leave(group);
     linger_leave(group);
     group->io_pending++; /* held: what ends with the logs must not free the group under our hands */
+    placing_close(group);
     install_end_pause(group);
     proposals_fail(group, STATUS_CLOSED);
     confirms_end(group);

@@ -51,6 +51,7 @@ static void run_ended(struct checkpoint_run *run)
     group->checkpointing = false;
     group->checkpoint_again = false;
     replicas->checkpoints_pending--;
+    placing_checkpoint_ended(group);
     checkpoint_free(&run->checkpoint);
     free(run);
     if (again && !group->closed) {

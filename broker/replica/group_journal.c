@@ -1,12 +1,13 @@
-/* One journal operation for each of Raft's append and save actions. The journal's thread ends an
- * operation by mailing it to the group's shard; a failure takes the group offline there. */
+/* One write for each of Raft's append and save actions. The writes of a turn share journal
+ * operations, which the journal's thread mails back; a failure takes their groups offline. */
 #include "broker/replica/group_journal.h"
 
 #include <assert.h>
-#include <stdlib.h>
+#include <string.h>
 
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/replica/bypass/run_record.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/group_members.h"
@@ -14,20 +15,35 @@
 #include "io/clock.h"
 #include "storage/journal/journal.h"
 
+enum { FIRST_QUEUED_RECORDS = 16 };
+
 struct group_write {
-    struct journal_op op;
-    struct list_link link;   /* in the group's held writes, then the shard's of this turn */
+    struct list_link link;   /* in the turn's writes, its operation's, then the group's held ones */
     struct list_link under_way; /* in the group's, oldest first; groups with peers only */
     uint64_t begun_ms;
-    struct mail mail;
     struct group *group;
     struct shard_dir *dir;   /* whose journal takes it */
     enum status status;
     void (*done)(void *context, enum status status); /* may be null */
     void *context;
     struct raft_event after; /* fed to Raft when it is durable; kind 0: nothing */
-    struct slice *references; /* for each record, of its placed batch; null: none is placed */
+    size_t backlog_bytes;    /* as counted by the run queue */
+    uint64_t cost;           /* likewise; 0: it was not queued */
+    bool is_ordered;         /* it completes after the group's earlier runs */
+    bool has_runs;
+    size_t count;
+    size_t capacity;
     struct journal_record records[];
+};
+
+/* Consecutive writes of one turn. */
+struct operation {
+    struct journal_op op;
+    struct mail mail;
+    struct shard *shard;
+    enum status status;
+    struct list writes;
+    struct journal_record records[]; /* the writes own the payloads */
 };
 
 static struct group_write *write_new(struct group *group, size_t record_count)
@@ -36,15 +52,15 @@ static struct group_write *write_new(struct group *group, size_t record_count)
         memory_new_zero(1, sizeof *write + record_count * sizeof write->records[0]);
     write->group = group;
     write->dir = group->dir;
-    write->op.records = write->records;
-    write->op.record_count = record_count;
+    write->count = record_count;
+    write->capacity = record_count;
     group->io_pending++;
     return write;
 }
 
 static void write_free(struct group_write *write)
 {
-    for (size_t i = 0; i < write->op.record_count; i++) {
+    for (size_t i = 0; i < write->count; i++) {
         if (write->records[i].payload.block != NULL && !planted(PLANT_WRITE_BORROWS)) {
             block_unref(write->records[i].payload.block);
         }
@@ -52,10 +68,22 @@ static void write_free(struct group_write *write)
     memory_free(write);
 }
 
-static void write_ended(struct shard *shard, struct mail *mail)
+static void end_queued(const struct group_write *write)
 {
-    (void)shard;
-    struct group_write *write = container_of(mail, struct group_write, mail);
+    struct group *group = write->group;
+    bool is_durable = write->status == STATUS_OK && !group->closed;
+    run_queue_complete(group, write->cost);
+    group->placing.is_writing = group->placing.is_writing && !write->has_runs;
+    if (is_durable && write->has_runs) {
+        run_queue_seal(group);
+    }
+    if (is_durable && raft_commit_index(group->raft) > group->applied_index) {
+        group_resume(group);
+    }
+}
+
+static void complete(struct group_write *write)
+{
     struct group *group = write->group;
     if (list_contains(&write->under_way)) {
         list_remove(&write->under_way);
@@ -63,7 +91,14 @@ static void write_ended(struct shard *shard, struct mail *mail)
     }
     if (write->status != STATUS_OK && write->dir == group->dir) {
         group_fail(group, write->status);
-    } else if (write->after.kind != 0 && !group->closed) {
+    } else if (write->is_ordered) {
+        write->status = group->placing.failure;
+    }
+    run_queue_count(&write->dir->runs, -(int64_t)write->backlog_bytes);
+    if (write->cost > 0) {
+        end_queued(write);
+    }
+    if (write->status == STATUS_OK && write->after.kind != 0 && !group->closed) {
         group_step(group, &write->after);
     }
     if (write->done != NULL) {
@@ -73,31 +108,104 @@ static void write_ended(struct shard *shard, struct mail *mail)
     group_io_done(group);
 }
 
+void group_journal_release(struct group *group)
+{
+    struct list released;
+    struct list_link *link;
+    assert(group->placing.runs == 0);
+    list_init(&released);
+    list_append_all(&released, &group->placing.held);
+    while ((link = list_pop_front(&released)) != NULL) {
+        complete(container_of(link, struct group_write, link));
+    }
+}
+
+/* Runs are written at the same time as their references, and either may end first. */
+static void operation_ended(struct shard *shard, struct mail *mail)
+{
+    struct operation *operation = container_of(mail, struct operation, mail);
+    struct list_link *link;
+    assert(operation->shard == shard);
+    while ((link = list_pop_front(&operation->writes)) != NULL) {
+        struct group_write *write = container_of(link, struct group_write, link);
+        struct placing *placing = &write->group->placing;
+        write->status = operation->status;
+        if ((write->has_runs && placing->runs > 0) ||
+            (write->is_ordered && !list_is_empty(&placing->held))) {
+            list_push_back(&placing->held, link);
+        } else {
+            complete(write);
+        }
+    }
+    memory_free(operation->op.layout);
+    memory_free(operation);
+}
+
 /* On the journal's thread. */
 static void journal_done(struct journal_op *op, enum status status)
 {
-    struct group_write *write = container_of(op, struct group_write, op);
-    write->status = status;
-    write->mail.run = write_ended;
-    shard_post_batched(write->group->shard, &write->mail);
+    struct operation *operation = container_of(op, struct operation, op);
+    operation->status = status;
+    shard_post_batched(operation->shard, &operation->mail);
+}
+
+static size_t journal_bytes(const struct group_write *write)
+{
+    size_t bytes = write->count * JOURNAL_RECORD_OVERHEAD;
+    for (size_t i = 0; i < write->count; i++) {
+        bytes += write->records[i].payload.length;
+    }
+    return bytes;
+}
+
+/* Takes the first writes, as many as the journal lays out in one piece. */
+static struct operation *operation_new(struct shard *shard, struct list *writes)
+{
+    size_t count = 0;
+    size_t bytes = 0;
+    struct list_link *link = list_first(writes);
+    for (; link != NULL; link = list_next(writes, link)) {
+        const struct group_write *write = container_of(link, struct group_write, link);
+        bytes += journal_bytes(write);
+        if (count > 0 && bytes > JOURNAL_OP_BYTES) {
+            break;
+        }
+        count += write->count;
+    }
+    struct operation *operation =
+        memory_new(sizeof *operation + count * sizeof(struct journal_record));
+    *operation = (struct operation){
+        .op = {.records = operation->records, .done = journal_done, .keeps_payloads = true},
+        .mail.run = operation_ended,
+        .shard = shard};
+    list_init(&operation->writes);
+    while (operation->op.record_count < count) {
+        struct group_write *write = container_of(list_pop_front(writes), struct group_write, link);
+        memcpy(operation->records + operation->op.record_count, write->records,
+               write->count * sizeof write->records[0]);
+        operation->op.record_count += write->count;
+        list_push_back(&operation->writes, &write->link);
+        if (planted(PLANT_ACK_BEFORE_SYNC) && write->after.kind != 0 && !write->group->closed) {
+            group_step(write->group, &write->after);
+        }
+    }
+    return operation;
 }
 
 /* At the end of the turn: all that the turn's requests want written leaves together, so that it
  * goes into one write of the journal and not the first alone into one, the rest into the next. */
-static void submit_writes(struct shard_dir *dir)
+static void submit_writes(struct shard *shard, struct shard_dir *dir)
 {
-    struct list_link *link;
     struct list ops;
     list_init(&ops);
-    while ((link = list_pop_front(&dir->writes)) != NULL) {
-        struct group_write *write = container_of(link, struct group_write, link);
-        if (planted(PLANT_ACK_BEFORE_SYNC) && write->after.kind != 0 && !write->group->closed) {
-            group_step(write->group, &write->after);
-        }
+    run_queue_dispatch(dir);
+    while (!list_is_empty(&dir->writes)) {
+        struct operation *operation = operation_new(shard, &dir->writes);
         if (dir->journal != NULL) {
-            list_push_back(&ops, &write->op.link);
+            journal_op_lay_out(&operation->op);
+            list_push_back(&ops, &operation->op.link);
         } else {
-            journal_done(&write->op, STATUS_CLOSED); /* the process ends */
+            journal_done(&operation->op, STATUS_CLOSED); /* the process ends */
         }
     }
     if (!list_is_empty(&ops)) {
@@ -109,92 +217,91 @@ void group_journal_submit(struct shard_task *task)
 {
     struct replicas *replicas = container_of(task, struct replicas, submit);
     for (int i = 0; i < replicas->dir_count; i++) {
-        submit_writes(&replicas->dirs[i]);
+        submit_writes(replicas->shard, &replicas->dirs[i]);
     }
 }
 
 static void enqueue(struct group_write *write)
 {
     struct replicas *replicas = write->group->shard->replicas;
-    assert(write->references == NULL);
-    write->op.done = journal_done;
+    assert(write->count > 0);
     list_push_back(&write->dir->writes, &write->link);
     shard_defer(write->group->shard, &replicas->submit);
 }
 
-/* A reference reaches the journal after its batch is durable, and a group's records keep their
- * order. */
+/* A group's records keep their order, so its queued entries go first. */
 static void submit(struct group_write *write)
 {
     struct group *group = write->group;
+    group_journal_dispatch(group, SIZE_MAX);
     if (group_is_replicated(group)) {
-        write->begun_ms = clock_monotonic_ms();
+        write->begun_ms = write->cost > 0 ? write->begun_ms : clock_monotonic_ms();
         list_push_back(&group->writes, &write->under_way);
     }
-    if (write->references != NULL || !list_is_empty(&group->placing.held)) {
-        list_push_back(&group->placing.held, &write->link);
-    } else {
-        enqueue(write);
-    }
+    write->is_ordered = true;
+    enqueue(write);
 }
 
-static bool waits_for_places(const struct group_write *write)
+void group_journal_dispatch(struct group *group, size_t min_run_bytes)
 {
-    for (size_t i = 0; write->references != NULL && i < write->op.record_count; i++) {
-        if (write->references[i].block != NULL &&
-            placing_is_writing(write->group, slice_view(write->references[i]),
-                               write->records[i].index)) {
-            return true;
-        }
+    struct placing *placing = &group->placing;
+    struct group_write *write = placing->queued;
+    if (write == NULL) {
+        return;
     }
-    return false;
+    if (min_run_bytes != SIZE_MAX && placing_is_possible(group)) {
+        write->count = placing_begin(group, write->records, write->count, min_run_bytes);
+        write->has_runs = placing->is_writing;
+    }
+    write->begun_ms = placing->first_queued_us / 1000;
+    write->cost =
+        run_queue_remove(group, write->has_runs ? placing->runs : 0, journal_bytes(write));
+    placing->queued = NULL;
+    placing->queued_bytes = 0;
+    submit(write);
 }
 
-static void take_references(struct group_write *write, bool are_used)
+void group_journal_seal(struct group *group)
 {
-    for (size_t i = 0; write->references != NULL && i < write->op.record_count; i++) {
-        struct slice unused = write->references[i];
-        if (unused.block != NULL && are_used) {
-            unused = write->records[i].payload;
-            write->records[i].payload = write->references[i];
-            write->records[i].tag = PLACED_TAG;
-        }
-        block_unref(unused.block);
-    }
-    free(write->references);
-    write->references = NULL;
+    assert(!group->placing.is_writing && !group->closed);
+    struct group_write *write = write_new(group, 1);
+    write->records[0] =
+        (struct journal_record){.kind = JOURNAL_ENTRY, .tag = RUN_TAG_UNSEALED, .group = group->id};
+    enqueue(write);
 }
 
-void group_journal_release(struct group *group, bool trusts_places)
-{
-    struct list_link *link;
-    while ((link = list_first(&group->placing.held)) != NULL) {
-        struct group_write *write = container_of(link, struct group_write, link);
-        if (trusts_places && waits_for_places(write)) {
-            return;
-        }
-        list_remove(link);
-        take_references(write, trusts_places);
-        enqueue(write);
-    }
-}
-
-static void place_large_batches(struct group_write *write)
+/* Joins an append to the group's queued entries. */
+static void queue(struct group_write *write)
 {
     struct group *group = write->group;
-    for (size_t i = 0; i < write->op.record_count; i++) {
-        if (write->records[i].payload.length < group->shard->replicas->placed_from_bytes) {
-            continue;
-        }
-        struct slice reference =
-            placing_begin(group, raft_entry_at(group->raft, write->records[i].index));
-        if (reference.block != NULL && write->references == NULL) {
-            write->references = memory_new_zero(write->op.record_count, sizeof reference);
-        }
-        if (reference.block != NULL) {
-            write->references[i] = reference;
-        }
+    struct placing *placing = &group->placing;
+    struct group_write *queued = placing->queued;
+    if (queued != NULL && (queued->after.persisted.term != write->after.persisted.term ||
+                           queued->after.persisted.index + 1 != write->records[0].index)) {
+        group_journal_dispatch(group, SIZE_MAX);
+        queued = NULL;
     }
+    placing->queued_bytes += journal_bytes(write);
+    if (queued == NULL) {
+        placing->queued = write;
+        placing->queued_from = write->records[0].index;
+    } else {
+        size_t count = queued->count + write->count;
+        if (count > queued->capacity) {
+            queued->capacity = count < FIRST_QUEUED_RECORDS ? FIRST_QUEUED_RECORDS : 2 * count;
+            queued = memory_resize(queued, 1,
+                                   sizeof *queued + queued->capacity * sizeof queued->records[0]);
+        }
+        memcpy(queued->records + queued->count, write->records,
+               write->count * sizeof write->records[0]);
+        queued->count = count;
+        queued->after = write->after;
+        queued->backlog_bytes += write->backlog_bytes;
+        placing->queued = queued;
+        memory_free(write);
+        group->io_pending--;
+    }
+    run_queue_add(group);
 }
 
 uint64_t group_journal_oldest_ms(const struct group *group)
@@ -207,7 +314,7 @@ uint64_t group_journal_oldest_ms(const struct group *group)
 static void fill(struct group_write *write, enum journal_kind kind, uint64_t first, uint64_t last)
 {
     const struct group *group = write->group;
-    assert(last + 1 - first <= write->op.record_count);
+    assert(last + 1 - first <= write->count);
     for (uint64_t index = first; index <= last; index++) {
         const struct raft_entry *entry = raft_entry_at(group->raft, index);
         write->records[index - first] = (struct journal_record){
@@ -229,11 +336,21 @@ void group_journal_append(struct group *group, uint64_t first, uint64_t last, ui
     assert(first <= last);
     struct group_write *write = write_new(group, last - first + 1);
     fill(write, JOURNAL_ENTRY, first, last);
-    place_large_batches(write);
     write->after.kind = RAFT_EVENT_PERSISTED;
     write->after.persisted.term = term;
     write->after.persisted.index = last;
-    submit(write);
+    size_t max_bytes = 0;
+    for (size_t i = 0; i < write->count; i++) {
+        size_t bytes = write->records[i].payload.length;
+        write->backlog_bytes += bytes >= group->dir->runs.min_batch_bytes ? bytes : 0;
+        max_bytes = bytes > max_bytes ? bytes : max_bytes;
+    }
+    run_queue_count(&group->dir->runs, (int64_t)write->backlog_bytes);
+    if (run_queue_takes(group, max_bytes)) {
+        queue(write);
+    } else {
+        submit(write);
+    }
 }
 
 static void copied(void *context, enum status status)
@@ -331,19 +448,32 @@ static void places_truncated(void *context, enum status status)
     }
 }
 
-void group_journal_truncate(struct group *group, uint64_t index)
+static struct group_write *truncation_new(struct group *group, uint64_t index)
 {
     struct group_write *write = write_new(group, 1);
     write->records[0] =
         (struct journal_record){.kind = JOURNAL_TRUNCATE, .group = group->id, .index = index};
-    if (placing_exists(group, index)) {
-        struct placing *placing = &group->placing;
-        bool is_lowest = placing->truncations++ == 0 || index < placing->truncated_from;
-        placing->truncated_from = is_lowest ? index : placing->truncated_from;
-        write->done = places_truncated;
-        write->context = group;
-    }
+    return write;
+}
+
+void group_journal_truncate_places(struct group *group, uint64_t index)
+{
+    struct group_write *write = truncation_new(group, index);
+    struct placing *placing = &group->placing;
+    bool is_lowest = placing->truncations++ == 0 || index < placing->truncated_from;
+    placing->truncated_from = is_lowest ? index : placing->truncated_from;
+    write->done = places_truncated;
+    write->context = group;
     submit(write);
+}
+
+void group_journal_truncate(struct group *group, uint64_t index)
+{
+    if (placing_exists(group, index)) {
+        group_journal_truncate_places(group, index);
+    } else {
+        submit(truncation_new(group, index));
+    }
 }
 
 void group_journal_forget(struct group *carrier, struct shard_dir *dir, const uint64_t *ids,

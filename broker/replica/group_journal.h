@@ -54,8 +54,17 @@ void group_io_done(struct group *group);
 /* Applies what was committed while applying was paused. */
 void group_resume(struct group *group);
 
-/* Submits the held writes whose placed batches are durable (placement/placing.h). Without
- * `trusts_places` it submits all of them, with their whole batches. */
-void group_journal_release(struct group *group, bool trusts_places);
+/* Submits the entries that the group has in the run queue (bypass/run_queue.h), if any. Runs of at
+ * least `min_run_bytes` are placed; with SIZE_MAX none is, and other runs may be in flight. */
+void group_journal_dispatch(struct group *group, size_t min_run_bytes);
+
+/* The group's runs have ended: completes the writes that waited for them. */
+void group_journal_release(struct group *group);
+
+/* Submits the record that all runs of the group are durable. None may be in flight. */
+void group_journal_seal(struct group *group);
+
+/* Submits a truncation of entries that have or had places. */
+void group_journal_truncate_places(struct group *group, uint64_t index);
 
 #endif

@@ -34,6 +34,7 @@ struct partition {
     struct gated_producer *gate; /* transactions/gate.h; null as a rule */
     struct delay_store *delay;   /* delay/delay_store.h; null as a rule */
     struct partition *next_log;  /* the next log of the delay store, or null */
+    size_t run_bytes;            /* while its queued batches are being placed */
     bool damaged;
 };
 

@@ -100,14 +100,6 @@ size_t replicas_max_open_files(const struct broker *broker)
     return open_files(broker) + (are_few ? (size_t)allowed / 8 : MAX_UNCACHED_FILES);
 }
 
-/* Placing a batch takes a sync, which flush.policy=interval is there to avoid. */
-static size_t placed_from_bytes(const struct config *config)
-{
-    int32_t bytes = config_int(config, CONFIG_OTTLA_JOURNAL_BYPASS_BYTES);
-    bool is_durable = view_is(config_text(config, CONFIG_FLUSH_POLICY), "durable");
-    return bytes > 0 && is_durable ? (size_t)bytes + GROUP_PAYLOAD_PREFIX : SIZE_MAX;
-}
-
 static void open_dirs(struct replicas *replicas, const struct replicas_parts *parts)
 {
     struct broker *broker = replicas->shard->broker;
@@ -115,8 +107,8 @@ static void open_dirs(struct replicas *replicas, const struct replicas_parts *pa
     struct log_shard_settings settings = {
         .tail_budget_bytes = parts->tail_bytes / count + 1, /* 0 would select the default */
         .open_file_limit = open_files(broker) / (size_t)broker->shard_count / count + 1,
-        .placed_limit_bytes = (size_t)config_long(broker->config, CONFIG_JOURNAL_SIZE_BYTES) / 2 /
-                              (size_t)broker->shard_count,
+        .placed_limit_bytes = (size_t)config_long(broker->config, CONFIG_JOURNAL_SIZE_BYTES) / 4 *
+                              3 / (size_t)broker->shard_count,
         .wake = wake_for_jobs,
         .context = replicas->shard,
     };
@@ -128,6 +120,7 @@ static void open_dirs(struct replicas *replicas, const struct replicas_parts *pa
         dir->journal = dir->data->journal;
         dir->writer = dir->data->writer;
         dir->logs = log_shard_new(dir->writer, &settings);
+        run_queue_init(&dir->runs, replicas->shard);
         list_init(&dir->writes);
         list_init(&dir->dirty);
     }
@@ -159,7 +152,6 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
         raft_actions_init(&replicas->actions[i]);
     }
     open_dirs(replicas, parts);
-    replicas->placed_from_bytes = placed_from_bytes(config);
     replicas->listener->open(shard);
     replicas->next_retention_ms =
         clock_monotonic_ms() + (uint64_t)config_long(config, CONFIG_LOG_INITIAL_TASK_DELAY_MS);
@@ -488,6 +480,8 @@ void replicas_read_log_stats(const struct replicas *replicas, struct log_shard_s
         stats->written_bytes += more.written_bytes;
         stats->writes += more.writes;
         stats->syncs += more.syncs;
+        stats->runs += more.runs;
+        stats->run_bytes += more.run_bytes;
         stats->compacted_rolls += more.compacted_rolls;
         stats->cleaner_read_bytes += more.cleaner_read_bytes;
         stats->cleaner_written_bytes += more.cleaner_written_bytes;
@@ -508,6 +502,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     group_leave_tick(replicas, now_ms);
     for (int i = 0; i < replicas->dir_count; i++) {
         log_shard_tick(replicas->dirs[i].logs, clock_wall_ms());
+        run_queue_tick(&replicas->dirs[i]);
         checkpoint_due(replicas, &replicas->dirs[i], now_ms);
         checkpoint_ahead(replicas, &replicas->dirs[i]);
     }

@@ -102,7 +102,6 @@ struct replicas {
     struct raft_actions actions[REPLICAS_STEP_DEPTH];
     int depth;
     uint64_t checkpoint_interval_ms;
-    size_t placed_from_bytes;         /* smaller entries go to the journal whole; SIZE_MAX: all */
     uint64_t next_retention_ms;
     uint64_t last_retention_ms;
     struct awaited *awaited;          /* broker/replica/awaited.h */

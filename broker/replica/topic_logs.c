@@ -168,7 +168,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         .log_start = known == NULL ? unlisted : known->log_start,
         .checksums = known == NULL ? VIEW_EMPTY : buffer_view(&known->checksums),
     };
-    placed_boot_keep(boot, partition->number, &recovery);
+    placed_boot_keep(group, boot, partition->number, &recovery);
     *damage = (struct log_damage){.file = ""};
     struct log_shard *logs = group->dir->logs;
     bool is_nested = identity.subdirectory != NULL;

@@ -26,7 +26,6 @@ struct log_places *log_places_of(struct partition_log *log)
         struct log_places *places = memory_new_zero(1, sizeof *places);
         list_init(&places->planned);
         list_init(&places->appended);
-        list_init(&places->writing);
         places->untrimmed = -1;
         log->content->places = places;
     }
@@ -38,11 +37,7 @@ static void place_free(struct log_shard *shard, struct log_place *place)
     assert(shard->placed_bytes >= place->length);
     shard->placed_bytes -= place->length;
     assert(!list_contains(&place->link));
-    if (list_contains(&place->by_age)) {
-        list_remove(&place->by_age);
-    }
-    block_unref(place->batch.block);
-    free(place);
+    memory_free(place);
 }
 
 static void free_all(struct log_shard *shard, struct list *list)
@@ -87,7 +82,7 @@ bool log_place_plan(const struct partition_log *log, struct log_plan *plan)
     return active != NULL;
 }
 
-static struct batch_header header_of(const struct log_place_request *request)
+struct batch_header log_places_header(const struct log_place_request *request)
 {
     struct batch_header header;
     enum status status = batch_read_header(slice_view(request->batch), &header);
@@ -95,109 +90,82 @@ static struct batch_header header_of(const struct log_place_request *request)
     return header;
 }
 
-static struct log_place *add_place(struct partition_log *log,
-                                   const struct log_place_request *request)
+struct log_place *log_places_add(struct partition_log *log, const struct log_place_request *request,
+                                 const struct batch_header *header)
 {
-    const struct batch_header header = header_of(request);
     struct log_places *places = log_places_of(log);
-    struct log_place *place = memory_new_zero(1, sizeof *place);
-    *place = (struct log_place){.owner = request->owner,
-                                .index = request->index,
+    struct log_place *place = memory_new(sizeof *place);
+    *place = (struct log_place){.index = request->index,
                                 .location = request->location,
                                 .length = request->batch.length,
-                                .base_offset = header.base_offset,
-                                .next_offset = batch_last_offset(&header) + 1,
-                                .crc = header.crc};
+                                .base_offset = header->base_offset,
+                                .next_offset = batch_last_offset(header) + 1,
+                                .crc = header->crc};
     log->shard->placed_bytes += place->length;
-    if (place->base_offset >= log->next_offset) {
-        list_push_back(&places->planned, &place->link);
-    } else {
-        list_push_back(&places->appended, &place->link);
-        list_push_back(&log->shard->placed, &place->by_age);
-    }
+    list_push_back(place->base_offset >= log->next_offset ? &places->planned : &places->appended,
+                   &place->link);
     return place;
 }
 
-/* A power failure must leave the active segment's file, and all segments before it whole. */
+/* A power failure must leave LOG_PLACED_NAME, the active segment's file, and all segments before it
+ * whole. */
 static bool has_durable_segment(struct partition_log *log)
 {
     struct log_content *content = log->content;
+    struct log_places *places = log_places_of(log);
     size_t count = content->segment_count;
     assert(count > 0);
-    if (content->segments[count - 1]->on_disk && !content->names_unsynced &&
+    if (places->is_noted && content->segments[count - 1]->on_disk && !content->names_unsynced &&
         content->metadata_durable && (count == 1 || content->segments[count - 2]->finished)) {
         return true;
     }
-    if (content->flying == NULL) {
+    if (content->flying == NULL || !places->is_noted) {
+        places->wants_note = true;
         content->sync_wanted = true;
         log_write_submit(log);
     }
     return false;
 }
 
-bool log_place_write(struct partition_log *log, const struct log_place_request *request)
+static bool open_run(struct partition_log *log, const struct log_place_request *first,
+                     int64_t base_offset)
+{
+    struct log_writer *writer = log->shard->writer;
+    if (disk_space_is_full(log_writer_disk_space(writer)) || log_writer_is_short_of_files(writer) ||
+        !has_durable_segment(log) || log->content->places->untrimmed >= 0) {
+        return false;
+    }
+    log->content->places->job = place_job_open(log, first);
+    log->content->places->job_offset = base_offset;
+    return log->content->places->job != NULL;
+}
+
+bool log_place_add(struct partition_log *log, const struct log_place_request *request)
 {
     const struct log_shard *shard = log->shard;
-    const struct batch_header header = header_of(request);
+    const struct batch_header header = log_places_header(request);
     assert(header.base_offset >= log->next_offset && request->index > 0);
     assert(request->location.segment == log_active(log->content)->base_offset);
     if (partition_log_status(log) != STATUS_OK || log->settings->compact ||
         shard->placed_bytes + request->batch.length > shard->settings.placed_limit_bytes ||
-        shard->unwritten_bytes > shard->settings.tail_budget_bytes / 2 ||
         log_must_roll(log, request->location.position, &header, shard->now_ms) ||
-        disk_space_is_full(log_writer_disk_space(shard->writer)) ||
-        log_writer_is_short_of_files(shard->writer) || !has_durable_segment(log) ||
-        log_places_of(log)->untrimmed >= 0) {
+        (log_places_of(log)->job == NULL && !open_run(log, request, header.base_offset)) ||
+        !place_job_add(log->content->places->job, request)) {
         return false;
     }
-    struct log_places *places = log->content->places;
-    struct place_job *job = places->job == NULL ? place_job_open(log) : places->job;
-    if (job == NULL) {
-        return false;
-    }
-    struct log_place *place = add_place(log, request);
-    place->batch = request->batch;
-    block_ref(place->batch.block);
-    list_push_back(&places->writing, &place->writing);
-    if (places->job == NULL) {
-        place_job_submit(job);
-    }
+    log_places_add(log, request, &header);
     return true;
 }
 
-bool log_place_restore(struct partition_log *log, const struct log_place_request *request)
-{
-    const struct batch_header header = header_of(request);
-    const struct log_segment *active = log->content != NULL ? log_active(log->content) : NULL;
-    if (active == NULL || (header.base_offset >= log->next_offset &&
-                           active->base_offset != request->location.segment)) {
-        return false;
-    }
-    add_place(log, request);
-    return true;
-}
-
-void log_place_restored(struct partition_log *log)
-{
-    struct log_places *places = places_if_any(log);
-    if (places != NULL && places->has_kept_tail) {
-        places->has_kept_tail = false;
-        places->untrimmed = log_active(log->content)->base_offset;
-        log_write_submit(log);
-    }
-}
-
-bool log_place_is_writing(const struct partition_log *log, uint64_t index)
+bool log_place_start(struct partition_log *log)
 {
     const struct log_places *places = places_if_any(log);
-    struct list_link *first = places != NULL ? list_first(&places->writing) : NULL;
-    return first != NULL && container_of(first, struct log_place, writing)->index <= index;
+    return places != NULL && places->job != NULL && place_job_start(places->job);
 }
 
 int64_t log_places_writing_from(const struct log_places *places)
 {
-    struct list_link *first = places != NULL ? list_first(&places->writing) : NULL;
-    return first != NULL ? container_of(first, struct log_place, writing)->base_offset : INT64_MAX;
+    return places != NULL && places->job != NULL ? places->job_offset : INT64_MAX;
 }
 
 static const struct log_place *last_place(const struct log_places *places)
@@ -211,8 +179,9 @@ static const struct log_place *last_place(const struct log_places *places)
 
 bool log_place_exists(const struct partition_log *log, uint64_t index)
 {
-    const struct log_place *last = last_place(places_if_any(log));
-    return last != NULL && last->index >= index;
+    const struct log_places *places = places_if_any(log);
+    const struct log_place *last = last_place(places);
+    return (last != NULL && last->index >= index) || (places != NULL && places->untrimmed >= 0);
 }
 
 uint64_t log_places_end(const struct log_places *places, int64_t segment)
@@ -257,8 +226,8 @@ bool log_places_append(struct partition_log *log, const struct batch_header *hea
     struct log_place *place = place_of(list_first(&places->planned));
     size_t length = batch_size_bytes(header);
     assert(place != NULL);
-    *is_placed = header->base_offset == place->base_offset;
-    if (!*is_placed) {
+    *is_placed = header->base_offset == place->base_offset && !place->is_headerless;
+    if (header->base_offset != place->base_offset) {
         return batch_last_offset(header) < place->base_offset &&
                position + length <= place->location.position;
     }
@@ -268,7 +237,6 @@ bool log_places_append(struct partition_log *log, const struct batch_header *hea
     }
     list_remove(&place->link);
     list_push_back(&places->appended, &place->link);
-    list_push_back(&log->shard->placed, &place->by_age);
     return true;
 }
 
@@ -280,7 +248,7 @@ void log_place_drop(struct partition_log *log, uint64_t index)
         struct log_place *place = place_of(link);
         link = list_next(&places->planned, link);
         if (place->index >= index) {
-            assert(!list_contains(&place->writing));
+            assert(place->next_offset <= log_places_writing_from(places));
             places->untrimmed = place->location.segment;
             list_remove(&place->link);
             place_free(log->shard, place);
@@ -302,43 +270,15 @@ void log_place_release(struct partition_log *log, uint64_t index)
            place_of(link)->next_offset <= log->content->written_offset) {
         struct log_place *place = place_of(link);
         link = list_next(&places->appended, link);
-        assert(!list_contains(&place->writing));
+        assert(place->next_offset <= log_places_writing_from(places));
         list_remove(&place->link);
         place_free(log->shard, place);
     }
     log_drop_below_start(log, log->shard->now_ms);
 }
 
-struct log_place_owner *log_place_owner_to_release(const struct log_shard *shard)
+unsigned log_place_used_percent(const struct log_shard *shard)
 {
-    struct list_link *oldest = list_first(&shard->placed);
-    return oldest != NULL && shard->placed_bytes > shard->settings.placed_limit_bytes / 2
-               ? container_of(oldest, struct log_place, by_age)->owner
-               : NULL;
-}
-
-enum status log_place_read(const struct log_identity *identity, struct log_location location,
-                           uint8_t *batch, size_t length)
-{
-    char directory[FILE_PATH_MAX];
-    char path[FILE_PATH_MAX];
-    struct batch_header header;
-    struct file *file;
-    size_t got = 0;
-    assert(length >= BATCH_HEADER_BYTES && location.segment >= 0);
-    log_directory_path(identity, directory);
-    log_file_path(directory, location.segment, LOG_FILE_LOG, path);
-    enum status status = file_exists(path) ? file_open(path, FILE_READ, &file) : STATUS_CORRUPT;
-    if (status != STATUS_OK) {
-        return status;
-    }
-    status = file_read(file, location.position + BATCH_HEADER_BYTES, batch + BATCH_HEADER_BYTES,
-                       length - BATCH_HEADER_BYTES, &got);
-    file_unref(file);
-    if (status == STATUS_OK &&
-        (got != length - BATCH_HEADER_BYTES ||
-         batch_validate((struct view){batch, length}, &header) != STATUS_OK)) {
-        return STATUS_CORRUPT;
-    }
-    return status;
+    return (unsigned)((uint64_t)shard->placed_bytes * 100 /
+                      (shard->settings.placed_limit_bytes + 1));
 }

@@ -4,29 +4,30 @@
 
 #include "protocol/records.h"
 #include "storage/bypass/log_place.h"
+#include "storage/flush/resync.h"
 
 struct log_place {
-    struct list_link link;    /* in `planned` or `appended` */
-    struct list_link writing; /* until it is durable */
-    struct list_link by_age;  /* in the shard's appended places */
-    struct log_place_owner *owner;
-    struct slice batch; /* a reference, until it is durable */
+    struct list_link link; /* in `planned` or `appended` */
     uint64_t index;
     struct log_location location;
     size_t length;
     int64_t base_offset;
     int64_t next_offset;
     uint32_t crc;
+    bool is_headerless; /* the log writer writes its batch again, whole */
 };
 
 /* Each list is in the order of offsets. */
 struct log_places {
     struct list planned;
     struct list appended;
-    struct list writing;
-    struct place_job *job; /* in flight, for the first of `writing` */
-    int64_t untrimmed;     /* the segment whose file may have bytes of no place; -1: none */
-    bool has_kept_tail;    /* recovery left bytes past the end of the active segment */
+    struct place_job *job;  /* of the run that is being formed or written */
+    int64_t job_offset;     /* its first offset */
+    struct resync unsynced; /* restored places that are yet to be made durable */
+    bool is_noted;          /* a job of the log writer has been told to create LOG_PLACED_NAME */
+    bool wants_note;        /* the next one is to be */
+    int64_t untrimmed;      /* the segment whose file may have bytes of no place; -1: none */
+    bool has_kept_tail;     /* recovery left bytes past the end of the active segment */
 };
 
 /* Made when the log has none. The log must have content. */
@@ -35,11 +36,21 @@ struct log_places *log_places_of(struct partition_log *log);
 /* Releases them; a job in flight is orphaned. */
 void log_places_free(struct partition_log *log);
 
-/* A job with the files of the active segment; null if they cannot be opened. */
-struct place_job *place_job_open(struct partition_log *log);
+/* The header of the request's batch, which is valid. */
+struct batch_header log_places_header(const struct log_place_request *request);
 
-/* Starts it for the first places that are not durable. Further jobs follow by themselves. */
-void place_job_submit(struct place_job *job);
+/* Adds a place, planned or appended by its offset. */
+struct log_place *log_places_add(struct partition_log *log, const struct log_place_request *request,
+                                 const struct batch_header *header);
+
+/* An empty run that starts at the request's location; null if the file cannot be opened. */
+struct place_job *place_job_open(struct partition_log *log, const struct log_place_request *first);
+
+/* False if the batch does not continue the run. */
+MUST_USE bool place_job_add(struct place_job *job, const struct log_place_request *request);
+
+/* False if the run is in flight already. */
+bool place_job_start(struct place_job *job);
 
 /* Detaches the job in flight from its log. */
 void place_job_orphan(struct place_job *job);
@@ -50,8 +61,8 @@ bool log_places_are_planned(const struct log_places *places);
 /* Whether the journal refers to bytes of this segment. */
 bool log_places_hold(const struct log_places *places, int64_t segment);
 
-/* The batch is about to be appended at `position` of the active segment. `is_placed` says that only
- * its header is left to be written. False if it would overwrite the place of another batch. */
+/* The batch is about to be appended at `position` of the active segment. `is_placed` says that the
+ * log writer skips it. False if it would overwrite the place of another batch. */
 MUST_USE bool log_places_append(struct partition_log *log, const struct batch_header *header,
                                 uint64_t position, bool *is_placed);
 

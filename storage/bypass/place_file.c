@@ -24,7 +24,8 @@ enum status place_file_write_around(struct file *file, uint64_t position, const 
     for (int i = 0; i < part_count && status == STATUS_OK; i++) {
         end += parts[i].iov_len + skips[i];
         if (skips[i] > 0 || i + 1 == part_count) {
-            status = file_write(file, position, &parts[first], i + 1 - first);
+            bool is_empty = end - skips[i] == position;
+            status = is_empty ? status : file_write(file, position, &parts[first], i + 1 - first);
             position = end;
             first = i + 1;
         }

@@ -48,17 +48,22 @@ static enum status make_directory(struct log_write *write)
                : status;
 }
 
-enum status log_note_gaps(const char *directory)
+static enum status create_empty(const char *directory, const char *name)
 {
     char path[FILE_PATH_MAX];
     struct file *file;
-    int length = snprintf(path, sizeof path, "%s/%s", directory, LOG_GAPS_NAME);
+    int length = snprintf(path, sizeof path, "%s/%s", directory, name);
     assert(length > 0 && (size_t)length < sizeof path);
     enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
     if (status == STATUS_OK) {
         file_unref(file);
     }
     return status;
+}
+
+enum status log_note_gaps(const char *directory)
+{
+    return create_empty(directory, LOG_GAPS_NAME);
 }
 
 static enum status open_missing(struct log_write *write)
@@ -230,6 +235,9 @@ enum status log_write_job_run(struct log_job *job)
     }
     if (status == STATUS_OK && write->note_gaps) {
         status = log_note_gaps(write->directory);
+    }
+    if (status == STATUS_OK && write->note_placed) {
+        status = create_empty(write->directory, LOG_PLACED_NAME);
     }
     if (status == STATUS_OK) {
         status = open_missing(write);

@@ -20,6 +20,7 @@ struct log_write {
     bool sync_names;
     bool finishes;         /* the segment takes no more */
     bool note_gaps;        /* make LOG_GAPS_NAME */
+    bool note_placed;      /* make LOG_PLACED_NAME */
     struct file *log_file; /* null: to be opened; results stay here */
     struct file *offsets_file;
     struct file *times_file;

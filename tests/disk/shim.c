@@ -12,7 +12,8 @@
  * not return before the trigger changes; the file TRIGGER.held shows that one waits. "EMFILE open":
  * opening fails, with a third word as above. "SECTORS told" and "SECTORS untold": direct I/O needs
  * 16 KiB alignment, and statx does or does not report that. "EIO writeback": only sync_file_range
- * fails, with a third word as above. "EIO syncfs": only syncfs fails.
+ * fails, with a third word as above. "EIO syncfs": only syncfs fails. "HOLD write" and "HOLD sync":
+ * writes or syncs of .log files wait like those reads.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -154,7 +155,6 @@ SHIM(ssize_t, write, WRITES, (int fd, const void *data, size_t count), (fd, data
 SHIM(ssize_t, sendfile, SENDS, (int to, int fd, off_t *at, size_t count), (to, fd, at, count))
 SHIM(ssize_t, sendfile64, SENDS, (int to, int fd, off64_t *at, size_t count), (to, fd, at, count))
 SHIM(int, fsync, SYNCS, (int fd), (fd))
-SHIM(int, fdatasync, SYNCS, (int fd), (fd))
 SHIM(int, syncfs, SYNCFS, (int fd), (fd))
 SHIM(int, sync_file_range, WRITEBACKS, (int fd, off64_t at, off64_t length, unsigned flags),
      (fd, at, length, flags))
@@ -162,17 +162,28 @@ SHIM(int, ftruncate64, WRITES, (int fd, off64_t size), (fd, size))
 SHIM(int, fallocate64, WRITES, (int fd, int mode, off64_t at, off64_t length),
      (fd, mode, at, length))
 
-ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t at)
-{
-    int rejected = fails(fd, WRITES) || is_misaligned(fd, at, parts[0].iov_len);
-    return rejected ? -1 : REAL(pwritev64)(fd, parts, count, at);
-}
-
 static int is_log(int fd)
 {
     char link[64], path[4096] = "";
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     return readlink(link, path, sizeof path - 1) > 0 && is_under(path) && strstr(path, ".log");
+}
+
+ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t at)
+{
+    if (is_log(fd)) {
+        hold("write");
+    }
+    int rejected = fails(fd, WRITES) || is_misaligned(fd, at, parts[0].iov_len);
+    return rejected ? -1 : REAL(pwritev64)(fd, parts, count, at);
+}
+
+int fdatasync(int fd)
+{
+    if (is_log(fd)) {
+        hold("sync");
+    }
+    return fails(fd, SYNCS) ? -1 : REAL(fdatasync)(fd);
 }
 
 /* RWF_NOWAIT starts a readahead, and would succeed if that finished at once. */

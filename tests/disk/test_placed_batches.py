@@ -152,6 +152,7 @@ def test_a_corrupt_placed_batch_takes_its_replica_offline():
             client.create_topic("t")
             client.create_topic("other")
             warm_up(client, [broker])
+            write(client, [False])  # the last run's seal precedes this in the journal
         broker.kill9()
         size = os.path.getsize(segments(broker)[0])
         with open(segments(broker)[0], "r+b") as file:

@@ -144,11 +144,25 @@ static void render_storage(struct exposition *out, const struct broker *broker)
     }
 }
 
+static void render_runs(struct exposition *out, const struct snapshot *snapshot)
+{
+    uint64_t runs = 0;
+    uint64_t bytes = 0;
+    for (int i = 0; i < snapshot->shard_count; i++) {
+        runs += snapshot->shards[i].logs.runs;
+        bytes += snapshot->shards[i].logs.run_bytes;
+    }
+    metric_counter(out, "ottla_log_runs_total", (double)runs,
+                   "Runs of batches that bypassed the journal; each takes one sync.");
+    metric_counter(out, "ottla_log_run_bytes_total", (double)bytes, "Bytes in those runs.");
+}
+
 void render_node(struct exposition *out, const struct snapshot *snapshot)
 {
     assert(snapshot->cluster != NULL);
     render_brokers(out, snapshot);
     render_quorum(out, &snapshot->quorum);
     render_shard_totals(out, snapshot);
+    render_runs(out, snapshot);
     render_storage(out, snapshot->broker);
 }

@@ -4,53 +4,48 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "base/memory.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/bypass/placing.h"
+#include "broker/replica/bypass/run_record.h"
+#include "broker/replica/group_journal.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/topic_logs.h"
+#include "io/file_whole.h"
 
-static bool parse(const struct journal_record *record, struct boot_place *place)
+struct boot_place {
+    uint64_t index;
+    struct run_reference reference;
+    enum log_place_state state;
+    const uint8_t *payload; /* of its record, once the batch is read; null: it is lost */
+};
+
+static bool is_reference(const struct journal_record *record)
 {
-    const uint8_t *bytes = record->payload.data;
-    if (record->payload.length != PLACED_REFERENCE_BYTES) {
-        return false;
-    }
-    const uint8_t *length_field =
-        bytes + GROUP_PAYLOAD_PREFIX + offsetof(struct batch_layout, batch_length);
-    *place = (struct boot_place){.index = record->index,
-                                 .partition = (int32_t)(load_be32(bytes) & 0xffffff),
-                                 .segment = (int64_t)load_be64(bytes + PLACED_HEAD_BYTES),
-                                 .position = load_be64(bytes + PLACED_HEAD_BYTES + 8),
-                                 .length = load_be32(length_field) +
-                                           offsetof(struct batch_layout, leader_epoch)};
-    return place->segment >= 0 && place->position <= INT32_MAX &&
-           place->length >= BATCH_HEADER_BYTES && place->length <= JOURNAL_PAYLOAD_MAX;
+    return record->kind == JOURNAL_ENTRY && record->tag != RUN_TAG_WHOLE;
 }
 
 static enum status read_batch(struct group *group, struct journal_record *record,
                               struct boot_place *place)
 {
-    const struct log_identity identity =
-        topic_log_identity(&(struct partition){.group = group, .number = place->partition});
-    struct block *block = block_new(GROUP_PAYLOAD_PREFIX + place->length);
-    memcpy(block->bytes, record->payload.data, PLACED_HEAD_BYTES);
-    enum status status =
-        log_place_read(&identity, (struct log_location){place->segment, place->position},
-                       block->bytes + GROUP_PAYLOAD_PREFIX, place->length);
-    if (status != STATUS_OK) {
-        block_unref(block);
-        return status;
+    const struct log_identity identity = topic_log_identity(
+        &(struct partition){.group = group, .number = place->reference.partition});
+    struct slice payload;
+    place->state = record->tag == RUN_TAG_HEADERLESS ? LOG_PLACE_HEADERLESS
+                   : record->tag == RUN_TAG_UNSEALED ? LOG_PLACE_UNSYNCED
+                                                     : LOG_PLACE_DURABLE;
+    enum status status = run_reference_read(record, &identity, &payload);
+    if (status == STATUS_OK) {
+        block_unref(record->payload.block);
+        record->payload = payload;
+        record->tag = RUN_TAG_WHOLE;
+        place->payload = payload.data;
     }
-    block_unref(record->payload.block);
-    record->payload = slice_of(block, 0, GROUP_PAYLOAD_PREFIX + place->length);
-    record->tag = 0;
-    place->payload = record->payload.data;
-    return STATUS_OK;
+    return status;
 }
 
 enum status placed_boot_read(struct group *group, struct journal_boot *boot,
@@ -58,9 +53,9 @@ enum status placed_boot_read(struct group *group, struct journal_boot *boot,
 {
     for (size_t i = 0; boot != NULL && i < boot->count; i++) {
         struct journal_record *record = &boot->records[i];
-        struct boot_place place;
-        if (record->kind != JOURNAL_ENTRY || record->tag != PLACED_TAG ||
-            record->index <= checkpoint_index || !parse(record, &place)) {
+        struct boot_place place = {.index = record->index};
+        if (!is_reference(record) || record->index <= checkpoint_index ||
+            !run_reference_load(record, &place.reference)) {
             continue;
         }
         enum status status = read_batch(group, record, &place);
@@ -78,50 +73,47 @@ static const struct boot_place *places_of(const struct journal_boot *boot, size_
     return *count > 0 ? (const void *)boot->places.data : NULL;
 }
 
-void placed_boot_keep(const struct journal_boot *boot, int32_t partition,
+/* A sole replica that has lost its checkpoint or journal cannot tell which batches are committed,
+ * and no other node can have replaced them. */
+void placed_boot_keep(const struct group *group, const struct journal_boot *boot, int32_t partition,
                       struct log_recovery *recovery)
 {
     size_t count;
     const struct boot_place *places = places_of(boot, &count);
     assert(recovery->placed_bytes == 0);
+    recovery->is_only_copy =
+        group->member_count == 0 && (recovery->next_offset < 0 || boot == NULL || boot->damaged);
     for (size_t i = 0; i < count; i++) {
-        const struct boot_place *place = &places[i];
-        uint64_t end = place->position + place->length;
-        if (place->partition == partition &&
-            (place->segment > recovery->placed_segment ||
-             (place->segment == recovery->placed_segment && end > recovery->placed_bytes))) {
-            recovery->placed_segment = place->segment;
+        const struct run_reference *reference = &places[i].reference;
+        int64_t segment = reference->location.segment;
+        uint64_t end = reference->location.position + reference->length;
+        if (reference->partition == partition &&
+            (segment > recovery->placed_segment ||
+             (segment == recovery->placed_segment && end > recovery->placed_bytes))) {
+            recovery->placed_segment = segment;
             recovery->placed_bytes = end;
         }
     }
 }
 
-/* Raft's entry of that index, if it has this very payload. */
-static const struct raft_entry *entry_with(const struct group *group, uint64_t index,
-                                           const uint8_t *payload)
+static enum status restore(struct group *group, const struct boot_place *place,
+                           const struct raft_entry *entry)
 {
-    bool is_there = index > raft_start_index(group->raft) && index <= raft_last_index(group->raft);
-    const struct raft_entry *entry = is_there ? raft_entry_at(group->raft, index) : NULL;
-    return entry != NULL && entry->payload.data == payload ? entry : NULL;
-}
-
-static bool restore(struct group *group, const struct boot_place *place,
-                    const struct raft_entry *entry)
-{
-    struct partition *partition = group_partition(group, place->partition);
-    const struct log_place_request request = {
-        .batch = {entry->payload.block, entry->payload.data + GROUP_PAYLOAD_PREFIX, place->length},
-        .index = entry->index,
-        .location = {place->segment, place->position},
-        .owner = &group->placing.owner};
+    const struct run_reference *reference = &place->reference;
+    struct partition *partition = group_partition(group, reference->partition);
+    const struct log_place_request request = {.batch = {entry->payload.block,
+                                                        entry->payload.data + GROUP_PAYLOAD_PREFIX,
+                                                        reference->length},
+                                              .index = entry->index,
+                                              .location = reference->location};
     struct log_location planned;
     if (partition == NULL || partition->log == NULL) {
-        return false;
+        return STATUS_CORRUPT;
     }
     bool is_in_log = (int64_t)load_be64(request.batch.data) < partition_log_end(partition->log);
-    return (is_in_log || (placing_locate(partition, entry, UINT64_MAX, &planned) &&
-                          planned.position == place->position)) &&
-           log_place_restore(partition->log, &request);
+    bool fits = is_in_log || (placing_locate(partition, entry, UINT64_MAX, &planned) &&
+                              planned.position == reference->location.position);
+    return fits ? log_place_restore(partition->log, &request, place->state) : STATUS_CORRUPT;
 }
 
 static enum status lost(const struct group *group, uint64_t index, const char *what)
@@ -134,27 +126,113 @@ static enum status lost(const struct group *group, uint64_t index, const char *w
     return STATUS_CORRUPT;
 }
 
+static bool is_unresolved(const struct journal_record *record, const struct raft *raft)
+{
+    return is_reference(record) &&
+           placing_entry_with(raft, record->index, record->payload.data) != NULL;
+}
+
+/* A group's writes complete in order, so no entry after a torn one was acknowledged either. */
+static enum status truncate_torn(struct group *group, const struct journal_boot *boot)
+{
+    for (size_t i = 0; i < boot->count; i++) {
+        const struct journal_record *record = &boot->records[i];
+        if (!is_unresolved(record, group->raft)) {
+            continue;
+        }
+        if (record->tag != RUN_TAG_UNSEALED) {
+            return lost(group, record->index, "is missing or corrupt");
+        }
+        log_warn("replica",
+                 "Truncated a torn write of %s at Raft index %" PRIu64 ". This is normal after a "
+                 "crash.",
+                 GROUP_LABEL(group), record->index);
+        raft_restore_truncate(group->raft, record->index);
+        group->placing.truncated_from = record->index;
+    }
+    return STATUS_OK;
+}
+
 enum status placed_boot_restore(struct group *group, const struct journal_boot *boot)
 {
     size_t count;
     const struct boot_place *places = places_of(boot, &count);
+    enum status status = truncate_torn(group, boot);
+    if (group->storage != STATUS_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < count && status == STATUS_OK; i++) {
+        const struct raft_entry *entry =
+            placing_entry_with(group->raft, places[i].index, places[i].payload);
+        status = entry != NULL ? restore(group, &places[i], entry) : STATUS_OK;
+        if (status == STATUS_CORRUPT) {
+            return lost(group, places[i].index, "does not follow the batches before it");
+        }
+    }
+    for (int32_t i = 0; i < group->partition_count && status == STATUS_OK; i++) {
+        status = log_place_restored(group->partitions[i]->log);
+    }
+    return status;
+}
+
+void placed_boot_settle(struct group *group, const struct journal_boot *boot)
+{
+    size_t count;
+    const struct boot_place *places = places_of(boot, &count);
+    assert(group->placing.truncations == 0);
+    if (group->storage != STATUS_OK) {
+        return;
+    }
+    if (count > 0) {
+        placing_hold(group);
+    }
+    if (group->placing.truncated_from > 0) {
+        group_journal_truncate_places(group, group->placing.truncated_from);
+    }
+    if (count > 0 && places[count - 1].state == LOG_PLACE_UNSYNCED) {
+        group_journal_seal(group);
+    }
+}
+
+struct search {
+    const struct journal_record *record;
+    struct log_identity identity;
+    bool may_exist;
+};
+
+static bool search_in(void *context, const char *name, bool is_directory)
+{
+    struct search *search = context;
+    char suffix[sizeof "-2147483647"];
+    char topic[FILE_PATH_MAX];
+    const char *dash = strrchr(name, '-');
+    snprintf(suffix, sizeof suffix, "-%d", search->identity.partition);
+    if (is_directory && dash != NULL && strcmp(dash, suffix) == 0) {
+        struct log_identity identity = search->identity;
+        struct slice payload = {0};
+        snprintf(topic, sizeof topic, "%.*s", (int)(dash - name), name);
+        identity.topic = topic;
+        search->may_exist =
+            run_reference_read(search->record, &identity, &payload) != STATUS_CORRUPT;
+        block_unref(payload.block);
+    }
+    return !search->may_exist;
+}
+
+uint64_t placed_boot_find_torn(const struct journal_boot *boot, const struct raft *raft,
+                               const char *data_path)
+{
     for (size_t i = 0; i < boot->count; i++) {
         const struct journal_record *record = &boot->records[i];
-        if (record->kind == JOURNAL_ENTRY && record->tag == PLACED_TAG &&
-            entry_with(group, record->index, record->payload.data) != NULL) {
-            return lost(group, record->index, "is missing or corrupt");
+        struct run_reference reference;
+        if (record->tag != RUN_TAG_UNSEALED || !is_unresolved(record, raft) ||
+            !run_reference_load(record, &reference)) {
+            continue;
+        }
+        struct search search = {record, {.data_path = data_path, .partition = reference.partition}};
+        if (file_list(data_path, search_in, &search) == STATUS_OK && !search.may_exist) {
+            return record->index;
         }
     }
-    for (size_t i = 0; i < count && group->storage == STATUS_OK; i++) {
-        const struct raft_entry *entry = places[i].payload != NULL
-                                             ? entry_with(group, places[i].index, places[i].payload)
-                                             : NULL;
-        if (entry != NULL && !restore(group, &places[i], entry)) {
-            return lost(group, entry->index, "does not follow the batches before it");
-        }
-    }
-    for (int32_t i = 0; i < group->partition_count && group->storage == STATUS_OK; i++) {
-        log_place_restored(group->partitions[i]->log);
-    }
-    return STATUS_OK;
+    return 0;
 }

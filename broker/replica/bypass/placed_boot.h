@@ -6,6 +6,7 @@
 
 struct group;
 struct journal_boot;
+struct raft;
 
 /* Before the logs are opened: replaces the references above the checkpoint by their batches. A
  * reference whose bytes are wrong stays. STATUS_IO if a file cannot be read now. `boot` may be
@@ -13,12 +14,20 @@ struct journal_boot;
 MUST_USE enum status placed_boot_read(struct group *group, struct journal_boot *boot,
                                       uint64_t checkpoint_index);
 
-/* Tells the recovery of a partition's log which bytes past its end must stay. */
-void placed_boot_keep(const struct journal_boot *boot, int32_t partition,
+/* Tells the recovery of a partition's log which bytes past its known commits must stay. */
+void placed_boot_keep(const struct group *group, const struct journal_boot *boot, int32_t partition,
                       struct log_recovery *recovery);
 
-/* After Raft's log is restored: gives the logs their places back. STATUS_CORRUPT, logged, if one
- * of its entries has lost its batch. */
+/* After Raft's log is restored: truncates it at a torn run, and gives the logs their places back.
+ * STATUS_CORRUPT, logged, if a batch that was durable is lost. */
 MUST_USE enum status placed_boot_restore(struct group *group, const struct journal_boot *boot);
+
+/* Before Raft starts: records that truncation in the journal, and seals the other runs. */
+void placed_boot_settle(struct group *group, const struct journal_boot *boot);
+
+/* For a stopped node, whose topics are unknown: the index of the first torn entry of the restored
+ * Raft log, or 0. Searches the partition logs below `data_path`. Blocks. */
+uint64_t placed_boot_find_torn(const struct journal_boot *boot, const struct raft *raft,
+                               const char *data_path);
 
 #endif

@@ -3,24 +3,44 @@
 #include "broker/replica/bypass/placing.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "base/bytes.h"
+#include "broker/replica/bypass/run_record.h"
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 
-enum { SEARCHED_ENTRIES_MOST = 4096 };
-
-_Static_assert(PLACED_HEAD_BYTES == GROUP_PAYLOAD_PREFIX + BATCH_HEADER_BYTES, "head");
+enum { SEARCHED_ENTRIES_MOST = 4096, CHECKPOINT_PERCENT = 66 };
 
 static void written(struct log_place_owner *owner, enum status status)
 {
     struct group *group = container_of(owner, struct group, placing.owner);
-    group_journal_release(group, status == STATUS_OK);
+    assert(group->placing.runs > 0 && group->placing.is_writing);
+    group->placing.failure = status != STATUS_OK ? status : group->placing.failure;
     if (status != STATUS_OK && status != STATUS_CLOSED) {
         group_fail(group, status);
+    }
+    if (--group->placing.runs == 0) {
+        group_journal_release(group);
+    }
+}
+
+void placing_close(struct group *group)
+{
+    struct placing *placing = &group->placing;
+    assert(group->closed && group->io_pending > 0);
+    group_journal_dispatch(group, SIZE_MAX);
+    if (list_contains(&placing->unsealed)) {
+        list_remove(&placing->unsealed);
+    }
+    if (list_contains(&placing->holding)) {
+        list_remove(&placing->holding);
+    }
+    if (placing->runs > 0) {
+        placing->runs = 0; /* the logs orphan them */
+        placing->failure = STATUS_CLOSED;
+        group_journal_release(group);
     }
 }
 
@@ -34,7 +54,8 @@ void placing_init(struct group *group)
 static bool is_batch(const struct raft_entry *entry, int32_t *number, struct batch_header *header)
 {
     struct view payload = slice_view(entry->payload);
-    if (entry->kind != RAFT_ENTRY_DATA || payload.length < PLACED_HEAD_BYTES) {
+    if (entry->kind != RAFT_ENTRY_DATA ||
+        payload.length < GROUP_PAYLOAD_PREFIX + BATCH_HEADER_BYTES) {
         return false;
     }
     struct view batch = payload_batch(payload, LOG_RECORDS);
@@ -74,62 +95,168 @@ bool placing_locate(const struct partition *partition, const struct raft_entry *
     return is_batch(entry, &number, &header) && header.base_offset == plan.offset;
 }
 
-static bool may_place(const struct group *group)
+bool placing_is_possible(const struct group *group)
 {
-    return group->machine == NULL && group->topic != NULL && group->storage == STATUS_OK &&
+    return group->machine == NULL && group->topic != NULL && group->partition_count > 0 &&
+           !group->log_settings.compact && group->storage == STATUS_OK && !group->closed &&
            !group->installing && !group->copying && group->loss == NULL &&
-           group->placing.truncations == 0 &&
-           group->shard->replicas->cluster->format_level >= FORMAT_LEVEL_PLACED_BATCHES;
+           group->placing.truncations == 0 && group->placing.failure == STATUS_OK &&
+           group->shard->replicas->cluster->format_level >= FORMAT_LEVEL_RUNS;
 }
 
-/* A checkpoint releases places, so that new batches can have some. */
-static void make_room(const struct shard_dir *dir)
+/* The checkpoints start together, so that the log writer can group their syncs. */
+void placing_make_room(struct shard_dir *dir)
 {
-    struct log_place_owner *owner = log_place_owner_to_release(dir->logs);
-    struct group *oldest = owner != NULL ? container_of(owner, struct group, placing.owner) : NULL;
-    if (oldest != NULL && !oldest->checkpointing) {
-        group_checkpoint(oldest);
+    struct list_link *link;
+    if (log_place_used_percent(dir->logs) < CHECKPOINT_PERCENT || dir->runs.checkpoints > 0) {
+        return;
+    }
+    for (link = list_first(&dir->runs.holders); link != NULL;
+         link = list_next(&dir->runs.holders, link)) {
+        struct group *group = container_of(link, struct group, placing.holding);
+        assert(!group->placing.is_releasing);
+        if (!group->checkpointing && group->applied_index > group->marked_index) {
+            group_checkpoint(group);
+        }
+        group->placing.is_releasing = group->checkpointing;
+        dir->runs.checkpoints += group->checkpointing;
     }
 }
 
-struct slice placing_begin(struct group *group, const struct raft_entry *entry)
+void placing_checkpoint_ended(struct group *group)
 {
-    struct slice payload = entry->payload;
-    struct batch_header header;
-    int32_t number;
-    if (!may_place(group) || !is_batch(entry, &number, &header) ||
-        payload.data[0] != PAYLOAD_BATCH) {
-        return (struct slice){0};
+    if (group->placing.is_releasing) {
+        assert(group->dir->runs.checkpoints > 0);
+        group->dir->runs.checkpoints--;
+        group->placing.is_releasing = false;
+        run_queue_complete(group, 0); /* runs may wait for the room */
     }
-    make_room(group->dir);
-    struct partition *partition = group_partition(group, number);
+    if (list_contains(&group->placing.holding) && !placing_exists(group, 0)) {
+        list_remove(&group->placing.holding);
+    }
+}
+
+void placing_hold(struct group *group)
+{
+    if (!list_contains(&group->placing.holding)) {
+        list_push_back(&group->dir->runs.holders, &group->placing.holding);
+    }
+}
+
+const struct raft_entry *placing_entry_with(const struct raft *raft, uint64_t index,
+                                            const uint8_t *payload)
+{
+    bool is_there = index > raft_start_index(raft) && index <= raft_last_index(raft);
+    const struct raft_entry *entry = is_there ? raft_entry_at(raft, index) : NULL;
+    return entry != NULL && payload != NULL && entry->payload.data == payload ? entry : NULL;
+}
+
+/* Null unless the record is a batch for an open log. */
+static struct partition *partition_of(const struct group *group,
+                                      const struct journal_record *record)
+{
+    if (record->entry_kind != RAFT_ENTRY_DATA || record->payload.length <= GROUP_PAYLOAD_PREFIX ||
+        record->payload.data[0] != PAYLOAD_BATCH) {
+        return NULL;
+    }
+    struct partition *partition =
+        group_partition(group, (int32_t)(load_be32(record->payload.data) & 0xffffff));
+    return partition != NULL && partition->log != NULL ? partition : NULL;
+}
+
+/* Adds the record's batch to its partition's run, and stores the reference. */
+static bool place(struct partition *partition, const struct journal_record *record, uint8_t *bytes)
+{
+    struct group *group = partition->group;
+    const struct slice payload = record->payload;
+    const struct raft_entry *entry = placing_entry_with(group->raft, record->index, payload.data);
     struct log_place_request request = {.batch = {payload.block,
                                                   payload.data + GROUP_PAYLOAD_PREFIX,
                                                   payload.length - GROUP_PAYLOAD_PREFIX},
-                                        .index = entry->index,
-                                        .owner = &group->placing.owner};
-    if (partition == NULL || partition->log == NULL ||
-        !placing_locate(partition, entry, SEARCHED_ENTRIES_MOST, &request.location)) {
-        return (struct slice){0};
-    }
+                                        .index = record->index,
+                                        .owner = &group->placing.owner,
+                                        .is_loaded = group->dir->runs.is_loaded};
     partition_log_expect_readers(partition->log, raft_role(group->raft) == RAFT_LEADER);
-    if (!log_place_write(partition->log, &request)) {
-        return (struct slice){0};
+    if (entry == NULL || entry->index <= group->applied_index ||
+        !placing_locate(partition, entry, SEARCHED_ENTRIES_MOST, &request.location) ||
+        !log_place_add(partition->log, &request)) {
+        run_queue_sample(&group->dir->runs, partition->run_bytes);
+        partition->run_bytes = 0; /* the run ends here */
+        return false;
     }
-    struct block *block = block_new(PLACED_REFERENCE_BYTES);
-    memcpy(block->bytes, payload.data, PLACED_HEAD_BYTES);
-    store_be64(block->bytes + PLACED_HEAD_BYTES, (uint64_t)request.location.segment);
-    store_be64(block->bytes + PLACED_HEAD_BYTES + 8, request.location.position);
-    return slice_of(block, 0, PLACED_REFERENCE_BYTES);
+    const struct run_reference reference = {partition->number, request.location,
+                                            request.batch.length,
+                                            run_header_crc(request.batch.data)};
+    run_reference_store(&reference, bytes);
+    return true;
 }
 
-bool placing_is_writing(const struct group *group, struct view reference, uint64_t index)
+/* Consecutive references of one term share a record. */
+static size_t replace_by_references(struct group *group, struct journal_record *records,
+                                    size_t count, size_t min_run_bytes)
 {
-    assert(reference.length == PLACED_REFERENCE_BYTES);
-    const struct partition *partition =
-        group_partition(group, (int32_t)(load_be32(reference.data) & 0xffffff));
-    assert(partition != NULL && partition->log != NULL);
-    return log_place_is_writing(partition->log, index);
+    struct block *references = block_new(count * RUN_REFERENCE_BYTES);
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct journal_record record = records[i];
+        struct journal_record *previous = kept > 0 ? &records[kept - 1] : NULL;
+        struct partition *partition = partition_of(group, &record);
+        assert(previous == NULL || previous->index + 1 == record.index);
+        if (partition == NULL || partition->run_bytes == 0 ||
+            partition->run_bytes < min_run_bytes ||
+            !place(partition, &record, references->bytes + i * RUN_REFERENCE_BYTES)) {
+            records[kept++] = record;
+            continue;
+        }
+        block_unref(record.payload.block);
+        if (previous != NULL && previous->tag == RUN_TAG_UNSEALED &&
+            previous->term == record.term) {
+            previous->index = record.index;
+            previous->payload.length += RUN_REFERENCE_BYTES;
+        } else {
+            record.tag = RUN_TAG_UNSEALED;
+            record.payload =
+                slice_of(block_ref(references), i * RUN_REFERENCE_BYTES, RUN_REFERENCE_BYTES);
+            records[kept++] = record;
+        }
+    }
+    block_unref(references);
+    return kept;
+}
+
+size_t placing_begin(struct group *group, struct journal_record *records, size_t count,
+                     size_t min_run_bytes)
+{
+    struct placing *placing = &group->placing;
+    assert(!placing->is_writing && placing->runs == 0 && !list_contains(&placing->unsealed));
+    for (size_t i = 0; i < count; i++) {
+        struct partition *partition = partition_of(group, &records[i]);
+        if (partition != NULL) {
+            partition->run_bytes += records[i].payload.length - GROUP_PAYLOAD_PREFIX;
+        }
+    }
+    count = replace_by_references(group, records, count, min_run_bytes);
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        struct partition *partition = group->partitions[i];
+        run_queue_sample(&group->dir->runs, partition->run_bytes);
+        partition->run_bytes = 0;
+        placing->runs += partition->log != NULL && log_place_start(partition->log);
+    }
+    placing->is_writing = placing->runs > 0;
+    if (placing->is_writing) {
+        placing_hold(group);
+    }
+    return count;
+}
+
+uint64_t placing_apply_limit(const struct group *group, uint64_t index)
+{
+    const struct placing *placing = &group->placing;
+    if (placing->truncations > 0 && index >= placing->truncated_from) {
+        index = placing->truncated_from - 1;
+    }
+    return placing->queued != NULL && index >= placing->queued_from ? placing->queued_from - 1
+                                                                    : index;
 }
 
 bool placing_exists(const struct group *group, uint64_t index)

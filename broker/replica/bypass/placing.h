@@ -1,4 +1,4 @@
-/* A partition group's side of writing large batches once (storage/bypass/log_place.h): which
+/* A partition group's side of writing batches once (storage/bypass/log_place.h): which
  * entries are placed, the references that the journal gets for them, and when places end. */
 #ifndef OTTLA_BROKER_REPLICA_BYPASS_PLACING_H
 #define OTTLA_BROKER_REPLICA_BYPASS_PLACING_H
@@ -10,16 +10,27 @@
 
 struct group;
 struct partition;
+struct raft;
 struct raft_entry;
-
-/* An entry with this tag has, in place of its batch: the payload's prefix and the batch header,
- * then the segment's base offset and the position, 8 bytes each. */
-enum { PLACED_TAG = 1, PLACED_HEAD_BYTES = 4 + BATCH_HEADER_BYTES };
-enum { PLACED_REFERENCE_BYTES = PLACED_HEAD_BYTES + 16 };
+struct shard_dir;
 
 struct placing {
     struct log_place_owner owner;
-    struct list held; /* journal writes that wait for a place, and those behind them */
+    /* Entries in the run queue. They are not applied, which would cost them their place. */
+    struct group_write *queued; /* null: there are none */
+    uint64_t queued_from;
+    size_t queued_bytes;
+    uint64_t first_queued_us;
+    uint64_t last_queued_us;
+    struct list_link waiting;  /* in the run queue */
+    struct list_link unsealed; /* likewise */
+    struct list_link holding;  /* likewise */
+    bool is_releasing;         /* its checkpoint counts in the run queue */
+
+    bool is_writing;     /* runs or their references are in flight */
+    unsigned runs;       /* in flight */
+    enum status failure; /* of a run; no later write of the group counts as durable */
+    struct list held;    /* finished journal writes that wait for the runs, in order */
     /* While truncations of placed entries are not durable, nothing is placed, and no entry from
      * `truncated_from` on is applied: a restart would still need the bytes that it overwrites. */
     unsigned truncations;
@@ -29,12 +40,32 @@ struct placing {
 /* For a new group. */
 void placing_init(struct group *group);
 
-/* Starts to write the entry's batch to its place, if it is large and the log has one. Returns the
- * reference, with a block of its own; else a slice without a block. */
-struct slice placing_begin(struct group *group, const struct raft_entry *entry);
+/* The group is closed: ends its queued entries and its wait for runs. */
+void placing_close(struct group *group);
 
-/* Whether the batch of this reference is not durable yet. */
-bool placing_is_writing(const struct group *group, struct view reference, uint64_t index);
+/* Whether the group's state allows new places. */
+bool placing_is_possible(const struct group *group);
+
+/* Starts a run for each partition that has at least `min_run_bytes` in these consecutive entries,
+ * and replaces their records by references. Returns the number of records that are left. */
+size_t placing_begin(struct group *group, struct journal_record *records, size_t count,
+                     size_t min_run_bytes);
+
+/* Starts checkpoints if the shard's places in the directory approach their limit. */
+void placing_make_room(struct shard_dir *dir);
+
+/* The group has places, which such a checkpoint can release. */
+void placing_hold(struct group *group);
+
+/* Any checkpoint of the group has ended, with success or not. */
+void placing_checkpoint_ended(struct group *group);
+
+/* The last entry that may be applied now, of those up to `index`. */
+uint64_t placing_apply_limit(const struct group *group, uint64_t index);
+
+/* Raft's entry of that index, if it has this very payload; else null. */
+const struct raft_entry *placing_entry_with(const struct raft *raft, uint64_t index,
+                                            const uint8_t *payload);
 
 /* Whether the entries from this index on may have places. */
 bool placing_exists(const struct group *group, uint64_t index);

@@ -4,14 +4,16 @@
 
 #include "base/list.h"
 #include "broker/data_dir.h"
+#include "broker/replica/bypass/run_queue.h"
 
 struct shard_dir {
     struct data_dir *data;
     struct journal *journal;   /* the directory's; null while it is not open */
     struct log_writer *writer; /* the directory's */
     struct log_shard *logs;    /* owned */
-    struct list writes;        /* of this turn, not yet submitted to the journal */
-    struct list dirty;         /* partition groups that need a checkpoint, oldest first */
+    struct run_queue runs;
+    struct list writes; /* of this turn, not yet submitted to the journal */
+    struct list dirty;  /* partition groups that need a checkpoint, oldest first */
 };
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/metadata/partition_label.h"
+#include "broker/replica/bypass/run_record.h"
 #include "storage/kept_records.h"
 
 static struct journal_boot *part_of(struct boot *boot, uint64_t group)
@@ -104,6 +105,32 @@ static void apply_entry(struct journal_boot *part, const struct journal_record *
     }
 }
 
+static void apply_seal(struct journal_boot *part)
+{
+    for (size_t i = part->count; i > 0 && part->records[i - 1].tag != RUN_TAG_SEALED; i--) {
+        if (run_record_is_list(&part->records[i - 1])) {
+            part->records[i - 1].tag = RUN_TAG_SEALED;
+        }
+    }
+}
+
+/* Each entry gets a record of its own, because marks and truncations may split the list. */
+static void apply_references(struct journal_boot *part, const struct journal_record *record)
+{
+    size_t count;
+    if (!run_record_count(record, &count)) {
+        part->damaged = true;
+        return;
+    }
+    if (count == 0) {
+        apply_seal(part);
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct journal_record entry = run_record_entry(record, i);
+        apply_entry(part, &entry);
+    }
+}
+
 /* Void from here on: the journal may have forgotten the file of the first of these, so that what is
  * left of them does not follow on anything. The record itself stays, to show what was there. */
 static void apply_truncation(struct journal_boot *part, const struct journal_record *truncation)
@@ -162,7 +189,11 @@ void boot_replay(void *context, const struct journal_record *record)
     switch (record->kind) {
     case JOURNAL_ENTRY:
     case JOURNAL_COPY:
-        apply_entry(part, record);
+        if (run_record_is_list(record)) {
+            apply_references(part, record);
+        } else {
+            apply_entry(part, record);
+        }
         break;
     case JOURNAL_COPIED:
         apply_copied(part);

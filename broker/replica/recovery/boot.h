@@ -30,16 +30,6 @@ enum boot_loss {
                                  * where that leader's log ended */
 };
 
-/* A batch that the journal has only a reference to (placement/placed_boot.h). */
-struct boot_place {
-    uint64_t index;
-    int32_t partition;
-    int64_t segment;
-    uint64_t position;
-    size_t length;
-    const uint8_t *payload;     /* of its record, once the batch is read; null: it is lost */
-};
-
 /* One group's records. */
 struct journal_boot {
     UT_hash_handle hh;
@@ -57,7 +47,7 @@ struct journal_boot {
     struct journal_record *records; /* entries and truncations above the mark, in order */
     size_t count;
     size_t capacity;
-    struct buffer places;       /* struct boot_place */
+    struct buffer places;       /* of bypass/placed_boot.c */
 };
 
 /* All groups. */

@@ -135,6 +135,14 @@ void __wrap_log_writer_submit_read(struct log_writer *writer, struct log_shard *
     __wrap_log_writer_submit(writer, shard, job);
 }
 
+void __wrap_log_writer_submit_placed(struct log_writer *writer, struct log_shard *shard,
+                                     struct log_job *job);
+void __wrap_log_writer_submit_placed(struct log_writer *writer, struct log_shard *shard,
+                                     struct log_job *job)
+{
+    __wrap_log_writer_submit(writer, shard, job);
+}
+
 static bool run_loops(struct sim_node *node)
 {
     bool any = false;
@@ -416,6 +424,13 @@ void node_start(struct sim_node *node)
     if (status != STATUS_OK) {
         start_failed(node, status);
         return;
+    }
+    /* The clients are too few for a real backlog, so in half of the runs a small one is a load. */
+    for (int i = 0; i < node->broker->shard_count && world.seed / 5 % 2 == 0; i++) {
+        struct replicas *replicas = node->broker->shards[i].replicas;
+        for (int d = 0; d < replicas->dir_count; d++) {
+            replicas->dirs[d].runs.loaded_bytes = 1;
+        }
     }
     world_after((uint64_t)WATCH_MS * MS_NS, watch_storage, node, node->life);
     node_wake(node, 0);

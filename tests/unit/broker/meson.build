@@ -22,7 +22,7 @@ foreach path : [
   'replica/test_group_window', 'replica/test_in_sync', 'replica/test_proposals',
   'replica/test_refused', 'request/test_name_set', 'request/test_request_header',
   'security/test_principal_rules', 'server/test_machine', 'server/test_memory_budget',
-  'server/test_seccomp', 'quota/test_quota',
+  'server/test_seccomp', 'quota/test_quota', 'replica/test_run_record',
 ]
   wraps = []
   foreach symbol : wrapped.get(path, [])

@@ -71,7 +71,10 @@ START_TEST(an_entry_that_is_dropped_within_the_turn_is_written_whole)
     list_init(&bench->dir.writes);
     list_init(&bench->group.writes);
     list_init(&bench->group.placing.held);
-    bench->replicas.placed_from_bytes = SIZE_MAX;
+    list_init(&bench->dir.runs.waiting);
+    list_init(&bench->dir.runs.unsealed);
+    bench->dir.runs.large_bytes = SIZE_MAX;
+    bench->replicas.shard = &bench->shard;
     bench->replicas.submit.run = group_journal_submit;
     bench->dir.journal = (struct journal *)(void *)&journal;
 
