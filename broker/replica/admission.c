@@ -3,6 +3,7 @@
 #include "broker/replica/admission.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 #include "broker/node.h"
 #include "broker/replica/group_members.h"
@@ -10,6 +11,9 @@
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/errors.h"
+
+/* The node's count may be off by this part of its limit, so that shards seldom write to it. */
+enum { UNPUBLISHED_PART = 16 };
 
 static void look(struct shard_task *task);
 
@@ -30,7 +34,8 @@ static bool is_full(const struct group *group)
         return false;
     }
     uint64_t usual = broker->admission->usual_bytes;
-    uint64_t all = atomic_load_explicit(&broker->admission->bytes, memory_order_relaxed);
+    uint64_t all = atomic_load_explicit(&broker->admission->bytes, memory_order_relaxed) +
+                   (uint64_t)here->unpublished_bytes;
     if (all <= usual || here->groups == 0) {
         return false;
     }
@@ -130,8 +135,14 @@ void admission_count(struct group *group)
     }
     group->under_way_bytes = now;
     here->groups += (now > 0) - (before > 0);
-    atomic_fetch_add_explicit(&group->shard->broker->admission->bytes, now - before,
-                              memory_order_relaxed);
+    here->unpublished_bytes += (int64_t)(now - before);
+    const struct broker *broker = group->shard->broker;
+    if ((uint64_t)llabs(here->unpublished_bytes) * UNPUBLISHED_PART * (unsigned)broker->shard_count
+        >= broker->admission->usual_bytes) {
+        atomic_fetch_add_explicit(&broker->admission->bytes, (uint64_t)here->unpublished_bytes,
+                                  memory_order_relaxed);
+        here->unpublished_bytes = 0;
+    }
     if (now < before) {
         admission_wake(group->shard->replicas);
     }

@@ -35,6 +35,7 @@ struct admission {
 /* Of a shard. */
 struct admissions {
     unsigned groups;        /* that have something under way */
+    int64_t unpublished_bytes; /* not yet added to the node's `bytes` */
     struct list waiting;    /* groups where somebody waits */
     struct shard_task task; /* looks at them */
 };

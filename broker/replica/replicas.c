@@ -183,6 +183,7 @@ void replicas_close(struct replicas *replicas)
     assert(replicas->groups == NULL);
     replicas->listener->close(replicas->shard);
     topic_traffic_free(replicas);
+    topic_refs_flush(&replicas->topic_refs);
     repair_free(replicas);
     topic_index_free(&replicas->topics_by_name);
     topic_index_free(&replicas->topics_by_id);
@@ -497,6 +498,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     apply_deferred_changes(replicas);
     replicas_raft_tick(replicas, now_ms);
     admission_tick(replicas, now_ms);
+    topic_refs_flush(&replicas->topic_refs);
     awaited_tick(replicas, now_ms);
     group_balance_tick(replicas, now_ms);
     group_leave_tick(replicas, now_ms);

@@ -13,6 +13,7 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/image.h"
 #include "broker/metadata/topic_index.h"
+#include "broker/metadata/topic_refs.h"
 #include "broker/replica/admission.h"
 #include "broker/replica/compaction/cleaner.h"
 #include "broker/replica/delay/delay_leader.h"
@@ -70,6 +71,7 @@ struct replicas {
     struct group *groups;             /* uthash by id */
     struct topic_index topics_by_name;
     struct topic_index topics_by_id;
+    struct topic_refs topic_refs;
     struct topic_traffic *traffic;    /* uthash by topic id (metrics/topic_traffic.h) */
     struct cluster_image *cluster;    /* a reference; never null, always with this node */
     struct shard_dir *dirs;           /* one for each of the node's, in the same order */

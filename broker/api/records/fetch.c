@@ -499,7 +499,7 @@ static void find_topic(struct fetch *fetch, struct fetch_part *part, bool by_id)
                part->asked.partition >= topic->partition_count) {
         part->part.error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     } else {
-        part->topic = topic_image_ref(topic);
+        part->topic = topic_refs_take(&fetch->request->home->replicas->topic_refs, topic);
     }
 }
 
@@ -559,7 +559,7 @@ static void fetch_release(struct request *request)
     struct fetch *fetch = fetch_of(request);
     for (int32_t i = 0; i < fetch->part_count; i++) {
         release_read(&fetch->parts[i]);
-        topic_image_unref(fetch->parts[i].topic);
+        topic_refs_return(&request->home->replicas->topic_refs, fetch->parts[i].topic);
     }
     if (fetch->conversion != NULL) {
         fetch_conversion_release(fetch);

@@ -469,7 +469,7 @@ static void begin_part(struct request *request, struct produce_part *part,
                                                       : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
         return;
     }
-    topic_image_ref(part->topic);
+    topic_refs_take(&request->home->replicas->topic_refs, part->topic);
     if (data->index < 0 || data->index >= part->topic->partition_count) {
         part->part.error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
         return;
@@ -585,7 +585,7 @@ static void produce_release(struct request *request)
 {
     struct produce_state *state = request->state;
     for (int32_t i = 0; i < state->part_count; i++) {
-        topic_image_unref(state->parts[i].topic);
+        topic_refs_return(&request->home->replicas->topic_refs, state->parts[i].topic);
         block_unref(state->parts[i].check->converted);
         block_unref(state->parts[i].check->repacked);
         block_unref(state->parts[i].check->delayed);
