@@ -13,7 +13,7 @@ import time
 
 RECORDS = 100
 SEED = 1
-CODECS = {"gzip": 1, "lz4": 3}  # the compression bits of a batch's attributes
+CODECS = {"none": 0, "gzip": 1, "lz4": 3}  # the compression bits of a batch's attributes
 ACTIONS = ("page_view", "search", "add_to_cart", "remove_from_cart", "checkout", "login")
 COUNTRIES = ("US", "DE", "IN", "BR", "JP", "FR", "GB", "NG")
 CATEGORIES = ("books", "garden", "kitchen", "shoes", "toys", "audio", "outdoor")
@@ -91,7 +91,9 @@ def batch(codec: str, values: list[bytes], timestamp_ms: int) -> bytes:
     records = b"".join(record(delta, value) for delta, value in enumerate(values))
     covered = struct.pack(">hiqq", CODECS[codec], len(values) - 1, timestamp_ms, timestamp_ms)
     covered += struct.pack(">qhii", -1, -1, -1, len(values))
-    covered += lz4_frame(records) if codec == "lz4" else gzip.compress(records, 6, mtime=0)
+    if codec == "gzip":
+        records = gzip.compress(records, 6, mtime=0)
+    covered += lz4_frame(records) if codec == "lz4" else records
     return struct.pack(">qiibI", 0, len(covered) + 9, -1, 2, crc32c(covered)) + covered
 
 

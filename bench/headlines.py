@@ -27,7 +27,20 @@ RATE, COST = "records/s", "CPU s/GB"
 DISK = ("produce_mb_per_s_vs_disk",)
 NULL_RATE, NULL_CPU = ("records_per_s_vs_null", *DISK), ("cpu_s_per_million_vs_null",)
 
+SUSTAINED = {
+    "sustained-16k-12": "16 producers, 16 kB batches",
+    "sustained-16k-12-sync-both": "16 producers, both sync",
+    "sustained-16k-12-sync-neither": "16 producers, neither syncs",
+    "sustained-three-12": "16 producers, 3 replicas",
+}
+LIKE_FOR_LIKE = {
+    "16k-12-sync-both": SMALL + ", both sync",
+    "16k-12-sync-neither": SMALL + ", neither syncs",
+}
+
 RATES = [
+    *(Headline(label, name, "produce_mb_per_s", "MB/s", DISK) for name, label in SUSTAINED.items()),
+    *(Headline(text, name, "produce_records_per_s", RATE) for name, text in LIKE_FOR_LIKE.items()),
     Headline(BIG, "big-12", "produce_records_per_s", RATE, DISK),
     Headline(SMALL, "16k-12", "produce_records_per_s", RATE, DISK),
     Headline(KEYED, "keyed-200", "produce_records_per_s", RATE, DISK),
@@ -39,6 +52,8 @@ RATES = [
     Headline(READERS, "readers-10", "consume_records_per_s", RATE),
 ]
 COSTS = [
+    *(Headline(label, name, "cpu_s_per_gb", COST) for name, label in SUSTAINED.items()),
+    *(Headline(text, name, "produce_cpu_s_per_gb", COST) for name, text in LIKE_FOR_LIKE.items()),
     Headline(BIG, "big-12", "produce_cpu_s_per_gb", COST),
     Headline(SMALL, "16k-12", "produce_cpu_s_per_gb", COST),
     Headline(KEYED, "keyed-200", "produce_cpu_s_per_gb", COST),
@@ -51,6 +66,7 @@ COSTS = [
 ]
 WRITTEN = "bytes written a byte"
 OTHERS = [
+    *(Headline(label, name, "disk_bytes_per_byte", WRITTEN) for name, label in SUSTAINED.items()),
     Headline(BIG, "big-12", "disk_bytes_per_byte", WRITTEN),
     Headline(SMALL, "16k-12", "disk_bytes_per_byte", WRITTEN),
     Headline(KEYED, "keyed-200", "disk_bytes_per_byte", WRITTEN),

@@ -51,6 +51,10 @@ TARGETS = {
     ("cluster-cpu-16k", "rf3_to_rf1"): ("value", 2.5),
     ("cluster-slow-follower", "slow_to_healthy_p99"): ("value", 1.2),
     ("cluster-slow-metadata", "slow_to_healthy_p99"): ("value", 1.2),
+    ("sustained-16k-12", "produce_mb_per_s_vs_disk"): ("ratio", 0.8, AT_LEAST),
+    ("sustained-16k-12", "cpu_s_per_gb"): ("ratio", 0.3),
+    **{("sustained-%s-%d" % (load, partitions), "disk_bytes_per_byte"): ("value", 1.25)
+       for load in ("16k", "single", "three") for partitions in (12, 48)},
     ("big-12", "disk_bytes_per_byte"): ("value", 1.15),
     ("big-12", "produce_records_per_s"): ("ratio", 1.0, AT_LEAST),
     ("big-12", "produce_mb_per_s_vs_disk"): ("ratio", 0.9, AT_LEAST),
@@ -203,4 +207,6 @@ def append_history(rows, options):
             writer.writeheader()
         for row in rows:
             shown = {k: figure(v) if isinstance(v, float) else v for k, v in row.items()}
+            if getattr(options, "sync", None):
+                shown["scenario"] += "-sync-" + options.sync
             writer.writerow({**stamp, **shown})

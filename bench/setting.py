@@ -21,7 +21,7 @@ from brokers import BrokerError, Kafka, Ottla, end_on_sigterm, running
 HERE = os.path.dirname(os.path.abspath(__file__))
 TOP = os.path.dirname(HERE)
 CFLAGS = ["-std=gnu17", "-O2", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE"]
-LIBRARIES = {"load": ["-lrdkafka", "-lpthread"]}
+LIBRARIES = {"load": ["-lrdkafka", "-lpthread"], "sustained_load": ["-lpthread"]}
 TOUCH_BYTES = 4 << 30
 SETTLE_S = 0.5   # after a load: what a broker still does for it (page cache, logs) counts too
 SHAPES = {       # how librdkafka batches, how many records, how often they are read
@@ -31,7 +31,7 @@ SHAPES = {       # how librdkafka batches, how many records, how often they are 
 }
 
 
-def parser(description, scenarios):
+def parser(description, scenarios, has_sync=False):
     p = argparse.ArgumentParser(description=description)
     p.add_argument("--pairs", type=int, help="runs of either broker, alternating (default 3)")
     p.add_argument("--quick", action="store_true", help="one pair, less of everything")
@@ -42,6 +42,9 @@ def parser(description, scenarios):
                    help="the broker's program (default build/ottla, a release build)")
     p.add_argument("--override", action="append", default=[], metavar="KEY=VALUE",
                    help="a further setting of Ottla, e.g. flush.policy=interval")
+    if has_sync:
+        p.add_argument("--sync", choices=("both", "neither"),
+                       help="which brokers sync before they acknowledge (default: only Ottla)")
     p.add_argument("--dir", default="/var/tmp", help="where the data goes (a real disk)")
     p.add_argument("--commit", help="the commit the program was built from (default: the tree's)")
     p.add_argument("--no-history", action="store_true", help="do not add to history.csv")
@@ -98,6 +101,9 @@ class Setting:
 
     def __enter__(self):
         end_on_sigterm()
+        if getattr(self.options, "sync", None) == "both":
+            os.environ["KAFKA_EXTRA"] = (
+                os.environ.get("KAFKA_EXTRA", "") + ";log.flush.interval.messages=1")
         self.home = tempfile.mkdtemp(prefix="ottla-bench-", dir=self.options.dir)
         return self
 
@@ -114,9 +120,14 @@ class Setting:
         path = os.path.join(self.home, "ottla-measured")
         return path if os.path.exists(path) else shutil.copy(self.options.ottla, path)
 
+    def overrides(self):
+        """The settings of Ottla that the options ask for."""
+        is_unsynced = getattr(self.options, "sync", None) == "neither"
+        return (["flush.policy=interval"] if is_unsynced else []) + self.options.override
+
     def ottla(self, directory="ottla", overrides=()):
         return self.own(Ottla(os.path.join(self.home, directory), self.binary(),
-                              [*overrides, *self.options.override]))
+                              [*overrides, *self.overrides()]))
 
     def kafka(self):
         return self.own(Kafka(os.path.join(self.home, "kafka"), kafka_cache()))

@@ -11,6 +11,7 @@ from brokers import Broker, BrokerError, running
 from data_disk import DataDisk
 from event_batches import write_batches
 from setting import HERE, SHAPES, Setting, kafka_jars, measured
+from thread_times import thread_shares, thread_times
 
 VALUE_BYTES = 1000
 
@@ -75,7 +76,7 @@ class TimedProducer(Workload):
 
     def run(self, setting: Setting, broker: Broker, pair: int) -> Figures:
         disk = DataDisk(setting.home)
-        before = disk.settle()
+        before, threads = disk.settle(), thread_times(broker.pid)
         seen = self.produce(setting, broker, 2 if setting.options.quick else 3)
         return {
             "produce_records_per_s": seen["records"] / seen["seconds"],
@@ -84,6 +85,7 @@ class TimedProducer(Workload):
             "records_per_cpu_s": seen["records"] / seen["cpu_s"],
             "broker_cores": seen["cpu_s"] / seen["seconds"],
             "client_cores": seen["client_cpu_s"] / seen["seconds"],
+            **thread_shares(threads, thread_times(broker.pid)),
             **disk.amplification(before, seen["all_bytes"]),
         }
 
