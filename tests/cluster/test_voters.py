@@ -227,7 +227,9 @@ def test_a_dead_voter_is_replaced_by_another_node():
         left = [node for node in (1, 2, 3) if node != leader]
         cluster.kill(leader)
         cluster.start(4)
-        assert add_voter(cluster, left[0], 4)["errorCode"] == NONE
+        wait_members(cluster, [1, 2, 3], [4])  # only an observer can become a voter
+        added = add_voter(cluster, left[0], 4)
+        assert added["errorCode"] == NONE, added
         dead = directory_told(cluster, leader)
         assert dead == directory_id(cluster[leader])
         assert remove_voter(cluster, left[0], leader, dead)["errorCode"] == NONE
