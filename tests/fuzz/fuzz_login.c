@@ -73,7 +73,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct jaas_option options[] = {
         {"user_a", "b"}, {"username", "a"}, {"password", "b"}};
-    static const struct jaas_entry entry = {.options = options, .option_count = 3};
+    static const struct jaas_entry entry = {
+        .module = "org.apache.kafka.common.security.plain.PlainLoginModule",
+        .options = options,
+        .option_count = 3,
+    };
     const struct sasl_settings settings = {unset, &entry, "JAAS"};
     const struct view bytes = size > 0 ? (struct view){data, size} : VIEW_EMPTY;
     struct scram_directory directory = {find};
