@@ -34,6 +34,12 @@ enum { PROTOCOL_COUNT = 4, NAME_MAX_BYTES = 255 };
 #define REFUSE(resolver, status, ...) \
     (*(resolver)->why = arena_format((resolver)->arena, __VA_ARGS__), (status))
 
+const char *listeners_protocol_name(enum security_protocol protocol)
+{
+    assert((unsigned)protocol < PROTOCOL_COUNT);
+    return protocol_names[protocol];
+}
+
 static struct listener *find(const struct listeners *listeners, struct view name)
 {
     for (int i = 0; i < listeners->count; i++) {

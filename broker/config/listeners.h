@@ -58,6 +58,9 @@ MUST_USE enum status listeners_resolve(const struct config *config, const char *
                                        struct arena *arena, struct listeners *listeners,
                                        struct view *why);
 
+/* Kafka's name of the protocol, such as "SASL_SSL". */
+const char *listeners_protocol_name(enum security_protocol protocol);
+
 /* Sets only the name and protocol of a listener that need not be in `listeners`. Fails likewise. */
 MUST_USE enum status listener_of_name(const struct config *config, struct view name,
                                       struct arena *arena, struct listener *listener,

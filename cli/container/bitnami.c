@@ -14,6 +14,7 @@
 #include "broker/config/listener_keys.h"
 #include "broker/config/listeners.h"
 #include "cli/container/variables.h"
+#include "client/util/text.h"
 #include "io/config_file.h"
 #include "io/java_options.h"
 
@@ -100,25 +101,11 @@ static const char *taken(struct plan *plan, const char *name, const char *otherw
     return value != NULL ? value : otherwise;
 }
 
-/* Puts a backslash before each backslash and each of the special characters. */
-static const char *escaped(struct plan *plan, const char *text, const char *special)
-{
-    char *copy = arena_take(&plan->arena, 2 * strlen(text) + 1, 1);
-    assert(copy != NULL);
-    for (char *end = copy; *text != '\0'; text++) {
-        if (*text == '\\' || *text == '\n' || strchr(special, *text) != NULL) {
-            *end++ = '\\';
-        }
-        *end++ = *text == '\n' ? 'n' : *text;
-    }
-    return copy;
-}
-
 static void set_for_clients(struct derivation *own, const char *key, const char *value)
 {
     if (value != NULL) {
         own->client_properties = plan_text(own->plan, "%s%s=%s\n", own->client_properties, key,
-                                           escaped(own->plan, value, "\r"));
+                                           text_escape(&own->plan->arena, value, "\r"));
     }
 }
 
@@ -252,10 +239,10 @@ static const char *login_of(struct plan *plan, const char *mechanism, const stru
 {
     const char *module = strcmp(mechanism, "PLAIN") == 0 ? "plain.Plain" : "scram.Scram";
     const char *text = plan_text(plan, MODULES "%sLoginModule required", module);
-    return user->name == NULL
-               ? text
-               : plan_text(plan, "%s username=\"%s\" password=\"%s\"", text,
-                           escaped(plan, user->name, "\""), escaped(plan, user->password, "\""));
+    return user->name == NULL ? text
+                              : plan_text(plan, "%s username=\"%s\" password=\"%s\"", text,
+                                          text_escape(&plan->arena, user->name, "\""),
+                                          text_escape(&plan->arena, user->password, "\""));
 }
 
 /* Adds a SCRAM user to the plan, or a PLAIN one to the login module. */
@@ -266,8 +253,9 @@ static void add_user(struct derivation *own, const char *mechanism, const struct
     assert(user->name != NULL && user->password != NULL);
     own->uses_default_password |= strcmp(user->password, DEFAULT_PASSWORD) == 0;
     if (strcmp(mechanism, "PLAIN") == 0) {
-        *login = plan_text(plan, "%s \"user_%s\"=\"%s\"", *login, escaped(plan, user->name, "\""),
-                           escaped(plan, user->password, "\""));
+        *login = plan_text(plan, "%s \"user_%s\"=\"%s\"", *login,
+                           text_escape(&plan->arena, user->name, "\""),
+                           text_escape(&plan->arena, user->password, "\""));
     } else {
         plan_add_user(plan, plan_text(plan, "%s=[name=\"%s\",password=\"%s\"]", mechanism,
                                       user->name, user->password));
@@ -319,8 +307,7 @@ static void derive_client_login(struct derivation *own, const struct listener *l
                                                                        : "PLAIN";
     const char *mechanism = taken(own->plan, "KAFKA_CLIENT_SASL_MECHANISM", strongest);
     assert(own->client_count > 0);
-    set_for_clients(own, "security.protocol",
-                    listener->protocol == SECURITY_SASL_SSL ? "SASL_SSL" : "SASL_PLAINTEXT");
+    set_for_clients(own, "security.protocol", listeners_protocol_name(listener->protocol));
     set_for_clients(own, "sasl.mechanism", mechanism);
     set_for_clients(own, "sasl.jaas.config",
                     plan_text(own->plan, "%s;", login_of(own->plan, mechanism, own->clients)));

@@ -104,17 +104,6 @@ static const char *with_ports(struct arena *arena, const char *list)
     return strings_join(arena, items, ",");
 }
 
-static const char *quoted(struct arena *arena, const char *text)
-{
-    char *copy = ARRAY_NEW(arena, 2 * (int32_t)strlen(text) + 1, char);
-    for (char *end = copy; *text != '\0'; *end++ = *text++) {
-        if (*text == '"' || *text == '\\') {
-            *end++ = '\\';
-        }
-    }
-    return copy;
-}
-
 static bool take_login(struct rpk_call *call)
 {
     struct arena *arena = call->arena;
@@ -131,7 +120,8 @@ static bool take_login(struct rpk_call *call)
               text_format(arena,
                           "org.apache.kafka.common.security.scram.ScramLoginModule required "
                           "username=\"%s\" password=\"%s\";",
-                          quoted(arena, user), quoted(arena, password != NULL ? password : "")));
+                          text_escape(arena, user, "\""),
+                          text_escape(arena, password != NULL ? password : "", "\"")));
     return true;
 }
 

@@ -99,6 +99,19 @@ const char *text_upper(struct arena *arena, const char *text)
     return upper;
 }
 
+const char *text_escape(struct arena *arena, const char *text, const char *special)
+{
+    char *copy = arena_take(arena, 2 * strlen(text) + 1, 1);
+    assert(copy != NULL);
+    for (char *end = copy; *text != '\0'; text++) {
+        if (*text == '\\' || *text == '\n' || strchr(special, *text) != NULL) {
+            *end++ = '\\';
+        }
+        *end++ = *text == '\n' ? 'n' : *text;
+    }
+    return copy;
+}
+
 struct strings text_split(struct arena *arena, const char *text, char separator)
 {
     assert(text != NULL && separator != '\0');

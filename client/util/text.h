@@ -35,6 +35,10 @@ const char *text_trim(struct arena *arena, const char *text);
 /* A copy with ASCII letters in upper case. */
 const char *text_upper(struct arena *arena, const char *text);
 
+/* A copy for a JAAS string or a properties file: a backslash precedes each backslash and each of
+ * the special characters, and a line feed becomes \n. */
+const char *text_escape(struct arena *arena, const char *text, const char *special);
+
 /* The trimmed parts between separators. Trailing empty parts are dropped, as in Java's split. */
 struct strings text_split(struct arena *arena, const char *text, char separator);
 

@@ -151,10 +151,6 @@ enum status meeting_prepare(struct plan *plan, const struct config *config, stru
 
 static void add_endpoint(struct member *member, const struct listener *listener)
 {
-    static const char *const protocols[] = {[SECURITY_PLAINTEXT] = "PLAINTEXT",
-                                            [SECURITY_SSL] = "SSL",
-                                            [SECURITY_SASL_PLAINTEXT] = "SASL_PLAINTEXT",
-                                            [SECURITY_SASL_SSL] = "SASL_SSL"};
     struct view host = listener->advertised_host;
     if (host.data == NULL || listener->is_controller) {
         return;
@@ -162,7 +158,7 @@ static void add_endpoint(struct member *member, const struct listener *listener)
     bool is_ipv6 = memchr(host.data, ':', host.length) != NULL;
     strings_add(
         &member->arena, &member->self.endpoints,
-        text_format(&member->arena, "%s://%s%.*s%s:%u", protocols[listener->protocol],
+        text_format(&member->arena, "%s://%s%.*s%s:%u", listeners_protocol_name(listener->protocol),
                     is_ipv6 ? "[" : "", VIEW_PRINT(host), is_ipv6 ? "]" : "",
                     listener->advertised_port != 0 ? listener->advertised_port : listener->port));
 }
