@@ -4,6 +4,7 @@
 The key x-test of each names the bootstrap servers for a client inside and one outside, the number
 of brokers, and the topics that the stack creates. A stack without a volume must say so; it then
 runs again with one at the path of `add-volume`, and its records must survive `down` and `up`.
+With `login`, the clients use TLS and that SCRAM user, and ${SECRETS} has the brokers' files.
 """
 import glob
 import json
@@ -14,21 +15,50 @@ import engine  # puts tests/lib on the path
 import yaml
 from engine import inspect, podman, run
 import cases
+from certificates import JAVA_KEY_PASSWORD, JAVA_PASSWORD, LOOPBACK, Authority
 from client import wait_for
 from kcat import kcat
 from ottla import TOP
+from secured import jaas
 
 # The host's address in stacks/wurstmeister.yml, from a range reserved for documentation.
 LAN_ADDRESS = "192.0.2.100"
+ZOOKEEPER_IMAGE = "localhost/zookeeper:test"
+SECRETS = "/run/stack-secrets"
+
+
+def build_zookeeper():
+    engine.build(ZOOKEEPER_IMAGE, os.path.join(engine.HERE, "zookeeper"))
+
+
+def write_secrets(user, password):
+    """Fills SECRETS. Returns the options of kcat and those of Kafka's tools."""
+    brokers = jaas("PLAIN", username="broker", password="secret", user_broker="secret")
+    engine.write(SECRETS + "/jaas.conf", f"KafkaServer {{ {brokers} {jaas('SCRAM-SHA-256')} }};")
+    engine.write(SECRETS + "/store", JAVA_PASSWORD)
+    engine.write(SECRETS + "/key", JAVA_KEY_PASSWORD)
+    authority = Authority(SECRETS)
+    authority.issue("broker", hosts=LOOPBACK + ",DNS:kafka1,DNS:kafka2,DNS:kafka3").jks()
+    common = ["security.protocol=SASL_SSL", "sasl.mechanism=SCRAM-SHA-256"]
+    engine.write(SECRETS + "/client.properties", "\n".join([
+        *common, "ssl.truststore.location=" + authority.trust_store("JKS"),
+        "sasl.jaas.config=" + jaas("SCRAM-SHA-256", username=user, password=password)]))
+    settings = [*common, "ssl.ca.location=" + authority.certificate, "sasl.username=" + user,
+                "sasl.password=" + password]
+    return ["-X" + one for one in settings], ["--command-config", SECRETS + "/client.properties"]
 
 
 class Stack:
     def __init__(self, path, expected, *options):
         self.expected = expected
         self.words = [engine.compose_program(), "-p", "stack", "-f", path, *options]
+        os.makedirs(SECRETS, exist_ok=True)
+        self.kcat_login, self.tool_login = (
+            write_secrets(*expected["login"]) if "login" in expected else ((), ()))
 
     def compose(self, *words):
-        return run(*self.words, *words, env={**os.environ, "IMAGE": engine.IMAGE}).stdout
+        names = {"IMAGE": engine.IMAGE, "ZOOKEEPER_IMAGE": ZOOKEEPER_IMAGE, "SECRETS": SECRETS}
+        return run(*self.words, *words, env={**os.environ, **names}).stdout
 
     @staticmethod
     def containers():
@@ -43,8 +73,11 @@ class Stack:
         return not init["Running"] and all(one["Health"]["Status"] == "healthy"
                                            for one in states.values())
 
+    def outside(self, *words, lines=()):
+        return kcat(self.expected["outside"], *self.kcat_login, *words, lines=lines)
+
     def metadata(self):
-        return json.loads("".join(kcat(self.expected["outside"], "-L", "-J")))
+        return json.loads("".join(self.outside("-L", "-J")))
 
     def up(self):
         with engine.HealthTimer():
@@ -63,17 +96,19 @@ class Stack:
         broker = next(one for name, one in self.containers().items() if name != "init")
         (network,) = broker["NetworkSettings"]["Networks"]
         place = (["exec", "-i", broker["Id"]] if server.startswith("localhost:") else
-                 ["run", "-i", "--rm", "--network", network, engine.IMAGE])
-        return podman(*place, tool, "--bootstrap-server", server, *words, stdin=stdin).splitlines()
+                 ["run", "-i", "--rm", "--network", network, "-v", f"{SECRETS}:{SECRETS}:ro",
+                  engine.IMAGE])
+        return podman(*place, tool, "--bootstrap-server", server, *self.tool_login, *words,
+                      stdin=stdin).splitlines()
 
     def records(self):
-        return sorted(kcat(self.expected["outside"], "-C", "-t", "check", "-e", "-q"))
+        return sorted(self.outside("-C", "-t", "check", "-e", "-q"))
 
     def exchange_records(self):
         wait_for("the stack's topics", lambda: set(self.expected.get("topics", ())) <=
                  {one["topic"] for one in self.metadata()["topics"]})
         self.inside("kafka-console-producer.sh", "--topic", "check", stdin="inside\n")
-        kcat(self.expected["outside"], "-P", "-t", "check", lines=["outside"])
+        self.outside("-P", "-t", "check", lines=["outside"])
         assert self.records() == ["inside", "outside"]
         lines = self.inside("kafka-console-consumer", "--topic", "check", "--from-beginning",
                             "--max-messages", "2", "--timeout-ms", "30000")
@@ -144,7 +179,7 @@ for found in sorted(glob.glob(os.path.join(engine.HERE, "stacks", "*.yml"))):
     globals()["test_" + os.path.basename(found)[:-4]] = lambda path=found: check_stack(path)
 
 if __name__ == "__main__":
-    if "--list" not in sys.argv and engine.start():
+    if "--list" not in sys.argv and engine.start(build_zookeeper):
         run("ip", "address", "add", LAN_ADDRESS + "/32", "dev", "lo")
         engine.write("/run/hosts", "127.0.0.1 localhost\n")
         run("mount", "--bind", "/run/hosts", "/etc/hosts")

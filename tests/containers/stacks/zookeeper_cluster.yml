@@ -1,4 +1,4 @@
-# Three brokers written for ZooKeeper, with the one variable added that their log asks for.
+# Three brokers written for ZooKeeper, with a static quorum added in place of that service.
 x-test:
   inside: kafka1:19092
   outside: localhost:9092
