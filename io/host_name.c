@@ -64,6 +64,42 @@ void host_name_own(char name[HOST_NAME_CANONICAL_BYTES])
     }
 }
 
+static bool is_loopback(const struct addrinfo *address)
+{
+    char text[HOST_NAME_CANONICAL_BYTES];
+    return name_of(address, NI_NUMERICHOST, text) &&
+           (strncmp(text, "127.", strlen("127.")) == 0 || strcmp(text, "::1") == 0);
+}
+
+/* Only an address of this machine can be bound. */
+static enum host_location locate(const struct addrinfo *address)
+{
+    assert(address->ai_addr != NULL);
+    if (is_loopback(address)) {
+        return HOST_LOOPBACK;
+    }
+    int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool is_own = fd >= 0 && bind(fd, address->ai_addr, address->ai_addrlen) == 0;
+    if (fd >= 0) {
+        close(fd);
+    }
+    return is_own ? HOST_THIS_MACHINE : HOST_OTHER_MACHINE;
+}
+
+enum host_location host_name_locate(const char *host)
+{
+    struct addrinfo *addresses = resolve(host);
+    enum host_location nearest = HOST_UNRESOLVED;
+    for (const struct addrinfo *at = addresses; at != NULL; at = at->ai_next) {
+        enum host_location location = locate(at);
+        nearest = location < nearest ? location : nearest;
+    }
+    if (addresses != NULL) {
+        freeaddrinfo(addresses);
+    }
+    return nearest;
+}
+
 bool host_name_is_address(const char *host)
 {
     struct in6_addr address;

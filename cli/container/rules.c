@@ -3,11 +3,8 @@
 #include "cli/container/rules.h"
 
 #include <assert.h>
-#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
@@ -15,6 +12,7 @@
 #include "broker/config/value.h"
 #include "cli/container/families.h"
 #include "cli/container/variables.h"
+#include "io/host_name.h"
 
 /* The default of apache/kafka. All nodes of a new cluster need the same id. */
 #define DEFAULT_CLUSTER_ID "5L6g3nShT-eMCtK--X86sw"
@@ -27,24 +25,10 @@ bool rules_has_quorum(const struct config *config)
            plan_is_given(config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS);
 }
 
-/* Only an address of this machine can be bound. */
 static bool is_own_host(struct view host)
 {
     char *name = view_copy_text(host);
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    bool is_own = false;
-    (void)getaddrinfo(name, "0", &hints, &found);
-    for (const struct addrinfo *at = found; at != NULL && !is_own; at = at->ai_next) {
-        int fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        is_own = fd >= 0 && bind(fd, at->ai_addr, at->ai_addrlen) == 0;
-        if (fd >= 0) {
-            close(fd);
-        }
-    }
-    if (found != NULL) {
-        freeaddrinfo(found);
-    }
+    bool is_own = host_name_locate(name) <= HOST_THIS_MACHINE;
     free(name);
     return is_own;
 }

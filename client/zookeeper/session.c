@@ -243,10 +243,12 @@ static bool connect_server(struct zookeeper *session)
     }
     session->next_server = (session->next_server + 1) % session->servers.count;
     bool is_open = client_socket_connect(&session->socket, order, deadline, session->interrupt_fd,
-                                         &chosen, &session->failure) &&
-                   (session->tls == NULL ||
-                    client_socket_secure(&session->socket, session->tls, &order.items[chosen],
-                                         deadline, session->interrupt_fd, &session->failure));
+                                         &chosen, &session->failure);
+    session->has_connected |= is_open;
+    if (is_open && session->tls != NULL) {
+        is_open = client_socket_secure(&session->socket, session->tls, &order.items[chosen],
+                                       deadline, session->interrupt_fd, &session->failure);
+    }
     arena_free(&arena);
     return is_open && start_session(session, deadline);
 }

@@ -17,6 +17,7 @@ struct zookeeper {
     bool sets_acl;    /* the nodes are writable only for that user */
     int interrupt_fd; /* -1, or a descriptor that ends every wait */
     struct last_failure failure;
+    bool has_connected; /* a server has accepted a connection at some time */
 
     struct client_socket socket;
     struct buffer frame;

@@ -8,6 +8,7 @@ import json
 import os
 import random
 import socket
+import subprocess
 import sys
 import tempfile
 import uuid
@@ -173,6 +174,47 @@ def test_zookeeper_starts_late_and_loses_its_data():
         server.start()
         assert one_cluster(nodes, [1, 2, 3]) == cluster_id
         wait_for("the roster", lambda: members(server, server.address) == [1, 2, 3])
+
+
+def waits(node):
+    """Whether the broker still waits at its first report, which comes after its timeout."""
+    waiting, alone = "Waiting for ZooKeeper", "Starting a new cluster without ZooKeeper"
+    wait_for("its decision", lambda: waiting in node.log() or alone in node.log(), WAIT_S)
+    return alone not in node.log()
+
+
+def test_brokers_outwait_a_zookeeper_that_does_not_serve_yet():
+    with ZooKeeper() as server, Stack() as stack:
+        env = {"KAFKA_ZOOKEEPER_CONNECTION_TIMEOUT_MS": 300}
+        nodes = [broker(stack, server.address, i, **env) for i in (0, 1)]
+        with socket.create_server(("127.0.0.1", server.port)):
+            start_all(nodes)
+            assert [waits(node) for node in nodes] == [True, True]
+        server.start()
+        one_cluster(nodes, [0, 1])
+
+
+def test_only_a_lone_broker_gives_up_on_a_zookeeper_of_another_host():
+    """Each broker has a network namespace without routes, whose own address is 192.0.2.1."""
+    script = 'ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec "$@"'
+    isolated = ("unshare", "--map-root-user", "--net", "sh", "-c", script, "sh")
+    if subprocess.call([*isolated, "true"]) != 0:
+        raise cases.Skip("needs namespaces")
+    expected = {
+        ("192.0.2.2", "192.0.2.1"): True,
+        ("zookeeper.invalid,192.0.2.2", "192.0.2.1"): True,
+        ("192.0.2.2", "localhost"): False,
+        ("192.0.2.1", "192.0.2.1"): False,
+        ("zookeeper.invalid", "192.0.2.1"): False,
+    }
+    with Stack() as stack:
+        for connect, host in expected:
+            node = broker(stack, connect, 1, KAFKA_ZOOKEEPER_CONNECTION_TIMEOUT_MS=0)
+            node.env["KAFKA_LISTENERS"] = f"PLAINTEXT://{host}:9092"
+            node.prefix = isolated
+            node.start()
+        found = [waits(node) for node in stack.containers]
+        assert found == list(expected.values()), found
 
 
 def test_the_younger_of_two_clusters_stops():

@@ -23,6 +23,7 @@ class Container:
             os.makedirs(self.root + path)
         self.write("/proc/self/mountinfo", "1 0 0:1 / / rw - overlay overlay rw\n")
         self.words = words
+        self.prefix = ()  # a command that runs the broker
         self.env = {"OTTLA_IMAGE_ROOT": self.root, "KAFKA_OTTLA_HTTP_LISTENER": "", **env}
         self.port = free_port()
         self.process = None
@@ -35,9 +36,10 @@ class Container:
 
     def start(self):
         env = {name: str(value) for name, value in self.env.items()}
+        words = [*self.prefix, BINARY, *self.words]
         with open(self.root + "/log", "w") as log:
             self.process = subprocess.Popen(
-                [BINARY, *self.words], env=env, stdout=log, stderr=log, preexec_fn=on_leash()
+                words, env=env, stdout=log, stderr=log, preexec_fn=on_leash()
             )
         return self
 

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "io/clock.h"
+#include "io/host_name.h"
 
 enum {
     RETRY_MS = 200,
@@ -24,6 +25,7 @@ struct attempt {
     uint64_t started_ms;
     uint64_t registered_ms; /* 0: it has no entry yet */
     uint64_t next_report_ms;
+    const char *wait_reason; /* why it never starts without ZooKeeper; null if it may */
     bool is_duplicate;
 };
 
@@ -146,19 +148,61 @@ static bool has_waited_enough(const struct attempt *attempt)
     return clock_monotonic_ms() - attempt->started_ms >= limit_ms;
 }
 
+static bool is_zookeeper_remote(const struct zookeeper *session)
+{
+    assert(session->servers.count > 0);
+    EACH(server, session->servers) {
+        if (host_name_locate(server->host) == HOST_OTHER_MACHINE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool advertises_loopback(const struct member *member, struct arena *arena)
+{
+    struct address own;
+    assert(member->self.endpoints.count > 0);
+    return client_parse_address(arena, roster_address(member->self.endpoints.items[0]), &own) &&
+           host_name_locate(own.host) == HOST_LOOPBACK;
+}
+
+/* Evidence that other brokers may meet in this ZooKeeper, or null. Where the services have separate
+ * addresses, no broker could reach one whose inter-broker address is loopback. */
+static const char *find_wait_reason(struct member *member, struct arena *arena)
+{
+    const struct zookeeper *session = &member->session;
+    assert(session->failure.code != 0);
+    if (member->sign != NULL) {
+        return text_format(&member->arena, "%s indicates several brokers", member->sign);
+    }
+    if (session->failure.code == FAILURE_UNRESOLVED) {
+        return NULL;
+    }
+    if (is_zookeeper_remote(session)) {
+        return advertises_loopback(member, arena)
+                   ? NULL
+                   : "It is on another host, so other brokers may use it";
+    }
+    return session->has_connected ? "It is running, so other brokers may use it" : NULL;
+}
+
 /* Kafka would exit by now. A stack may have dropped its ZooKeeper, so a lone broker starts. */
 static bool starts_alone(struct attempt *attempt, struct arena *arena, struct roster *roster)
 {
     struct member *member = attempt->member;
     const char *cause = member->session.failure.message;
-    if (member->sign != NULL || attempt->registered_ms != 0 || !has_waited_enough(attempt)) {
+    if (attempt->wait_reason == NULL) {
+        attempt->wait_reason = find_wait_reason(member, arena);
+    }
+    const char *reason = attempt->wait_reason;
+    if (reason != NULL || attempt->registered_ms != 0 || !has_waited_enough(attempt)) {
         if (is_report_due(attempt)) {
             log_warn(MEMBER_LOG, "Waiting for ZooKeeper at %s, where the brokers meet: %s.%s%s%s",
-                     member->connect, cause, member->sign != NULL ? " " : "",
-                     member->sign != NULL ? member->sign : "",
-                     member->sign != NULL ? " indicates several brokers. If this is the only one, "
-                                            "remove KAFKA_ZOOKEEPER_CONNECT."
-                                          : "");
+                     member->connect, cause, reason != NULL ? " " : "",
+                     reason != NULL ? reason : "",
+                     reason != NULL ? ". If this is the only one, remove KAFKA_ZOOKEEPER_CONNECT."
+                                    : "");
         }
         return false;
     }
