@@ -21,6 +21,12 @@ static void load(void)
     char file[32];
     (void)snprintf(file, sizeof file, "libssl.so.%d", OPENSSL_SHLIB_VERSION);
     library_load(file, "OpenSSL (Debian's package libssl3)", symbols, &openssl, &load_failure);
+    /* OpenSSL's state lasts as long as the process. Its cleanup at exit would leak the legacy
+     * provider, which stays loaded once a key store has needed it. */
+    if (load_failure.text[0] == '\0' &&
+        openssl.OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL) != 1) {
+        security_fail(&load_failure, "OpenSSL could not be initialized");
+    }
 }
 
 bool openssl_load(struct security_failure *failure)

@@ -98,6 +98,7 @@
     F(OBJ_obj2txt) \
     F(OBJ_txt2obj) \
     F(OPENSSL_cipher_name) \
+    F(OPENSSL_init_crypto) \
     F(OPENSSL_sk_free) \
     F(OPENSSL_sk_new_null) \
     F(OPENSSL_sk_num) \

@@ -46,7 +46,8 @@ def stores_seeds():
         yield Path(folder, "key").read_bytes() + own + authority
         yield from java_stores(ssl.PEM_cert_to_DER_cert(own.decode()))
         secret = "-passout pass:secret -iter 2"
-        for scheme in ("-v1 PBE-SHA1-3DES", "-v2 aes128"):
+        legacy = "-v1 PBE-SHA1-RC4-128 -provider legacy -provider default"
+        for scheme in ("-v1 PBE-SHA1-3DES", "-v2 aes128", legacy):
             yield openssl(f"pkcs8 -topk8 -in key {secret} {scheme}") + own
         openssl("ecparam -name P-256 -genkey -noout -out ec")
         yield openssl("ec -in ec -aes128 -passout pass:secret")
