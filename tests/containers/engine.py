@@ -195,6 +195,9 @@ def start(prepare=lambda: None):
     podman("image", "prune", "--force", "--filter", "until=24h")
     assert ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0
     run("ip", "link", "set", "lo", "up")
+    # A bridge takes the lowest MAC address of its ports, so a new container can change it. Without
+    # a gratuitous ARP the others lose their gateway, and with it DNS, for up to a minute.
+    write("/proc/sys/net/ipv4/conf/all/arp_notify", "1")
     write("/run/resolv.conf", "nameserver 127.0.0.1\n")
     run("mount", "--bind", "/run/resolv.conf", "/etc/resolv.conf")
     subprocess.Popen(["podman", "system", "service", "--time=0", "unix://" + SOCKET],
