@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/config/endpoint.h"
 #include "cli/redpanda/start_flags.h"
 #include "protocol/crc32c.h"
 
@@ -340,7 +341,13 @@ static const char *derive_quorum(struct derivation *own)
     }
     struct strings servers = {0};
     EACH(seed, seeds) {
-        strings_add(own->arena, &servers, host_port(own, seed));
+        const char *address = host_port(own, seed);
+        struct view host;
+        uint16_t port = 0;
+        if (!host_port_parse(view_text(address), &host, &port)) {
+            return text_format(own->arena, "the seed %s must look like HOST[:PORT]", address);
+        }
+        strings_add(own->arena, &servers, address);
     }
     bool is_first = servers.count == 0 || strcmp(servers.items[0], host_port(own, self)) == 0;
     if (is_first && servers.count > 1) {

@@ -53,6 +53,17 @@ static bool is_boolean(const char *name)
     return false;
 }
 
+/* An item of a compose file's command, such as --seeds "a:1", reaches the image with its quotes.
+ * A list of quoted addresses, "a","b", stays as it is. */
+static const char *unquoted(struct arena *arena, const char *text)
+{
+    size_t length = strlen(text);
+    bool is_quoted = length >= 2 && strchr("'\"", text[0]) != NULL && text[length - 1] == text[0];
+    const char *next = is_quoted ? strchr(text + 1, text[0]) : NULL;
+    return next != NULL && next[1] != ',' ? text_format(arena, "%.*s", (int)length - 2, text + 1)
+                                          : text;
+}
+
 const char *start_flags_parse(struct arena *arena, struct strings words, struct props *flags)
 {
     for (int32_t i = 0; i < words.count; i++) {
@@ -67,6 +78,7 @@ const char *start_flags_parse(struct arena *arena, struct strings words, struct 
             i + 1 < words.count && words.items[i + 1][0] != '-') {
             flag.value = words.items[++i];
         }
+        flag.value = unquoted(arena, flag.value);
         flag.key = strcmp(flag.key, "s") == 0 ? "seeds" : flag.key;
         if (strcmp(flag.key, "set") == 0 && strchr(flag.value, '=') == NULL) {
             return "--set expects KEY=VALUE";
@@ -98,7 +110,7 @@ static void apply_addresses(struct arena *arena, const struct address_flag *row,
         }
     }
     if (lists.count == 0 && getenv(row->variable) != NULL) {
-        strings_add(arena, &lists, getenv(row->variable));
+        strings_add(arena, &lists, unquoted(arena, getenv(row->variable)));
     }
     struct strings items = text_split(arena, strings_join(arena, lists, ","), ',');
     int count = 0;
@@ -109,7 +121,7 @@ static void apply_addresses(struct arena *arena, const struct address_flag *row,
         if (count == 0) {
             remove_below(props, row->key);
         }
-        struct redpanda_address address = redpanda_address_split(arena, *item);
+        struct redpanda_address address = redpanda_address_split(arena, unquoted(arena, *item));
         const char *key = text_format(arena, "%s[%d]%s", row->key, count++, row->below);
         props_set(arena, props, text_format(arena, "%s.name", key), address.name);
         props_set(arena, props, text_format(arena, "%s.address", key), address.host);
@@ -118,15 +130,10 @@ static void apply_addresses(struct arena *arena, const struct address_flag *row,
     }
 }
 
-/* The image's entry point keeps the quotes of a compose file's value. */
 static const char *apply_set(struct arena *arena, const char *text, struct props *props)
 {
     const char *key = "";
     const char *value = "";
-    size_t length = strlen(text);
-    if (length >= 2 && strchr("'\"", text[0]) != NULL && text[length - 1] == text[0]) {
-        text = text_format(arena, "%.*s", (int)length - 2, text + 1);
-    }
     if (!text_cut(arena, text, '=', &key, &value)) {
         return "--set expects KEY=VALUE";
     }

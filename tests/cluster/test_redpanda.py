@@ -54,6 +54,7 @@ def test_flags_become_settings():
         assert code == 0 and re.search("WARN.*no HTTP proxy.*--pandaproxy-addr", log), log
         for flags, cause in (
             ("--seeds a", "needs --advertise-rpc-addr"),
+            ("--seeds a:x --rpc-addr b", "the seed a:x must look like"),
             ("--set redpanda.enable_sasl=true -s a --rpc-addr b", "RP_BOOTSTRAP_USER"),
             ("--set redpanda.superusers=[a", "is not YAML"),
             ("--kafka-addr a://b:1|mtls_identity", "mtls_identity"),
@@ -62,6 +63,19 @@ def test_flags_become_settings():
             assert code == 1 and cause in log, log
         node.write("/etc/redpanda/redpanda.yaml", "a: &a [*a, *a]\n")
         assert "levels" in node.run("redpanda", "start", "--print-settings")[2]
+
+
+def test_values_may_be_quoted():
+    flags = "--node-id {0}1{0} --advertise-rpc-addr={0}b:2{0} --kafka-addr {0}x://c:3,y://c:4{0}"
+    plain = settings(flags.format(""), "--seeds a:1,b:2")
+    assert plain["controller.quorum.bootstrap.servers"].startswith("a:1")
+    for quote in "'\"":
+        for found in (
+            settings(flags.format(quote), f"--seeds {quote}a:1,b:2{quote}"),
+            settings(flags.format(""), f"--seeds {quote}a:1{quote},{quote}b:2{quote}"),
+            settings(flags.format(""), REDPANDA_SEEDS=f"{quote}a:1,b:2{quote}"),
+        ):
+            assert found | {"log.dirs": ""} == plain | {"log.dirs": ""}, found
 
 
 def test_rpk_in_health_checks_and_init_containers():
