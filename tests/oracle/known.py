@@ -62,6 +62,9 @@ KNOWN = [
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker *.hours'*: 1}"),
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "v* alter_broker_configs: *.name *"),
            ("DescribeConfigs.*.configs.nope", "*", "'ABSENT'")),
+    *group("Ottla reads these keys only at the start; Kafka can change them while it runs.", *[
+        (f"DescribeConfigs.*.configs.{key}.readOnly", "False", "True")
+        for key in ("listeners", "principal.builder.class", "sasl.*")]),
     *group("Kafka shows the value of an internal group key as it was sent, and any other parsed.",
            ("DescribeConfigs.*.assignor.offload.enable.*value", "'FALSE'", "'false'"),
            ("DescribeConfigs.*.streams.*value", "' +050000 '", "'50000'")),
