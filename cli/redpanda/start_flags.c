@@ -109,8 +109,9 @@ static void apply_addresses(struct arena *arena, const struct address_flag *row,
             flag->is_used = true;
         }
     }
-    if (lists.count == 0 && getenv(row->variable) != NULL) {
-        strings_add(arena, &lists, unquoted(arena, getenv(row->variable)));
+    const char *variable = getenv(row->variable);
+    if (lists.count == 0 && variable != NULL) {
+        strings_add(arena, &lists, unquoted(arena, variable));
     }
     struct strings items = text_split(arena, strings_join(arena, lists, ","), ',');
     int count = 0;
