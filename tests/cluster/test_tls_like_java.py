@@ -227,7 +227,7 @@ def test_strength():
             shop.check(name + ", server", own, own, ANONYMOUS if java == MUTUAL else java)
         own = leaf(shop, "ca", options="-sha224") | anchors
         mutual(shop, "SHA-224", own | TLS_1_2)
-        shop.check("SHA-224, TLS 1.3", server, own, MUTUAL, tool=REJECTED)
+        shop.check("SHA-224, TLS 1.3", server, own, None, listener=MUTUAL, tool=REJECTED)
         for key in ("rsa:512", "rsa:1000"):
             own = leaf(shop, "ca", key=key) | anchors
             shop.check(key + " client", server | TLS_1_2, own, REJECTED)

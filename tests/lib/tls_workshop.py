@@ -197,13 +197,14 @@ class Workshop:
 
     def check(self, name, server, client, java, host="localhost", listener=None, tool=None):
         """`java` is the outcome between Java's sides. Ottla must have the same, unless `listener`
-        or `tool` states a difference that docs/tls.md lists."""
+        or `tool` states a difference that docs/tls.md lists. `java` is None where the updates of
+        Java 17 disagree; both of Ottla's outcomes are then stated."""
         print("----", name, flush=True)
         self.properties("server.properties", server)
         self.properties("client.properties", {"security.protocol": "SSL", **client})
         found = (self.with_java(host), self.with_listener(server, host), self.with_tool(host))
         self.count += 1
-        if found != (java, listener or java, tool or java):
+        if found != (java or found[0], listener or java, tool or java):
             self.differences.append(f"{name}: expected {java}; Java, listener, tool: {found}")
 
 
