@@ -198,11 +198,10 @@ static bool starts_alone(struct attempt *attempt, struct arena *arena, struct ro
     const char *reason = attempt->wait_reason;
     if (reason != NULL || attempt->registered_ms != 0 || !has_waited_enough(attempt)) {
         if (is_report_due(attempt)) {
-            log_warn(MEMBER_LOG, "Waiting for ZooKeeper at %s, where the brokers meet: %s.%s%s%s",
-                     member->connect, cause, reason != NULL ? " " : "",
-                     reason != NULL ? reason : "",
-                     reason != NULL ? ". If this is the only one, remove KAFKA_ZOOKEEPER_CONNECT."
-                                    : "");
+            log_warn(
+                MEMBER_LOG, "Waiting for ZooKeeper at %s, where the brokers meet: %s.%s%s%s",
+                member->connect, cause, reason != NULL ? " " : "", reason != NULL ? reason : "",
+                reason != NULL ? ". If this is the only one, remove KAFKA_ZOOKEEPER_CONNECT." : "");
         }
         return false;
     }
