@@ -5,21 +5,47 @@
 #ifndef OTTLA_BROKER_DATA_DIR_H
 #define OTTLA_BROKER_DATA_DIR_H
 
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+
+#include "base/status.h"
+#include "base/uuid.h"
 #include "storage/flush/write_pacer.h"
 
-/* The index of the directory that has the metadata log and the node's own files. */
+/* The index of the directory that has the metadata log and the node's own files. The others are
+ * secondary directories. */
 enum { METADATA_DIR = 0 };
+
+/* In log.dirs. */
+enum { DATA_DIRS_MAX = 64 };
 
 struct data_dir {
     struct broker *broker;
     int index; /* in the node's `dirs` */
-    struct log_dir *log_dir;
+    char *path;
+    struct uuid id; /* zero: unknown */
+    bool is_listed; /* in log.dirs; false: only the directory table knows it, and it is offline */
+    bool has_lost_journal; /* the journal of a secondary directory was empty, despite checkpoints */
+    bool may_recover;      /* after a failure, a successful write shows that it works again */
+    _Atomic int failure;   /* enum status */
+    struct log_dir *log_dir; /* this and disk_space may be null if it is offline */
     struct disk_space *disk_space;
+    /* The main thread closes the journal of an offline secondary directory, with the lock, once
+     * all shards have detached. Shards use the pointer in their shard_dir instead. */
     struct journal *journal;
+    pthread_mutex_t journal_lock;
+    atomic_int detached_shards;
     struct log_writer *writer;
     struct write_pacer pacer;
     _Atomic uint64_t mean_backlog_bytes; /* replica/bypass/run_queue.h */
     struct boot *boot;                   /* what the journal held at startup */
 };
+
+/* Whether the directory has failed. It then stays offline until the node restarts. */
+static inline bool data_dir_is_offline(const struct data_dir *dir)
+{
+    return atomic_load(&dir->failure) != STATUS_OK;
+}
 
 #endif

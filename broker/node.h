@@ -28,7 +28,7 @@ struct broker {
     int32_t node_id;
     const char *cluster_id;
     const char *rack;                 /* null: none */
-    char *data_path;                  /* the one directory of log.dirs that is used */
+    char *data_path;                  /* of the metadata directory */
     struct uuid controller_directory; /* the directory id on a controller; else zero */
     struct cluster_broker self;       /* this process as it registers, with the bound ports */
     struct listeners listeners;
@@ -52,7 +52,7 @@ struct broker {
     atomic_bool is_joined;         /* another node contacted this one in single-node mode */
     atomic_bool keeps_metadata;    /* the local metadata log is not empty (PeerHello) */
     atomic_int groups_catching_up; /* recovering replicas */
-    _Atomic int storage_failure;   /* enum status of the first failure; 0: none */
+    _Atomic int storage_failure;   /* enum status of the metadata directory */
     atomic_bool metadata_is_unread; /* that failure was a read of the metadata log */
     uint64_t groups_before; /* partition groups below this id predate this process's registration */
 
@@ -68,7 +68,8 @@ struct broker {
     /* storage/ */
     struct data_dir *dirs;
     int dir_count;
-    struct log_dir *log_dir; /* that of dirs[METADATA_DIR] */
+    struct dir_table *dir_table; /* null if the node has only ever had one directory */
+    struct log_dir *log_dir;     /* that of dirs[METADATA_DIR] */
 
     /* net/ */
     struct connection_limits *connection_limits;

@@ -30,7 +30,7 @@ struct format {
 /* One of log.dirs. */
 struct place {
     char *path;
-    bool is_used;                /* it is the one with the data */
+    bool is_used;                /* it is the metadata directory */
     bool is_changed;
 };
 
@@ -122,8 +122,8 @@ static enum status make(const struct format *format, struct place *place)
     if (is_first) {
         status = make_first(format, dir);
     } else if (place->is_changed) {
-        printf("Formatting metadata directory %s with cluster id %s.\n", place->path,
-               format->settings->cluster_id);
+        printf("Formatting %s directory %s with cluster id %s.\n",
+               place->is_used ? "metadata" : "data", place->path, format->settings->cluster_id);
         status = format->voters.count > 0 && place->is_used
                      ? quorum_file_write(place->path, format->voters, format->voters)
                      : STATUS_OK;

@@ -21,6 +21,7 @@
 #include "cli/format_voters.h"
 #include "io/clock.h"
 #include "storage/checkpoint.h"
+#include "storage/dirs/dir_table.h"
 
 enum { ARENA_BYTES = 1024 * 1024, OWN_RECORDS = 3 };
 
@@ -29,6 +30,8 @@ struct recovery {
     const struct recover_settings *settings;
     struct quorum_list self;     /* this node, at its listener of controllers */
     struct log_dir *dir;
+    struct dir_table *table;
+    int dir_index;               /* of `dir`, in the table */
     int16_t format_level;
     struct journal *journal;
     struct boot boot;
@@ -100,7 +103,8 @@ static bool open_journal(struct recovery *recovery)
     }
     boot_replayed(&recovery->boot);
     const struct journal_boot *metadata = boot_find(&recovery->boot, METADATA_GROUP_ID);
-    return (metadata != NULL && (metadata->count > 0 || metadata->mark > 0)) ||
+    return recovery->dir_index != METADATA_DIR ||
+           (metadata != NULL && (metadata->count > 0 || metadata->mark > 0)) ||
            refuse("this node has no metadata log; run the command on a node that has one");
 }
 
@@ -193,6 +197,11 @@ static void take_groups(struct recovery *recovery, bool is_real)
     for (struct journal_boot *part = recovery->boot.groups; part != NULL; part = part->hh.next) {
         uint64_t index;
         uint64_t term;
+        struct dir_entry entry;
+        dir_table_get(recovery->table, part->group, &entry);
+        if (entry.dir != recovery->dir_index) {
+            continue; /* stray */
+        }
         if (!find_end(recovery, part, &index, &term)) {
             recovery->damaged++;
             continue;
@@ -208,6 +217,73 @@ static void take_groups(struct recovery *recovery, bool is_real)
     bool is_short = is_real && recovery->taken < wanted && recovery->status == STATUS_OK;
     recovery->status = is_short ? STATUS_NO_SPACE : recovery->status;
     recovery->taken = is_real ? recovery->taken : wanted;
+}
+
+static void close_directory(struct recovery *recovery)
+{
+    if (recovery->journal != NULL && recovery->status == STATUS_OK) {
+        journal_close(recovery->journal);
+    } else if (recovery->journal != NULL) {
+        journal_abandon(recovery->journal);
+    }
+    boot_free(&recovery->boot);
+    if (recovery->dir != NULL) {
+        log_dir_close(recovery->dir);
+    }
+}
+
+/* Opens the directory of log.dirs that has this id. */
+static bool open_secondary(struct recovery *recovery, struct uuid id)
+{
+    uint32_t count;
+    const struct view *paths = config_data_directories(recovery->config, &count);
+    bool is_open = false;
+    for (uint32_t i = 0; i < count && !is_open; i++) {
+        char *path = view_copy_text(paths[i]);
+        struct log_dir_identity identity = {0};
+        const struct log_dir_settings settings = {
+            .path = path, .node_id = recovery->self.voters[0].node_id, .is_secondary = true};
+        is_open = log_dir_read(path, &identity) == STATUS_OK &&
+                  uuid_equal(identity.directory_id, id) &&
+                  log_dir_open(&settings, &recovery->dir) == STATUS_OK;
+        free(path);
+    }
+    return is_open && file_exists(log_dir_journal_path(recovery->dir)) && open_journal(recovery);
+}
+
+static enum status change_cluster(const struct recovery *recovery, struct log_dir *dir)
+{
+    enum status status = log_dir_change_cluster(dir, recovery->settings->cluster_id);
+    bool has_level = recovery->format_level >=
+                     (dir == recovery->dir ? FORMAT_LEVEL_FIRST + 1 : FORMAT_LEVEL_DATA_DIRS);
+    return status == STATUS_OK && has_level
+               ? node_level_write(log_dir_path(dir), recovery->format_level) : status;
+}
+
+static void take_secondaries(struct recovery *all, bool is_real)
+{
+    int count;
+    const struct dir_name *dirs = dir_table_dirs(all->table, &count);
+    for (int i = METADATA_DIR + 1; i < count && all->status == STATUS_OK; i++) {
+        struct recovery one = {.config = all->config, .self = all->self, .table = all->table,
+                               .dir_index = i, .members = all->members};
+        int group_count = (int)dir_table_count(all->table, i);
+        if (!uuid_is_zero(dirs[i].id) && open_secondary(&one, dirs[i].id)) {
+            take_groups(&one, is_real);
+            if (is_real && one.status == STATUS_OK) {
+                one.status = change_cluster(all, one.dir);
+            }
+        } else if (group_count > 0) {
+            fprintf(stderr, "ottla: cannot open the data directory %s; its %d partition groups "
+                    "count as corrupt\n", dirs[i].path, group_count);
+            one.damaged = group_count;
+        }
+        close_directory(&one);
+        all->taken += one.taken;
+        all->incomplete += one.incomplete;
+        all->damaged += one.damaged;
+        all->status = one.status;
+    }
 }
 
 /* ---- The command --------------------------------------------------------------------------- */
@@ -229,7 +305,8 @@ static bool open_directory(struct recovery *recovery)
         fprintf(stderr, "ottla: %s has no broker data; check log.dirs\n", path);
     }
     is_there = is_there && log_dir_open(&settings, &recovery->dir) == STATUS_OK &&
-               node_level_read(path, &recovery->format_level) == STATUS_OK;
+               node_level_read(path, &recovery->format_level) == STATUS_OK &&
+               dir_table_read(path, &recovery->table) == STATUS_OK;
     free(path);
     return is_there &&
            (strcmp(log_dir_identity(recovery->dir)->cluster_id, recovery->settings->cluster_id) ||
@@ -238,7 +315,7 @@ static bool open_directory(struct recovery *recovery)
 
 static void explain(const struct recovery *recovery)
 {
-    printf("Node %d can become the only node of cluster %s, with the %d partition groups in %s; "
+    printf("Node %d can become the only node of cluster %s, with the %d partition groups in %s%s; "
            "%d of them had not caught up with their leaders, and %d more are corrupt.\n"
            "Its metadata log ends in term %" PRIu64 " at index %" PRIu64 ". If several nodes still "
            "have their disks, choose the one with the highest term, then index.\n"
@@ -246,7 +323,9 @@ static void explain(const struct recovery *recovery)
            "here are lost. All other nodes must start with empty data directories.\n"
            "Nothing was changed. To proceed, add --accept-loss.\n",
            recovery->self.voters[0].node_id, recovery->settings->cluster_id, recovery->taken,
-           log_dir_path(recovery->dir), recovery->incomplete, recovery->damaged,
+           log_dir_path(recovery->dir),
+           dir_table_exists(log_dir_path(recovery->dir)) ? " and its other directories" : "",
+           recovery->incomplete, recovery->damaged,
            recovery->metadata_term, recovery->metadata_index);
 }
 
@@ -262,10 +341,7 @@ static bool leave_cluster(struct recovery *recovery)
             quorum_file_write(log_dir_path(recovery->dir), recovery->self, recovery->self);
     }
     if (status == STATUS_OK) {
-        status = log_dir_change_cluster(recovery->dir, recovery->settings->cluster_id);
-    }
-    if (status == STATUS_OK && recovery->format_level > FORMAT_LEVEL_FIRST) {
-        status = node_level_write(log_dir_path(recovery->dir), recovery->format_level);
+        status = change_cluster(recovery, recovery->dir);
     }
     if (status != STATUS_OK) {
         fprintf(stderr, "ottla: cannot write to %s: %s. Run this again before starting the node\n",
@@ -302,6 +378,7 @@ static bool recover(struct recovery *recovery)
     }
     recovery->members = raft_members_encode(&self, 1);
     take_groups(recovery, is_real);
+    take_secondaries(recovery, is_real);
     block_unref(recovery->members.block);
     if (!is_real) {
         explain(recovery);
@@ -317,15 +394,8 @@ int recover_run(const struct config *config, const struct recover_settings *sett
     assert(settings->cluster_id != NULL && settings->cluster_id[0] != '\0');
     arena_init(&arena, ARENA_BYTES);
     bool is_done = find_self(&recovery, &arena) && recover(&recovery);
-    if (recovery.journal != NULL && recovery.status == STATUS_OK) {
-        journal_close(recovery.journal);
-    } else if (recovery.journal != NULL) {
-        journal_abandon(recovery.journal);
-    }
-    boot_free(&recovery.boot);
-    if (recovery.dir != NULL) {
-        log_dir_close(recovery.dir);
-    }
+    close_directory(&recovery);
+    dir_table_free(recovery.table);
     arena_free(&arena);
     return is_done ? 0 : 1;
 }

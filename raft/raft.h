@@ -99,6 +99,7 @@ struct raft_message {
     bool sleep;
     bool withdrawn; /* APPEND_REPLY, HEARTBEAT_REPLY: the sender may not vote */
     bool forgot;    /* PRE_VOTE_REPLY, VOTE_REPLY: by one that has forgotten what it promised */
+    bool dir_full;  /* the caller's, like `note` */
     int32_t from;
     int32_t to;
     int32_t note;   /* the caller's: Raft neither sets nor reads it */

@@ -24,6 +24,8 @@ enum { DATA_PATH_MAX = 3500 };
 
 #define INCOMPLETE_NAME ".incomplete"
 #define JOURNAL_NAME "journal"
+#define SECONDARY_JOURNAL_NAME "replica-journal"
+#define OWNER_NAME "metadata.directory"
 
 struct log_dir {
     char *path;
@@ -277,7 +279,9 @@ static void count_partition(void *context, const struct log_dir_partition *parti
 static enum status count_foreign(const char *path, int *count)
 {
     struct log_dir dir = {.path = memory_copy_text(path)};
-    enum status status = !file_exists(path) || log_dir_has_data(path)
+    char owner[FILE_PATH_MAX];
+    inside(path, OWNER_NAME, owner);
+    enum status status = !file_exists(path) || log_dir_has_data(path) || file_exists(owner)
                              ? STATUS_OK
                              : log_dir_each_partition(&dir, count_partition, count);
     free(dir.path);
@@ -322,7 +326,8 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
     }
     struct log_dir *dir = memory_new_zero(1, sizeof *dir);
     dir->path = memory_copy_text(settings->path);
-    dir->journal_path = inside_copy(dir->path, JOURNAL_NAME);
+    dir->journal_path =
+        inside_copy(dir->path, settings->is_secondary ? SECONDARY_JOURNAL_NAME : JOURNAL_NAME);
     dir->groups_path = inside_copy(dir->path, "groups");
     enum status status = file_make_path(dir->path);
     if (status != STATUS_OK) {
@@ -366,6 +371,35 @@ bool log_dir_has_data(const char *path)
     }
     inside(path, JOURNAL_NAME, journal);
     return file_exists(journal);
+}
+
+enum status log_dir_read_owner(const char *path, struct uuid *owner)
+{
+    char file[FILE_PATH_MAX];
+    struct buffer text = {0};
+    if (!is_usable_path(path)) {
+        return STATUS_NOT_FOUND;
+    }
+    inside(path, OWNER_NAME, file);
+    enum status status =
+        file_exists(file) ? sealed_text_read(file, PROPERTIES_MAX, &text) : STATUS_NOT_FOUND;
+    if (status == STATUS_OK && (text.length < UUID_TEXT_LENGTH ||
+        uuid_parse((struct view){text.data, UUID_TEXT_LENGTH}, owner) != STATUS_OK)) {
+        status = STATUS_CORRUPT;
+    }
+    buffer_free(&text);
+    return status;
+}
+
+enum status log_dir_set_owner(struct log_dir *dir, struct uuid owner)
+{
+    char file[FILE_PATH_MAX];
+    char line[UUID_TEXT_LENGTH + 2] = "";
+    assert(!uuid_equal(owner, dir->identity.directory_id));
+    inside(dir->path, OWNER_NAME, file);
+    uuid_text(owner, line);
+    line[UUID_TEXT_LENGTH] = '\n';
+    return file_exists(file) ? STATUS_OK : sealed_text_write(file, view_text(line));
 }
 
 void log_dir_close(struct log_dir *dir)

@@ -5,6 +5,9 @@
  *   .incomplete                    see log_dir_is_incomplete
  *   meta.properties                version, cluster.id, node.id, directory.id
  *   journal/                       see storage/journal/journal.h
+ *   replica-journal/               its name in a secondary directory; releases up to 0.2.0 take the
+ *                                  one directory with journal/ for the node's
+ *   metadata.directory             in a secondary directory: the id of the metadata directory
  *   groups/GROUP/checkpoint        see storage/checkpoint.h
  *   TOPIC-PARTITION/               see storage/partition_log.h
  *   TOPIC-PARTITION.ID-delete/     a deleted partition, on its way out; removed at the next start
@@ -37,6 +40,7 @@ struct log_dir_settings {
                                there, or a new one */
     bool has_peers;         /* a new directory is incomplete until log_dir_complete */
     struct uuid directory_id; /* of a new directory; zero: any */
+    bool is_secondary;      /* another directory of the node has the metadata log */
 };
 
 /* Makes or opens the directory, takes its lock, and reads or writes meta.properties. Says in the
@@ -47,7 +51,14 @@ MUST_USE enum status log_dir_open(const struct log_dir_settings *settings, struc
 /* Whether the path is a directory with meta.properties. */
 bool log_dir_is_formatted(const char *path);
 
-/* Whether a broker ran in the directory. */
+/* The id of the metadata directory that a secondary directory belongs to. STATUS_NOT_FOUND: it was
+ * never used as one. */
+MUST_USE enum status log_dir_read_owner(const char *path, struct uuid *owner);
+
+/* Records that id, unless there is one. Durable. */
+MUST_USE enum status log_dir_set_owner(struct log_dir *dir, struct uuid owner);
+
+/* Whether a broker ran with this as its metadata directory. */
 bool log_dir_has_data(const char *path);
 
 /* What log_dir_open says of an existing directory's owner, without opening it: STATUS_OK with its

@@ -3,6 +3,7 @@
 #include "broker/config/cordon.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "broker/config/value.h"
 
@@ -16,9 +17,38 @@ static bool is_named(const struct view *list, uint32_t count, struct view item)
     return false;
 }
 
+/* Takes the first item off a list. */
+static struct view next_item(struct view *list)
+{
+    assert(list->length > 0);
+    const uint8_t *comma = memchr(list->data, ',', list->length);
+    size_t length = comma == NULL ? list->length : (size_t)(comma - list->data);
+    struct view item = config_trim(view_slice(*list, 0, length));
+    length += comma != NULL ? 1 : 0;
+    *list = view_slice(*list, length, list->length - length);
+    return item;
+}
+
+bool cordon_covers(struct view text, struct view directory)
+{
+    while (text.length > 0) {
+        struct view item = next_item(&text);
+        if (view_is(item, "*") || view_equal(item, directory)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool cordon_is_configured(const struct config *config)
 {
-    return cordon_is_set(config_text(config, CONFIG_CORDONED_LOG_DIRS));
+    uint32_t count = 0;
+    const struct view *own = config_data_directories(config, &count);
+    bool covers_all = true;
+    for (uint32_t i = 0; i < count && covers_all; i++) {
+        covers_all = cordon_covers(config_text(config, CONFIG_CORDONED_LOG_DIRS), own[i]);
+    }
+    return covers_all;
 }
 
 /* What is wrong with a list of directories; the null view when nothing is. */
@@ -33,12 +63,6 @@ static struct view fault_of(const struct config *config, const struct view *item
             return arena_format(arena, "All entries in cordoned.log.dirs must be present in "
                                        "log.dirs or log.dir. Missing entries : %.*s",
                                 VIEW_PRINT(items[i]));
-        }
-    }
-    for (uint32_t i = 0; i < own_count && count > 0; i++) {
-        if (!is_named(items, count, own[i])) {
-            return VIEW_LITERAL("cordoned.log.dirs: all data are in one directory of log.dirs; "
-                                "name all of them, or *");
         }
     }
     return VIEW_NULL;
@@ -64,7 +88,15 @@ enum status cordon_check(const struct config *config, struct view text, struct a
     return why->data == NULL ? STATUS_OK : STATUS_INVALID;
 }
 
-bool cordon_is_set(struct view text)
+bool cordon_covers_all(struct view text, int32_t directory_count)
 {
-    return config_trim(text).length > 0;
+    int32_t distinct = 0;
+    while (text.length > 0) {
+        struct view item = next_item(&text);
+        bool is_new = item.length > 0 && !cordon_covers(text, item);
+        if (view_is(item, "*") || (is_new && ++distinct >= directory_count)) {
+            return true;
+        }
+    }
+    return false;
 }

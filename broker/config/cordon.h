@@ -1,5 +1,5 @@
-/* cordoned.log.dirs (KIP-1066): the directories that get no new replicas. A node has one data
- * directory, one of log.dirs, so the whole node is cordoned or nothing of it is. */
+/* cordoned.log.dirs (KIP-1066): the directories that get no new replicas. A node is cordoned when
+ * all of its directories are. */
 #ifndef OTTLA_BROKER_CONFIG_CORDON_H
 #define OTTLA_BROKER_CONFIG_CORDON_H
 
@@ -13,13 +13,16 @@
 /* Whether this node is cordoned by its configuration, which config_load checked. */
 bool cordon_is_configured(const struct config *config);
 
-/* Whether the text can be this node's value: empty, a star alone, or all directories of log.dirs as
+/* Whether the text can be this node's value: empty, a star alone, or directories of log.dirs as
  * that writes them. STATUS_INVALID: *why says what is wrong, in the arena. STATUS_LIMIT: the arena
  * is full. */
 MUST_USE enum status cordon_check(const struct config *config, struct view text,
                                   struct arena *arena, struct view *why);
 
-/* Whether a value that was checked, of any broker, says that it is cordoned. */
-bool cordon_is_set(struct view text);
+/* Whether a value covers the directory. */
+bool cordon_covers(struct view text, struct view directory);
+
+/* Whether a checked value covers all directories of a broker that has so many. */
+bool cordon_covers_all(struct view text, int32_t directory_count);
 
 #endif

@@ -46,6 +46,7 @@ struct cluster_broker {
     int64_t leader_rate;         /* replication throttles, bytes a second
                                   * (replica/reassignment/throttle.h); 0: */
     int64_t follower_rate;       /* without limit */
+    int64_t dir_move_rate;
     const struct cluster_endpoint *endpoints;
     int32_t endpoint_count;
 };

@@ -13,6 +13,7 @@ enum {
     FORMAT_LEVEL_PLACED_BATCHES = 4, /* the journal refers to large batches in partition logs */
     FORMAT_LEVEL_QUEUES = 5,         /* the new group types, group configs, delayed delivery */
     FORMAT_LEVEL_RUNS = 6,           /* runs of whole placed batches */
+    FORMAT_LEVEL_DATA_DIRS = 6,      /* replicas in several data directories of a node */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

@@ -229,7 +229,8 @@ bool image_broker_is_cordoned(const struct image *image,
     snprintf(id, sizeof id, "%d", broker->broker_id);
     struct view set = image_config(image, CONFIG_RESOURCE_BROKER, view_text(id),
                                    view_text(config_keys[CONFIG_CORDONED_LOG_DIRS].name));
-    return set.data != NULL ? cordon_is_set(set) : broker->cordoned_log_dirs_count > 0;
+    return set.data != NULL ? cordon_covers_all(set, broker->log_dirs_count)
+                            : broker->cordoned_log_dirs_count > 0;
 }
 
 uint64_t image_next_group_id(const struct image *image)

@@ -19,6 +19,7 @@ enum {
     FLAG_WITHDRAWN = 8,
     FLAG_FORGOT = 16,
     FLAG_DISK_FULL = 32,
+    FLAG_DIR_FULL = 64, /* the directory of this replica, on a node with several */
     MESSAGE_BYTES = 66,          /* on the wire, without entries */
     ENTRY_BYTES = 17,            /* without payload and pad */
     PAD_FROM_BYTES = 8 * 1024,   /* smaller payloads are copied on their way to the disk */
@@ -102,6 +103,7 @@ void raft_outbox_add(struct raft_outbox *outbox, uint64_t group,
                           (message->sleep ? FLAG_SLEEP : 0) |
                           (message->withdrawn ? FLAG_WITHDRAWN : 0) |
                           (message->forgot ? FLAG_FORGOT : 0) |
+                          (message->dir_full ? FLAG_DIR_FULL : 0) |
                           (outbox->is_disk_full ? FLAG_DISK_FULL : 0)),
         .term = (int64_t)message->term,
         .index = (int64_t)message->index,
@@ -235,6 +237,7 @@ struct raft_message raft_message_of(const struct peer_raft_request_message *wire
         .sleep = (wire->flags & FLAG_SLEEP) != 0,
         .withdrawn = (wire->flags & FLAG_WITHDRAWN) != 0,
         .forgot = (wire->flags & FLAG_FORGOT) != 0,
+        .dir_full = (wire->flags & FLAG_DIR_FULL) != 0,
         .term = (uint64_t)wire->term,
         .index = (uint64_t)wire->index,
         .log_term = (uint64_t)wire->log_term,

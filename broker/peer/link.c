@@ -606,6 +606,16 @@ static void tell_dropped(struct peer_link *link)
     }
 }
 
+static bool are_all_dirs_full(const struct broker *broker)
+{
+    int count = node_level_allows_dirs(broker) ? broker->dir_count : 1;
+    bool are_full = broker->dir_count > 0;
+    for (int i = 0; i < count && are_full; i++) {
+        are_full = disk_space_is_full(broker->dirs[i].disk_space);
+    }
+    return are_full;
+}
+
 void link_send_raft(struct peer_link *link, uint64_t group, const struct raft_message *message,
                     struct payload_place place)
 {
@@ -619,7 +629,7 @@ void link_send_raft(struct peer_link *link, uint64_t group, const struct raft_me
     if (link->outbox.bytes >= FRAME_BYTES) {
         raft_outbox_write(&link->outbox, 0, link->out);
     }
-    link->outbox.is_disk_full = disk_space_is_full(link->shard->broker->dirs->disk_space);
+    link->outbox.is_disk_full = are_all_dirs_full(link->shard->broker);
     raft_outbox_add(&link->outbox, group, message, place);
     link->sent = true;
     peers_due(link);

@@ -140,6 +140,11 @@ int16_t node_level(const struct broker *broker)
     return level;
 }
 
+bool node_level_allows_dirs(const struct broker *broker)
+{
+    return atomic_load(&broker->node_level->stored) >= FORMAT_LEVEL_DATA_DIRS;
+}
+
 /* With the lock. A node whose disk is full goes on replicating: the stored level only guards
  * against a downgrade. */
 static void store(struct broker *broker, int16_t level)
@@ -147,6 +152,12 @@ static void store(struct broker *broker, int16_t level)
     const char *directory = log_dir_path(broker->log_dir);
     assert(level >= atomic_load(&broker->node_level->stored));
     enum status status = node_level_write(directory, level);
+    for (int i = METADATA_DIR + 1; i < broker->dir_count && level >= FORMAT_LEVEL_DATA_DIRS; i++) {
+        if (!data_dir_is_offline(&broker->dirs[i])) {
+            enum status written = node_level_write(broker->dirs[i].path, level);
+            (void)written; /* logged; the next start writes it again */
+        }
+    }
     if (status == STATUS_OK) {
         atomic_store(&broker->node_level->stored, level);
     } else {

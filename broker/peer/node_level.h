@@ -10,6 +10,7 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/status.h"
@@ -38,6 +39,10 @@ MUST_USE enum status node_level_open(struct broker *broker);
 
 /* The node's level. Any thread. */
 int16_t node_level(const struct broker *broker);
+
+/* Whether secondary directories may get replicas: the stored level keeps out the releases that
+ * would not find them. Any thread. */
+bool node_level_allows_dirs(const struct broker *broker);
 
 /* Raises the level unless it is that high already. Blocks for the write, which happens once for
  * each level in the life of a directory. A failed write is logged and retried. Any thread. */

@@ -173,7 +173,7 @@ static void encode(struct registration *registration)
     const struct broker *broker = registration->broker;
     const struct cluster_broker *self = &broker->self;
     struct broker_registration_request request = broker_registration_request_default;
-    struct uuid directory = log_dir_identity(broker->log_dir)->directory_id;
+    struct uuid directories[DATA_DIRS_MAX];
     struct broker_registration_request_listener *listeners =
         memory_new_zero((size_t)self->endpoint_count + 1, sizeof *listeners);
     for (int32_t i = 0; i < self->endpoint_count; i++) {
@@ -197,8 +197,11 @@ static void encode(struct registration *registration)
     request.features = features;
     request.features_count = sizeof features / sizeof features[0];
     request.rack = self->rack;
-    request.log_dirs = &directory;
-    request.log_dirs_count = 1;
+    request.log_dirs = directories;
+    request.log_dirs_count = 0;
+    for (int i = 0; i < broker->dir_count && broker->dirs[i].is_listed; i++) {
+        directories[request.log_dirs_count++] = broker->dirs[i].id;
+    }
     enum status status = message_encode_to(&broker_registration_request_type,
                                            REGISTRATION_VERSION, &request, &registration->body);
     assert(status == STATUS_OK);

@@ -17,6 +17,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/admission.h"
+#include "broker/replica/dirs/dir_move.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/confirm.h"
 #include "broker/peer/directory.h"
@@ -45,6 +46,7 @@
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"
+#include "storage/space/disk_space.h"
 
 static struct replicas *replicas_of(const struct group *group)
 {
@@ -181,6 +183,8 @@ static void send_out(struct group *group, struct raft_action *action)
     switch ((enum raft_action_kind)action->kind) {
     case RAFT_ACTION_SEND:
         action->message.note = group->move;
+        action->message.dir_full = replicas_of(group)->dir_count > 1 &&
+                                   disk_space_is_full(group->dir->data->disk_space);
         if (!full_disk_drops(group, &action->message)) {
             peers_send(group->shard, group->id, &action->message,
                        expected_place(group, &action->message));
@@ -540,23 +544,8 @@ static void start_raft(struct group *group, const struct group_start *start,
     }
 }
 
-enum status group_open(struct shard *shard, const struct group_start *start, struct group **out)
+static void open_stored(struct group *group, const struct group_start *start)
 {
-    struct group *group = memory_new_zero(1, sizeof *group);
-    group->id = start->id;
-    group->shard = shard;
-    group->dir = start->dir;
-    group->machine = start->machine;
-    group->machine_state = start->machine_state;
-    group->start_deadline_ms = clock_monotonic_ms() + GROUP_START_MS;
-    proposals_init(group);
-    list_init(&group->held);
-    list_init(&group->confirms);
-    list_init(&group->writes);
-    list_init(&group->installs);
-    placing_init(group);
-    topic_log_adopt(group, start->topic);
-    directory_add(shard->broker->directory, group->id);
     struct checkpoint checkpoint;
     struct journal_boot *boot = start->boot;
     enum status status = read_checkpoint(group, start, &checkpoint);
@@ -576,6 +565,53 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
     checkpoint_free(&checkpoint);
     if (group->storage != STATUS_OK) {
         could_not_open(group);
+    }
+}
+
+/* See dirs/dir_failure.h. */
+static void open_placeholder(struct group *group, const struct group_start *start)
+{
+    const struct checkpoint none = {.group = group->id};
+    assert(group->topic != NULL);
+    group->storage = STATUS_IO;
+    group->takes_no_part = true;
+    group->catch_up_to = UINT64_MAX;
+    group_members_begin(group, start, &none);
+    open_partitions(group, &none, NULL, false);
+    create_raft(group, &none, NULL);
+    if (start->boot != NULL) {
+        start->boot->used = true;
+    }
+    if (group->member_count == 0 && replicas_may_log(replicas_of(group), REPLICAS_LOG_LOSS)) {
+        log_error("replica", "The only replica of %s, and possibly of other partitions, is in an "
+                  "offline data directory. Restore the directory, or delete the topic.",
+                  GROUP_LABEL(group));
+    }
+}
+
+enum status group_open(struct shard *shard, const struct group_start *start, struct group **out)
+{
+    struct group *group = memory_new_zero(1, sizeof *group);
+    group->id = start->id;
+    group->shard = shard;
+    group->dir = start->dir;
+    group->machine = start->machine;
+    group->machine_state = start->machine_state;
+    group->start_deadline_ms = clock_monotonic_ms() + GROUP_START_MS;
+    proposals_init(group);
+    list_init(&group->held);
+    list_init(&group->confirms);
+    list_init(&group->writes);
+    list_init(&group->installs);
+    placing_init(group);
+    topic_log_adopt(group, start->topic);
+    directory_add(shard->broker->directory, group->id);
+    const struct data_dir *dir = group->dir->data;
+    if ((dir->index != METADATA_DIR && data_dir_is_offline(dir)) ||
+        group_loss_is_total(group, start)) {
+        open_placeholder(group, start);
+    } else {
+        open_stored(group, start);
     }
     group->starting = true;
     shard->replicas->groups_starting++;
@@ -620,6 +656,7 @@ void group_free(struct group *group)
     topic_image_unref(group->topic);
     free(group->topic_name);
     free(group->members);
+    free(group->full);
     free(group);
 }
 
@@ -629,6 +666,7 @@ void group_close(struct group *group, bool deleted)
     group_started(group);
     group_stop_leading(group);
     group_move_end(group);
+    dir_move_group_closed(group);
     group_loss_end(group);
     unread_end(group);
     repair_end(group);

@@ -140,6 +140,10 @@ struct group {
     bool copying;                     /* in the journal: what it has and no checkpoint can cover */
     bool damaged;                     /* stored bytes are lost: offline until repaired */
     bool installing;                  /* applies nothing: its logs are brought up to date */
+    bool is_draining;                 /* rejects producers, before it changes its directory */
+    bool is_paused;                   /* its Raft state and files must not change (dir_move.h) */
+    uint8_t cleanings;                /* running compactions of its logs */
+    struct full_members *full;        /* space/full_disk.h; null: none */
     bool starting;                    /* counted in the shard's groups_starting */
     bool closed;                      /* deleted; freed when io_pending is 0 */
 };

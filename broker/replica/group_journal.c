@@ -87,7 +87,7 @@ static void complete(struct group_write *write)
     struct group *group = write->group;
     if (list_contains(&write->under_way)) {
         list_remove(&write->under_way);
-        group->shard->replicas->written_ms = clock_monotonic_ms();
+        group->dir->written_ms = clock_monotonic_ms();
     }
     if (write->status != STATUS_OK && write->dir == group->dir) {
         group_fail(group, write->status);

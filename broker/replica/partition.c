@@ -399,7 +399,8 @@ void partition_append(struct partition *partition, struct append *append)
 {
     assert(append->done != NULL);
     assert(append->payload.length > GROUP_PAYLOAD_PREFIX);
-    int16_t error = append_error(partition, append);
+    bool is_draining = partition->group->is_draining && append->is_client;
+    int16_t error = is_draining ? KAFKA_NOT_LEADER_OR_FOLLOWER : append_error(partition, append);
     append->partition = partition;
     append->append_time_ms = -1;
     if (error != KAFKA_NONE) {

@@ -18,6 +18,7 @@
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
+#include "broker/replica/space/full_disk.h"
 #include "io/clock.h"
 
 enum { LOG_EVERY_MS = 1000, STALLED_MS = 1500, GONE_EVERY_MS = 1000 };
@@ -73,7 +74,8 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         replicas_log_invalid(replicas, group, message, "the sender is not a member of the cluster");
         return;
     }
-    if (group->takes_no_part || !group_loss_lets_pass(group, message)) {
+    full_disk_note(group, message);
+    if (group->takes_no_part || group->is_paused || !group_loss_lets_pass(group, message)) {
         return;
     }
     struct raft_message answer;
@@ -146,7 +148,7 @@ void replicas_each_led(struct replicas *replicas,
 static void check_disk(struct group *group, uint64_t now_ms)
 {
     uint64_t oldest_ms = group_journal_oldest_ms(group);
-    uint64_t written_ms = group->shard->replicas->written_ms;
+    uint64_t written_ms = group->dir->written_ms;
     uint64_t since_ms = oldest_ms > written_ms ? oldest_ms : written_ms;
     if (!group->leads || since_ms >= now_ms || now_ms - since_ms < STALLED_MS) {
         return;

@@ -15,6 +15,9 @@
 #include "broker/node.h"
 #include "broker/replica/awaited.h"
 #include "broker/replica/compaction/purge_poll.h"
+#include "broker/replica/dirs/dir_assign.h"
+#include "broker/replica/dirs/dir_failure.h"
+#include "broker/replica/dirs/dir_move.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
@@ -25,6 +28,7 @@
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/repair/repair.h"
 #include "io/clock.h"
+#include "storage/dirs/dir_table.h"
 #include "storage/pending_deletions.h"
 #include "storage/space/disk_space.h"
 
@@ -118,6 +122,8 @@ static void open_dirs(struct replicas *replicas, const struct replicas_parts *pa
         struct shard_dir *dir = &replicas->dirs[i];
         dir->data = &broker->dirs[i];
         dir->journal = dir->data->journal;
+        dir->is_detached = dir->journal == NULL;
+        dir->offline_ms = clock_monotonic_ms();
         dir->writer = dir->data->writer;
         dir->logs = log_shard_new(dir->writer, &settings);
         run_queue_init(&dir->runs, replicas->shard);
@@ -189,6 +195,7 @@ void replicas_close(struct replicas *replicas)
     topic_index_free(&replicas->topics_by_id);
     cluster_image_unref(replicas->cluster);
     drain_dirs(replicas);
+    dir_move_free(replicas);
     for (int i = 0; i < replicas->dir_count; i++) {
         log_shard_free(replicas->dirs[i].logs);
     }
@@ -308,7 +315,7 @@ void replicas_open_group(struct replicas *replicas, const struct group_start *fr
 
 static void open_group(struct replicas *replicas, struct topic_image *topic, uint64_t id)
 {
-    struct shard_dir *dir = &replicas->dirs[METADATA_DIR];
+    struct shard_dir *dir = dir_assign_find(replicas, id);
     struct group_start start = {
         .id = id,
         .dir = dir,
@@ -320,13 +327,19 @@ static void open_group(struct replicas *replicas, struct topic_image *topic, uin
     replicas_open_group(replicas, &start);
 }
 
+static void remove_group(struct group *group)
+{
+    dir_table_remove(group->shard->broker->dir_table, group->id);
+    group_close(group, true);
+}
+
 /* The group has moved away: who asks for it here is told who leads it there. */
 static void leave_group(struct replicas *replicas, struct group *group)
 {
     log_info("replica", "The replica of %s was reassigned to other brokers; removing its local "
              "data.", GROUP_LABEL(group));
     assert(replicas_group(replicas, group->id) == group);
-    group_close(group, true);
+    remove_group(group);
 }
 
 static void put_topic(struct replicas *replicas, struct topic_image *topic)
@@ -357,7 +370,7 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
         struct group *group = replicas_group(replicas, topic->groups[i].id);
         awaited_end(replicas, topic->groups[i].id);
         if (group != NULL) {
-            group_close(group, true);
+            remove_group(group);
         }
     }
     replicas->listener->topic_deleted(replicas->shard, topic);
@@ -375,7 +388,7 @@ static bool must_defer(const struct replicas *replicas, const struct image_chang
             return true;
         }
     }
-    return replicas->discards_pending > 0;
+    return replicas->discards_pending > 0 || replicas->is_saving_dirs;
 }
 
 static void apply_deferred_changes(struct replicas *replicas)
@@ -388,10 +401,27 @@ static void apply_deferred_changes(struct replicas *replicas)
     }
 }
 
+/* After a failure the changes stay deferred: the node stops or restarts. */
+static void dirs_saved(void *context, enum status status)
+{
+    struct replicas *replicas = context;
+    assert(replicas->is_saving_dirs);
+    if (status == STATUS_OK) {
+        replicas->is_saving_dirs = false;
+        apply_deferred_changes(replicas);
+    }
+}
+
 void replicas_change(struct replicas *replicas, const struct image_changes *changes)
 {
     assert(replicas->deferred_changes == NULL);
-    if (must_defer(replicas, changes)) {
+    bool is_deferred = must_defer(replicas, changes);
+    if (!is_deferred && !dir_assign_new(replicas, changes)) {
+        is_deferred = true;
+        replicas->is_saving_dirs = true;
+        dir_assign_save(replicas, dirs_saved, replicas);
+    }
+    if (is_deferred) {
         replicas->deferred_changes = changes;
         replicas->groups_starting++;
         return;
@@ -407,27 +437,49 @@ void replicas_change(struct replicas *replicas, const struct image_changes *chan
         }
     }
     replicas->has_image = true;
+    if (replicas->shard->broker->dir_table != NULL && changes->count > 0) {
+        dir_assign_save(replicas, NULL, NULL); /* without the removed replicas */
+    }
+}
+
+static void checkpoint_dir(struct shard_dir *dir)
+{
+    struct list_link *link;
+    while ((link = list_first(&dir->dirty)) != NULL) {
+        group_checkpoint(container_of(link, struct group, dirty));
+    }
+}
+
+static bool is_full(const struct shard_dir *dir)
+{
+    return !dir->is_detached && disk_space_is_full(dir->data->disk_space);
 }
 
 /* A full disk does not wait for the interval. Its checkpoints release the segments that have placed
  * batches, and keep the journal from growing. */
 static void run_retention(struct replicas *replicas, uint64_t now_ms)
 {
-    bool is_urgent = disk_space_is_full(replicas->dirs[METADATA_DIR].data->disk_space) &&
-                     now_ms >= replicas->last_retention_ms + FULL_DISK_RETENTION_MS;
+    bool has_full = false;
+    for (int i = 0; i < replicas->dir_count; i++) {
+        has_full = has_full || is_full(&replicas->dirs[i]);
+    }
+    bool is_urgent = has_full && now_ms >= replicas->last_retention_ms + FULL_DISK_RETENTION_MS;
     if (now_ms < replicas->next_retention_ms && !is_urgent) {
         return;
     }
     replicas->last_retention_ms = now_ms;
-    if (is_urgent) {
-        replicas_checkpoint_all(replicas);
+    for (int i = 0; i < replicas->dir_count && is_urgent; i++) {
+        if (is_full(&replicas->dirs[i])) {
+            checkpoint_dir(&replicas->dirs[i]);
+        }
     }
     const struct config *config = replicas->shard->broker->config;
     int64_t every_ms = config_long(config, CONFIG_LOG_RETENTION_CHECK_INTERVAL_MS);
     replicas->next_retention_ms = now_ms + (uint64_t)every_ms;
     int64_t wall_ms = clock_wall_ms();
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-        for (int32_t i = 0; i < group->partition_count && group->storage == STATUS_OK; i++) {
+        bool may_delete = group->storage == STATUS_OK && !group->is_paused;
+        for (int32_t i = 0; i < group->partition_count && may_delete; i++) {
             for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
                 partition_log_retention(at->log, wall_ms);
             }
@@ -449,6 +501,7 @@ static void checkpoint_ahead(struct replicas *replicas, struct shard_dir *dir)
         return;
     }
     unsigned most = stats.used_bytes < stats.limit_bytes / 2 ? AHEAD_AT_ONCE : AHEAD_AT_ONCE * 4;
+    most *= (unsigned)replicas->dir_count;
     while (replicas->checkpoints_pending < most &&
            (link = list_first(&dir->dirty)) != NULL) {
         group_checkpoint(container_of(link, struct group, dirty));
@@ -513,15 +566,14 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     unread_tick(replicas, now_ms, replicas_open_group);
     repair_end_finished(replicas);
     repair_tick(replicas, now_ms);
+    dir_failure_tick(replicas, now_ms);
+    dir_move_tick(replicas, now_ms);
 }
 
 void replicas_checkpoint_all(struct replicas *replicas)
 {
-    struct list_link *link;
     for (int i = 0; i < replicas->dir_count; i++) {
-        while ((link = list_first(&replicas->dirs[i].dirty)) != NULL) {
-            group_checkpoint(container_of(link, struct group, dirty));
-        }
+        checkpoint_dir(&replicas->dirs[i]);
     }
 }
 

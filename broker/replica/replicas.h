@@ -77,7 +77,9 @@ struct replicas {
     struct shard_dir *dirs;           /* one for each of the node's, in the same order */
     int dir_count;
     struct shard_task submit;         /* hands their writes over (group_journal.h) */
-    uint64_t written_ms;              /* when one of a group with peers was done */
+    struct dir_mover *mover;          /* dirs/dir_move.h; null with one directory */
+    uint64_t next_rebuild_ms;         /* dirs/dir_failure.h */
+    bool is_saving_dirs;              /* deferred_changes wait for the directory table */
     struct list ticking;              /* groups that need Raft's ticks */
     struct elections elections;
     struct lingering linger;
@@ -111,7 +113,7 @@ struct replicas {
     const struct image_changes *deferred_changes; /* of that update; see replicas_change */
     unsigned groups_starting;         /* not leading yet, or not yet out of the way when deleted */
     unsigned checkpoints_pending;
-    unsigned discards_pending;        /* see recovery/group_discard.h */
+    unsigned discards_pending;        /* and commits of dirs/dir_move.h; they defer changes */
     bool is_closing;
 };
 

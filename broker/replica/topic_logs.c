@@ -143,7 +143,7 @@ struct log_identity topic_log_identity(const struct partition *partition)
 {
     const struct group *group = partition->group;
     return (struct log_identity){
-        .data_path = log_dir_path(group->dir->data->log_dir),
+        .data_path = group->dir->data->path,
         .topic = topic_log_name(group),
         .partition = log_owner_of(partition->number),
         .topic_id = topic_log_id(group),

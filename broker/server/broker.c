@@ -24,6 +24,7 @@
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/records/producer_ids.h"
 #include "broker/api/records/validation.h"
+#include "broker/server/data_dirs.h"
 #include "broker/share/share_shard.h"
 #include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
@@ -46,10 +47,8 @@
 #include "broker/server/machine.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/quorum/registration.h"
-#include "broker/server/storage_watch.h"
 #include "io/clock.h"
 #include "io/random.h"
-#include "storage/space/disk_space.h"
 
 enum {
     ARENA_BYTES = 1024 * 1024,
@@ -313,10 +312,6 @@ static enum status choose_directory(struct broker *broker)
                               &place);
     assert(broker->data_path == NULL && place < count);
     broker->data_path = view_copy_text(paths[place]);
-    if (status == STATUS_OK && count > 1) {
-        log_warn("storage", "log.dirs names %u directories, but this version uses only one: all "
-                 "data is in %s.", count, broker->data_path);
-    }
     return status;
 }
 
@@ -333,9 +328,7 @@ static enum status open_directory(struct broker *broker)
     }
     if (status == STATUS_OK) {
         broker->cluster_id = log_dir_identity(broker->log_dir)->cluster_id;
-        broker->dirs->log_dir = broker->log_dir;
-        int64_t reserve_bytes = config_long(broker->config, CONFIG_OTTLA_DISK_RESERVE_BYTES);
-        broker->dirs->disk_space = disk_space_new(broker->data_path, (uint64_t)reserve_bytes);
+        data_dirs_begin(broker);
         status = node_level_open(broker);
     }
     return status;
@@ -358,23 +351,14 @@ struct journal_settings broker_journal_settings(const struct config *config, con
     };
 }
 
-static enum status open_journal(struct broker *broker)
+static enum status open_journals(struct broker *broker)
 {
-    struct journal_settings settings = broker_journal_settings(
-        broker->config, log_dir_journal_path(broker->log_dir), broker->threaded);
-    settings.space = broker->dirs->disk_space;
-    settings.pacer = &broker->dirs->pacer;
-    settings.pacer->step_bytes =
-        (size_t)config_int(broker->config, CONFIG_OTTLA_BACKGROUND_WRITE_BYTES);
-    if (settings.flush != JOURNAL_FLUSH_DURABLE) {
+    if (!view_is(config_text(broker->config, CONFIG_FLUSH_POLICY), "durable")) {
         log_warn("storage", "flush.policy=%s: records are acknowledged before they are synced to "
                  "disk, so a power loss may lose them.",
                  config_string(broker->config, CONFIG_FLUSH_POLICY));
     }
-    const struct journal_handler handler = storage_watch_handler(broker);
-    enum status status = journal_open(&settings, &handler, &broker->dirs->journal);
-    boot_replayed(broker->dirs->boot);
-    return status;
+    return data_dirs_open(broker);
 }
 
 static int count_shards(const struct config *config)
@@ -418,11 +402,8 @@ static enum status open_shards(struct broker *broker)
 
 static void open_replicas(struct broker *broker)
 {
-    struct log_writer_settings settings = storage_watch_writer(broker);
-    settings.threaded = broker->threaded;
     struct server *server = server_of(broker);
-    settings.pacer = &broker->dirs->pacer;
-    broker->dirs->writer = log_writer_new(&settings);
+    data_dirs_start_writers(broker);
     const struct replicas_parts parts = {
         .listener = &server_replicas_listener,
         .tail_bytes = server->memory.tail_bytes / (unsigned)broker->shard_count,
@@ -491,6 +472,12 @@ static void broker_ready(struct broker *broker)
     }
     log_info("server", "Using %d shards and a memory budget of %" PRIu64 " MiB.",
              broker->shard_count, server_of(broker)->memory.total_bytes >> 20);
+    for (int i = METADATA_DIR + 1; i < broker->dir_count; i++) {
+        if (!data_dir_is_offline(&broker->dirs[i])) {
+            log_info("storage", "Also using the data directory %s%s.", broker->dirs[i].path,
+                     node_level_allows_dirs(broker) ? "" : ", from cluster format level 6 on");
+        }
+    }
     log_info("server", "ready after %" PRIu64 " ms: node %d of cluster %s, data in %s",
              (clock_monotonic_ns() - server_of(broker)->started_ns) / 1000000, broker->node_id,
              broker->cluster_id, log_dir_path(broker->log_dir));
@@ -502,7 +489,12 @@ static void broker_ready(struct broker *broker)
 
 static void broker_opened(struct broker *broker)
 {
-    journal_running(broker->dirs->journal);
+    for (int i = 0; i < broker->dir_count; i++) {
+        struct journal *journal = broker->shards[0].replicas->dirs[i].journal;
+        if (journal != NULL) {
+            journal_running(journal);
+        }
+    }
     if (!broker->in_cluster) {
         format_upgrade_before(broker, broker_ready);
     } else if (broker->registration == NULL) {
@@ -593,31 +585,12 @@ static void close_shards(struct broker *broker)
 void broker_free(struct broker *broker)
 {
     close_acceptors(broker);
-    if (broker->dirs->journal != NULL && journal_status(broker->dirs->journal) == STATUS_OK) {
-        journal_close(broker->dirs->journal);
-    } else if (broker->dirs->journal != NULL) {
-        journal_abandon(broker->dirs->journal);
-    }
-    for (int i = 0; i < broker->shard_count; i++) {
-        if (broker->shards[i].replicas != NULL) {
-            broker->shards[i].replicas->dirs->journal = NULL;
-        }
-    }
-    if (broker->dirs->writer != NULL) {
-        log_writer_stop(broker->dirs->writer);
-    }
+    data_dirs_stop(broker);
     close_shards(broker);
     metadata_log_free(broker->metadata);
     registration_free(broker->registration);
     departure_free(broker->departure);
-    if (broker->dirs->writer != NULL) {
-        log_writer_free(broker->dirs->writer);
-    }
-    if (broker->log_dir != NULL) {
-        log_dir_close(broker->log_dir);
-    }
-    disk_space_free(broker->dirs->disk_space);
-    boot_free(broker->dirs->boot);
+    data_dirs_free(broker);
     connection_register_free(broker->connection_register);
     connection_quota_free(broker->connection_quota);
     quota_ledger_free(broker->quotas);
@@ -690,7 +663,7 @@ static enum status open_storage(struct broker *broker)
         status = cluster_find_voters(broker);
     }
     if (status == STATUS_OK) {
-        status = open_journal(broker);
+        status = open_journals(broker);
     }
     explain(broker, status);
     return status;

@@ -59,14 +59,13 @@ struct server {
     struct only_voter only_voter;
     struct node_level node_level;
     struct directory directory;
-    struct data_dir dir;
-    struct boot boot;
     struct admission admission;
     struct throttle throttle;
 
     struct acceptor *acceptors[LISTENER_LIMIT];
     int acceptor_count;
     bool accepting;
+    bool has_several_dirs; /* now, or at an earlier start */
     struct memory_budget memory;
     struct memory_trimmer trimmers[SHARDS_MAX]; /* each belongs to its shard */
     _Atomic uint64_t stop_deadline_ms;          /* monotonic */

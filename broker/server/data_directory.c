@@ -6,7 +6,9 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "broker/data_dir.h"
 #include "broker/quorum/quorum_file.h"
+#include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 
 /* The more there is in a directory, the higher. */
@@ -23,36 +25,91 @@ static enum worth worth_of(const char *path)
     return quorum_file_exists(path) ? WORTH_VOTERS : WORTH_FORMATTED;
 }
 
-enum status data_directory_choose(const struct config *config, const char *cluster_id,
-                                  uint32_t *place)
+/* Without its metadata directory, all data in a secondary directory would look stray. */
+static enum status check_owner(const char *path, struct uuid owner, const char *chosen)
+{
+    struct log_dir_identity identity = {0};
+    enum status status = log_dir_read(chosen, &identity);
+    if (status == STATUS_OK &&
+        (!uuid_equal(owner, identity.directory_id) || !dir_table_exists(chosen))) {
+        char id[UUID_TEXT_LENGTH + 1];
+        uuid_text(owner, id);
+        log_error("storage", "%s belongs with the metadata directory %s, which is not in log.dirs "
+                  "or has lost its file " DIR_TABLE_NAME ". Mount and list that directory. If it "
+                  "is lost and other nodes have replicas, empty all data directories of this node.",
+                  path, id);
+        return STATUS_INVALID;
+    }
+    return status;
+}
+
+/* Once the node has data, a secondary directory that cannot be read is only offline. */
+static enum status check_other(const struct log_dir_settings *wanted, const char *chosen)
+{
+    struct log_dir_identity identity;
+    struct uuid owner;
+    enum status status = log_dir_read_owner(wanted->path, &owner);
+    if (status == STATUS_OK) {
+        return check_owner(wanted->path, owner, chosen);
+    }
+    status = status == STATUS_NOT_FOUND ? log_dir_check(wanted, &identity) : status;
+    if (status != STATUS_INVALID && log_dir_has_data(wanted->path)) {
+        log_error("storage", "%s and %s both have data of this broker, each with a metadata log. "
+                  "Name only one of them in log.dirs.", chosen, wanted->path);
+        return STATUS_INVALID;
+    }
+    if (status == STATUS_OK || status == STATUS_INVALID) {
+        return status;
+    }
+    log_error("storage", "Cannot read the identity of %s: %s. Check the disk.", wanted->path,
+              status_text(status));
+    return log_dir_has_data(chosen) ? STATUS_OK : status;
+}
+
+static enum status check_all(const struct config *config, const char *cluster_id,
+                             const char *chosen)
 {
     uint32_t count;
     const struct view *paths = config_data_directories(config, &count);
     struct log_dir_identity identity = {0};
     struct log_dir_settings wanted = {
-        .node_id = config_int(config, CONFIG_NODE_ID),
-        .cluster_id = cluster_id,
-    };
-    enum worth most = WORTH_NOTHING;
-    enum status status = STATUS_OK;
-    assert(count > 0);
-    *place = 0;
-    for (uint32_t i = 0; i < count && count > 1 && status == STATUS_OK; i++) {
+        .path = chosen, .node_id = config_int(config, CONFIG_NODE_ID), .cluster_id = cluster_id};
+    struct uuid owner = {0};
+    enum status status = count > 1 ? log_dir_check(&wanted, &identity) : STATUS_OK;
+    if (status == STATUS_OK && log_dir_read_owner(chosen, &owner) != STATUS_NOT_FOUND) {
+        status = check_owner(chosen, owner, chosen);
+    }
+    wanted.cluster_id = identity.cluster_id[0] != '\0' ? identity.cluster_id : cluster_id;
+    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
         char *path = view_copy_text(paths[i]);
-        enum worth worth = worth_of(path);
         wanted.path = path;
-        status = log_dir_check(&wanted, &identity);
-        if (status == STATUS_OK && worth == WORTH_DATA && most == WORTH_DATA &&
-            !view_equal(paths[i], paths[*place])) {
-            log_error("storage", "%.*s and %s both have data of this broker. Name only one of them "
-                      "in log.dirs.", VIEW_PRINT(paths[*place]), path);
-            status = STATUS_INVALID;
-        }
-        *place = worth > most ? i : *place;
-        most = worth > most ? worth : most;
-        bool is_told = wanted.cluster_id != NULL && wanted.cluster_id[0] != '\0';
-        wanted.cluster_id = is_told ? wanted.cluster_id : identity.cluster_id;
+        status = view_is(paths[i], chosen) ? STATUS_OK : check_other(&wanted, chosen);
         free(path);
     }
+    return status;
+}
+
+enum status data_directory_choose(const struct config *config, const char *cluster_id,
+                                  uint32_t *place)
+{
+    uint32_t count;
+    const struct view *paths = config_data_directories(config, &count);
+    enum worth most = WORTH_NOTHING;
+    assert(count > 0);
+    *place = 0;
+    if (count > DATA_DIRS_MAX) {
+        log_error("config", "log.dirs names %u directories; the max is %d.", count, DATA_DIRS_MAX);
+        return STATUS_INVALID;
+    }
+    for (uint32_t i = 0; i < count && count > 1; i++) {
+        char *path = view_copy_text(paths[i]);
+        enum worth worth = worth_of(path);
+        *place = worth > most ? i : *place;
+        most = worth > most ? worth : most;
+        free(path);
+    }
+    char *chosen = view_copy_text(paths[*place]);
+    enum status status = check_all(config, cluster_id, chosen);
+    free(chosen);
     return status;
 }

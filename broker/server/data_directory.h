@@ -1,5 +1,4 @@
-/* Which of the directories in log.dirs has the data: a node keeps all that it has in one of them,
- * whatever the order in which they are named. */
+/* Finds the metadata directory among log.dirs, whatever their order. */
 #ifndef OTTLA_BROKER_SERVER_DATA_DIRECTORY_H
 #define OTTLA_BROKER_SERVER_DATA_DIRECTORY_H
 
@@ -8,10 +7,11 @@
 #include "base/status.h"
 #include "broker/config/config.h"
 
-/* Its place in config_data_directories: the one with data; while none has any, the one that knows
- * who votes on metadata, then one that is formatted, then the first. STATUS_INVALID with a line in
- * the log when two have data, or one belongs to another node or cluster. `cluster_id` may be null
- * or empty: then they must agree. */
+/* Its place in config_data_directories: the one with a metadata log; while none has one, the one
+ * that knows the voters, then one that is formatted, then the first. STATUS_INVALID with a line in
+ * the log when two have a metadata log, one belongs to another node or cluster, or a secondary
+ * directory lacks its metadata directory. `cluster_id` may be null or empty: then they must agree.
+ */
 MUST_USE enum status data_directory_choose(const struct config *config, const char *cluster_id,
                                            uint32_t *place);
 

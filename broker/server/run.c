@@ -19,9 +19,13 @@
 #include "broker/server/hardening/seccomp.h"
 #include "broker/server/storage_watch.h"
 #include "broker/version.h"
+#include "io/clock.h"
 #include "storage/space/disk_space.h"
 
 enum { BROKER_RUN_AGAIN = -1 }; /* in place of an exit code */
+
+/* A restart interrupts all replicas, so a secondary directory may not cause one more often. */
+enum { DIR_RETRY_MS = 5 * 60 * 1000 };
 
 static void raise_file_limit(void)
 {
@@ -43,13 +47,15 @@ static void block_signals(sigset_t *signals)
 
 /* Waits for a signal; meanwhile looks after a failed storage, and whether others came. Returns the
  * exit code. */
-static int wait_for_stop(struct broker *broker, const sigset_t *signals)
+static int wait_for_stop(struct broker *broker, const sigset_t *signals, uint64_t *dir_retry_ms)
 {
     assert(broker != NULL && broker->threaded);
     for (unsigned seconds = 1;; seconds++) {
         struct timespec second = {.tv_sec = 1};
-        if (atomic_load(&broker->storage_failure) == STATUS_OK) {
-            disk_space_refill(broker->dirs->disk_space);
+        for (int i = 0; i < broker->dir_count; i++) {
+            if (!data_dir_is_offline(&broker->dirs[i])) {
+                disk_space_refill(broker->dirs[i].disk_space);
+            }
         }
         int got = sigtimedwait(signals, NULL, &second);
         if (got > 0) {
@@ -61,6 +67,10 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals)
         }
         if (seconds % LOG_EVENT_PERIOD_S == 0) {
             log_events_end_period();
+        }
+        if (storage_watch_secondaries(broker, clock_monotonic_ms() >= *dir_retry_ms)) {
+            *dir_retry_ms = clock_monotonic_ms() + DIR_RETRY_MS;
+            return BROKER_RUN_AGAIN;
         }
         if (storage_watch_recovered(broker) || cluster_is_joined(broker)) {
             return BROKER_RUN_AGAIN;
@@ -86,7 +96,7 @@ static void harden(const struct config *config)
 }
 
 static int run_once(const struct config *config, const struct ready_listener *listener,
-                    const struct http_api *api, const sigset_t *signals)
+                    const struct http_api *api, const sigset_t *signals, uint64_t *dir_retry_ms)
 {
     struct broker *broker = broker_new(config, true);
     server_of(broker)->ready_listener = listener;
@@ -100,7 +110,7 @@ static int run_once(const struct config *config, const struct ready_listener *li
     }
     int code = status == STATUS_CLOSED ? 0 : 1; /* told to stop while it looked for others */
     if (status == STATUS_OK) {
-        code = wait_for_stop(broker, signals);
+        code = wait_for_stop(broker, signals, dir_retry_ms);
     }
     broker_stop(broker);
     http_server_stop(http);
@@ -138,10 +148,11 @@ int broker_run(const struct config *config, const struct ready_listener *listene
         listener->starting(listener->context);
     }
     enum log_level level = log_level();
+    uint64_t dir_retry_ms = 0;
     int code;
     /* Storage has recovered or the cluster has grown: restart from the state on disk. It happens
      * within the process, because the seccomp filter denies execve. */
-    while ((code = run_once(config, listener, api, &signals)) == BROKER_RUN_AGAIN) {
+    while ((code = run_once(config, listener, api, &signals, &dir_retry_ms)) == BROKER_RUN_AGAIN) {
         malloc_trim(0);
         log_set_level(level);
         log_info("server", "Starting Ottla " OTTLA_VERSION ".");

@@ -8,9 +8,11 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/replica/dirs/dir_failure.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
+#include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 #include "storage/space/disk_space.h"
 
@@ -22,13 +24,18 @@ enum { GROUP_MOST = 4096 };
 
 struct failure_mail {
     struct mail mail;
+    int dir;
     enum status status;
 };
 
 static void shard_failed(struct shard *shard, struct mail *mail)
 {
     struct failure_mail *failure = container_of(mail, struct failure_mail, mail);
-    replicas_fail(shard->replicas, failure->status);
+    if (shard->replicas != NULL && failure->dir == METADATA_DIR) {
+        replicas_fail(shard->replicas, failure->status);
+    } else if (shard->replicas != NULL) {
+        dir_failure_begin(shard->replicas, &shard->replicas->dirs[failure->dir]);
+    }
     free(failure);
 }
 
@@ -47,21 +54,36 @@ static const char *advice(enum status status)
     }
 }
 
+static void log_failure(const struct data_dir *dir, enum status status)
+{
+    bool is_unread = atomic_load(&dir->broker->metadata_is_unread);
+    if (dir->index == METADATA_DIR) {
+        log_error("storage", "Cannot %s %s: %s. Clients get KAFKA_STORAGE_ERROR; no acknowledged "
+                  "record is lost. %s.",
+                  is_unread ? "read the metadata log in" : "write to the data directory",
+                  dir->path, status_text(status), advice(status));
+    } else {
+        log_error("storage", "The data directory %s is offline, and so are its replicas: %s. Check "
+                  "the disk, and see docs/data-directories.md.", dir->path, status_text(status));
+    }
+}
+
 static void tell_all(void *context, enum status status)
 {
-    struct broker *broker = context;
+    struct data_dir *dir = context;
+    struct broker *broker = dir->broker;
     assert(status != STATUS_OK);
     int none = STATUS_OK;
-    if (!atomic_compare_exchange_strong(&broker->storage_failure, &none, (int)status)) {
+    if (!atomic_compare_exchange_strong(&dir->failure, &none, (int)status)) {
         return;
     }
-    bool is_unread = atomic_load(&broker->metadata_is_unread);
-    log_error("storage", "Cannot %s %s: %s. Clients get KAFKA_STORAGE_ERROR; no acknowledged "
-              "record is lost. %s.",
-              is_unread ? "read the metadata log in" : "write to the data directory",
-              log_dir_path(broker->log_dir), status_text(status), advice(status));
+    if (dir->index == METADATA_DIR) {
+        atomic_store(&broker->storage_failure, (int)status);
+    }
+    log_failure(dir, status);
     for (int i = 0; i < broker->shard_count; i++) {
         struct failure_mail *failure = memory_new_zero(1, sizeof *failure);
+        failure->dir = dir->index;
         failure->status = status;
         failure->mail.run = shard_failed;
         shard_post(&broker->shards[i], &failure->mail);
@@ -83,7 +105,7 @@ static void shard_pressed(struct shard *shard, struct mail *mail)
 
 static void journal_pressed(void *context, const uint64_t *groups, size_t count, bool stalled)
 {
-    struct broker *broker = context;
+    struct broker *broker = ((struct data_dir *)context)->broker;
     if (stalled) {
         log_warn("journal", "Writes are blocked: the journal is full until %zu partition groups "
                  "are checkpointed. If this repeats, raise journal.size.bytes.", count);
@@ -100,20 +122,20 @@ static void journal_pressed(void *context, const uint64_t *groups, size_t count,
 
 static void replay(void *context, const struct journal_record *record)
 {
-    struct broker *broker = context;
-    boot_replay(broker->dirs->boot, record);
+    struct data_dir *dir = context;
+    boot_replay(dir->boot, record);
 }
 
 static void damaged(void *context, const struct journal_damage *damage)
 {
-    struct broker *broker = context;
-    boot_damage(broker->dirs->boot, damage);
+    struct data_dir *dir = context;
+    boot_damage(dir->boot, damage);
 }
 
-struct journal_handler storage_watch_handler(struct broker *broker)
+struct journal_handler storage_watch_handler(struct data_dir *dir)
 {
     return (struct journal_handler){
-        .context = broker,
+        .context = dir,
         .replay = replay,
         .damage = damaged,
         .pressure = journal_pressed,
@@ -123,25 +145,61 @@ struct journal_handler storage_watch_handler(struct broker *broker)
     };
 }
 
-struct log_writer_settings storage_watch_writer(struct broker *broker)
+struct log_writer_settings storage_watch_writer(struct data_dir *dir)
 {
+    size_t count = (size_t)dir->broker->dir_count;
     return (struct log_writer_settings){
-        .group_max = GROUP_MOST, .max_open_files = replicas_max_open_files(broker),
-        .space = broker->dirs->disk_space, .threaded = true, .failed = tell_all,
-        .context = broker};
+        .group_max = GROUP_MOST,
+        .max_open_files = (replicas_max_open_files(dir->broker) + count - 1) / count,
+        .space = dir->disk_space, .threaded = true, .failed = tell_all, .context = dir};
+}
+
+static bool takes_writes(const struct data_dir *dir)
+{
+    enum status status = log_dir_probe(dir->log_dir, RECOVERED_FREE_BYTES);
+    if (status == STATUS_NO_SPACE &&
+        disk_space_release(dir->disk_space, 4 * RECOVERED_FREE_BYTES)) {
+        status = log_dir_probe(dir->log_dir, RECOVERED_FREE_BYTES);
+    }
+    return status == STATUS_OK;
+}
+
+/* If only the log writer has failed, operations could wait in a full journal for ever. */
+static void close_journal(struct data_dir *dir)
+{
+    struct journal *journal = dir->journal;
+    assert(data_dir_is_offline(dir));
+    if (journal != NULL && atomic_load(&dir->detached_shards) == dir->broker->shard_count) {
+        pthread_mutex_lock(&dir->journal_lock);
+        dir->journal = NULL;
+        pthread_mutex_unlock(&dir->journal_lock);
+        journal_abandon(journal);
+    }
+}
+
+bool storage_watch_secondaries(struct broker *broker, bool may_restart)
+{
+    for (int i = METADATA_DIR + 1; i < broker->dir_count; i++) {
+        struct data_dir *dir = &broker->dirs[i];
+        if (!data_dir_is_offline(dir)) {
+            continue;
+        }
+        close_journal(dir);
+        if (may_restart && dir->may_recover && atomic_load(&broker->storage_failure) == STATUS_OK &&
+            dir_table_count(broker->dir_table, i) > 0 && log_dir_is_formatted(dir->path) &&
+            takes_writes(dir)) {
+            log_info("storage", "%s is writable again; restarting from the data on disk.",
+                     dir->path);
+            return true;
+        }
+    }
+    return false;
 }
 
 bool storage_watch_recovered(struct broker *broker)
 {
-    if (atomic_load(&broker->storage_failure) == STATUS_OK) {
-        return false;
-    }
-    enum status status = log_dir_probe(broker->log_dir, RECOVERED_FREE_BYTES);
-    if (status == STATUS_NO_SPACE && disk_space_release(broker->dirs->disk_space,
-                                                        4 * RECOVERED_FREE_BYTES)) {
-        status = log_dir_probe(broker->log_dir, RECOVERED_FREE_BYTES);
-    }
-    if (status != STATUS_OK) {
+    if (atomic_load(&broker->storage_failure) == STATUS_OK ||
+        !takes_writes(&broker->dirs[METADATA_DIR])) {
         return false;
     }
     log_info("storage", "%s; restarting from the data on disk.",

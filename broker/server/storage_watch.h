@@ -1,4 +1,4 @@
-/* What happens when the disk fails: everything stops acknowledging, the log says what to
+/* What happens when the disk fails: its replicas stop acknowledging, the log says what to
  * do, and the directory is tried again until it takes writes. */
 #ifndef OTTLA_BROKER_SERVER_STORAGE_WATCH_H
 #define OTTLA_BROKER_SERVER_STORAGE_WATCH_H
@@ -9,15 +9,20 @@
 #include "storage/log_writer.h"
 
 struct broker;
+struct data_dir;
 
-/* The journal's handlers for this broker: replay into its boot, the rest to its shards. */
-struct journal_handler storage_watch_handler(struct broker *broker);
+/* The journal's handlers for this directory: replay into its boot, the rest to the shards. */
+struct journal_handler storage_watch_handler(struct data_dir *dir);
 
 /* The log writer's settings, likewise. */
-struct log_writer_settings storage_watch_writer(struct broker *broker);
+struct log_writer_settings storage_watch_writer(struct data_dir *dir);
 
-/* Called about once a second by the main thread: true when the storage had failed and takes writes
- * again. */
+/* Called about once a second by the main thread: true when the metadata directory had failed and
+ * takes writes again. */
 bool storage_watch_recovered(struct broker *broker);
+
+/* Likewise for the secondary directories: closes the journals of failed ones. With `may_restart`,
+ * true when one that still has replicas takes writes again. */
+bool storage_watch_secondaries(struct broker *broker, bool may_restart);
 
 #endif

@@ -81,10 +81,6 @@ void server_wire(struct server *server)
     node_level_init(node->node_level);
     node->directory = &server->directory;
     node->peer_listener = &replica_listener;
-    node->dirs = &server->dir;
-    node->dir_count = 1;
-    server->dir.broker = node;
-    server->dir.boot = &server->boot;
     node->admission = &server->admission;
     node->throttle = &server->throttle;
     node->dispatcher = &api_dispatcher;

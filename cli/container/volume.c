@@ -196,7 +196,7 @@ static const struct mount *mount_of(const struct mounts *mounts, const char *pat
     return mount;
 }
 
-/* The user's directory: of several, the one with data. Null when none is given. */
+/* The user's directory: of several, the one with the metadata log. Null when none is given. */
 static const char *given_directory(struct plan *plan, const struct config *config)
 {
     if (!plan_is_given(config, CONFIG_LOG_DIRS) && !plan_is_given(config, CONFIG_LOG_DIR)) {
@@ -213,9 +213,8 @@ static const char *given_directory(struct plan *plan, const struct config *confi
     return chosen;
 }
 
-static void log_choice(struct plan *plan, const struct survey *survey, bool is_given)
+static void log_choice(const struct survey *survey, const char *path, bool is_given)
 {
-    const char *path = plan->data_path;
     const struct mount *mount = mount_of(&survey->mounts, path);
     bool lasts = mount != NULL && !mount->is_anonymous && !mount->is_memory;
     if (lasts) {
@@ -300,7 +299,14 @@ enum status volume_choose(struct plan *plan, const struct config *config)
     }
     status = log_dir_read(plan->data_path, &plan->stored);
     if (status == STATUS_OK) {
-        log_choice(plan, &survey, is_given);
+        log_choice(&survey, plan->data_path, is_given);
+    }
+    uint32_t count = 0;
+    const struct view *paths = is_given ? config_data_directories(config, &count) : NULL;
+    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+        if (!view_is(paths[i], plan->data_path)) {
+            log_choice(&survey, plan_text(plan, "%.*s", VIEW_PRINT(paths[i])), true);
+        }
     }
     return status;
 }

@@ -24,7 +24,12 @@ static bool add_state(struct exchange *exchange, const struct node_info *node, b
                     admin_describe_log_dirs(exchange->client, exchange->arena, node->id, &dirs) &&
                     dirs.count > 0;
     int64_t bytes = has_dirs ? 0 : -1;
+    int64_t free_bytes = -1; /* of the directory with the least */
+    bool is_cordoned = true;
     for (int32_t d = 0; has_dirs && d < dirs.count; d++) {
+        int64_t usable = dirs.items[d].usable_bytes;
+        free_bytes = usable >= 0 && (free_bytes < 0 || usable < free_bytes) ? usable : free_bytes;
+        is_cordoned = is_cordoned && dirs.items[d].is_cordoned;
         EACH(log, dirs.items[d].logs) {
             bytes += log->size_bytes > 0 ? log->size_bytes : 0;
         }
@@ -34,10 +39,8 @@ static bool add_state(struct exchange *exchange, const struct node_info *node, b
                                     : is_up         ? "up"
                                                     : "unreachable"));
     json_object_set_new(out, "size_bytes", json_of_number(bytes));
-    json_object_set_new(out, "free_bytes",
-                        json_of_number(has_dirs ? dirs.items->usable_bytes : -1));
-    json_object_set_new(out, "cordoned",
-                        has_dirs ? json_boolean(dirs.items->is_cordoned) : json_null());
+    json_object_set_new(out, "free_bytes", json_of_number(free_bytes));
+    json_object_set_new(out, "cordoned", has_dirs ? json_boolean(is_cordoned) : json_null());
     return is_up;
 }
 

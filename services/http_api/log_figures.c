@@ -31,6 +31,9 @@ static void add_sizes(struct exchange *exchange, struct topic_infos topics, int3
         admin_describe_logs(exchange->client, exchange->arena, broker, &led, &dirs)) {
         EACH(dir, dirs) {
             EACH(log, dir->logs) {
+                if (log->is_future) {
+                    continue;
+                }
                 *ARRAY_PUSH(exchange->arena, *sizes) =
                     (struct partition_offset){log->key, log->size_bytes};
             }

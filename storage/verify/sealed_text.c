@@ -55,7 +55,8 @@ static bool correct_one_bit(struct buffer *text)
     return false;
 }
 
-enum status sealed_text_read(const char *path, size_t limit_bytes, struct buffer *lines)
+static enum status read_lines(const char *path, size_t limit_bytes, bool must_match,
+                              struct buffer *lines)
 {
     assert(lines->length == 0);
     enum status status = file_read_whole(path, limit_bytes, lines);
@@ -73,7 +74,18 @@ enum status sealed_text_read(const char *path, size_t limit_bytes, struct buffer
     }
     const uint8_t *last_line = lines->data + lines->length - SEAL_BYTES;
     if (last_line[-1] == '\n' && memcmp(last_line, SEAL_PREFIX, strlen(SEAL_PREFIX)) == 0) {
+        status = must_match && !is_sealed(lines) ? STATUS_CORRUPT : STATUS_OK;
         lines->length -= SEAL_BYTES;
     }
-    return STATUS_OK;
+    return status;
+}
+
+enum status sealed_text_read(const char *path, size_t limit_bytes, struct buffer *lines)
+{
+    return read_lines(path, limit_bytes, false, lines);
+}
+
+enum status sealed_text_read_checked(const char *path, size_t limit_bytes, struct buffer *lines)
+{
+    return read_lines(path, limit_bytes, true, lines);
 }

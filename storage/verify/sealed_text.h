@@ -17,4 +17,8 @@ MUST_USE enum status sealed_text_write(const char *path, struct view lines);
  * in the file. */
 MUST_USE enum status sealed_text_read(const char *path, size_t limit_bytes, struct buffer *lines);
 
+/* The same, but STATUS_CORRUPT if the file has a checksum that does not match. */
+MUST_USE enum status sealed_text_read_checked(const char *path, size_t limit_bytes,
+                                              struct buffer *lines);
+
 #endif

@@ -59,7 +59,7 @@ def find_others(cluster):
 
 
 def format_words(cluster, node, *options):
-    settings = {**cluster[node].overrides, "log.dirs": cluster[node].data_dir}
+    settings = {"log.dirs": cluster[node].data_dir, **cluster[node].overrides}
     return ["format", "-t", cluster.cluster_id, *options] + [
         word for pair in settings.items() for word in ("--override", "%s=%s" % pair)]
 

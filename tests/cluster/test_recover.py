@@ -10,8 +10,10 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases  # noqa: E402
+import log_dirs  # noqa: E402
 from client import NONE, batch, wait_for  # noqa: E402
 from cluster import Cluster, new_cluster_id  # noqa: E402
+from format_level import FORMAT_LEVEL, level_of  # noqa: E402
 from test_from_one import OFFSETS, committed, find_others, format_words  # noqa: E402
 from test_moves import reassign, values, wait_moved  # noqa: E402
 from test_quorum import (add_voter, described, format_node, guarded, members,  # noqa: E402
@@ -93,6 +95,22 @@ def test_fixed_voters_go_on_with_one():
         cluster.kill(1)
         cluster.wait_led("t", 3)
         check_kept(cluster)
+
+    guarded(Cluster(3), case)
+
+
+def test_a_node_with_several_directories():
+    def case(cluster):
+        paths = log_dirs.spread(cluster[1], 3)
+        cluster.start_all()
+        wait_for("the format level", lambda: level_of(cluster, 1) == FORMAT_LEVEL)
+        fill(cluster)
+        log_dirs.move(cluster[1], "t", dict(enumerate(paths)))
+        cluster.wait_led("t", 3)
+        find_others(cluster)
+        lose_two(cluster)
+        check_kept(cluster)
+        assert {properties(path)["cluster.id"] for path in paths} == {cluster.cluster_id}
 
     guarded(Cluster(3), case)
 

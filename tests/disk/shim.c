@@ -13,12 +13,14 @@
  * opening fails, with a third word as above. "SECTORS told" and "SECTORS untold": direct I/O needs
  * 16 KiB alignment, and statx does or does not report that. "EIO writeback": only sync_file_range
  * fails, with a third word as above. "EIO syncfs": only syncfs fails. "HOLD write" and "HOLD sync":
- * writes or syncs of .log files wait like those reads.
+ * writes or syncs of .log files wait like those reads. "KILL 7": the process is killed at its
+ * seventh sync from now on.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -84,6 +86,10 @@ static int fault_of(enum what what, const char *path)
 {
     struct trigger trigger = read_trigger();
     int waits = what == WRITES || what == SYNCS;
+    if (strcmp(trigger.name, "KILL") == 0) {
+        static _Atomic int syncs;
+        return what == SYNCS && ++syncs == atoi(trigger.only) ? raise(SIGKILL) : 0;
+    }
     if (strcmp(trigger.name, "DELAY") == 0) {
         usleep(waits ? (useconds_t)atoi(trigger.only) * 1000 : 0);
         return 0;

@@ -71,7 +71,7 @@ def broker_with(overrides, directories):
 
 
 def test_of_several_directories_the_one_with_data_is_used():
-    """Whatever the order; with data in two of them, or one of somebody else, it does not start."""
+    """Whatever the order; with two metadata logs, or one of somebody else, it does not start."""
     with Broker({"cluster.id": "one"}) as broker:
         own = broker.data_dir
         account = Account(broker.port)
@@ -84,11 +84,16 @@ def test_of_several_directories_the_one_with_data_is_used():
             account.check()
             account.put_many(10)
         broker.stop()
+        for path in paths[:2]:
+            shutil.rmtree(path)
         with broker_with({"cluster.id": "one"}, paths):  # none has any: the first is taken
-            assert os.path.exists(paths[0] + "/journal") and not os.path.exists(paths[1])
+            assert os.path.exists(paths[0] + "/journal")
+            assert not os.path.exists(paths[1] + "/journal")
+        for path in paths[1:]:
+            shutil.rmtree(path)
         refused(broker_with({}, [paths[1], own, paths[0]]), "ERROR", own, paths[0],
                 "both have data of this broker")
-        with broker_with({"cluster.id": "two"}, paths[1:]):
+        with broker_with({"cluster.id": "two"}, paths[1:2]):
             pass
         refused(broker_with({}, [own, paths[1]]), "ERROR", paths[1], "cluster two, not to one")
         with broker_with({"node.id": 5}, paths[2:]):

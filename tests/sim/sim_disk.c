@@ -227,6 +227,7 @@ void sim_tree_rename(struct sim_tree *tree, const char *from, const char *to)
 static void change_free(struct sim_change *change)
 {
     sim_inode_release(change->directory);
+    sim_inode_release(change->origin);
     free(change->removed);
     free(change->added);
     if (change->inode != NULL) {
@@ -246,10 +247,17 @@ void sim_change_note(const char *removed, const char *added, struct sim_inode *i
         inode->references++;
     }
     struct sim_inode *directory = sim_parent_of(added != NULL ? added : removed);
-    assert(directory != NULL && (removed == NULL || sim_parent_of(removed) == directory));
+    struct sim_inode *origin = removed != NULL ? sim_parent_of(removed) : directory;
+    assert(directory != NULL && origin != NULL);
+    if (origin != directory) { /* atomic, and after the earlier changes of both */
+        sim_changes_store(origin);
+        sim_changes_store(directory);
+    }
+    origin->references++;
     directory->references++;
     sim_disk->changes[sim_disk->change_count++] = (struct sim_change){
         .directory = directory,
+        .origin = origin,
         .removed = removed == NULL ? NULL : memory_copy_text(name_of(removed)),
         .added = added == NULL ? NULL : memory_copy_text(name_of(added)), .inode = inode};
 }
@@ -272,7 +280,7 @@ static void change_store(const struct sim_change *change)
         return;
     }
     if (change->removed != NULL) {
-        sim_tree_remove(entries, change->removed);
+        sim_tree_remove(&change->origin->entries, change->removed);
     }
     sim_tree_add(entries, change->added, change->inode);
 }
@@ -297,7 +305,7 @@ void sim_changes_store(struct sim_inode *directory)
     size_t kept = 0;
     for (size_t i = 0; i < sim_disk->change_count; i++) {
         struct sim_change change = sim_disk->changes[i];
-        if (directory == NULL || change.directory == directory) {
+        if (directory == NULL || change.directory == directory || change.origin == directory) {
             change_store(&change);
             change_free(&change);
         } else {

@@ -44,7 +44,8 @@ enum sim_page_state {
  * now: another directory may have got the name it had. */
 struct sim_change {
     struct sim_inode *directory;
-    char *removed;        /* a name in it that goes, or null */
+    struct sim_inode *origin; /* of a rename from another directory; else `directory` */
+    char *removed;        /* a name in `origin` that goes, or null */
     char *added;          /* a name in it that comes, or null */
     struct sim_inode *inode;
 };

@@ -1,9 +1,11 @@
-/* DescribeLogDirs (KIP-113, KIP-827): the one data directory with what each partition takes there.
+/* DescribeLogDirs (KIP-113, KIP-827): the data directories with what each partition takes there.
  * Partitions that this node does not hold are left out, as in Kafka. Sizes come from the shards of
- * the groups. Nothing lags: what is not committed is in no log. */
+ * the groups. Only the future replica of a move lags, and its figures are estimates. */
 #include <assert.h>
 
 #include "broker/node.h"
+#include "broker/replica/dirs/dir_assign.h"
+#include "broker/replica/dirs/dir_move.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/cluster_image.h"
@@ -21,6 +23,10 @@
 struct size_part {
     struct part part;
     int64_t bytes;
+    const struct data_dir *dir;
+    const struct data_dir *future_dir; /* null: it does not move */
+    int64_t future_bytes;
+    int64_t future_lag;
 };
 
 /* The partitions of one topic, in order of the parts. */
@@ -44,51 +50,83 @@ static void measure(struct shard *shard, struct part *base)
     struct partition *partition = part_partition(shard, base);
     if (partition != NULL && partition->log != NULL) {
         part->bytes = (int64_t)partition_log_size_bytes(partition->log);
+        double copied;
+        const struct shard_dir *target = dir_move_target(partition->group, &copied);
+        int64_t offsets = partition_log_end(partition->log) - partition_log_start(partition->log);
+        part->dir = partition->group->dir->data;
+        part->future_dir = target != NULL ? target->data : NULL;
+        part->future_bytes = (int64_t)((double)part->bytes * copied);
+        part->future_lag = offsets - (int64_t)((double)offsets * copied);
     } else {
         base->error = KAFKA_NOT_LEADER_OR_FOLLOWER;
     }
     part_done(shard, base);
 }
 
-static void fill_topic(struct request *request, const struct size_topic *from, struct TOPIC *out)
+static size_t count_in(const struct size_topic *topic, const struct data_dir *dir)
+{
+    size_t count = 0;
+    for (int32_t i = 0; i < topic->count; i++) {
+        count += topic->parts[i].dir == dir || topic->parts[i].future_dir == dir ? 1 : 0;
+    }
+    return count;
+}
+
+static void fill_topic(struct request *request, const struct size_topic *from,
+                       const struct data_dir *dir, struct TOPIC *out)
 {
     assert(from->count > 0);
     out->name = from->name;
-    out->partitions = request_take(request, (size_t)from->count, sizeof *out->partitions);
+    out->partitions = request_take(request, count_in(from, dir), sizeof *out->partitions);
     for (int32_t i = 0; i < from->count; i++) {
         const struct size_part *part = &from->parts[i];
-        if (part->part.error == KAFKA_NONE) {
+        if (part->dir == dir) {
             out->partitions[out->partitions_count++] = (struct PARTITION){
                 .partition_index = part->part.partition, .partition_size = part->bytes};
+        } else if (part->future_dir == dir) {
+            out->partitions[out->partitions_count++] = (struct PARTITION){
+                .partition_index = part->part.partition, .partition_size = part->future_bytes,
+                .offset_lag = part->future_lag, .is_future_key = true};
         }
     }
 }
 
-static void measured(struct request *request)
+static struct RESULT describe_dir(struct request *request, const struct shard_dir *own)
 {
     const struct log_dirs_state *state = request->state;
-    struct log_dir *log_dir = request->home->broker->log_dir;
-    struct describe_log_dirs_response response = describe_log_dirs_response_default;
+    const struct data_dir *dir = own->data;
     struct RESULT result = describe_log_dirs_response_describe_log_dirs_result_default;
     uint64_t free_bytes = 0;
     uint64_t total_bytes = 0;
-    result.log_dir = view_text(log_dir_path(log_dir));
-    result.is_cordoned = cluster_image_find(request->home->replicas->cluster,
-                                            request->home->broker->node_id)->is_cordoned;
-    if (atomic_load(&request->home->broker->storage_failure) != 0) {
+    size_t topic_count = 0;
+    result.log_dir = view_text(dir->path);
+    result.is_cordoned = dir_assign_is_cordoned(request->home->replicas, own);
+    if (data_dir_is_offline(dir)) {
         result.error_code = KAFKA_KAFKA_STORAGE_ERROR;
-    } else if (log_dir_space(log_dir, &free_bytes, &total_bytes) == STATUS_OK) {
+    } else if (log_dir_space(dir->log_dir, &free_bytes, &total_bytes) == STATUS_OK) {
         result.usable_bytes = (int64_t)free_bytes;
         result.total_bytes = (int64_t)total_bytes;
     }
-    result.topics = request_take(request, state->count + 1, sizeof *result.topics);
     for (size_t i = 0; i < state->count; i++) {
-        struct TOPIC *out = &result.topics[result.topics_count];
-        fill_topic(request, &state->topics[i], out);
-        result.topics_count += out->partitions_count > 0 ? 1 : 0;
+        topic_count += count_in(&state->topics[i], dir) > 0 ? 1 : 0;
     }
-    response.results = &result;
-    response.results_count = 1;
+    result.topics = request_take(request, topic_count + 1, sizeof *result.topics);
+    for (size_t i = 0; i < state->count; i++) {
+        if (count_in(&state->topics[i], dir) > 0) {
+            fill_topic(request, &state->topics[i], dir, &result.topics[result.topics_count++]);
+        }
+    }
+    return result;
+}
+
+static void measured(struct request *request)
+{
+    const struct replicas *replicas = request->home->replicas;
+    struct describe_log_dirs_response response = describe_log_dirs_response_default;
+    response.results = request_take(request, (size_t)replicas->dir_count, sizeof(struct RESULT));
+    for (int i = 0; i < replicas->dir_count && replicas->dirs[i].data->is_listed; i++) {
+        response.results[response.results_count++] = describe_dir(request, &replicas->dirs[i]);
+    }
     request_answer(request, request->home, &response);
 }
 

@@ -48,11 +48,17 @@ static void respond(struct request *request)
     response.produce_latency_count = HISTOGRAM_BOUNDS + 1;
     response.time_ms = clock_wall_ms();
     response.resident_bytes = process_resident_bytes();
-    uint64_t free_bytes;
-    uint64_t size_bytes;
-    if (log_dir_space(broker->log_dir, &free_bytes, &size_bytes) == STATUS_OK) {
-        response.disk_free_bytes = (int64_t)free_bytes;
-        response.disk_size_bytes = (int64_t)size_bytes;
+    bool has_space = false;
+    for (int i = 0; i < broker->dir_count; i++) { /* the one with the least free space */
+        uint64_t free_bytes;
+        uint64_t size_bytes;
+        if ((i == METADATA_DIR || !data_dir_is_offline(&broker->dirs[i])) &&
+            log_dir_space(broker->dirs[i].log_dir, &free_bytes, &size_bytes) == STATUS_OK &&
+            (!has_space || (int64_t)free_bytes < response.disk_free_bytes)) {
+            has_space = true;
+            response.disk_free_bytes = (int64_t)free_bytes;
+            response.disk_size_bytes = (int64_t)size_bytes;
+        }
     }
     request_answer(request, request->home, &response);
 }

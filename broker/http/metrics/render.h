@@ -61,4 +61,7 @@ void render_authorization(struct exposition *out, const struct broker *broker,
 /* Consumer groups and their lag. */
 void render_consumers(struct exposition *out, const struct snapshot *snapshot);
 
+/* Journals and data directories; a part of render_node. */
+void render_storage(struct exposition *out, const struct broker *broker);
+
 #endif

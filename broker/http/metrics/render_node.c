@@ -4,10 +4,6 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "io/file.h"
-#include "storage/journal/journal.h"
-#include "storage/space/disk_space.h"
-
 enum { ADDRESS_BYTES = 300 };
 
 static void render_broker_info(struct exposition *out, const struct cluster_broker *broker)
@@ -108,40 +104,6 @@ static void render_shard_totals(struct exposition *out, const struct snapshot *s
     metric_family(out, "kafka_server_socket_server_metrics_connection_count", METRIC_UNTYPED,
                   "Open connections from clients and other nodes.");
     metric_sample(out, VIEW_EMPTY, connections);
-}
-
-static void render_storage(struct exposition *out, const struct broker *broker)
-{
-    struct journal_stats stats;
-    uint64_t free_bytes = 0;
-    uint64_t total_bytes = 0;
-    assert(broker->dirs[METADATA_DIR].journal != NULL);
-    journal_read_stats(broker->dirs[METADATA_DIR].journal, &stats);
-    metric_counter(out, "ottla_journal_writes_total", (double)stats.frames,
-                   "Journal writes; each is one group commit.");
-    metric_counter(out, "ottla_journal_write_seconds_total", (double)stats.write_ns / 1e9,
-                   "Time spent in journal writes and syncs.");
-    metric_counter(out, "ottla_journal_written_bytes_total", (double)stats.written_bytes,
-                   "Bytes written to the journal, with padding.");
-    metric_counter(out, "ottla_journal_records_total", (double)stats.records,
-                   "Raft entries, votes and marks written to the journal.");
-    metric_counter(out, "ottla_journal_stalls_total", (double)stats.stalls,
-                   "Times that writes waited because the journal was full.");
-    metric_gauge(out, "ottla_journal_used_bytes", (double)stats.used_bytes,
-                 "The size of the journal files that are still needed.");
-    metric_gauge(out, "ottla_journal_limit_bytes", (double)stats.limit_bytes,
-                 "The max size of the journal.");
-    metric_gauge(out, "kafka_log_logmanager_offlinelogdirectorycount",
-                 atomic_load(&broker->storage_failure) != STATUS_OK,
-                 "1 while the data directory has failed.");
-    metric_gauge(out, "ottla_disk_full", disk_space_is_full(broker->dirs[METADATA_DIR].disk_space),
-                 "1 while producers are rejected because the disk is full.");
-    if (file_space(broker->data_path, &free_bytes, &total_bytes) == STATUS_OK) {
-        metric_gauge(out, "ottla_disk_free_bytes", (double)free_bytes,
-                     "Free space of the data directory's file system.");
-        metric_gauge(out, "ottla_disk_size_bytes", (double)total_bytes,
-                     "The size of the data directory's file system.");
-    }
 }
 
 static void render_runs(struct exposition *out, const struct snapshot *snapshot)

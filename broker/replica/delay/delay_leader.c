@@ -271,6 +271,20 @@ static void retry_due(struct shard_timer *timer)
     shard_background(timer->shard, &container_of(timer, struct delay_queue, retry)->task);
 }
 
+/* A slow or full directory does not hold up the stores in other ones. */
+static struct delay_store *first_writable(const struct delay_queue *queue)
+{
+    for (struct list_link *link = list_first(&queue->ready); link != NULL;
+         link = list_next(&queue->ready, link)) {
+        struct delay_store *store = container_of(link, struct delay_store, leader.link);
+        const struct shard_dir *dir = group_of(store)->dir;
+        if (!log_shard_is_behind(dir->logs) && !disk_space_is_full(dir->data->disk_space)) {
+            return store;
+        }
+    }
+    return NULL;
+}
+
 static void run_queue(struct shard_task *task)
 {
     struct replicas *replicas = container_of(task, struct replicas, delay_queue.task);
@@ -281,9 +295,8 @@ static void run_queue(struct shard_task *task)
     size_t turn_end_bytes = queue->pending_bytes + STEP_MAX_BYTES / 2;
     for (int steps = 0; !list_is_empty(&queue->ready) && queue->pending_bytes <= max_bytes;
          steps++) {
-        const struct shard_dir *dir =
-            group_of(container_of(list_first(&queue->ready), struct delay_store, leader.link))->dir;
-        if (log_shard_is_behind(dir->logs) || disk_space_is_full(dir->data->disk_space)) {
+        struct delay_store *store = first_writable(queue);
+        if (store == NULL) {
             shard_timer_set(replicas->shard, &queue->retry, STEP_INTERVAL_MS);
             return;
         }
@@ -291,8 +304,7 @@ static void run_queue(struct shard_task *task)
             shard_background(replicas->shard, task);
             return;
         }
-        struct delay_store *store =
-            container_of(list_pop_front(&queue->ready), struct delay_store, leader.link);
+        list_remove(&store->leader.link);
         run_step(store);
         if (store->leader.pending_bytes == 0 && list_contains(&store->leader.link)) {
             return; /* it spent its reads without a result, and has asked for the next turn */

@@ -12,8 +12,12 @@ struct shard_dir {
     struct log_writer *writer; /* the directory's */
     struct log_shard *logs;    /* owned */
     struct run_queue runs;
-    struct list writes; /* of this turn, not yet submitted to the journal */
-    struct list dirty;  /* partition groups that need a checkpoint, oldest first */
+    struct list writes;  /* of this turn, not yet submitted to the journal */
+    struct list dirty;   /* partition groups that need a checkpoint, oldest first */
+    uint64_t written_ms; /* when a journal write of a replicated partition group last completed */
+    uint64_t offline_ms; /* when the shard learned of its failure */
+    unsigned removals;   /* replicas whose files are being removed */
+    bool is_detached;    /* an offline secondary directory: its replicas are placeholders */
 };
 
 #endif

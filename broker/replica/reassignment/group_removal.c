@@ -94,6 +94,7 @@ enum { RENAME_BATCH = 128 };
 
 struct removal {
     struct replicas *replicas;
+    struct shard_dir *dir;
     char *background_topic; /* null: the metadata update waits for the removal */
     size_t begun;
     size_t renamed;
@@ -105,6 +106,7 @@ static void end_removal(struct removal *removal)
 {
     struct replicas *replicas = removal->replicas;
     assert(removal->renamed == removal->log_count);
+    removal->dir->removals--;
     if (removal->background_topic != NULL) {
         pending_deletions_remove(log_writer_deletions(replicas->dirs[METADATA_DIR].writer),
                                  view_text(removal->background_topic));
@@ -160,6 +162,8 @@ void group_removal_begin(struct group *group)
     struct removal *removal =
         memory_new_zero(1, sizeof *removal + count * sizeof removal->logs[0]);
     removal->replicas = replicas;
+    removal->dir = group->dir;
+    removal->dir->removals++;
     if (topic->partition_count > RENAME_BATCH && !replicas_topic_by_id(replicas, topic->id)) {
         removal->background_topic = view_copy_text(topic->name);
         pending_deletions_add(log_writer_deletions(replicas->dirs[METADATA_DIR].writer),

@@ -459,7 +459,7 @@ static int16_t objection(struct group *group, const struct install_order *order)
         !group_loss_lets_lead(group, order->term)) {
         return KAFKA_FENCED_LEADER_EPOCH;
     }
-    if (group->installing) {
+    if (group->installing || group->is_paused) {
         return KAFKA_OPERATION_NOT_ATTEMPTED;
     }
     return full_disk_stops_catch_up(group, order) ? KAFKA_KAFKA_STORAGE_ERROR : KAFKA_NONE;

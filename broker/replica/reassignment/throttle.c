@@ -58,6 +58,9 @@ static uint64_t rate_of(const struct group *group, int32_t partition, enum throt
     const struct cluster_broker *self =
         cluster_image_find(group->shard->replicas->cluster, broker->node_id);
     assert(self != NULL);
+    if (side == THROTTLE_DIRS) {
+        return (uint64_t)self->dir_move_rate;
+    }
     int64_t rate = side == THROTTLE_LEADER ? self->leader_rate : self->follower_rate;
     if (rate <= 0 || topic == NULL) {
         return 0;

@@ -20,7 +20,8 @@
 
 struct group;
 
-enum throttle_side { THROTTLE_LEADER, THROTTLE_FOLLOWER, THROTTLE_SIDES };
+/* THROTTLE_DIRS is replica.alter.log.dirs.io.max.bytes.per.second, and covers every replica. */
+enum throttle_side { THROTTLE_LEADER, THROTTLE_FOLLOWER, THROTTLE_DIRS, THROTTLE_SIDES };
 
 /* Nobody waits longer before he asks again: the rate may have changed. */
 enum { THROTTLE_WAIT_MS_MAX = 1000 };

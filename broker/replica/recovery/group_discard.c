@@ -24,7 +24,7 @@ struct discard {
     struct log_deletion *logs[];
 };
 
-/* After a failure the writer is offline, and the process restarts. */
+/* After a failure the directory is offline. In a secondary one, a placeholder is opened. */
 static void renamed(void *context, enum status status)
 {
     struct discard *discard = context;
@@ -37,7 +37,9 @@ static void renamed(void *context, enum status status)
     }
     if (discard->status != STATUS_OK && discard->status != STATUS_CLOSED) {
         log_writer_fail(dir->writer, discard->status);
-    } else if (discard->status == STATUS_OK && dir->journal != NULL && !replicas->is_closing) {
+    }
+    bool reopens = discard->status == STATUS_OK || dir->data->index != METADATA_DIR;
+    if (reopens && !replicas_journals_closed(replicas) && !replicas->is_closing) {
         assert(replicas_group(replicas, discard->start.id) == NULL);
         replicas_open_group(replicas, &discard->start);
         atomic_fetch_sub(&replicas->shard->broker->groups_catching_up, 1);

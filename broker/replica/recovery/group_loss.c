@@ -25,6 +25,7 @@
 #include "messages/errors.h"
 #include "messages/peer.h"
 #include "protocol/codec.h"
+#include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 
 enum { ASK_MS = 1000, ANSWER_BYTES = 4096 };
@@ -51,12 +52,30 @@ static bool has_several_voters(const struct group *group)
     return count > 1;
 }
 
+static bool is_rebuilt(const struct group *group)
+{
+    struct dir_entry entry;
+    return dir_table_get(group->shard->broker->dir_table, group->id, &entry) && entry.is_rebuilt;
+}
+
 /* A directory stays incomplete across crashes until all of its groups have been opened and have
  * caught up; a journal alone that was removed shows by holding nothing. */
-static bool has_lost(const struct data_dir *dir)
+static bool has_lost(const struct group *group)
 {
-    return log_dir_is_incomplete(dir->log_dir) || dir->boot->groups == NULL ||
-           dir->boot->all_damaged;
+    const struct broker *broker = group->shard->broker;
+    const struct boot *first = broker->dirs[METADATA_DIR].boot;
+    const struct data_dir *dir = group->dir->data;
+    return log_dir_is_incomplete(broker->log_dir) || first->groups == NULL || first->all_damaged ||
+           dir->has_lost_journal || dir->boot->all_damaged || is_rebuilt(group);
+}
+
+bool group_loss_is_total(struct group *group, const struct group_start *start)
+{
+    if (start->boot != NULL || !is_rebuilt(group)) {
+        return false;
+    }
+    group_members_begin(group, start, &(struct checkpoint){.group = group->id});
+    return group->member_count == 0;
 }
 
 /* Whoever finds the voters by asking does so in a cluster that is not new: the only voter can only
@@ -189,7 +208,7 @@ void group_loss_begin(struct group *group, const struct group_start *start,
     if (boot != NULL) {
         return; /* what it promised is there, or it has made up for what was lost */
     }
-    bool has_nothing = checkpoint_is_lost || (start->existed && has_lost(group->dir->data));
+    bool has_nothing = checkpoint_is_lost || (start->existed && has_lost(group));
     bool is_shared = has_nothing && has_several_voters(group);
     bool is_lost = is_shared || (start->existed && is_only_voter(group));
     if (!is_lost && (!is_newcomer(group) || planted(PLANT_NEWCOMER_BELIEVES))) {

@@ -26,6 +26,10 @@
 #include "raft/raft.h"
 #include "storage/journal/journal.h"
 
+/* Whether the replica was lost with its directory, and has become the only one before its rebuild
+ * began. It must stay offline. */
+bool group_loss_is_total(struct group *group, const struct group_start *start);
+
 /* At the opening, when it is known whether there is a checkpoint (STATUS_NOT_FOUND, STATUS_CORRUPT:
  * none that can be used), and who would be the members without one. Whether the group's part is
  * lost: up to where it had got, and with which members, nothing else says, unless the journal has

@@ -23,6 +23,37 @@ struct voters {
     int32_t usable; /* reachable, with space */
 };
 
+/* Nodes with several directories whose replica is in a full one. */
+struct full_members {
+    size_t count;
+    int32_t nodes[];
+};
+
+static int32_t *find_full(const struct group *group, int32_t node)
+{
+    for (size_t i = 0; group->full != NULL && i < group->full->count; i++) {
+        if (group->full->nodes[i] == node) {
+            return &group->full->nodes[i];
+        }
+    }
+    return NULL;
+}
+
+void full_disk_note(struct group *group, const struct raft_message *message)
+{
+    int32_t *found = find_full(group, message->from);
+    size_t count = group->full != NULL ? group->full->count : 0;
+    if (found != NULL && !message->dir_full) {
+        assert(count > 0);
+        *found = group->full->nodes[--group->full->count];
+    } else if (found == NULL && message->dir_full && count < RAFT_MEMBERS_MAX) {
+        group->full =
+            memory_resize(group->full, 1, sizeof *group->full + (count + 1) * sizeof(int32_t));
+        group->full->nodes[count] = message->from;
+        group->full->count = count + 1;
+    }
+}
+
 bool full_disk_on(const struct group *group, int32_t node)
 {
     const struct broker *broker = group->shard->broker;
@@ -30,7 +61,8 @@ bool full_disk_on(const struct group *group, int32_t node)
         return disk_space_is_full(group->dir->data->disk_space);
     }
     const struct liveness_node *peer = liveness_find(broker->liveness, node);
-    return peer != NULL && atomic_load_explicit(&peer->is_disk_full, memory_order_relaxed);
+    return find_full(group, node) != NULL ||
+           (peer != NULL && atomic_load_explicit(&peer->is_disk_full, memory_order_relaxed));
 }
 
 static bool is_reachable(const struct group *group, int32_t node)

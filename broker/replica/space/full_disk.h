@@ -14,7 +14,10 @@ struct group;
 struct install_order;
 struct raft_message;
 
-/* Whether the disk of this node is full, or another node has said so of its own. */
+/* Notes whether the sender's replica is in a full directory. */
+void full_disk_note(struct group *group, const struct raft_message *message);
+
+/* Whether the disk of this node's replica is full, or another node has said so of its own. */
 bool full_disk_on(const struct group *group, int32_t node);
 
 /* Whether the leader must reject a producer's batch that needs `min_in_sync` replicas. If only its

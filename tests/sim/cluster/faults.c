@@ -10,6 +10,7 @@
 #include "broker/replica/replicas.h"
 #include "broker/quorum/metadata_state.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/voters.h"
@@ -487,6 +488,7 @@ static void next_fault(void *context, uint64_t tag)
 
 void faults_start(void)
 {
+    dirs_disturb(true);
     static const unsigned usual[FAULT_KINDS] = {
         [FAULT_KILL] = 8, [FAULT_POWER] = 6, [FAULT_PAUSE] = 6, [FAULT_CUT] = 5,
         [FAULT_ONE_WAY] = 5, [FAULT_ISOLATE] = 5, [FAULT_SLOW_WAY] = 4, [FAULT_SLOW_DISK] = 4,
@@ -512,6 +514,7 @@ void faults_start(void)
 
 void faults_stop(void)
 {
+    dirs_disturb(false);
     active = false;
     network_heal();
     for (int i = 0; i < cluster.count; i++) {

@@ -39,7 +39,9 @@ enum status shard_start(struct shard *shard)
 void shard_post(struct shard *shard, struct mail *mail)
 {
     mailbox_push(&shard->mailbox, mail);
-    node_wake(loop_of(shard)->node, 0);
+    if (shard->base != NULL) { /* a start may fail before the shards are open */
+        node_wake(loop_of(shard)->node, 0);
+    }
 }
 
 void shard_post_batched(struct shard *shard, struct mail *mail)

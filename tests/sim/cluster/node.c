@@ -20,6 +20,7 @@
 #include "broker/server/storage_watch.h"
 #include "io/clock.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/loop.h"
 #include "tests/sim/cluster/settings.h"
 #include "tests/sim/cluster/world.h"
@@ -174,7 +175,11 @@ static void journal_turn(void *context, uint64_t life)
     enter(node);
     node->journal_has_work = false;
     node->journal_turns++;
-    bool any = journal_run_once(node->broker->dirs->journal, world.now_ns / MS_NS);
+    bool any = false;
+    for (int i = 0; i < node->broker->dir_count; i++) {
+        struct journal *journal = node->broker->dirs[i].journal;
+        any |= journal != NULL && journal_run_once(journal, world.now_ns / MS_NS);
+    }
     leave();
     if (any) {
         node->journal_has_work = true;
@@ -196,7 +201,10 @@ static void writer_turn(void *context, uint64_t life)
     }
     enter(node);
     node->writer_has_work = false;
-    bool any = log_writer_run_once(node->broker->dirs->writer, clock_wall_ms());
+    bool any = false;
+    for (int i = 0; i < node->broker->dir_count; i++) {
+        any |= log_writer_run_once(node->broker->dirs[i].writer, clock_wall_ms());
+    }
     leave();
     if (any) {
         node->writer_has_work = true;
@@ -327,6 +335,7 @@ static void end_process(struct sim_node *node, bool vanishes, bool loses)
         network_place_died(node->id);
     }
     node->is_off = vanishes;
+    node->lost_disk |= dirs_has_offline(node); /* a rebuild may have begun */
     enter(node);
     sim_disk_crash();
     broker_stop(node->broker);
@@ -360,7 +369,8 @@ static void watch_storage(void *context, uint64_t life)
         return;
     }
     enter(node);
-    bool again = storage_watch_recovered(node->broker) || cluster_is_joined(node->broker);
+    bool again = storage_watch_recovered(node->broker) || cluster_is_joined(node->broker) ||
+                 dirs_need_restart(node);
     bool failed = atomic_load(&node->broker->storage_failure) == STATUS_IO;
     leave();
     for (int i = 0; i < LIVENESS_NODES; i++) {
@@ -523,7 +533,7 @@ void node_press(struct sim_node *node)
         }
     }
     enter(node);
-    storage_watch_handler(node->broker).pressure(node->broker, ids, count, false);
+    storage_watch_handler(node->broker->dirs).pressure(node->broker->dirs, ids, count, false);
     leave();
     node_wake(node, 0);
 }
@@ -563,6 +573,9 @@ void node_lose_disk(struct sim_node *node)
 bool node_is_whole(struct sim_node *node)
 {
     struct broker *broker = node->broker;
+    if (broker != NULL && dirs_has_offline(node)) {
+        return false;
+    }
     if (!node->lost_disk) {
         return true;
     }

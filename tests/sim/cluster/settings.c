@@ -12,6 +12,7 @@
 #include "broker/quorum/quorum_file.h"
 #include "broker/quorum/quorum_search.h"
 #include "storage/log_dir.h"
+#include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -27,7 +28,7 @@ static const char *const fixed[] = {
     "log.segment.bytes=1048576", "group.initial.rebalance.delay.ms=0",
     "broker.session.timeout.ms=3000", "replica.lag.time.max.ms=1000",
     "ottla.fetch.tail.bytes=1048576", "checkpoint.interval.ms=5000",
-    "log.cleaner.backoff.ms=300",
+    "log.cleaner.backoff.ms=300", "ottla.log.dir.rebuild.delay.ms=500",
     "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
 };
 
@@ -96,7 +97,7 @@ void settings_make(struct sim_node *node)
     snprintf(own[3], LINE, "process.roles=%s",
              is_voter(node->id) ? "broker,controller" : "broker");
     snprintf(own[4], LINE, "ottla.shards=%d", node->shard_count);
-    snprintf(own[5], LINE, "log.dirs=/data");
+    snprintf(own[5], LINE, "log.dirs=/data%s", dirs_are_several() ? ",/second,/third" : "");
     snprintf(own[6], LINE, "ottla.elections.max=%d", node->elections_most);
     snprintf(own[7], LINE, "metadata.log.max.record.bytes.between.snapshots=%d",
              cluster.changes_voters ? 3000 : 20971520);

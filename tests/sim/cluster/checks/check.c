@@ -23,6 +23,7 @@
 #include "broker/replica/topic_logs.h"
 #include "protocol/crc32c.h"
 #include "protocol/records.h"
+#include "storage/dirs/dir_table.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/node.h"
@@ -591,6 +592,7 @@ static void check_places(struct roll_call *call, const struct sim_node *node)
 struct inventory {
     struct roll_call *call;
     const struct sim_node *node;
+    int dir;
 };
 
 static void check_directory(void *context, const struct log_dir_partition *found)
@@ -602,7 +604,12 @@ static void check_directory(void *context, const struct log_dir_partition *found
     bool is_wanted = view_is(name, TOPIC_CLUSTER_METADATA) ||
                      (topic != NULL && topic_image_has(topic, found->partition) &&
                       partition_group_has(topic_image_group(topic, found->partition), node->id));
-    if (!is_wanted) {
+    struct dir_entry entry = {.dir = METADATA_DIR};
+    if (is_wanted && topic != NULL) {
+        dir_table_get(node->broker->dir_table, topic_image_group(topic, found->partition)->id,
+                      &entry);
+    }
+    if (!is_wanted || entry.dir != inventory->dir) {
         inventory->call->whole = false;
         world_say("node %d still has a directory of %s-%d", node->id, found->topic,
                   found->partition);
@@ -612,10 +619,17 @@ static void check_directory(void *context, const struct log_dir_partition *found
 /* Whether the node's disk holds nothing of partitions that it has not. */
 static void check_inventory(struct roll_call *call, const struct sim_node *node)
 {
-    struct inventory inventory = {call, node};
+    struct inventory inventory = {call, node, METADATA_DIR};
     node_enter_place(node->id);
-    enum status status =
-        log_dir_each_partition(node->broker->log_dir, check_directory, &inventory);
+    enum status status = STATUS_OK;
+    for (; inventory.dir < node->broker->dir_count && status == STATUS_OK; inventory.dir++) {
+        const struct data_dir *dir = &node->broker->dirs[inventory.dir];
+        if (dir->index != METADATA_DIR && data_dir_is_offline(dir)) {
+            call->whole = false;
+        } else {
+            status = log_dir_each_partition(dir->log_dir, check_directory, &inventory);
+        }
+    }
     node_leave_place(node->id);
     world_require(status == STATUS_OK, "node %d: %s", node->id, status_text(status));
 }

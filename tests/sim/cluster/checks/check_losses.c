@@ -286,7 +286,7 @@ bool __wrap_group_loss_is_over(struct group *group);
 static void check_checkpoint(const struct group *group)
 {
     struct checkpoint checkpoint;
-    const char *path = log_dir_groups_path(node_current()->broker->log_dir);
+    const char *path = log_dir_groups_path(group->dir->data->log_dir);
     enum status status = checkpoint_read(path, group->id, &checkpoint);
     checkpoint_free(&checkpoint);
     world_require(status != STATUS_CORRUPT, "group %" PRIu64 ": node %d votes again with a broken "

@@ -349,11 +349,12 @@ void __real_journal_mark(struct journal *journal, uint64_t group, uint64_t index
 void __wrap_journal_mark(struct journal *journal, uint64_t group, uint64_t index);
 
 /* The records that the journal lets go are in a file; those of a group that is gone may be gone. */
-static void check_kept(const struct broker *broker, uint64_t group)
+static void check_kept(const struct data_dir *dir, uint64_t group)
 {
+    const struct broker *broker = dir->broker;
     struct kept_records kept;
     enum status status =
-        kept_records_read(log_dir_groups_path(broker->log_dir), group, &kept);
+        kept_records_read(log_dir_groups_path(dir->log_dir), group, &kept);
     bool is_here = replicas_group(broker_shard_of(broker, group)->replicas, group) != NULL;
     world_require(status != STATUS_NOT_FOUND || !is_here, "group %" PRIu64 ": the journal of node "
                   "%d forgets what was not set aside", group, node_current()->id);
@@ -363,15 +364,18 @@ static void check_kept(const struct broker *broker, uint64_t group)
 /* The journal may forget what a checkpoint vouches for, and what was set aside. */
 void __wrap_journal_mark(struct journal *journal, uint64_t group, uint64_t index)
 {
-    const struct broker *broker = node_current()->broker;
+    const struct data_dir *dir = node_current()->broker->dirs;
+    while (dir->journal != journal) {
+        dir++;
+    }
     struct checkpoint checkpoint;
     if (index == BOOT_ALL_KEPT) {
-        check_kept(broker, group);
+        check_kept(dir, group);
         __real_journal_mark(journal, group, index);
         return;
     }
     enum status status =
-        checkpoint_read(log_dir_groups_path(broker->log_dir), group, &checkpoint);
+        checkpoint_read(log_dir_groups_path(dir->log_dir), group, &checkpoint);
     world_require(status != STATUS_OK || checkpoint.index >= index,
                   "group %" PRIu64 ": the journal of node %d forgets up to entry %" PRIu64
                   ", but the checkpoint is of entry %" PRIu64, group, node_current()->id, index,

@@ -208,9 +208,11 @@ START_TEST(cordoned_directories_are_all_or_none)
     ck_assert(cordon_is_configured(config));
     config_free(config);
     config = NULL;
-    ck_assert_int_eq(load(&config, NULL, environment, "cordoned.log.dirs=/b"), STATUS_INVALID);
-    ck_assert_str_eq(why, "cordoned.log.dirs: all data are in one directory of log.dirs; name all "
-                          "of them, or *");
+    config = loaded(NULL, environment, "cordoned.log.dirs=/b");
+    ck_assert(!cordon_is_configured(config));
+    config_free(config);
+    ck_assert(cordon_covers_all(VIEW_LITERAL("/b, /a"), 2));
+    ck_assert(!cordon_covers_all(VIEW_LITERAL("/b, /b"), 2));
     refused("cordoned.log.dirs=/nowhere", "All entries in cordoned.log.dirs must be present in "
                                           "log.dirs or log.dir. Missing entries : /nowhere");
     refused("cordoned.log.dirs=*,./data", "When cordoned.log.dirs is set to *, it must not contain "

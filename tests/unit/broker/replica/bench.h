@@ -16,6 +16,7 @@ struct bench {
         struct broker broker; /* server.node */
     };
     struct replicas replicas;
+    struct data_dir data_dir;
     struct shard_dir dir;
     struct shard shard;
     struct group group;
@@ -40,7 +41,7 @@ static inline struct bench *bench_new(size_t count)
     bench->shard.broker = &bench->broker;
     bench->shard.replicas = &bench->replicas;
     bench->replicas.window_max_bytes = (uint64_t)256 << 20;
-    bench->dir.data = bench->broker.dirs;
+    bench->dir.data = &bench->data_dir;
     bench->replicas.dirs = &bench->dir;
     bench->replicas.dir_count = 1;
     bench->group.dir = &bench->dir;

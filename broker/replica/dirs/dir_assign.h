@@ -1,0 +1,37 @@
+/* Assigns the replicas of a node to its data directories. A replica is opened only after the
+ * directory table durably names its directory, so a later start knows what a missing one held. */
+#ifndef OTTLA_BROKER_REPLICA_DIRS_DIR_ASSIGN_H
+#define OTTLA_BROKER_REPLICA_DIRS_DIR_ASSIGN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/status.h"
+
+struct image_changes;
+struct replicas;
+struct shard_dir;
+
+/* The directory of a partition group. */
+struct shard_dir *dir_assign_find(const struct replicas *replicas, uint64_t group);
+
+/* Whether cordoned.log.dirs covers the directory. */
+bool dir_assign_is_cordoned(const struct replicas *replicas, const struct shard_dir *dir);
+
+/* Whether the directory takes new replicas: it is online, not cordoned and not full. */
+bool dir_assign_accepts(const struct replicas *replicas, const struct shard_dir *dir);
+
+/* The directory for a new replica: the one with the most free space for each partition group. It
+ * is cordoned or full only if all are. */
+struct shard_dir *dir_assign_choose(const struct replicas *replicas);
+
+/* Assigns the shard's new replicas in these changes. False: the table must be saved before they are
+ * opened. */
+bool dir_assign_new(struct replicas *replicas, const struct image_changes *changes);
+
+/* Saves the table in the background. `done` may be null, and runs on the shard. A failure takes the
+ * metadata directory offline. STATUS_CLOSED: the node is stopping, and no replica may be opened. */
+void dir_assign_save(struct replicas *replicas, void (*done)(void *context, enum status status),
+                     void *context);
+
+#endif

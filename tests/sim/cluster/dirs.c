@@ -1,0 +1,80 @@
+/* Moves are requested directly on the shard, and a directory fails through its log writer. */
+#include "tests/sim/cluster/dirs.h"
+
+#include <inttypes.h>
+
+#include "broker/replica/dirs/dir_move.h"
+#include "broker/server/broker.h"
+#include "broker/server/storage_watch.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/world.h"
+
+enum { MAX_PAUSE_MS = 600, FAILURE_ONCE_IN = 15 };
+
+static bool is_disturbing;
+
+bool dirs_are_several(void)
+{
+    return world.seed % 7 >= 5;
+}
+
+bool dirs_has_offline(const struct sim_node *node)
+{
+    bool has_offline = false;
+    for (int i = METADATA_DIR + 1; i < node->broker->dir_count; i++) {
+        has_offline = has_offline || data_dir_is_offline(&node->broker->dirs[i]);
+    }
+    return has_offline;
+}
+
+bool dirs_need_restart(struct sim_node *node)
+{
+    if (!dirs_has_offline(node)) {
+        return false;
+    }
+    bool is_due = !is_disturbing || world_chance(4);
+    return storage_watch_secondaries(node->broker, is_due) || (is_due && !node->bad_disk);
+}
+
+static void move_some(const struct sim_node *node)
+{
+    const struct broker *broker = node->broker;
+    struct replicas *replicas =
+        broker->shards[world_random((uint64_t)broker->shard_count)].replicas;
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        if (group->topic != NULL && world_chance(3)) {
+            struct shard_dir *target = &replicas->dirs[world_random((uint64_t)replicas->dir_count)];
+            int16_t error = dir_move_request(group, target);
+            world_say("node %d is asked to move group %" PRIu64 " to %s: error %d", node->id,
+                      group->id, target->data->path, error);
+        }
+    }
+}
+
+static void disturb(void *context, uint64_t tag)
+{
+    if (!is_disturbing) {
+        return;
+    }
+    world_after(world_random(MAX_PAUSE_MS) * MS_NS, disturb, context, tag);
+    struct sim_node *node = &cluster.nodes[world_random((uint64_t)cluster.count)];
+    if (node->broker == NULL || node->is_paused || !atomic_load(&node->broker->serving)) {
+        return;
+    }
+    node_enter_place(node->id);
+    if (world_chance(FAILURE_ONCE_IN)) {
+        const struct data_dir *dir = &node->broker->dirs[1 + world_random(2)];
+        world_say("node %d: %s fails", node->id, dir->path);
+        log_writer_fail(dir->writer, STATUS_IO);
+    } else {
+        move_some(node);
+    }
+    node_leave_place(node->id);
+    node_wake(node, 0);
+}
+
+void dirs_disturb(bool is_on)
+{
+    is_disturbing = is_on && dirs_are_several();
+    disturb(NULL, 0);
+}

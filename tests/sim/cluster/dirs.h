@@ -1,0 +1,22 @@
+/* Nodes with three data directories on their one disk, in two of seven seeds: replicas move between
+ * the directories, and single directories fail. */
+#ifndef OTTLA_TESTS_SIM_CLUSTER_DIRS_H
+#define OTTLA_TESTS_SIM_CLUSTER_DIRS_H
+
+#include <stdbool.h>
+
+struct sim_node;
+
+/* Whether the nodes of this run have several directories. */
+bool dirs_are_several(void);
+
+/* Starts or stops the moves and failures. */
+void dirs_disturb(bool is_on);
+
+/* Whether a secondary directory of the running node is offline. */
+bool dirs_has_offline(const struct sim_node *node);
+
+/* Whether the node or its operator restarts it now, to bring a directory back. Inside the node. */
+bool dirs_need_restart(struct sim_node *node);
+
+#endif
