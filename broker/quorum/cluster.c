@@ -304,8 +304,10 @@ static struct meeting_places meeting_places(const struct broker *broker)
     for (uint32_t i = 0; i < count && places.count < MEETING_PLACES_MOST; i++) {
         struct view host;
         uint16_t port;
-        if (broker->changes_voters && host_port_parse(servers[i], &host, &port) &&
-            !listeners_have(&broker->listeners, servers[i])) {
+        if (!host_port_parse(servers[i], &host, &port)) {
+            log_warn("config", "Ignoring \"%.*s\" in controller.quorum.bootstrap.servers: an entry "
+                     "must be HOST:PORT.", VIEW_PRINT(servers[i]));
+        } else if (broker->changes_voters && !listeners_have(&broker->listeners, servers[i])) {
             places.list[places.count++] = place_of(host, port);
         }
     }
