@@ -143,7 +143,7 @@ def test_corrupt_indexes_are_rebuilt():
     flips = (
         ("txn-0", ".txnindex", 9, 0),  # a producer id
         ("plain-0", ".index", 5 * 8 + 6, 0),  # a position in the middle
-        ("plain-0", ".timeindex", 5 * 12 + 5, 7),
+        ("plain-0", ".timeindex", 5 * 12 + 2, 0),  # lower: lookups never follow a raised one
         ("plain-0", ".timeindex", -10, 0),  # the max timestamp, which would expire the segment
         ("plain-0", "leader-epoch-checkpoint", -2, 0),
         ("plain-0", "partition.metadata", -5, 0),
