@@ -390,6 +390,8 @@ def test_a_voter_that_is_needed_stays():
         leader = leader_of(cluster, 1)
         away, other = [node for node in cluster if node != leader]
         cluster.kill(away)
+        wait_for("the leader to notice", lambda: "Node %d is unreachable" % away
+                 in cluster[leader].log_tail(100))
         for node in (other, leader):
             answer = remove_voter(cluster, leader, node)
             assert answer["errorCode"] == TIMED_OUT and "Voter %d does not keep up" % away in \
