@@ -7,8 +7,8 @@ from contextlib import suppress
 KINDS = ("shard", "log-placer", "log-writer", "journal")
 
 
-def thread_times(pid: int) -> Counter[str]:
-    """Nanoseconds so far. Threads of no listed kind count as "other"."""
+def thread_times(pid: int | None) -> Counter[str]:
+    """Nanoseconds so far; none for a stopped broker. Threads of no listed kind count as "other"."""
     times: Counter[str] = Counter()
     for task in glob.glob(f"/proc/{pid}/task/*"):
         with suppress(OSError), open(task + "/comm") as name, open(task + "/schedstat") as stat:
