@@ -83,7 +83,7 @@ def test_a_single_node_has_the_level_for_its_first_client():
         cluster.stop(1)
         path = os.path.join(cluster[1].data_dir, "meta.properties")
         with open(path) as properties:
-            text = properties.read()
+            text = properties.read().partition("# crc32c")[0]  # which would correct one bit
         for level, message in (
                 (FORMAT_LEVEL + 1, f"has format level {FORMAT_LEVEL + 1}, but this build reads "
                                    f"levels up to {FORMAT_LEVEL}."),
