@@ -120,7 +120,14 @@ def test_the_reference_is_written_during_the_sync_of_its_run():
         with Client(broker.port) as client:
             client.create_topic("t")
             sent = [*kill_in_a_run(broker, client, "sync"), UNACKNOWLEDGED[16:]]
-        broker.start()
+        os.remove(broker.trigger + ".held")
+        broker.fault("HOLD sync")
+        broker.spawn()
+        wait_for("recovery to sync the run", lambda: os.path.exists(broker.trigger + ".held"))
+        with Client(broker.port) as client:
+            send(client, 1, SMALL)  # no such partition
+            assert not select.select([client.socket], [], [], 0.3)[0], "served before the sync"
+        broker.heal()
         with Client(broker.port) as client:
             assert fetched(client, len(sent)) == sent
 

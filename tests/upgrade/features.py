@@ -16,6 +16,7 @@ import sasl
 import share
 import wire
 from client import NONE, Tail, batch, wait_for
+from format_level import stored_level
 from kcat import kcat
 from ottla import free_port
 from state import State, at_coordinator, at_leader, read_log, values
@@ -36,6 +37,7 @@ SETTINGS = {
 }
 UNSTABLE_OFFSET_COMMIT = 88
 JOURNAL_BYTES = "ottla_journal_written_bytes_total"
+RUNS_LEVEL = 6
 PLACED_PADDING = bytes(140000)  # above the default of ottla.journal.bypass.bytes
 
 
@@ -345,10 +347,14 @@ class PlacedBatches:
         self.written.append(text + (PLACED_PADDING if tail else b""))
 
     def send_placed(self):
-        """True if the leader's journal grew by less than the batch."""
+        """True if the leader's journal grew by less than the batch, or if the leader is an
+        upgraded node that places nothing until the format level rises."""
         leader = self.cluster[self.cluster.wait_leader(self.topic)]
-        before = metrics.Scrape(leader).total(JOURNAL_BYTES)
+        scrape = metrics.Scrape(leader)
+        before = scrape.total(JOURNAL_BYTES)
         self.send(self.tail)
+        if scrape.select("ottla_log_runs_total") and stored_level(leader) < RUNS_LEVEL:
+            return True
         return metrics.Scrape(leader).total(JOURNAL_BYTES) - before < len(PLACED_PADDING)
 
     def check(self):
