@@ -304,7 +304,9 @@ static void partition_moved(struct watch *watch)
     struct fetch_part *part = container_of(watch, struct fetch_part, watch);
     struct fetch *fetch = part->fetch;
     struct shard *home = fetch->request->home;
-    struct shard *here = broker_shard_of(home->broker, part->part.group_id);
+    /* Not from `part->part`, which the origin shard may be preparing for the next round. */
+    struct shard *here =
+        broker_shard_of(home->broker, topic_image_group(part->topic, part->asked.partition)->id);
     struct fetch_leg *leg = &fetch->legs[here->number];
     if (here == home) {
         shard_defer(home, &fetch->wake);
