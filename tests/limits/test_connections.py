@@ -290,6 +290,9 @@ def test_open_files_are_left_for_logs():
 def test_open_files_run_out_and_come_back():
     """As other things may take them: the broker waits, says so, and goes on when some are free."""
     with Watched(slowest_s=30) as watched:
+        for log in ("__cluster_metadata-0", "watched-0"):  # their files would take all the rest
+            index = os.path.join(watched.broker.data_dir, log, "%020d.timeindex" % 0)
+            wait_for("the files of " + log, lambda: os.path.exists(index))
         limit = len(os.listdir("/proc/%d/fd" % watched.broker.pid)) + 8
         resource.prlimit(watched.broker.pid, resource.RLIMIT_NOFILE, (limit, limit))
         socks = [watched.raw() for _ in range(60)]

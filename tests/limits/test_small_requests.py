@@ -91,8 +91,8 @@ def test_requests_cross_threads_in_batches():
             "ottla_shard_messages_total",
             "ottla_shard_message_batches_total",
         )
-        # Each request returns from the journal, and half of them visit the other shard.
-        assert messages >= 2, messages
+        # Half of the requests visit the other shard and return; journal completions are shared.
+        assert 1 <= messages < 1.5, messages
         assert batches < 0.4, batches
 
 
@@ -102,7 +102,7 @@ def test_a_pipelining_connection_migrates_to_its_partition():
         for partition in (0, 1):  # one of them is on the other shard
             load = functools.partial(produce, client, 20, [partition])
             (messages,) = growth([broker], load, "ottla_shard_messages_total")
-            assert messages < 1.5, f"{messages} messages per request; the journal sends one"
+            assert messages < 1, f"{messages} messages per request; a visit takes two"
 
 
 if __name__ == "__main__":
