@@ -9,6 +9,7 @@
 enum {
     LEAD_BYTES = sizeof(struct journal_frame_header),
     HEADER_BYTES = sizeof(struct journal_piece_header),
+    SMALL_FRAME_BYTES = 128 * 1024,
     MAX_BYTES = JOURNAL_FRAME_MAX / 2,
     MAX_PADDING_BYTES = 3 * JOURNAL_SECTOR /* around a payload that is not copied */
 };
@@ -107,10 +108,13 @@ static void add_in_place(struct journal_layout *layout, struct journal_frame *fr
 
 bool journal_layout_add(struct journal_layout *layout, struct journal_frame *frame)
 {
-    bool is_in_place = frame->takes_apart && layout->length >= JOURNAL_APART_BYTES &&
+    size_t in_place_end = journal_sector_up(frame->length + HEADER_BYTES) + layout->length;
+    size_t copy_end = frame->length + layout->length - LEAD_BYTES;
+    /* A batch of the default size nearly fills its pages, so the padding would add one. */
+    bool adds_page = copy_end < SMALL_FRAME_BYTES && in_place_end > journal_page_align(copy_end);
+    bool is_in_place = frame->takes_apart && layout->length >= JOURNAL_APART_BYTES && !adds_page &&
                        frame->part_count + layout->part_count + 2 <= JOURNAL_FRAME_PARTS;
-    size_t end = is_in_place ? journal_sector_up(frame->length + HEADER_BYTES) + layout->length
-                             : frame->length + layout->length - LEAD_BYTES;
+    size_t end = is_in_place ? in_place_end : copy_end;
     if (end > frame->limit) {
         return false;
     }
