@@ -39,7 +39,7 @@ struct data_dir {
     struct log_writer *writer;
     struct write_pacer pacer;
     _Atomic uint64_t mean_backlog_bytes; /* replica/bypass/run_queue.h */
-    struct boot *boot;                   /* what the journal held at startup */
+    struct boot *boot;                   /* the journal's records at startup */
 };
 
 /* Whether the directory has failed. It then stays offline until the node restarts. */

@@ -1,4 +1,4 @@
-/* What happens when the disk fails: its replicas stop acknowledging, the log says what to
+/* Failure of a data directory: its replicas stop acknowledging, the log says what to
  * do, and the directory is tried again until it takes writes. */
 #ifndef OTTLA_BROKER_SERVER_STORAGE_WATCH_H
 #define OTTLA_BROKER_SERVER_STORAGE_WATCH_H

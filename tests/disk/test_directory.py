@@ -71,7 +71,7 @@ def broker_with(overrides, directories):
 
 
 def test_of_several_directories_the_one_with_data_is_used():
-    """Whatever the order; with two metadata logs, or one of somebody else, it does not start."""
+    """Whatever the order; with two metadata logs, or one of another owner, it does not start."""
     with Broker({"cluster.id": "one"}) as broker:
         own = broker.data_dir
         account = Account(broker.port)
