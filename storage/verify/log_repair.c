@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -157,6 +158,15 @@ static void repair_done(struct log_job *job, enum status status)
     free(repair);
 }
 
+/* A write would also change the file under its other names, such as a backup's. */
+static bool has_hard_links(struct partition_log *log, struct log_segment *segment)
+{
+    struct file *file;
+    struct stat info;
+    return log_segment_file(log, segment, &file) == STATUS_OK &&
+           fstat(file_descriptor(file), &info) == 0 && info.st_nlink > 1;
+}
+
 enum status log_repair(struct partition_log *log, const struct log_corruption *corruption,
                        struct view batches, void (*done)(void *context, enum status status),
                        void *context)
@@ -177,7 +187,8 @@ enum status log_repair(struct partition_log *log, const struct log_corruption *c
     bool have_epochs;
     if (batches.length == 0 || batches.length != corruption->length_bytes ||
         !are_valid(log, batches, &offset, &have_epochs) || offset > corruption->next_offset ||
-        (offset < corruption->next_offset && !log_may_have_gaps(log))) {
+        (offset < corruption->next_offset && !log_may_have_gaps(log)) ||
+        has_hard_links(log, segment)) {
         return STATUS_INVALID;
     }
     content->has_unordered_epochs |= !have_epochs; /* the other replica has verified them */
