@@ -65,6 +65,15 @@ int32_t coordinator_partition_for_transaction(struct view id, int32_t partition_
     return (int32_t)(absolute % (uint32_t)partition_count);
 }
 
+int32_t coordinator_partition_of_group(const struct shard *shard, struct view group_id,
+                                       int32_t partition_count)
+{
+    assert(shard->replicas->cluster != NULL);
+    return shard->replicas->cluster->has_kafka_group_hash
+               ? coordinator_partition_for_transaction(group_id, partition_count)
+               : coordinator_partition_for(group_id, partition_count);
+}
+
 static void each_ready(struct shard *shard,
                        void (*visit)(struct hosted *hosted, const void *context),
                        const void *context)

@@ -93,6 +93,10 @@ int32_t coordinator_partition_for(struct view group_id, int32_t partition_count)
 /* The same for a transactional id, with the absolute value as in Kafka. */
 int32_t coordinator_partition_for_transaction(struct view id, int32_t partition_count);
 
+/* The partition of a consumer group in this cluster, whose metadata selects one of these rules. */
+int32_t coordinator_partition_of_group(const struct shard *shard, struct view group_id,
+                                       int32_t partition_count);
+
 /* Creates and releases the shard's runtime. */
 void coordinators_open(struct shard *shard);
 void coordinators_close(struct shard *shard);

@@ -219,6 +219,7 @@ struct cluster_image *cluster_image_new(const struct image *metadata,
     atomic_init(&image->references, 1);
     arena_init(&image->arena, SIZE_MAX / 2);
     image->max_batch_bytes = lowest_batch_limit(metadata);
+    image->has_kafka_group_hash = metadata != NULL && image_has_kafka_group_hash(metadata);
     image->format_level = metadata == NULL ? FORMAT_LEVEL_FIRST : image_format_level(metadata);
     image->removed_voter = metadata == NULL ? -1 : image_removed_voter(metadata);
     struct cluster_broker *brokers = take(image, (size_t)registered + 1, sizeof *brokers);

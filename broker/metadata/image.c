@@ -260,6 +260,11 @@ int16_t image_format_level(const struct image *image)
     return image->format_level;
 }
 
+bool image_has_kafka_group_hash(const struct image *image)
+{
+    return image->has_kafka_group_hash;
+}
+
 struct view image_cluster_id(const struct image *image)
 {
     return image->cluster_id;

@@ -453,8 +453,9 @@ static enum status apply_next_group(struct image *image, const void *message,
 static enum status apply_cluster(struct image *image, const void *message,
                                  struct image_changes *changes)
 {
-    (void)changes;
     const struct cluster_record *record = message;
+    changes->brokers_changed |= record->has_kafka_group_hash;
+    image->has_kafka_group_hash = record->has_kafka_group_hash;
     free((void *)(uintptr_t)image->cluster_id.data);
     image->cluster_id = view_text(view_copy_text(record->cluster_id));
     return STATUS_OK;

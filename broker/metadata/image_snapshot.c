@@ -118,7 +118,7 @@ void image_snapshot(const struct image *image, struct record_list *records)
     assert(!image->draft.is_active);
     add_format_level(image, records);
     if (image->cluster_id.data != NULL) {
-        struct cluster_record cluster = {.cluster_id = image->cluster_id};
+        struct cluster_record cluster = {image->cluster_id, image->has_kafka_group_hash};
         record_list_add(records, &cluster_record_type, 0, &cluster);
     }
     add_nodes(image, records);

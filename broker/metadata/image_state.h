@@ -59,6 +59,7 @@ struct image {
     struct record_table *group_configs; /* group_config_table.h */
     struct security_image security;
     struct view cluster_id; /* owned */
+    bool has_kafka_group_hash;
     uint64_t next_group_id;
     int64_t next_producer_id;
     int64_t partition_count;

@@ -111,8 +111,9 @@ static int16_t find(const struct request *request, struct view key,
         is_transaction ? transaction_topic(request->home) : group_call_topic(request);
     if (topic != NULL) {
         int32_t count = topic->partition_count;
-        int32_t partition = is_transaction ? coordinator_partition_for_transaction(key, count)
-                                           : coordinator_partition_for(key, count);
+        int32_t partition =
+            is_transaction ? coordinator_partition_for_transaction(key, count)
+                           : coordinator_partition_of_group(request->home, key, count);
         uint64_t group_id = topic_image_group(topic, partition)->id;
         if (node_endpoint_of(request, told_leader_of(request, group_id).id, endpoint)) {
             *message = VIEW_NULL;

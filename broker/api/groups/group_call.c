@@ -190,7 +190,8 @@ void group_call(struct request *request, struct view group_id)
                                             .answered = answered,
                                             .may_use_topic = group_call_may_use_topic,
                                             .client = request};
-    group->partition = coordinator_partition_for(group_id, topic->partition_count);
+    group->partition =
+        coordinator_partition_of_group(request->home, group_id, topic->partition_count);
     group->partition_group = topic_image_group(topic, group->partition)->id;
     group->shard = broker_shard_of(broker, group->partition_group);
     request->state = group;

@@ -128,7 +128,8 @@ static void calls_add(struct request *request, struct calls_part *part,
     assert(part->message != NULL && part->response == NULL);
     if (is_allowed && topic != NULL) {
         fan_out_add(calls->fan, &part->part, topic,
-                    coordinator_partition_for(group_id, topic->partition_count));
+                    coordinator_partition_of_group(request->home, group_id,
+                                                   topic->partition_count));
         return;
     }
     part->response = arena_take(&part->arena, 1, request->api->response->body->size_bytes);

@@ -84,7 +84,8 @@ static void finish(struct remote *remote, const void *response)
         replicas_topic(remote->shard->replicas, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
     struct coordinator *coordinator = NULL;
     if (topic != NULL && topic->partition_count > 0) {
-        int32_t partition = coordinator_partition_for(remote->group, topic->partition_count);
+        int32_t partition =
+            coordinator_partition_of_group(remote->shard, remote->group, topic->partition_count);
         coordinator = offsets_group_coordinator(remote->shard,
                                                 topic_image_group(topic, partition)->id, partition);
     }

@@ -99,7 +99,8 @@ static void call_coordinator(struct auto_create *create)
         responded(&offsets->call, NULL);
         return;
     }
-    int32_t partition = coordinator_partition_for(offsets->group_id, topic->partition_count);
+    int32_t partition =
+        coordinator_partition_of_group(request->home, offsets->group_id, topic->partition_count);
     offsets->call = (struct node_call){.node = node_call_leader(request->home, topic, partition),
                                        .api_key = request->api_key,
                                        .api_version = request->api->first_version,

@@ -81,8 +81,8 @@ void add_offsets_to_txn_handle(struct request *request)
     topic->topic = VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS);
     topic->partition_ids = request_take(request, 1, sizeof *topic->partition_ids);
     topic->partition_ids_count = 1;
-    topic->partition_ids[0] =
-        coordinator_partition_for(message->group_id, offsets_partition_count(request));
+    topic->partition_ids[0] = coordinator_partition_of_group(request->home, message->group_id,
+                                                             offsets_partition_count(request));
     *begin_one(request, respond_to_add_offsets) = (struct transaction_request){
         .operation = TRANSACTION_ADD,
         .id = message->transactional_id,

@@ -528,7 +528,7 @@ static void fill_image(void)
     record_list_add(&world.records, &config_record_type, 0, &other);
     other.value = VIEW_NULL;
     record_list_add(&world.records, &config_record_type, 0, &other);
-    struct cluster_record cluster = {.cluster_id = view_text("my-cluster")};
+    struct cluster_record cluster = {view_text("my-cluster"), .has_kafka_group_hash = true};
     record_list_add(&world.records, &cluster_record_type, 0, &cluster);
     world_commit(&world);
     int64_t first = 0;
@@ -549,6 +549,7 @@ START_TEST(a_snapshot_makes_the_same_image)
     ck_assert_uint_eq(image_next_group_id(copy), image_next_group_id(world.image));
     ck_assert_int_eq(image_next_producer_id(copy), 1000);
     ck_assert(view_is(image_cluster_id(copy), "my-cluster"));
+    ck_assert(image_has_kafka_group_hash(copy));
     ck_assert_int_eq(image_broker_count(copy), 3);
     ck_assert(view_is(image_broker(copy, 2)->rack, "r1"));
     ck_assert_int_eq(image_partition_count(copy), 200);
