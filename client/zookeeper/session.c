@@ -28,11 +28,7 @@ enum {
 static const char *node_path(struct arena *arena, const char *chroot)
 {
     const char *path = ROOT "/cluster";
-    size_t length = strlen(chroot);
-    while (length > 0 && chroot[length - 1] == '/') {
-        length--;
-    }
-    for (size_t i = 0; i < length; i++) {
+    for (size_t i = 0; chroot[i] != '\0'; i++) {
         unsigned char letter = (unsigned char)chroot[i];
         path = isalnum(letter) || strchr("-_.", letter) != NULL
                    ? text_format(arena, "%s%c", path, letter)
@@ -62,7 +58,12 @@ const char *zookeeper_open(struct arena *arena, const char *connect, struct prop
     }
     connect = text_trim(arena, connect);
     size_t length = strcspn(connect, "/");
-    session->path = node_path(arena, connect + length);
+    size_t end = strlen(connect);
+    while (end > length && connect[end - 1] == '/') {
+        end--;
+    }
+    session->chroot = text_format(arena, "%.*s", (int)(end - length), connect + length);
+    session->path = node_path(arena, session->chroot);
     struct strings items = text_split(arena, text_format(arena, "%.*s", (int)length, connect), ',');
     EACH(item, items) {
         const char *colon = strrchr(*item, ':');
@@ -330,6 +331,48 @@ bool zookeeper_read(struct zookeeper *session, struct view *data, int32_t *versi
     wire_take(&reader, WIRE_STAT_VERSION_AT);
     *version = wire_take_int(&reader);
     return (!reader.is_short && *version >= 0) || fail_malformed(session);
+}
+
+static bool query(struct zookeeper *session, enum wire_operation operation, const char *path,
+                  struct wire_reader *reader, int32_t *error)
+{
+    assert(path[0] == '/');
+    if (!ensure_connected(session)) {
+        return false;
+    }
+    const char *own = session->path;
+    session->path = path;                                          /* for the message of a denial */
+    buffer_append(begin_request(session, operation, path), "", 1); /* no watch */
+    bool is_answered = call(session, reader, error);
+    session->path = own;
+    return is_answered;
+}
+
+bool zookeeper_get(struct zookeeper *session, const char *path, struct arena *arena,
+                   struct view *data)
+{
+    struct wire_reader reader;
+    int32_t error = WIRE_OK;
+    if (!query(session, WIRE_GET_DATA, path, &reader, &error)) {
+        return false;
+    }
+    *data = error == WIRE_OK ? arena_copy(arena, wire_take_bytes(&reader)) : VIEW_NULL;
+    return !reader.is_short || fail_malformed(session);
+}
+
+bool zookeeper_list(struct zookeeper *session, const char *path, struct arena *arena,
+                    struct strings *names)
+{
+    struct wire_reader reader;
+    int32_t error = WIRE_OK;
+    if (!query(session, WIRE_GET_CHILDREN, path, &reader, &error)) {
+        return false;
+    }
+    int32_t count = error == WIRE_OK ? wire_take_int(&reader) : 0;
+    for (int32_t i = 0; i < count && !reader.is_short; i++) {
+        strings_add(arena, names, text_of(arena, wire_take_bytes(&reader)));
+    }
+    return !reader.is_short || fail_malformed(session);
 }
 
 static bool create(struct zookeeper *session, const char *path, struct view data, int32_t *error)

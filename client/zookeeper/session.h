@@ -1,5 +1,5 @@
-/* A small synchronous ZooKeeper client that reads, writes and watches one node below /ottla. It
- * connects on demand, and again after a failure. */
+/* A small synchronous ZooKeeper client that reads, writes and watches one node below /ottla, and
+ * reads Kafka's nodes. It connects on demand, and again after a failure. */
 #ifndef OTTLA_CLIENT_ZOOKEEPER_SESSION_H
 #define OTTLA_CLIENT_ZOOKEEPER_SESSION_H
 
@@ -11,6 +11,7 @@ enum { ZOOKEEPER_NO_VERSION = -1 }; /* of a node that does not exist */
 struct zookeeper {
     struct addresses servers;
     const char *path;
+    const char *chroot;      /* of Kafka's nodes, without a final slash */
     struct tls_context *tls; /* null: plain; zookeeper_close frees it */
     const char *user;        /* for DIGEST-MD5, which is used when it is needed; may be null */
     const char *password;
@@ -38,6 +39,14 @@ void zookeeper_close(struct zookeeper *session);
 
 /* Reads the node and watches it. *data is valid until the next call. */
 MUST_USE bool zookeeper_read(struct zookeeper *session, struct view *data, int32_t *version);
+
+/* Reads any node, into the arena. *data is the null view if it does not exist. */
+MUST_USE bool zookeeper_get(struct zookeeper *session, const char *path, struct arena *arena,
+                            struct view *data);
+
+/* Adds the names of a node's children; none if it does not exist. */
+MUST_USE bool zookeeper_list(struct zookeeper *session, const char *path, struct arena *arena,
+                             struct strings *names);
 
 /* Writes the node if it still has that version. *is_written is false if it has not. */
 MUST_USE bool zookeeper_write(struct zookeeper *session, struct view data, int32_t version,

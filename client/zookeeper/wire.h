@@ -19,6 +19,7 @@ enum wire_operation {
     WIRE_GET_DATA = 4,
     WIRE_SET_DATA = 5,
     WIRE_SET_ACL = 7,
+    WIRE_GET_CHILDREN = 8,
     WIRE_SYNC = 9,
     WIRE_PING = 11,
     WIRE_SASL = 102,
