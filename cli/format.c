@@ -10,6 +10,7 @@
 #include "broker/config/config.h"
 #include "broker/security/credentials.h"
 #include "broker/server/data_directory.h"
+#include "broker/takeover/takeover.h"
 #include "cli/format_scram.h"
 #include "cli/format_voters.h"
 #include "broker/quorum/history.h"
@@ -166,6 +167,11 @@ static bool format_directories(const struct format *format)
     uint32_t count;
     uint32_t used;
     const struct view *paths = config_data_directories(format->config, &count);
+    if (takeover_is_pending(format->config)) {
+        fputs("The log directories are already formatted, by Kafka; the broker takes them over "
+              "when it starts.\n", format->settings->ignore_formatted ? stdout : stderr);
+        return format->settings->ignore_formatted;
+    }
     if (data_directory_choose(format->config, format->settings->cluster_id, &used) != STATUS_OK) {
         return false;
     }

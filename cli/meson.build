@@ -64,6 +64,7 @@ cli_sources = files(
   'redpanda/start_flags.c',
   'redpanda/yaml_props.c',
   'settings.c',
+  'takeover.c',
   'tools/cluster.c',
   'tools/configs/main.c',
   'tools/configs/quotas.c',

@@ -19,6 +19,7 @@
 #include "cli/container/container.h"
 #include "cli/recover.h"
 #include "cli/settings.h"
+#include "cli/takeover.h"
 
 static int usage_error(const char *message, const char *word)
 {
@@ -31,6 +32,7 @@ enum command {
     COMMAND_SERVER,
     COMMAND_FORMAT,
     COMMAND_RECOVER,
+    COMMAND_TAKEOVER,
     COMMAND_RANDOM_UUID,
     COMMAND_COUNT
 };
@@ -40,9 +42,8 @@ static const struct {
     const char *name;
     const char *options;
 } commands[COMMAND_COUNT] = {
-    [COMMAND_SERVER] = {"server", "p"},
-    [COMMAND_FORMAT] = {"format", "tcgrfsINS"},
-    [COMMAND_RECOVER] = {"recover", "tca"},
+    [COMMAND_SERVER] = {"server", "p"},          [COMMAND_FORMAT] = {"format", "tcgrfsINS"},
+    [COMMAND_RECOVER] = {"recover", "tca"},      [COMMAND_TAKEOVER] = {"takeover", "cnUF"},
     [COMMAND_RANDOM_UUID] = {"random-uuid", ""},
 };
 
@@ -107,6 +108,9 @@ static int take_option(int option, struct arguments *arguments)
         arguments->format.users[arguments->format.user_count++] = optarg;
         return -1;
     case 'p':
+    case 'n':
+    case 'U':
+    case 'F':
         return -1;
     case 'a':
         arguments->accepts_loss = true;
@@ -131,6 +135,9 @@ static int check_options(const struct arguments *arguments)
             return usage_error("this option is not valid for the command",
                                (char[]){'-', option, '\0'});
         }
+    }
+    if (arguments->has['U'] && arguments->has['F']) {
+        return usage_error("only one of --undo and --finish can be given", "");
     }
     const char *id = arguments->format.cluster_id;
     if (strchr(taken, 't') != NULL && (id == NULL || id[0] == '\0')) {
@@ -178,12 +185,15 @@ static int parse(int count, char **words, struct arguments *arguments)
         {"print-settings", no_argument, NULL, 'p'},
         {"accept-loss", no_argument, NULL, 'a'},
         {"no-initial-controllers", no_argument, NULL, 'N'},
+        {"dry-run", no_argument, NULL, 'n'},
+        {"undo", no_argument, NULL, 'U'},
+        {"finish", no_argument, NULL, 'F'},
         {"help", no_argument, NULL, 'h'},
         {"version", no_argument, NULL, 'V'},
         {NULL, 0, NULL, 0},
     };
     int option;
-    while ((option = getopt_long(count, words, "o:t:c:gr:f:sI:NS:aphV", options, NULL)) != -1) {
+    while ((option = getopt_long(count, words, "o:t:c:gr:f:sI:NS:apnUFhV", options, NULL)) != -1) {
         int code = take_option(option, arguments);
         if (code >= 0) {
             return code;
@@ -249,11 +259,23 @@ static int run_configured(const struct arguments *arguments, struct container *c
     if (arguments->has['p']) {
         return settings_print(config);
     }
+    const struct takeover_options takeover = {
+        .action = arguments->command == COMMAND_SERVER ? TAKEOVER_START
+                  : arguments->has['U']                ? TAKEOVER_UNDO
+                  : arguments->has['F']                ? TAKEOVER_FINISH
+                                                       : TAKEOVER_RUN,
+        .is_dry_run = arguments->has['n'],
+    };
+    int code = container != NULL ? container_take_over(container, config, &takeover)
+                                 : takeover_command(config, takeover);
+    if (code != 0 || arguments->command == COMMAND_TAKEOVER) {
+        return code;
+    }
     return container != NULL ? container_serve(container, config)
                              : broker_run(config, NULL, &json_api);
 }
 
-/* Loads the configuration and runs server, format or recover. */
+/* Loads the configuration and runs server, format, recover or takeover. */
 static int run(const struct arguments *arguments)
 {
     struct config_sources sources = {
@@ -262,8 +284,9 @@ static int run(const struct arguments *arguments)
         .overrides = arguments->overrides,
         .override_count = arguments->override_count,
     };
+    bool only_reads = arguments->has['p'] || arguments->has['n'];
     struct container *container =
-        container_open(arguments->has['p']                    ? CONTAINER_INSPECT
+        container_open(only_reads                             ? CONTAINER_INSPECT
                        : arguments->command == COMMAND_SERVER ? CONTAINER_SERVE
                                                               : CONTAINER_MAINTAIN);
     struct config *config = load(&sources, container);

@@ -73,7 +73,7 @@ static json_int_t check_of(const json_t *root)
     return crc;
 }
 
-static char *checkpoint_text(const struct checkpoint *checkpoint)
+char *checkpoint_text(const struct checkpoint *checkpoint)
 {
     json_t *partitions = json_array();
     for (size_t i = 0; i < checkpoint->partition_count; i++) {

@@ -46,6 +46,9 @@ struct checkpoint {
 void checkpoint_path(const char *groups_directory, uint64_t group, const char *name,
     char path[FILE_PATH_MAX]);
 
+/* The content of the checkpoint's file. The caller frees it. */
+char *checkpoint_text(const struct checkpoint *checkpoint);
+
 /* Replaces <groups_directory>/<group>/checkpoint, making the directory when needed, synced with
  * its directory before it returns. Blocks: run it as a job of the log writer. */
 MUST_USE enum status checkpoint_write(const char *groups_directory,

@@ -300,10 +300,9 @@ static enum status check_author(const char *path)
     enum status status = count_foreign(path, &count);
     if (status == STATUS_OK && count > 0) {
         log_error("storage", "%s has %d partitions written by another broker, such as Apache "
-                  "Kafka. Ottla cannot open them and leaves them untouched. Name an empty "
-                  "directory in log.dirs or mount an empty volume, and copy topics and group "
-                  "offsets with MirrorMaker 2: see \"Move data from Kafka\" in "
-                  "docs/getting-started.md.", path, count);
+                  "Kafka, but not that broker's complete data. Ottla leaves them untouched. Name "
+                  "an empty directory in log.dirs, or all directories of one Kafka broker and no "
+                  "others: see docs/migrating.md.", path, count);
         return STATUS_INVALID;
     }
     return status;

@@ -22,6 +22,7 @@
 #include "cli/container/variables.h"
 #include "cli/container/volume.h"
 #include "cli/container/zookeeper/meeting.h"
+#include "cli/takeover.h"
 #include "io/random.h"
 
 struct container {
@@ -211,6 +212,32 @@ static int format_if_needed(struct container *container, const struct config *co
     settings.voters = voters != NULL ? FORMAT_VOTERS_LISTED : FORMAT_VOTERS_SELF;
     settings.initial_voters = voters;
     return voters != NULL || rules_is_only_controller(config) ? format_run(config, &settings) : 0;
+}
+
+int container_take_over(struct container *container, const struct config *config,
+                        const struct takeover_options *given)
+{
+    struct plan *plan = &container->plan;
+    struct member *member = container->member;
+    struct takeover_options options = *given;
+    assert(plan->data_path != NULL);
+    if (member != NULL) {
+        options.zookeeper = &member->session;
+        options.zookeeper_timeout_ms = member->timeout_ms;
+    }
+    int code = takeover_command(config, options);
+    if (code != 0 || options.action != TAKEOVER_START || !plan->has_provisional_id) {
+        return code;
+    }
+    if (log_dir_read(plan->data_path, &plan->stored) != STATUS_OK) {
+        return 1;
+    }
+    if (member != NULL) {
+        struct roster known = member_known(member, &plan->arena);
+        known.cluster_id = plan->stored.cluster_id;
+        member_remember(member, &plan->arena, &known);
+    }
+    return 0;
 }
 
 int container_serve(struct container *container, const struct config *config)

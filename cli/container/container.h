@@ -33,6 +33,12 @@ MUST_USE enum status container_configure(struct container *container, struct con
 const char *container_cluster_id(const struct container *container, const struct config *config,
                                  const char *wanted);
 
+struct takeover_options;
+
+/* takeover_command, with the stack's ZooKeeper. Returns the exit code. */
+int container_take_over(struct container *container, const struct config *config,
+                        const struct takeover_options *options);
+
 /* Runs the broker; returns as broker_run. */
 int container_serve(struct container *container, const struct config *config);
 

@@ -23,6 +23,7 @@ struct plan {
     bool is_bitnami; /* the stack was written for that image */
     const char *data_path;
     struct log_dir_identity stored; /* of data_path; an empty cluster id when it is not formatted */
+    bool has_provisional_id;        /* the takeover has yet to read the cluster id from ZooKeeper */
 };
 
 /* printf into the plan's arena; never null. */

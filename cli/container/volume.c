@@ -14,6 +14,8 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/takeover/takeover.h"
+#include "broker/takeover/workspace.h"
 #include "cli/container/mounts.h"
 #include "io/file.h"
 
@@ -62,7 +64,8 @@ struct survey {
     struct candidate best;
     const char *rival;   /* another mounted directory with Ottla's data */
     const char *mounted; /* the first known path that the user mounted */
-    const char *foreign; /* a directory with Kafka's data on such a mount */
+    const char *foreign; /* a directory with Kafka's data on such a mount, or taken over there */
+    const char *other_foreign; /* a second one with Kafka's data */
 };
 
 static bool note_entry(void *is_fresh, const char *name, bool is_directory)
@@ -83,19 +86,35 @@ static bool holds_data(const char *path)
                                   : log_dir_is_formatted(path) && !log_dir_is_foreign(path);
 }
 
-/* Kafka's directory may be two levels down: kafka/data, data/NODE_ID, kafka-logs-HOSTNAME. */
-static const char *find_foreign(struct plan *plan, const char *point)
+static bool is_same_directory(const char *a, const char *b)
+{
+    struct stat one;
+    struct stat other;
+    return stat(a, &one) == 0 && stat(b, &other) == 0 && one.st_dev == other.st_dev &&
+           one.st_ino == other.st_ino;
+}
+
+/* Kafka's directory may be two levels down: kafka/data, data/NODE_ID, kafka-logs-HOSTNAME. It stays
+ * there after a takeover. */
+static void find_foreign(struct plan *plan, const char *point, struct survey *survey)
 {
     glob_t found = {0};
-    const char *pattern = plan_text(plan, "%s{,/*,/*/*}/meta.properties", point);
-    const char *foreign = NULL;
+    const char *pattern =
+        plan_text(plan, "%s{,/*,/*/*}/{meta.properties," WORKSPACE_NAME "}", point);
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc && foreign == NULL; i++) {
-        const char *directory = dirname(found.gl_pathv[i]);
-        foreign = log_dir_is_foreign(directory) ? plan_text(plan, "%s", directory) : NULL;
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        const char *path = plan_text(plan, "%s", dirname(found.gl_pathv[i]));
+        if (strstr(path, "/" WORKSPACE_NAME "/") != NULL ||
+            !(takeover_applies_to(path) || log_dir_is_foreign(path))) {
+            continue;
+        }
+        if (survey->foreign == NULL) {
+            survey->foreign = path;
+        } else if (!is_same_directory(path, survey->foreign)) {
+            survey->other_foreign = path;
+        }
     }
     globfree(&found);
-    return foreign;
 }
 
 /* A volume that was first mounted at another known path has its data at another depth. */
@@ -117,14 +136,6 @@ static struct candidate rank_mount(struct plan *plan, const struct known_path *k
                                                     : RANK_MOUNTED};
 }
 
-static bool is_same_directory(const char *a, const char *b)
-{
-    struct stat one;
-    struct stat other;
-    return stat(a, &one) == 0 && stat(b, &other) == 0 && one.st_dev == other.st_dev &&
-           one.st_ino == other.st_ino;
-}
-
 static void consider(struct plan *plan, const struct known_path *known, const struct mount *mount,
                      struct survey *survey)
 {
@@ -133,8 +144,8 @@ static void consider(struct plan *plan, const struct known_path *known, const st
         return;
     }
     struct candidate candidate = rank_mount(plan, known, mount);
-    if (candidate.rank < RANK_ANONYMOUS_DATA && survey->foreign == NULL) {
-        survey->foreign = find_foreign(plan, mount->point);
+    if (candidate.rank < RANK_ANONYMOUS_DATA) {
+        find_foreign(plan, mount->point, survey);
     }
     if (candidate.rank != RANK_NONE && !mount->is_anonymous && survey->mounted == NULL) {
         survey->mounted = mount->point;
@@ -208,7 +219,11 @@ static const char *given_directory(struct plan *plan, const struct config *confi
     assert(count > 0);
     for (uint32_t i = 0; i < count; i++) {
         const char *path = plan_text(plan, "%.*s", (int)paths[i].length, paths[i].data);
-        chosen = chosen == NULL || log_dir_has_data(path) ? path : chosen;
+        chosen = chosen == NULL || log_dir_has_data(path) ||
+                         (!log_dir_is_formatted(chosen) && !takeover_applies_to(chosen) &&
+                          takeover_applies_to(path))
+                     ? path
+                     : chosen;
     }
     return chosen;
 }
@@ -256,15 +271,17 @@ static bool is_overruled(struct plan *plan, const struct config *config, const c
 
 static enum status choose_mounted(struct plan *plan, const struct survey *survey)
 {
-    if (survey->rival != NULL) {
+    bool takes_foreign = survey->foreign != NULL && survey->best.rank < RANK_ANONYMOUS_DATA;
+    const char *rival = takes_foreign ? survey->other_foreign : survey->rival;
+    if (rival != NULL) {
         log_error(PLAN_LOG,
                   "%s and %s both hold a broker's data. Set KAFKA_LOG_DIRS to one of "
                   "them.",
-                  survey->best.path, survey->rival);
+                  takes_foreign ? survey->foreign : survey->best.path, rival);
         return STATUS_INVALID;
     }
     const char *volume = plan_text(plan, "%s" IMAGE_VOLUME, plan->root);
-    if (survey->foreign != NULL && survey->best.rank < RANK_ANONYMOUS_DATA) {
+    if (takes_foreign) {
         plan->data_path = survey->foreign;
     } else if (survey->best.path != NULL) {
         plan->data_path = survey->best.path;
@@ -272,6 +289,26 @@ static enum status choose_mounted(struct plan *plan, const struct survey *survey
         plan->data_path = volume;
     } else {
         plan->data_path = plan_text(plan, "%s" KAFKA_DATA, plan->root);
+    }
+    return STATUS_OK;
+}
+
+/* The other rules know a directory with data by its cluster id, so it needs one at once. */
+static enum status read_identity(struct plan *plan, const struct config *config)
+{
+    const char *path = plan->data_path;
+    bool is_ottlas = log_dir_has_data(path) && log_dir_is_formatted(path);
+    if (is_ottlas || !takeover_applies_to(path)) {
+        return log_dir_read(path, &plan->stored);
+    }
+    if (!takeover_read_identity(path, &plan->stored)) {
+        return STATUS_INVALID;
+    }
+    plan->has_provisional_id = plan->stored.cluster_id[0] == '\0';
+    if (plan->has_provisional_id) {
+        snprintf(plan->stored.cluster_id, sizeof plan->stored.cluster_id, "%s",
+                 plan_is_given(config, CONFIG_CLUSTER_ID) ? config_string(config, CONFIG_CLUSTER_ID)
+                                                          : "unknown");
     }
     return STATUS_OK;
 }
@@ -297,7 +334,7 @@ enum status volume_choose(struct plan *plan, const struct config *config)
                   plan->data_path);
         return STATUS_INVALID;
     }
-    status = log_dir_read(plan->data_path, &plan->stored);
+    status = read_identity(plan, config);
     if (status == STATUS_OK) {
         log_choice(&survey, plan->data_path, is_given);
     }

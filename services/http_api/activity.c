@@ -14,12 +14,13 @@ static json_t *load_of(const struct broker_load *load)
         json_array_append_new(latency, json_integer(*count));
     }
     return json_pack(
-        "{sisIsIsIsIsosIsososo}", "id", load->id, "time_ms", (json_int_t)figures->time_ms,
+        "{sisIsIsIsIsosIsosososI}", "id", load->id, "time_ms", (json_int_t)figures->time_ms,
         "records_in", (json_int_t)figures->records_in, "bytes_in", (json_int_t)figures->bytes_in,
         "bytes_out", (json_int_t)figures->bytes_out, "produce_latency", latency, "connections",
         (json_int_t)figures->connections, "resident_bytes", json_of_number(figures->resident_bytes),
         "disk_free_bytes", json_of_number(figures->disk_free_bytes), "disk_size_bytes",
-        json_of_number(figures->disk_size_bytes));
+        json_of_number(figures->disk_size_bytes), "kafka_original_bytes",
+        (json_int_t)figures->pinned_bytes);
 }
 
 json_t *api_get_stats(struct exchange *exchange)

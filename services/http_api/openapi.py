@@ -87,6 +87,7 @@ def cluster_paths() -> Json:
         resident_bytes=KNOWN_INT,
         disk_free_bytes=KNOWN_INT,
         disk_size_bytes=KNOWN_INT,
+        kafka_original_bytes=about(INT, "Of Kafka's files, until `ottla takeover --finish`."),
     )
     stats = members(
         bounds_ms=about(array({"type": "number"}), "The upper bounds of the latency buckets."),

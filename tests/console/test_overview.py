@@ -2,6 +2,7 @@
 """The Overview page: health, brokers, quorum and charts."""
 
 import re
+from pathlib import Path
 
 from harness import GUEST, LOGIN, MARKUP, OPEN, Mode, expect, flow, main
 from workload import produce
@@ -20,6 +21,16 @@ FAILING = Mode(
 
 def table(tab, name):
     return tab.page.get_by_role("table", name=name)
+
+
+@flow(OPEN)
+def test_the_size_of_kafkas_original_files(tab):
+    record = Path(tab.cluster[1].data_dir, "pinned.bytes")
+    record.write_text(str(3 << 30))
+    notice = tab.open("/").get_by_text("Kafka's original files hold 3")
+    expect(notice).to_contain_text("ottla takeover --finish")
+    record.unlink()
+    expect(notice).to_be_hidden()
 
 
 @flow(OPEN, LOGIN)

@@ -107,14 +107,14 @@ def test_an_unwritable_volume_is_explained():
     assert done.returncode == 1 and "Its owner is uid 1000" in done.stdout, done.stdout
 
 
-def test_a_kafka_volume_stays_untouched():
+def test_a_partial_kafka_volume_stays_untouched():
     folder = folder_of(0)
     engine.write(folder + "/kafka-logs-1a2b/meta.properties", "version=0\nbroker.id=1001\n")
     engine.write(folder + "/kafka-logs-1a2b/orders-0/00000000000000000000.log", "records")
     listing = ("find", folder, "-printf", "%p %U %m %C@\n")
     before = run(*listing).stdout
     done = once("-v", folder + ":/kafka", engine.IMAGE, check=False)
-    assert done.returncode == 1 and "Move data from Kafka" in done.stdout, done.stdout
+    assert done.returncode == 1 and "docs/migrating.md" in done.stdout, done.stdout
     assert run(*listing).stdout == before
 
 

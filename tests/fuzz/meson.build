@@ -6,6 +6,8 @@ endforeach
 executable('fuzz_storage', 'fuzz_storage.c', '../sim/sim_disk.c', '../sim/sim_file.c',
   '../sim/sim_image.c', '../sim/sim_clock.c', dependencies: storage_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
+executable('fuzz_takeover', 'fuzz_takeover.c', dependencies: takeover_dep,
+  c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_delay', 'fuzz_delay.c', '../../storage/delay/schedule_format.c',
   dependencies: protocol_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_config', 'fuzz_config.c', dependencies: config_dep, c_args: '-fsanitize=fuzzer',

@@ -9,6 +9,7 @@ import os
 import sys
 
 from store_seeds import stores_seeds
+from takeover_seeds import takeover_seeds
 
 GOLDEN = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'golden')
 SEED_LIMIT_BYTES = 2000
@@ -156,7 +157,7 @@ def main():
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
-              'stores': stores_seeds,
+              'stores': stores_seeds, 'takeover': takeover_seeds,
               'login': login_seeds, 'tokens': tokens_seeds, 'acls': acls_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)
     for seed in makers[sys.argv[1]]():

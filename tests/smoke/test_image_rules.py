@@ -295,15 +295,14 @@ def test_a_given_directory_is_honoured():
         assert root.settings(file)["log.dirs"] == "/data"
 
 
-def test_a_kafka_volume_is_rejected():
+def test_a_partial_kafka_volume_is_rejected():
     for mounted, below in ((DATA, ""), ("/bitnami", "/kafka/data"), ("/kafka", "/kafka-logs-1a2b"),
                            ("/kafka/data", "/1")):
         with Root(mounted) as root:
             root.put_kafka_data(mounted + below)
-            assert "Move data from Kafka" in root.error() and mounted + below in root.log
+            assert "docs/migrating.md" in root.error() and mounted + below in root.log
             root.settings(KAFKA_LOG_DIRS=root.path + "/data")
-    with open(os.path.join(TOP, "docs", "getting-started.md")) as file:
-        assert "## Move data from Kafka\n" in file.read()
+    assert os.path.exists(os.path.join(TOP, "docs", "migrating.md"))
 
 
 class Served(Broker):

@@ -39,6 +39,7 @@ LAYERS = (
     "client/",
     "client/admin/",
     "client/zookeeper/",
+    "broker/takeover/",
     "services/http_api/",
     "cli/command/",
     "cli/records/",

@@ -10,6 +10,7 @@
 #include "messages/api_keys.h"
 #include "messages/extensions.h"
 #include "storage/log_dir.h"
+#include "storage/space/pinned_bytes.h"
 
 struct load_part {
     struct part part;
@@ -48,6 +49,7 @@ static void respond(struct request *request)
     response.produce_latency_count = HISTOGRAM_BOUNDS + 1;
     response.time_ms = clock_wall_ms();
     response.resident_bytes = process_resident_bytes();
+    response.pinned_bytes = pinned_bytes_read(broker->data_path);
     bool has_space = false;
     for (int i = 0; i < broker->dir_count; i++) { /* the one with the least free space */
         uint64_t free_bytes;

@@ -2,6 +2,7 @@ import "./overview.css";
 import type { Cluster, Quorum } from "../../api/types";
 import { PageHeader } from "../../components/Layout";
 import { Loaded, Notice } from "../../components/States";
+import { formatBytes, sumOf } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { Health } from "./Health";
 import { Brokers, MetadataQuorum } from "./Nodes";
@@ -14,6 +15,8 @@ export function OverviewPage() {
   const cluster = useApi<Cluster>("/cluster", { pollMs: POLL_MS });
   const quorum = useApi<Quorum>("/quorum", { pollMs: POLL_MS });
   const traffic = useTraffic();
+  const counters = traffic.data?.at(-1)?.brokers ?? [];
+  const originalBytes = sumOf(counters.map((broker) => broker.kafka_original_bytes)) ?? 0;
   return (
     <>
       <PageHeader
@@ -29,15 +32,19 @@ export function OverviewPage() {
       <Loaded load={cluster} what="the cluster" framed>
         {(data) => <Health cluster={data} />}
       </Loaded>
+      {originalBytes > 0 && (
+        <Notice>
+          Kafka's original files hold {formatBytes(originalBytes)}, which retention cannot free.
+          Once you no longer need the way back, run <code>ottla takeover --finish</code>.
+        </Notice>
+      )}
       {traffic.data?.at(-1)?.complete === false && (
         <Notice tone="warn">A broker did not respond, so its traffic is not counted.</Notice>
       )}
       <Loaded load={traffic} what="the traffic" needs="Describe on the cluster" framed>
         {(samples) => <TrafficCharts samples={samples} />}
       </Loaded>
-      {cluster.data && (
-        <Brokers brokers={cluster.data.brokers} counters={traffic.data?.at(-1)?.brokers ?? []} />
-      )}
+      {cluster.data && <Brokers brokers={cluster.data.brokers} counters={counters} />}
       <MetadataQuorum quorum={quorum} />
     </>
   );

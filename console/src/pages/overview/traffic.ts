@@ -18,6 +18,7 @@ export interface BrokerCounters {
   resident_bytes: number;
   disk_free_bytes: number;
   disk_size_bytes: number;
+  kafka_original_bytes: number;
 }
 
 interface Counters {

@@ -42,6 +42,10 @@ def read_keys(root, rows):
     users = "\n".join([*code.values(), *re.findall(r"return settings->\w+", resolver)])
     read = set(re.findall(r"\b(?:[A-Z_]+_)?CONFIG_\w+", users))
     read |= set(re.findall(r"\bCONFIG_\w+", resolver))
+    # A takeover finds Kafka's metadata log by this key; the broker ignores it, and logs that.
+    readers = {path.parent.name for path in code if "CONFIG_METADATA_LOG_DIR" in code[path]}
+    if readers == {"takeover"}:
+        read.remove("CONFIG_METADATA_LOG_DIR")
     fields = dict(re.findall(r"TARGET\((TOPIC_CONFIG_\w+), (\w+)\)", resolver)) | OTHER_FIELDS
     read |= {key for key, field in fields.items() if re.search(rf"(->|\.){field}\b", users)}
     # The SASL mechanisms and the quotas look their keys up by name.

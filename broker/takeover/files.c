@@ -1,0 +1,188 @@
+/* The takeover runs before the seccomp filter is installed, so it may use link and futimens. */
+#include "broker/takeover/files.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fts.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/memory.h"
+
+enum { MAX_FILE_BYTES = 256 * 1024 * 1024, COPY_BYTES = 1024 * 1024 };
+
+struct path files_join(const char *directory, const char *name)
+{
+    struct path path;
+    assert(directory != NULL && name[0] != '/');
+    int length = snprintf(path.text, sizeof path.text, "%s/%s", directory, name);
+    if (length >= FILE_PATH_MAX || directory[0] == '\0') {
+        path.text[0] = '\0';
+    }
+    return path;
+}
+
+bool files_check(enum status status, const char *action, const char *path)
+{
+    return status == STATUS_OK ||
+           TAKEOVER_FAIL("Cannot %s %s: %s.%s", action, path, status_text(status),
+                         status == STATUS_NO_SPACE ? " Free some space, and try again." : "");
+}
+
+struct listing {
+    struct arena *arena;
+    struct strings *names;
+};
+
+static bool add_name(void *context, const char *name, bool is_directory)
+{
+    const struct listing *listing = context;
+    (void)is_directory;
+    strings_add(listing->arena, listing->names, text_of(listing->arena, view_text(name)));
+    return true;
+}
+
+bool files_list(const char *directory, struct arena *arena, struct strings *names)
+{
+    *names = (struct strings){0};
+    enum status status = file_list(directory, add_name, &(struct listing){arena, names});
+    strings_sort_unique(names);
+    return status == STATUS_NOT_FOUND || files_check(status, "list", directory);
+}
+
+bool files_read(const char *path, struct buffer *content)
+{
+    content->length = 0;
+    enum status status = file_read_whole(path, MAX_FILE_BYTES, content);
+    return status == STATUS_NOT_FOUND || files_check(status, "read", path);
+}
+
+bool files_write(const char *path, struct view content)
+{
+    assert(content.data != NULL);
+    struct file *file = NULL;
+    const struct iovec part = {(void *)(uintptr_t)content.data, content.length};
+    enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
+    status = status == STATUS_OK && content.length > 0 ? file_write(file, 0, &part, 1) : status;
+    file_unref(file);
+    return files_check(status, "write", path);
+}
+
+bool files_make_directory(const char *path)
+{
+    return files_check(file_make_directory(path), "create", path);
+}
+
+static enum status copy_bytes(struct file *from, struct file *to, uint64_t length_bytes)
+{
+    struct iovec part = {memory_new(COPY_BYTES), 0};
+    enum status status = STATUS_OK;
+    for (uint64_t at = 0; at < length_bytes && status == STATUS_OK; at += part.iov_len) {
+        size_t wanted = length_bytes - at < COPY_BYTES ? length_bytes - at : COPY_BYTES;
+        status = file_read(from, at, part.iov_base, wanted, &part.iov_len);
+        if (status == STATUS_OK) {
+            status = part.iov_len == wanted ? file_write(to, at, &part, 1) : STATUS_TRUNCATED;
+        }
+    }
+    free(part.iov_base);
+    return status;
+}
+
+bool files_link(const char *from, const char *to, uint64_t length_bytes, int64_t *copied_bytes)
+{
+    struct stat info = {0};
+    if (lstat(from, &info) == 0 && S_ISREG(info.st_mode) && length_bytes > 0 &&
+        (uint64_t)info.st_size == length_bytes && access(from, W_OK) == 0) {
+        if (link(from, to) == 0) {
+            return true;
+        }
+        if (errno == ENOSPC || errno == EDQUOT) {
+            return files_check(STATUS_NO_SPACE, "create", to);
+        }
+    }
+    struct file *source = NULL;
+    struct file *target = NULL;
+    assert(!file_exists(to));
+    enum status status = file_open(from, FILE_READ, &source);
+    status = status == STATUS_OK ? file_open(to, FILE_WRITE | FILE_CREATE, &target) : status;
+    status = status == STATUS_OK ? copy_bytes(source, target, length_bytes) : status;
+    if (status == STATUS_OK) {
+        /* Retention goes by this time if the records have none. */
+        (void)futimens(file_descriptor(target), (struct timespec[]){info.st_atim, info.st_mtim});
+        *copied_bytes += (int64_t)length_bytes;
+    }
+    file_unref(source);
+    file_unref(target);
+    return files_check(status, "copy", from);
+}
+
+static FTS *open_tree(const char *path)
+{
+    return fts_open((char *[]){(char *)(uintptr_t)path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+}
+
+bool files_sync_tree(const char *directory, struct file *file_system)
+{
+    if (file_system != NULL) {
+        return files_check(file_sync_all(file_system), "sync", directory);
+    }
+    FTS *tree = open_tree(directory);
+    enum status status = tree != NULL ? file_sync_parent(directory) : STATUS_IO;
+    for (const FTSENT *entry; status == STATUS_OK && (entry = fts_read(tree)) != NULL;) {
+        /* This is an fsync by path, which serves for files too. */
+        status = entry->fts_info == FTS_D ? STATUS_OK : file_sync_directory(entry->fts_path);
+    }
+    if (tree != NULL) {
+        fts_close(tree);
+    }
+    return files_check(status, "sync", directory);
+}
+
+void files_copy_owner(const char *directory, const char *model)
+{
+    struct stat owner;
+    bool differs = geteuid() == 0 && stat(model, &owner) == 0 && owner.st_uid != 0;
+    FTS *tree = differs ? open_tree(directory) : NULL;
+    if (tree == NULL) {
+        return;
+    }
+    for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
+        bool is_new = entry->fts_info == FTS_DP ||
+                      (entry->fts_info == FTS_F && entry->fts_statp->st_nlink == 1);
+        if (is_new && lchown(entry->fts_path, owner.st_uid, owner.st_gid) != 0) {
+            break;
+        }
+    }
+    fts_close(tree);
+}
+
+void files_measure(const char *path, struct tree_size *size)
+{
+    FTS *tree = open_tree(path);
+    if (tree == NULL) {
+        return;
+    }
+    for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
+        if (entry->fts_info == FTS_F) {
+            int64_t bytes = entry->fts_statp->st_blocks * S_BLKSIZE;
+            size->bytes += bytes;
+            size->unshared_bytes += entry->fts_statp->st_nlink == 1 ? bytes : 0;
+        }
+    }
+    fts_close(tree);
+    assert(size->unshared_bytes <= size->bytes);
+}
+
+const char *files_size_text(struct arena *arena, int64_t bytes)
+{
+    assert(bytes >= 0);
+    const char *unit = "KMGTPE";
+    double size = (double)bytes / 1024;
+    while (size >= 1024) {
+        size /= 1024;
+        unit++;
+    }
+    return text_format(arena, "%.1f %ciB", size, *unit);
+}

@@ -1,0 +1,15 @@
+/* Translates Kafka's dynamic configs. A config that is left out gets a warning; one whose loss
+ * would delete data or lock out clients fails. */
+#ifndef OTTLA_BROKER_TAKEOVER_SETTINGS_H
+#define OTTLA_BROKER_TAKEOVER_SETTINGS_H
+
+#include "broker/takeover/catalog.h"
+
+/* Appends the ConfigRecords of a topic. */
+bool settings_add_topic(const struct catalog *catalog, const char *topic,
+                        struct record_list *records);
+
+/* Appends those of the broker and of groups. */
+bool settings_add_others(const struct catalog *catalog, struct record_list *records);
+
+#endif

@@ -1,0 +1,30 @@
+/* The takeover gets a dynamic quorum's voter from the code of `ottla format --standalone`. */
+#include "cli/takeover.h"
+
+#include <assert.h>
+
+#include "broker/config/key_status.h"
+#include "cli/format_voters.h"
+
+static bool find_voters(const struct config *config, struct arena *arena,
+                        struct quorum_list *voters)
+{
+    uint32_t fixed;
+    uint32_t servers;
+    config_list(config, CONFIG_CONTROLLER_QUORUM_VOTERS, &fixed);
+    config_list(config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS, &servers);
+    const struct format_settings standalone = {.voters = FORMAT_VOTERS_SELF};
+    assert(voters->count == 0);
+    return fixed > 0 || servers == 0 || format_find_voters(config, &standalone, arena, voters);
+}
+
+int takeover_command(const struct config *config, struct takeover_options options)
+{
+    /* Kafka keeps its data if Ottla would not start with these settings. */
+    if (options.action <= TAKEOVER_RUN && takeover_is_pending(config) &&
+        config_check_rejected(config) != STATUS_OK) {
+        return 1;
+    }
+    options.find_voters = find_voters;
+    return takeover_run(config, &options) ? 0 : 1;
+}

@@ -1,0 +1,10 @@
+/* `ottla takeover`, and the takeover at a broker's start. */
+#ifndef OTTLA_CLI_TAKEOVER_H
+#define OTTLA_CLI_TAKEOVER_H
+
+#include "broker/takeover/takeover.h"
+
+/* Supplies options.find_voters. Returns the exit code. */
+int takeover_command(const struct config *config, struct takeover_options options);
+
+#endif
