@@ -56,11 +56,12 @@ foreach part : ['protocol', 'security', 'raft', 'storage', 'broker']
   subdir(part)
 endforeach
 subdir('client')
+subdir('services/mirror')
 subdir('services/http_api')
 subdir('cli')
 subdir('console')
 executable('ottla', cli_sources, http_api_sources, console_sources, version_header,
-  dependencies: [cli_dep, broker_dep, yaml_headers], install: true)
+  dependencies: [cli_dep, mirror_dep, broker_dep, yaml_headers], install: true)
 subdir('packaging')
 if get_option('tests')
   subdir('tests')

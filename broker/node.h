@@ -96,6 +96,9 @@ struct broker {
     /* request/ */
     const struct request_dispatcher *dispatcher;
 
+    /* mirror/ */
+    struct mirrors *mirrors; /* null in a simulator */
+
     /* quorum/; all on shard 0 */
     struct metadata_log *metadata;
     struct registration *registration; /* null in single-node mode and on a controller-only node */

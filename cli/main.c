@@ -39,7 +39,7 @@ static const struct {
     {"container-zookeeper", stand_in_main}, {"group", people_group_main},
     {"produce", people_produce_main},       {"redpanda", rpk_redpanda_main},
     {"replay", people_replay_main},         {"rpk", rpk_main},
-    {"topic", people_topic_main},
+    {"topic", people_topic_main},           {"mirror", people_mirror_main},
 };
 
 /* Threads give memory back in larger steps, and there are no more pools than threads that allocate

@@ -49,6 +49,7 @@ cli_sources = files(
   'shortcuts/cluster.c',
   'shortcuts/consume.c',
   'shortcuts/group.c',
+  'shortcuts/mirror.c',
   'shortcuts/people.c',
   'shortcuts/produce.c',
   'shortcuts/replay.c',

@@ -15,6 +15,7 @@
 #include "broker/server/broker.h"
 #include "broker/version.h"
 #include "services/http_api/api.h"
+#include "services/mirror/service.h"
 #include "cli/format.h"
 #include "cli/container/container.h"
 #include "cli/recover.h"
@@ -250,7 +251,7 @@ static int run_configured(const struct arguments *arguments, struct container *c
         return settings_print(config);
     }
     return container != NULL ? container_serve(container, config)
-                             : broker_run(config, NULL, &json_api);
+                             : broker_run(config, NULL, &json_api, &mirror_service);
 }
 
 /* Loads the configuration and runs server, format or recover. */

@@ -212,6 +212,10 @@ static bool check_frame_start(struct channel *channel)
          load_be32(start + LENGTH_BYTES) != expected)) {
         return fail(channel, FAILURE_PROTOCOL, "the reply is not a Kafka response; check the port");
     }
+    size_t max_bytes = channel->config->max_response_bytes;
+    if (max_bytes > 0 && available >= LENGTH_BYTES && load_be32(start) > max_bytes) {
+        return fail(channel, FAILURE_PROTOCOL, "a response is too large for the memory budget");
+    }
     const struct client_proxy *proxy = channel->config->proxy;
     if (proxy != NULL && available >= LENGTH_BYTES &&
         !proxy->admit_response(proxy->context, channel->pending[channel->first_pending].api,
@@ -348,6 +352,22 @@ static enum status decode(struct channel_pending pending, struct view frame, str
 bool channel_receive(struct channel *channel, uint64_t deadline, struct arena *arena,
                      void *response)
 {
+    return channel_receive_into(channel, deadline, NULL, arena, response);
+}
+
+static void exchange_input(struct channel *channel, struct buffer *storage)
+{
+    struct buffer full = channel->input;
+    assert(channel->in_flight == 0 && channel->input_taken == full.length);
+    channel->input = *storage;
+    channel->input.length = channel->input_taken = 0;
+    *storage = full;
+}
+
+bool channel_receive_into(struct channel *channel, uint64_t deadline, struct buffer *storage,
+                          struct arena *arena, void *response)
+{
+    assert(storage == NULL || channel->in_flight <= 1);
     assert(channel->in_flight > 0 || !channel_is_open(channel));
     while (!channel_is_ready(channel)) {
         if (!channel_wait(&channel, 1, NULL, 0, deadline)) {
@@ -361,11 +381,14 @@ bool channel_receive(struct channel *channel, uint64_t deadline, struct arena *a
     }
     struct view frame = next_frame(channel);
     struct channel_pending pending = channel->pending[channel->first_pending];
-    struct view copy = arena_copy(arena, frame);
+    struct view copy = storage != NULL ? frame : arena_copy(arena, frame);
     channel->input_taken += LENGTH_BYTES + frame.length;
     channel->first_pending = (channel->first_pending + 1) % CHANNEL_MAX_IN_FLIGHT;
     channel->in_flight--;
     channel->has_served |= pending.api != API_API_VERSIONS;
+    if (storage != NULL && channel->input_taken == channel->input.length) {
+        exchange_input(channel, storage);
+    }
     if (channel->config->proxy != NULL) {
         release_buffers(channel);
     }

@@ -81,6 +81,11 @@ bool channel_is_ready(const struct channel *channel);
 MUST_USE bool channel_receive(struct channel *channel, uint64_t deadline, struct arena *arena,
                               void *response);
 
+/* channel_receive without a copy, for the only request in flight. Strings and records point into
+ * `storage`, which is exchanged with the channel's input buffer. */
+MUST_USE bool channel_receive_into(struct channel *channel, uint64_t deadline,
+                                   struct buffer *storage, struct arena *arena, void *response);
+
 /* Reads and writes on all open channels until one has a complete response, closes or finishes
  * writing, or until one of the caller's descriptors has an event (in its revents). Null and closed
  * channels are skipped. False at the deadline and when the channels' interrupt_fd is readable. */

@@ -293,8 +293,8 @@ bool client_backoff(struct client *client, struct retry *retry)
     uint64_t now = clock_monotonic_ms();
     bool is_network =
         failure->code == KAFKA_NETWORK_EXCEPTION || failure->code == KAFKA_REQUEST_TIMED_OUT;
-    if (is_network && client->config.proxy == NULL && now >= client->next_warning_ms &&
-        now < retry->deadline) {
+    if (is_network && client->config.proxy == NULL && !client->config.is_quiet &&
+        now >= client->next_warning_ms && now < retry->deadline) {
         fprintf(stderr, "WARN %s. Retrying for up to %llu s.\n", failure->message,
                 (unsigned long long)(retry->deadline - now + 999) / 1000);
         client->next_warning_ms = now + WARNING_INTERVAL_MS;

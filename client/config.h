@@ -25,7 +25,7 @@ struct client_proxy {
     /* Whether a response of this API and size may be read; if not, it sets the failure. */
     bool (*admit_response)(void *context, int api, size_t bytes, struct last_failure *failure);
     void *context;
-    struct view user; /* for PeerActAs, to other brokers */
+    struct view user; /* for PeerActAs, to other brokers; both empty: the node's own rights */
     struct view address;
     struct uuid incarnation; /* of this broker's process */
 };
@@ -49,6 +49,8 @@ struct client_config {
     /* Returns a socket that stands for every broker and needs no login, or -1. May be null. */
     int (*connect_tunnel)(void *tunnel);
     void *tunnel;
+    bool is_quiet;             /* prints no warning about retries */
+    size_t max_response_bytes; /* 0: CHANNEL_MAX_RESPONSE_BYTES */
 };
 
 /* Parses "host:port", "[v6]:port" or "PROTOCOL://host:port". */

@@ -28,6 +28,20 @@ void batch_write_marker(struct buffer *out, int64_t producer_id, int16_t epoch,
     batch_builder_finish(&builder, COMPRESS_LEVEL_DEFAULT, out);
 }
 
+void batch_write_empty(uint8_t *batch, int64_t offset)
+{
+    assert(offset >= 0);
+    struct batch_header header = {.base_offset = offset,
+                                  .leader_epoch = -1,
+                                  .magic = BATCH_MAGIC,
+                                  .base_timestamp = -1,
+                                  .max_timestamp = -1,
+                                  .producer_id = -1,
+                                  .producer_epoch = -1,
+                                  .base_sequence = -1};
+    batch_seal(batch, BATCH_HEADER_BYTES, &header);
+}
+
 enum status batch_read_marker(struct view batch, bool *commit, int32_t *coordinator_epoch)
 {
     struct batch_header header;

@@ -15,7 +15,10 @@
 void batch_write_marker(struct buffer *out, int64_t producer_id, int16_t epoch,
                         int32_t coordinator_epoch, bool commit, int64_t timestamp_ms);
 
-/* Reads one; STATUS_INVALID for another kind of batch. The checksum is not checked. */
+/* Writes BATCH_HEADER_BYTES: a batch without records, which only takes up this offset. */
+void batch_write_empty(uint8_t *batch, int64_t offset);
+
+/* Reads a marker; STATUS_INVALID for another kind of batch. The checksum is not checked. */
 MUST_USE enum status batch_read_marker(struct view batch, bool *commit, int32_t *coordinator_epoch);
 
 #endif

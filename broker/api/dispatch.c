@@ -187,6 +187,11 @@ static const struct service services[] = {
     {API_LIST_DELAYED, ON_BROKER, EACH(DESCRIBE, TOPIC), list_delayed_handle},
     {API_DESCRIBE_REBALANCE, ON_BROKER, NAMED(DESCRIBE, GROUP), describe_rebalance_handle},
     {API_DESCRIBE_PLACEMENT, ON_BROKER, CLUSTER(DESCRIBE), describe_placement_handle},
+    {API_ALTER_MIRROR, ON_BROKER | INSIDE, CLUSTER(ALTER), alter_mirror_handle,
+     access_respond_with_error, alter_mirror_check, .changes = true},
+    {API_DESCRIBE_MIRRORS, ON_BROKER, CLUSTER(DESCRIBE), describe_mirrors_handle},
+    {API_UPDATE_MIRROR, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION), update_mirror_handle,
+     access_respond_with_error, update_mirror_check, .changes = true, .is_routine = true},
 };
 
 enum { SERVICE_COUNT = sizeof services / sizeof services[0] };
@@ -343,7 +348,7 @@ static void dispatch(struct request *request)
         request->audit = change_audit;
     }
     bool has_quotas = record_table_count(request->home->replicas->cluster->security.quotas) > 0;
-    if (has_quotas && !request_quota_begin(request)) {
+    if (has_quotas && !request->connection->is_service && !request_quota_begin(request)) {
         return;
     }
     struct quota_span span;

@@ -84,6 +84,9 @@ void forward_to_controller(struct request *request)
                                              .body = request->body,
                                              .repeatable = !service->changes,
                                              .done = forwarded};
+    if (request->connection->is_service) {
+        forward->call.sender = NULL;
+    }
     if (request_is_legacy(request)) {
         forward->call.api_version = request->api->first_version;
         forward->call.body = legacy_upgraded_body(request);

@@ -6,6 +6,8 @@
 
 #include <assert.h>
 
+#include "broker/controller/mirrors.h"
+
 #include "broker/config/topic_name.h"
 
 #define WISH create_partitions_request_create_partitions_topic
@@ -100,6 +102,10 @@ static enum status add_partitions(struct command *command, const struct WISH *wi
         return STATUS_OK;
     }
     *refusal = check_count(command, wish, topic);
+    if (refusal->error == KAFKA_NONE) {
+        *refusal = mirror_check_change(command->controller, topic, "the partition count",
+                                       command->arena);
+    }
     struct partition_groups_record record;
     enum status status = STATUS_OK;
     if (refusal->error == KAFKA_NONE) {

@@ -9,6 +9,7 @@
 
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
+#include "broker/controller/mirrors.h"
 
 struct changer {
     struct command *command;
@@ -150,7 +151,7 @@ static void record_key(const struct changer *changer, enum config_key key, struc
 }
 
 /* A record for each key whose override is new, other or gone. */
-static void record_differences(const struct changer *changer)
+static struct refusal record_differences(const struct changer *changer)
 {
     const struct topic_image *topic = changer->topic;
     for (int i = 0; i < TOPIC_CONFIG_COUNT; i++) {
@@ -161,10 +162,17 @@ static void record_differences(const struct changer *changer)
             topic_override_find(changer->overrides, changer->count, key);
         struct view old = before == NULL ? VIEW_NULL : before->value;
         struct view new = after == NULL ? VIEW_NULL : after->value;
-        if (!view_equal(old, new)) {
-            record_key(changer, key, new);
+        if (view_equal(old, new)) {
+            continue;
         }
+        struct refusal refusal = mirror_check_change(
+            changer->command->controller, topic, config_keys[key].name, changer->command->arena);
+        if (refusal.error != KAFKA_NONE && mirror_follows_config(key)) {
+            return refusal;
+        }
+        record_key(changer, key, new);
     }
+    return REFUSAL_NONE;
 }
 
 static enum status start(struct changer *changer, struct view name, bool replaces,
@@ -220,8 +228,12 @@ enum status topic_change(struct command *command, struct view topic_name,
     if (topic_overrides_check(controller_config(command->controller), changer.overrides,
                               changer.count, command->arena, &why) != STATUS_OK) {
         *refusal = refuse(KAFKA_INVALID_CONFIG, why);
-    } else if (!validate_only) {
-        record_differences(&changer);
+        return STATUS_OK;
+    }
+    size_t earlier_records = command->records->count;
+    *refusal = record_differences(&changer);
+    if (validate_only || refusal->error != KAFKA_NONE) {
+        record_list_cut(command->records, earlier_records);
     }
     return STATUS_OK;
 }

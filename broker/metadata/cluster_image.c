@@ -30,6 +30,7 @@ void cluster_image_unref(struct cluster_image *image)
     if (before == 1) {
         security_image_free(&image->security);
         record_table_unref(image->group_configs);
+        mirror_image_free(&image->mirrors);
         arena_free(&image->arena);
         free(image);
     }
@@ -246,6 +247,7 @@ struct cluster_image *cluster_image_new(const struct image *metadata,
         copy_voters(image, metadata);
         image->security = security_image_share(image_security(metadata));
         image->group_configs = record_table_ref(image_group_configs(metadata));
+        image->mirrors = mirror_image_share(image_mirrors(metadata));
     }
     return image;
 }

@@ -74,6 +74,7 @@ struct cluster_image {
     size_t max_batch_bytes;      /* the lowest CLUSTER_BATCH_FEATURE of the registered brokers */
     int16_t format_level;        /* of the cluster (format_level.h) */
     struct security_image security;
+    struct mirror_image mirrors;
     struct record_table *group_configs; /* read through group_config.h */
 };
 

@@ -14,6 +14,8 @@ enum {
     FORMAT_LEVEL_QUEUES = 5,         /* the new group types, group configs, delayed delivery */
     FORMAT_LEVEL_RUNS = 6,           /* runs of whole placed batches */
     FORMAT_LEVEL_DATA_DIRS = 6,      /* replicas in several data directories of a node */
+    FORMAT_LEVEL_IMPORT = 6,         /* Raft entries of batches that follow an offset gap */
+    FORMAT_LEVEL_MIRRORS = 6,        /* mirrors and their topics */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

@@ -56,6 +56,7 @@ void image_free(struct image *image)
     free(image->voters);
     free_configs(image);
     record_table_unref(image->group_configs);
+    mirror_image_free(&image->mirrors);
     security_image_free(&image->security);
     free((void *)(uintptr_t)image->cluster_id.data);
     settings_share_unref(image->defaults);
@@ -247,6 +248,11 @@ int64_t image_next_producer_id(const struct image *image)
 const struct security_image *image_security(const struct image *image)
 {
     return &image->security;
+}
+
+const struct mirror_image *image_mirrors(const struct image *image)
+{
+    return &image->mirrors;
 }
 
 struct record_table *image_group_configs(const struct image *image)

@@ -15,6 +15,7 @@
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
 #include "broker/metadata/metadata_record.h"
+#include "broker/metadata/mirror_image.h"
 #include "broker/metadata/security_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/metadata/topic_index.h"
@@ -136,6 +137,9 @@ const struct security_image *image_security(const struct image *image);
 
 /* The configs of groups (group_config_table.h); valid until the next image_apply. */
 struct record_table *image_group_configs(const struct image *image);
+
+/* The mirrors and their topics; valid until the next image_apply. */
+const struct mirror_image *image_mirrors(const struct image *image);
 
 /* The cluster format level (format_level.h). */
 int16_t image_format_level(const struct image *image);

@@ -16,6 +16,7 @@
 #include "broker/config/value.h"
 #include "broker/metadata/group_config_table.h"
 #include "broker/metadata/replica_list.h"
+#include "messages/mirrors.h"
 #include "messages/ottla_records.h"
 #include "protocol/codec.h"
 
@@ -120,6 +121,7 @@ static enum status apply_remove(struct image *image, const void *message,
     if (topic == NULL) {
         return STATUS_INVALID;
     }
+    changes->brokers_changed |= mirror_image_remove_topic(&image->mirrors, topic->id);
     image_remove_topic(image, topic, changes);
     return STATUS_OK;
 }
@@ -475,6 +477,21 @@ static enum status apply_format_level(struct image *image, const void *message,
     return STATUS_OK;
 }
 
+static enum status apply_mirror(struct image *image, const void *message,
+                                struct image_changes *changes)
+{
+    changes->brokers_changed = true;
+    return mirror_image_apply(&image->mirrors, message);
+}
+
+static enum status apply_mirror_topic(struct image *image, const void *message,
+                                      struct image_changes *changes)
+{
+    changes->brokers_changed = true;
+    mirror_image_apply_topic(&image->mirrors, message);
+    return STATUS_OK;
+}
+
 /* Every kind of record that changes the image, besides those of security_image.h. */
 static const struct {
     const struct message_type *type;
@@ -496,6 +513,8 @@ static const struct {
     {&next_group_record_type, apply_next_group},
     {&cluster_record_type, apply_cluster},
     {&format_level_record_type, apply_format_level},
+    {&mirror_record_type, apply_mirror},
+    {&mirror_topic_record_type, apply_mirror_topic},
 };
 
 enum { HANDLER_COUNT = sizeof handlers / sizeof *handlers };

@@ -125,6 +125,7 @@ void image_snapshot(const struct image *image, struct record_list *records)
     add_other_configs(image, records);
     record_table_snapshot(image->group_configs, records);
     security_image_snapshot(&image->security, records);
+    mirror_image_snapshot(&image->mirrors, records);
     uint32_t cursor = 0;
     const struct topic_image *topic;
     while ((topic = image_next_topic(image, &cursor)) != NULL) {

@@ -58,6 +58,7 @@ struct image {
     size_t config_count;
     struct record_table *group_configs; /* group_config_table.h */
     struct security_image security;
+    struct mirror_image mirrors;
     struct view cluster_id; /* owned */
     uint64_t next_group_id;
     int64_t next_producer_id;

@@ -68,6 +68,7 @@ struct connection {
     bool has_share_sessions;     /* it has opened one (broker/share/session.h) */
     char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
     bool is_acting;              /* its principal is from PeerActAs, not from its login */
+    bool is_service;             /* of a node's own service: no ACL or quota applies */
     bool is_delegated;           /* it logged in with a delegation token */
     struct sasl_login *login;    /* broker/api/security/sasl_login.h; null before a handshake */
     struct probation *probation; /* broker/net/probation.h; null: within the limits */

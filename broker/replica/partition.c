@@ -213,7 +213,8 @@ static struct batch_header header_of(const struct append *append)
 static void expect_again(struct append *append, int16_t error)
 {
     struct partition *partition = append->partition;
-    if (!append->is_client || partition->log == NULL || partition->group->closed) {
+    if (!append->is_client || append->is_imported || partition->log == NULL ||
+        partition->group->closed) {
         return;
     }
     struct batch_header header = header_of(append);
@@ -380,19 +381,33 @@ static enum raft_result propose_batch(struct append *append, const struct batch_
     struct partition *partition = append->partition;
     uint8_t *payload = append->payload.block->bytes +
                        (append->payload.data - append->payload.block->bytes);
-    store_be32(payload, (uint32_t)partition->number | (uint32_t)PAYLOAD_BATCH << 24);
-    batch_set_offset_and_epoch(payload + GROUP_PAYLOAD_PREFIX, partition->next_offset,
-                               partition_epoch(partition));
-    append->base_offset = partition->next_offset;
+    int64_t offset = append->is_imported ? header->base_offset : partition->next_offset;
+    enum payload_kind kind = offset > partition->next_offset ? PAYLOAD_GAP_BATCH : PAYLOAD_BATCH;
+    assert(offset >= partition->next_offset);
+    store_be32(payload, (uint32_t)partition->number | (uint32_t)kind << 24);
+    batch_set_offset_and_epoch(payload + GROUP_PAYLOAD_PREFIX, offset, partition_epoch(partition));
+    append->base_offset = offset;
     enum raft_result result = group_propose(partition->group, append->payload, &append->proposal);
     if (result != RAFT_OK) {
         return result;
     }
-    partition->next_offset += header->last_offset_delta + 1;
+    partition->next_offset = offset + header->last_offset_delta + 1;
     if (producer != NULL) {
         producer_state_propose(partition_log_producers(partition->log), producer);
     }
     return RAFT_OK;
+}
+
+static void append_imported(struct append *append, const struct batch_header *header)
+{
+    int64_t end = append->partition->next_offset;
+    append->proposal.done = append_ended;
+    int16_t error = append->expected_end == end && header->base_offset >= end
+                        ? error_of_result(propose_batch(append, header, NULL))
+                        : KAFKA_OFFSET_OUT_OF_RANGE;
+    if (error != KAFKA_NONE) {
+        refuse_append(append, error);
+    }
 }
 
 void partition_append(struct partition *partition, struct append *append)
@@ -412,6 +427,10 @@ void partition_append(struct partition *partition, struct append *append)
     }
     append->proposal.copies = in_sync_copies(partition->group, append->least_in_sync);
     struct batch_header header = header_of(append);
+    if (append->is_imported) {
+        append_imported(append, &header);
+        return;
+    }
     struct producer_batch producer = producer_batch_of(&header, partition->next_offset);
     bool is_idempotent = append->is_client && header.producer_id >= 0;
     bool checks = is_idempotent && !planted(PLANT_DUPLICATES_TAKEN);
@@ -512,7 +531,8 @@ enum status partition_restart(struct partition *partition, int64_t offset)
     return status;
 }
 
-static enum status apply_batch(struct partition *partition, struct slice batch, int64_t now_ms)
+static enum status apply_batch(struct partition *partition, struct slice batch, bool follows_gap,
+                               int64_t now_ms)
 {
     struct batch_header header;
     enum status status = batch_read_header(slice_view(batch), &header);
@@ -524,7 +544,7 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
         return STATUS_OK; /* it was in the log before */
     }
     /* A copy of a compacted log may end before the offsets that were given out. */
-    if (header.base_offset > partition_log_end(partition->log) &&
+    if (header.base_offset > partition_log_end(partition->log) && !follows_gap &&
         (!partition->group->log_settings.compact ||
          log_role_of(partition->number) != LOG_RECORDS)) {
         log_error("replica", "The log of %s-%d has a gap: the next committed batch starts at "
@@ -544,7 +564,8 @@ enum status partition_apply(struct partition *partition, enum payload_kind kind,
     }
     switch (kind) {
     case PAYLOAD_BATCH:
-        return apply_batch(partition, body, now_ms);
+    case PAYLOAD_GAP_BATCH:
+        return apply_batch(partition, body, kind == PAYLOAD_GAP_BATCH, now_ms);
     case PAYLOAD_MULTI:
         return multi_entry_apply(partition, body, now_ms);
     case PAYLOAD_LOG_START: {

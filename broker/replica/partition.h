@@ -48,9 +48,11 @@ struct append {
     bool is_confirmed;        /* likewise: this node led when a refusal was thought of */
     bool is_admitted;         /* likewise: it may have had to wait (admission.h) */
     bool is_client;           /* producer rules apply; false for the broker's own records */
+    bool is_imported;         /* except those on sequences and transactions (import/import.h) */
     bool starts_at_zero;      /* an unknown producer's first sequence must be 0 (KIP-890) */
     int32_t least_in_sync;    /* refused when fewer are in sync (min.insync.replicas), and answered
                                * when so many have it */
+    int64_t expected_end;     /* of the log, before an imported batch, which keeps its offsets */
     struct view delayed;      /* a batch for the intake log of the delay store, or empty */
     bool is_all_delayed;      /* that is the payload's batch, and the partition's log gets none */
     void (*done)(struct append *append);
@@ -61,7 +63,12 @@ struct append {
 };
 
 /* What an entry's first four bytes say, besides the partition's number. */
-enum payload_kind { PAYLOAD_BATCH = 0, PAYLOAD_LOG_START = 1, PAYLOAD_MULTI = 2 };
+enum payload_kind {
+    PAYLOAD_BATCH = 0,
+    PAYLOAD_LOG_START = 1,
+    PAYLOAD_MULTI = 2,
+    PAYLOAD_GAP_BATCH = 3, /* an imported batch that starts beyond the log end offset */
+};
 
 /* Makes room for the partition; its log is opened by group_open. */
 struct partition *partition_new(struct group *group, int32_t number);

@@ -20,7 +20,8 @@ void request_identify(struct request *request)
                           : VIEW_LITERAL("ANONYMOUS");
     principal->address = view_text(connection->address);
     principal->is_delegated = connection->is_delegated;
-    request->sender.policy = authorizer_policy(request->home->broker->authorizer, principal->user);
+    request->sender.policy = authorizer_policy(
+        connection->is_service ? NULL : request->home->broker->authorizer, principal->user);
 }
 
 static struct acl_question question_of(const struct request *request, const struct shard *here,

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/memory_cache.h"
+#include "broker/mirror/mirrors.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
 #include "broker/request/parking.h"
@@ -200,6 +201,7 @@ static void shard_tick(struct shard *shard)
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);
         update_connection_quota(shard->broker);
+        mirrors_tick(shard->broker->mirrors, &shard->replicas->cluster->mirrors);
         node_security_tick(shard->broker->security, now_ms);
     }
     stop_tick(shard, now_ms);

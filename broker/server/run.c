@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "broker/config/key_status.h"
 #include "broker/http/server.h"
+#include "broker/mirror/mirrors.h"
 #include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/history_guard.h"
@@ -96,12 +97,15 @@ static void harden(const struct config *config)
 }
 
 static int run_once(const struct config *config, const struct ready_listener *listener,
-                    const struct http_api *api, const sigset_t *signals, uint64_t *dir_retry_ms)
+                    const struct http_api *api, const struct mirror_service *mirror,
+                    const sigset_t *signals, uint64_t *dir_retry_ms)
 {
     struct broker *broker = broker_new(config, true);
     server_of(broker)->ready_listener = listener;
     struct http_server *http = NULL;
     enum status status = broker_configure(broker);
+    struct mirrors *mirrors = mirrors_new(broker, mirror, server_of(broker)->memory.total_bytes);
+    broker->mirrors = mirrors;
     if (status == STATUS_OK) {
         status = http_server_start(broker, api, server_of(broker)->memory.total_bytes, &http);
     }
@@ -112,12 +116,14 @@ static int run_once(const struct config *config, const struct ready_listener *li
     if (status == STATUS_OK) {
         code = wait_for_stop(broker, signals, dir_retry_ms);
     }
+    mirrors_stop(mirrors);
     broker_stop(broker);
     http_server_stop(http);
     if (listener != NULL) {
         listener->stopped(listener->context);
     }
     broker_free(broker);
+    mirrors_free(mirrors);
     http_server_free(http);
     log_events_end_period();
     log_info("server", "Shutdown complete.");
@@ -130,7 +136,7 @@ static void *resize_for_libevent(void *old, size_t size)
 }
 
 int broker_run(const struct config *config, const struct ready_listener *listener,
-               const struct http_api *api)
+               const struct http_api *api, const struct mirror_service *mirror)
 {
     sigset_t signals;
     assert(config != NULL);
@@ -152,7 +158,8 @@ int broker_run(const struct config *config, const struct ready_listener *listene
     int code;
     /* Storage has recovered or the cluster has grown: restart from the state on disk. It happens
      * within the process, because the seccomp filter denies execve. */
-    while ((code = run_once(config, listener, api, &signals, &dir_retry_ms)) == BROKER_RUN_AGAIN) {
+    while ((code = run_once(config, listener, api, mirror, &signals, &dir_retry_ms)) ==
+           BROKER_RUN_AGAIN) {
         malloc_trim(0);
         log_set_level(level);
         log_info("server", "Starting Ottla " OTTLA_VERSION ".");

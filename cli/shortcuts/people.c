@@ -9,15 +9,22 @@
 
 bool people_load_config(struct command *command)
 {
+    return people_load_config_file(command, options_value(command->options, "command-config"));
+}
+
+bool people_load_config_file(struct command *command, const char *path)
+{
     assert(command->props.count == 0);
     const char *servers = getenv("OTTLA_BOOTSTRAP_SERVER");
     props_set(command->arena, &command->props, "bootstrap.servers",
               servers != NULL && servers[0] != '\0' ? servers : "localhost:9092");
     props_set(command->arena, &command->props, "default.api.timeout.ms", "10000");
     props_set(command->arena, &command->props, "request.timeout.ms", "10000");
-    if (!command_load_config(command)) {
-        return false;
+    const char *error = path != NULL ? props_load(command->arena, path, &command->props) : NULL;
+    if (error != NULL) {
+        return command_error("%s", error) == 0;
     }
+    props_resolve(command->arena, &command->props);
     props_set_pairs(command->arena, &command->props,
                     options_values(command->options, "command-property"));
     return true;

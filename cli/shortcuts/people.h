@@ -29,9 +29,13 @@ int people_cluster_main(int count, char **words);
 int people_produce_main(int count, char **words);
 int people_consume_main(int count, char **words);
 int people_replay_main(int count, char **words);
+int people_mirror_main(int count, char **words);
 
 /* Fills command->props. Prints any error. */
 MUST_USE bool people_load_config(struct command *command);
+
+/* The same with this file, or none, in place of --command-config. */
+MUST_USE bool people_load_config_file(struct command *command, const char *path);
 
 /* people_load_config, then creates the client. Prints any error. */
 MUST_USE bool people_connect(struct command *command);

@@ -39,6 +39,10 @@ api_handler api_list_users, api_put_user, api_delete_user, api_list_acls, api_cr
     api_delete_acl, api_list_quotas, api_change_quota, api_list_tokens, api_create_token,
     api_expire_token;
 
+/* mirrors.c */
+api_handler api_list_mirrors, api_get_mirror, api_create_mirror, api_alter_mirror, api_pause_mirror,
+    api_resume_mirror, api_promote_mirror, api_delete_mirror;
+
 /* about.c: asks first, so that an optional figure leaves no denial in the audit log. */
 bool api_may_describe_cluster(struct exchange *exchange);
 

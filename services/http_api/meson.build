@@ -17,6 +17,7 @@ http_api_sources = [openapi_document] + files(
   'groups.c',
   'json_scan.c',
   'log_figures.c',
+  'mirrors.c',
   'produce.c',
   'read.c',
   'replay.c',

@@ -393,6 +393,52 @@ def transaction_paths() -> Json:
     }
 
 
+def mirror_paths() -> Json:
+    """Mirrors of other clusters."""
+    states = "running paused draining promoting deleting promoted"
+    lag = about(KNOWN_INT, "Offsets that are not copied yet; null while unknown.")
+    common = {"name": TEXT, "state": one_of(states), "source": TEXT, "lag": lag}
+    topic = members(topic=TEXT, state=one_of(states + " stopped"), partitions=INT, lag=lag)
+    partition = members(**PARTITION, end_offset=KNOWN_INT, source_end_offset=KNOWN_INT, lag=lag)
+    status = members(
+        **common,
+        pattern=TEXT,
+        acls=FLAG,
+        throttle_bytes=KNOWN_INT,
+        sync_interval_ms=INT,
+        topics=array(topic),
+        problems=array(members(topic=nullable(TEXT), problem=TEXT)),
+        partitions_=array(partition),
+    )
+    source = about(TEXT, "The bootstrap servers of the source cluster.")
+    options = {
+        "settings_": about(mapping(SETTING), "Secret client settings; `source` replaces them all."),
+        "pattern_": about(TEXT, "A regular expression for the topics to copy."),
+        "acls_": FLAG,
+        "throttle_bytes_": about(OFFSET, "Bytes a second for each broker; 0 is no limit."),
+        "sync_interval_ms_": between(100),
+    }
+    summary = members(**common, topic_count=INT, problem_count=INT)
+    new_mirror = body(name=TEXT, source=source, **options)
+    promotion = body(force_=about(FLAG, "Does not wait for the source's end."))
+    return {
+        "/mirrors": {
+            "get": operation("The mirrors.", page(summary), query=PAGING),
+            "post": operation("Creates a mirror.", takes=new_mirror, statuses=(201,)),
+        },
+        "/mirrors/{mirror}": {
+            "get": operation("A mirror's status.", status, query={"partitions_": FLAG}),
+            "patch": operation("Changes a mirror.", takes=body(source_=source, **options)),
+            "delete": operation("Starts to delete a mirror. Its topics become writable."),
+        },
+        "/mirrors/{mirror}/pause": {"post": operation("Pauses a mirror.")},
+        "/mirrors/{mirror}/resume": {"post": operation("Resumes a mirror and its stopped topics.")},
+        "/mirrors/{mirror}/promote": {
+            "post": operation("Starts a promotion, which ends in `promoted`.", takes=promotion)
+        },
+    }
+
+
 def security_paths() -> Json:
     """Users, delegation tokens, ACLs and quotas."""
     credential = body(
@@ -460,6 +506,7 @@ def document(version: str) -> Json:
         queue_paths,
         group_paths,
         transaction_paths,
+        mirror_paths,
         security_paths,
     ):
         for path, operations in part().items():

@@ -32,6 +32,7 @@ LAYERS = (
     "broker/request/",
     "broker/quorum/",
     "broker/share/",
+    "broker/mirror/",
     "broker/api/",
     "broker/http/",
     "broker/server/",
@@ -39,6 +40,7 @@ LAYERS = (
     "client/",
     "client/admin/",
     "client/zookeeper/",
+    "services/mirror/",
     "services/http_api/",
     "cli/command/",
     "cli/records/",
@@ -54,6 +56,7 @@ CLIENT_LAYERS = {"client/util/", "client/", "client/admin/", "cli/command/", "cl
 CLIENT_LAYERS |= {"client/zookeeper/", "cli/records/", "cli/shortcuts/"}
 # A service runs in the broker's process as a Kafka client, and includes only these of broker/.
 SERVICE_INTERFACES = {"broker/http/api/call.h", "broker/security/node_security.h"}
+SERVICE_INTERFACES |= {"broker/mirror/host.h"}
 LAYERED_FOLDERS = ("broker", "client", "services", "cli")
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 MOST_FILES_IN_FOLDER = 40

@@ -2,6 +2,8 @@
 #ifndef OTTLA_BROKER_API_EXTENSIONS_HANDLERS_H
 #define OTTLA_BROKER_API_EXTENSIONS_HANDLERS_H
 
+#include <stdbool.h>
+
 struct request;
 
 /* Each takes over a request of its API. */
@@ -9,5 +11,12 @@ void describe_load_handle(struct request *request);
 void list_delayed_handle(struct request *request);
 void describe_rebalance_handle(struct request *request);
 void describe_placement_handle(struct request *request);
+void alter_mirror_handle(struct request *request);
+void describe_mirrors_handle(struct request *request);
+void update_mirror_handle(struct request *request);
+
+/* The checks before a request is forwarded to the active controller. False: it has ended. */
+bool alter_mirror_check(struct request *request);
+bool update_mirror_check(struct request *request);
 
 #endif

@@ -1,5 +1,6 @@
 /* PeerActAs: another node serves an HTTP request on this connection. From now on, the connection
- * has the rights, the quotas and the address of that request's client. */
+ * has the rights, the quotas and the address of that request's client. Without an address it
+ * belongs to that node's own service, such as a mirror. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,9 +39,10 @@ void peer_act_as_handle(struct request *request)
     const struct peer_act_as_request *message = request->message;
     struct connection *connection = request->connection;
     assert(connection != NULL);
+    bool is_service = message->address.length == 0 && message->user.length == 0;
     if (!request->home->broker->in_cluster || !connection->listener->is_inter_broker ||
         connection->peer != NULL || connection->is_acting || connection->request_count != 1 ||
-        request->api_version != 0 || !is_address(message->address) ||
+        request->api_version != 0 || !(is_service || is_address(message->address)) ||
         !peer_access_allows_acting(request->home, read_incarnation(request)) ||
         memchr(message->user.data, 0, message->user.length) != NULL) {
         request_refuse(request,
@@ -51,6 +53,11 @@ void peer_act_as_handle(struct request *request)
     request->sender.principal.address = arena_copy(&request->arena, view_text(connection->address));
     connection_uncount(connection);
     connection->is_acting = true;
+    connection->is_service = is_service;
+    if (is_service) {
+        request_answer(request, request->home, &peer_act_as_response_default);
+        return;
+    }
     free(connection->principal);
     connection->principal =
         view_is(message->user, "ANONYMOUS") ? NULL : view_copy_text(message->user);

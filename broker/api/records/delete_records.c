@@ -68,13 +68,17 @@ static void delete_done(struct request *request)
     request_answer(request, request->home, &state->response);
 }
 
-static int16_t check_topic(const struct topic_image *topic, int32_t partition)
+static int16_t check_topic(const struct request *request, const struct topic_image *topic,
+                           int32_t partition)
 {
     if (topic == NULL || partition < 0 || partition >= topic->partition_count) {
         return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }
     if (topic->is_internal) {
         return KAFKA_INVALID_TOPIC_EXCEPTION;
+    }
+    if (mirror_image_topic(&request->home->replicas->cluster->mirrors, topic->id) != NULL) {
+        return KAFKA_POLICY_VIOLATION;
     }
     /* A compacted topic alone keeps what its keys say (Kafka's rule). */
     const struct topic_settings *settings = topic_image_settings(topic);
@@ -115,7 +119,8 @@ void delete_records_handle(struct request *request)
             part->out->partition_index = partition;
             part->proposal.deadline_ms = deadline_ms;
             part->offset = asked->partitions[p].offset;
-            part->part.error = denial != KAFKA_NONE ? denial : check_topic(topic, partition);
+            part->part.error =
+                denial != KAFKA_NONE ? denial : check_topic(request, topic, partition);
             if (part->part.error == KAFKA_NONE) {
                 fan_out_add(fan, &part->part, topic, partition);
             }

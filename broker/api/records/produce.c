@@ -482,6 +482,11 @@ static void begin_part(struct request *request, struct produce_part *part,
         part->part.error = KAFKA_INVALID_TOPIC_EXCEPTION;
         return;
     }
+    if (mirror_image_topic(&request->home->replicas->cluster->mirrors, part->topic->id) != NULL) {
+        part->check->refusal.why = "The topic is read-only until its mirror is promoted";
+        part->part.error = KAFKA_POLICY_VIOLATION;
+        return;
+    }
     struct batch_check *check = part->check;
     check->batch = data->records.bytes;
     part->is_empty = request->api_version < FIRST_BATCH_VERSION && check->batch.length == 0;

@@ -76,6 +76,9 @@ static void add_part(struct request *request, const struct IN_MARKER *in, struct
         part->part.error = KAFKA_UNKNOWN_SERVER_ERROR; /* as in Kafka */
     } else if (!transactions_are_enabled(request->home)) {
         part->part.error = KAFKA_UNSUPPORTED_FOR_MESSAGE_FORMAT;
+    } else if (mirror_image_topic(&request->home->replicas->cluster->mirrors, topic->id) != NULL) {
+        /* A local transaction has no batch here, and its marker would take an offset. */
+        part->part.error = request->connection != NULL ? KAFKA_POLICY_VIOLATION : KAFKA_NONE;
     } else {
         fan_out_add(state->fan, &part->part, topic, out->partition_index);
     }

@@ -20,8 +20,7 @@
 #include "broker/http/api/memory_pool.h"
 #include "broker/http/api/session_pool.h"
 #include "broker/net/acceptor.h"
-#include "broker/net/connection.h"
-#include "broker/net/transport.h"
+#include "broker/net/local_socket.h"
 #include "broker/node.h"
 #include "broker/security/audit.h"
 #include "broker/security/credentials.h"
@@ -72,48 +71,10 @@ struct job {
     struct memory_account memory;
 };
 
-/* A socket on its way to a shard. */
-struct local_socket {
-    struct mail mail;
-    const struct listener *listener;
-    int fd;
-    char *user; /* null: ANONYMOUS */
-    char address[CONNECTION_ADDRESS_BYTES];
-};
-
-static void socket_arrived(struct shard *shard, struct mail *mail)
-{
-    struct local_socket *local = container_of(mail, struct local_socket, mail);
-    if (atomic_load(&shard->broker->closing)) {
-        close(local->fd);
-        free(local->user);
-    } else {
-        struct connection *connection = connection_open(shard, transport_from_socket(local->fd),
-                                                        local->listener, local->address);
-        assert(local->listener->security == NULL && connection->principal == NULL);
-        connection->counted = false; /* the HTTP listener has limits of its own */
-        connection->principal = local->user;
-    }
-    free(local);
-}
-
 static int connect_local(const struct http_api_call *call)
 {
     const struct job *job = (const struct job *)call;
-    int ends[2];
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
-        return -1;
-    }
-    struct local_socket *local = memory_new_zero(1, sizeof *local);
-    local->mail.run = socket_arrived;
-    local->listener = &job->gateway->listener;
-    local->fd = ends[1];
-    if (!view_is(call->principal.user, "ANONYMOUS")) {
-        local->user = view_copy_text(call->principal.user);
-    }
-    snprintf(local->address, sizeof local->address, "%.*s", VIEW_PRINT(call->principal.address));
-    shard_post(job->shard, &local->mail);
-    return ends[0];
+    return local_socket_open(job->shard, &job->gateway->listener, &call->principal);
 }
 
 static bool is_crowded(const struct http_api_call *call)
@@ -383,24 +344,14 @@ struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *
 static bool choose_listener(struct http_gateway *gateway)
 {
     const struct broker *broker = gateway->broker;
-    const struct listener *chosen = NULL;
-    for (int i = 0; i < broker->listeners.count; i++) {
-        const struct listener *at = &broker->listeners.items[i];
-        if (!at->is_controller && at->advertised_host.data != NULL &&
-            (chosen == NULL || at->is_inter_broker)) {
-            chosen = at;
-        }
-    }
-    if (chosen != NULL) {
-        gateway->listener = *chosen;
-        gateway->listener.security = NULL;
-        gateway->listener.is_inter_broker = false;
+    struct listener *chosen = &gateway->listener;
+    if (local_socket_listener(broker, chosen)) {
         gateway->host = view_copy_text(chosen->advertised_host);
         gateway->dial = broker->in_cluster
                             ? node_security_dial(broker->security, chosen->name, chosen->protocol)
                             : NULL;
     }
-    return chosen != NULL;
+    return gateway->host != NULL;
 }
 
 static const char *method_of(struct evhttp_request *request)

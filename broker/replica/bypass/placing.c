@@ -85,7 +85,8 @@ bool placing_locate(const struct partition *partition, const struct raft_entry *
             number != partition->number || header.base_offset < partition_log_end(partition->log)) {
             continue;
         }
-        if (header.base_offset != plan.offset) {
+        if (header.base_offset != plan.offset &&
+            raft_entry_at(group->raft, index)->payload.data[0] != PAYLOAD_GAP_BATCH) {
             return false;
         }
         plan.offset = batch_last_offset(&header) + 1;

@@ -140,7 +140,8 @@ struct view payload_batch(struct view payload, enum log_role role)
     struct view body =
         view_slice(payload, GROUP_PAYLOAD_PREFIX, payload.length - GROUP_PAYLOAD_PREFIX);
     if (payload.data[0] != PAYLOAD_MULTI) {
-        return payload.data[0] == PAYLOAD_BATCH && role == LOG_RECORDS ? body : VIEW_EMPTY;
+        bool is_batch = payload.data[0] == PAYLOAD_BATCH || payload.data[0] == PAYLOAD_GAP_BATCH;
+        return is_batch && role == LOG_RECORDS ? body : VIEW_EMPTY;
     }
     struct multi_change change;
     while (multi_entry_next(&body, &change) == STATUS_OK) {

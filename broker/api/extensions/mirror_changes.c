@@ -1,0 +1,73 @@
+/* AlterMirror and UpdateMirror: commands of the controller (broker/controller/mirrors.h). */
+#include <assert.h>
+
+#include "broker/api/controller_request.h"
+#include "broker/api/extensions/handlers.h"
+#include "broker/controller/mirrors.h"
+#include "broker/replica/replicas.h"
+#include "messages/api_keys.h"
+
+static enum status alter(const struct controller *controller, struct request *request,
+                         struct record_list *records, void *response)
+{
+    assert(request->api_key == API_ALTER_MIRROR);
+    struct refusal refusal =
+        controller_alter_mirror(controller, request->message, &request->arena, records);
+    *(struct alter_mirror_response *)response = (struct alter_mirror_response){
+        .error_code = (int16_t)refusal.error, .error_message = refusal.why};
+    return STATUS_OK;
+}
+
+static void fail_alter(void *response, int16_t error)
+{
+    *(struct alter_mirror_response *)response = (struct alter_mirror_response){.error_code = error};
+}
+
+bool alter_mirror_check(struct request *request)
+{
+    if (request->home->replicas->cluster->format_level >= FORMAT_LEVEL_MIRRORS) {
+        return true;
+    }
+    const struct alter_mirror_response response = {
+        .error_code = KAFKA_UNSUPPORTED_VERSION,
+        .error_message = VIEW_LITERAL("Mirrors need cluster format level 6. Upgrade all nodes.")};
+    request_answer(request, request->home, &response);
+    return false;
+}
+
+void alter_mirror_handle(struct request *request)
+{
+    static const struct controller_request_kind kind = {sizeof(struct alter_mirror_response), alter,
+                                                        fail_alter};
+    controller_request_start(request, &kind);
+}
+
+static enum status update(const struct controller *controller, struct request *request,
+                          struct record_list *records, void *response)
+{
+    assert(request->api_key == API_UPDATE_MIRROR);
+    return controller_update_mirror(controller, request->message, &request->arena, records,
+                                    response);
+}
+
+static void fail_update(void *response, int16_t error)
+{
+    *(struct update_mirror_response *)response =
+        (struct update_mirror_response){.error_code = error};
+}
+
+bool update_mirror_check(struct request *request)
+{
+    if (request->connection->is_service) {
+        return true;
+    }
+    request_refuse(request, "UpdateMirror is for a node's own mirror threads");
+    return false;
+}
+
+void update_mirror_handle(struct request *request)
+{
+    static const struct controller_request_kind kind = {sizeof(struct update_mirror_response),
+                                                        update, fail_update};
+    controller_request_start(request, &kind);
+}

@@ -1,0 +1,230 @@
+/* UpdateMirror: mirrored topics follow their source, and a promotion takes its next step. A topic
+ * and its MirrorTopicRecord are written together, so the topic is never writable. */
+#include <assert.h>
+
+#include "broker/config/topic_name.h"
+#include "broker/config/value.h"
+#include "broker/controller/mirrors.h"
+#include "broker/controller/topic_change.h"
+#include "broker/controller/topic_plan.h"
+#include "protocol/mirror.h"
+
+enum { USUAL_REPLICATION_FACTOR = 3, MAX_SKIPPED_CONFIGS = 64 };
+
+struct update {
+    struct command command;
+    const struct update_mirror_request *request;
+    struct update_mirror_response *response;
+    struct refusal refusal;
+    struct view overrides[TOPIC_CONFIG_COUNT]; /* by key; null: none */
+};
+
+static bool is_local_config(enum config_key key)
+{
+    struct view name = view_text(config_keys[key].name);
+    return view_is(name, "min.insync.replicas") || view_is(name, "ottla.topic.partition.groups") ||
+           config_keys[key].check == CONFIG_CHECK_THROTTLED;
+}
+
+bool mirror_follows_config(enum config_key key)
+{
+    assert(config_keys[key].scope == CONFIG_SCOPE_TOPIC);
+    return config_keys[key].status == CONFIG_STATUS_SUPPORTED && !is_local_config(key);
+}
+
+struct refusal mirror_check_change(const struct controller *controller,
+                                   const struct topic_image *topic, const char *subject,
+                                   struct arena *arena)
+{
+    const struct mirror_topic_record *mirrored =
+        mirror_image_topic(image_mirrors(controller->image), topic->id);
+    if (mirrored == NULL || controller->client == NULL) {
+        return REFUSAL_NONE;
+    }
+    return (struct refusal){KAFKA_POLICY_VIOLATION,
+                            arena_format(arena,
+                                         "Mirror %.*s copies %s from its source. Change it there, "
+                                         "or promote the mirror.",
+                                         VIEW_PRINT(mirrored->mirror), subject)};
+}
+
+/* A default of the source becomes an override if this cluster's differs: a shorter retention here
+ * would delete records. Returns false if the config cannot be copied. */
+static bool take_config(struct update *update, const struct update_mirror_request_config *config)
+{
+    struct arena *arena = update->command.arena;
+    struct topic_override override;
+    struct view text;
+    enum config_source source;
+    enum config_key key;
+    if (!config_key_find(CONFIG_SCOPE_TOPIC, config->name, &key) || !mirror_follows_config(key)) {
+        return !config->is_override;
+    }
+    if (topic_override_check(config->name, config->value, arena, &override, &text) != STATUS_OK ||
+        topic_config_effective(controller_config(update->command.controller), NULL, 0, key, arena,
+                               &text, &source) != STATUS_OK) {
+        return false;
+    }
+    assert(override.key == key);
+    if (config->is_override || !view_equal(text, override.value)) {
+        update->overrides[key - TOPIC_CONFIG_FIRST] = override.value;
+    }
+    return true;
+}
+
+static enum status take_configs(struct update *update)
+{
+    struct update_mirror_response *response = update->response;
+    response->skipped_configs =
+        arena_take(update->command.arena, MAX_SKIPPED_CONFIGS, sizeof *response->skipped_configs);
+    if (response->skipped_configs == NULL) {
+        return STATUS_LIMIT;
+    }
+    for (int32_t i = 0; i < update->request->configs_count; i++) {
+        const struct update_mirror_request_config *config = &update->request->configs[i];
+        if (!take_config(update, config) && response->skipped_configs_count < MAX_SKIPPED_CONFIGS) {
+            response->skipped_configs[response->skipped_configs_count++] = config->name;
+        }
+    }
+    return STATUS_OK;
+}
+
+static int16_t replication_factor(const struct command *command)
+{
+    bool has_default =
+        config_int(controller_config(command->controller), CONFIG_DEFAULT_REPLICATION_FACTOR) > 1;
+    return !has_default && command->broker_count + command->absent_count >= USUAL_REPLICATION_FACTOR
+               ? USUAL_REPLICATION_FACTOR
+               : -1;
+}
+
+static enum status create_topic(struct update *update)
+{
+    const struct update_mirror_request *request = update->request;
+    struct create_topics_request_creatable_topic_config configs[TOPIC_CONFIG_COUNT];
+    struct create_topics_request_creatable_topic topic = {
+        .name = request->topic,
+        .num_partitions = request->partition_count,
+        .replication_factor = replication_factor(&update->command),
+        .configs = configs};
+    for (int i = 0; i < TOPIC_CONFIG_COUNT; i++) {
+        if (update->overrides[i].data != NULL) {
+            configs[topic.configs_count++] = (struct create_topics_request_creatable_topic_config){
+                view_text(config_keys[TOPIC_CONFIG_FIRST + i].name), update->overrides[i]};
+        }
+    }
+    struct topic_plan plan;
+    enum status status =
+        topic_plan_make(&update->command, &(struct topic_wish){&topic}, &plan, &update->refusal);
+    if (status == STATUS_OK && update->refusal.error == KAFKA_NONE) {
+        const struct mirror_topic_record record = {plan.id, request->name,
+                                                   request->source_topic_id};
+        record_list_add(update->command.records, &mirror_topic_record_type, 0, &record);
+        topic_plan_record(&update->command, &plan);
+    }
+    return status;
+}
+
+static enum status change_topic(struct update *update, const struct topic_image *topic)
+{
+    struct command *command = &update->command;
+    struct config_wish changes[TOPIC_CONFIG_COUNT];
+    int32_t count = 0;
+    for (int i = 0; i < TOPIC_CONFIG_COUNT; i++) {
+        enum config_key key = (enum config_key)(TOPIC_CONFIG_FIRST + i);
+        struct view value = update->overrides[i];
+        if (mirror_follows_config(key)) {
+            changes[count++] = (struct config_wish){view_text(config_keys[key].name), value,
+                                                    value.data != NULL ? CONFIG_OPERATION_SET
+                                                                       : CONFIG_OPERATION_DELETE};
+        }
+    }
+    enum status status =
+        topic_change(command, topic->name, changes, count, false, false, &update->refusal);
+    if (status != STATUS_OK || update->request->partition_count <= topic->partition_count) {
+        return status;
+    }
+    struct create_partitions_request_create_partitions_topic growth = {
+        topic->name, update->request->partition_count, NULL, -1};
+    struct create_partitions_response grown;
+    status = controller_create_partitions(command->controller,
+                                          &(struct create_partitions_request){&growth, 1},
+                                          command->arena, command->records, &grown);
+    assert(status != STATUS_OK || grown.results_count == 1);
+    if (status == STATUS_OK && grown.results[0].error_code != KAFKA_NONE) {
+        update->refusal = (struct refusal){(enum kafka_error)grown.results[0].error_code,
+                                           grown.results[0].error_message};
+    }
+    return status;
+}
+
+static void stop_topic(struct update *update, struct mirror_topic_record record, struct view reason)
+{
+    assert(reason.data != NULL);
+    if (record.stop_reason.data == NULL) {
+        record.stop_reason = reason;
+        record_list_add(update->command.records, &mirror_topic_record_type, 0, &record);
+    }
+}
+
+static enum status update_topic(struct update *update)
+{
+    const struct update_mirror_request *request = update->request;
+    const struct image *image = update->command.controller->image;
+    const struct topic_image *topic = image_topic(image, request->topic);
+    const struct mirror_topic_record *mirrored =
+        topic != NULL ? mirror_image_topic(image_mirrors(image), topic->id) : NULL;
+    if (topic_is_internal(request->topic) || view_is(request->topic, TOPIC_CLUSTER_METADATA) ||
+        (topic != NULL && (mirrored == NULL || !view_equal(mirrored->mirror, request->name)))) {
+        update->refusal = (struct refusal){
+            KAFKA_TOPIC_ALREADY_EXISTS,
+            VIEW_LITERAL("This cluster has another topic of this name. Delete it, or exclude it "
+                         "from the mirror's topic pattern.")};
+        return STATUS_OK;
+    }
+    if (request->update == MIRROR_STOP_TOPIC) {
+        if (topic != NULL && uuid_equal(topic->id, request->topic_id)) {
+            stop_topic(update, *mirrored, request->stop_reason);
+        }
+        return STATUS_OK;
+    }
+    enum status status = take_configs(update);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    return topic == NULL ? create_topic(update) : change_topic(update, topic);
+}
+
+enum status controller_update_mirror(const struct controller *controller,
+                                     const struct update_mirror_request *request,
+                                     struct arena *arena, struct record_list *records,
+                                     struct update_mirror_response *response)
+{
+    static const int next_states[MIRROR_DELETED] = {[MIRROR_DRAINING] = MIRROR_PROMOTING,
+                                                    [MIRROR_PROMOTING] = MIRROR_PROMOTED,
+                                                    [MIRROR_DELETING] = MIRROR_DELETED};
+    const struct controller unrestricted = {controller->image};
+    const struct mirror_record *mirror =
+        mirror_image_find(image_mirrors(controller->image), request->name);
+    struct update update = {.request = request, .response = response};
+    *response = update_mirror_response_default;
+    enum status status = command_start(&update.command, &unrestricted, arena, records);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    assert(mirror == NULL || (mirror->state >= 0 && mirror->state < MIRROR_DELETED));
+    if (mirror == NULL || !uuid_equal(mirror->revision, request->revision)) {
+        update.refusal =
+            (struct refusal){KAFKA_INVALID_UPDATE_VERSION, VIEW_LITERAL("The mirror has changed.")};
+    } else if (request->update == MIRROR_ADVANCE && next_states[mirror->state] != 0) {
+        mirror_record_state(mirror, next_states[mirror->state], records);
+    } else if ((request->update == MIRROR_SYNC_TOPIC || request->update == MIRROR_STOP_TOPIC) &&
+               mirror_is_copying(mirror->state)) {
+        status = update_topic(&update);
+    } else {
+        update.refusal.error = KAFKA_INVALID_REQUEST;
+    }
+    response->error_code = (int16_t)update.refusal.error;
+    response->error_message = update.refusal.why;
+    return status;
+}

@@ -1,0 +1,147 @@
+/* AlterMirror: the definition of a mirror, and the state changes that an operator makes. */
+#include "broker/controller/mirrors.h"
+
+#include <assert.h>
+
+#include "broker/config/topic_name.h"
+#include "broker/controller/command.h"
+#include "io/random.h"
+#include "protocol/mirror.h"
+
+enum { SETTINGS_MAX_BYTES = 512 * 1024 };
+enum { DEFAULT_SYNC_INTERVAL_MS = 5000, MIN_SYNC_INTERVAL_MS = 100 };
+
+static struct refusal invalid(const char *reason)
+{
+    return (struct refusal){KAFKA_INVALID_REQUEST, view_text(reason)};
+}
+
+void mirror_record_state(const struct mirror_record *mirror, int state, struct record_list *records)
+{
+    assert(state >= MIRROR_RUNNING && state <= MIRROR_DELETED);
+    struct mirror_record record = *mirror;
+    record.revision = random_uuid();
+    record.state = (int8_t)state;
+    if (state >= MIRROR_PROMOTING) {
+        record.settings = VIEW_EMPTY;
+    }
+    record_list_add(records, &mirror_record_type, 0, &record);
+}
+
+/* A new source never gets the old one's credentials, which would reveal them. */
+static struct refusal define(struct mirror_record mirror,
+                             const struct alter_mirror_request *request,
+                             struct record_list *records)
+{
+    assert(mirror.state < MIRROR_PROMOTING);
+    if (request->source.data != NULL) {
+        mirror.source = request->source;
+        mirror.settings = request->settings;
+    }
+    mirror.pattern = request->pattern.data != NULL ? request->pattern : mirror.pattern;
+    mirror.copies_acls = request->copies_acls != -1 ? request->copies_acls : mirror.copies_acls;
+    mirror.throttle = request->throttle != -1 ? request->throttle : mirror.throttle;
+    mirror.sync_interval_ms =
+        request->sync_interval_ms != -1 ? request->sync_interval_ms : mirror.sync_interval_ms;
+    if (mirror.source.length == 0 || (request->source.data == NULL && request->settings.length)) {
+        return invalid("The source's address is missing.");
+    }
+    if (mirror.settings.length > SETTINGS_MAX_BYTES) {
+        return invalid("The client settings exceed 512 KiB.");
+    }
+    if (mirror.source.length > INT16_MAX || mirror.pattern.length > INT16_MAX) {
+        return invalid("The source or the topic pattern exceeds 32767 bytes.");
+    }
+    if (mirror.throttle < 0) {
+        return invalid("The throttle must not be negative.");
+    }
+    if (mirror.sync_interval_ms < MIN_SYNC_INTERVAL_MS) {
+        return invalid("The sync interval must be at least 100 ms.");
+    }
+    mirror_record_state(&mirror, mirror.state, records);
+    return REFUSAL_NONE;
+}
+
+static struct refusal create(const struct mirror_image *image,
+                             const struct alter_mirror_request *request, struct arena *arena,
+                             struct record_list *records)
+{
+    struct view why;
+    if (topic_name_check(request->name, arena, &why) != STATUS_OK) {
+        return invalid("A mirror's name has 1 to 249 letters, digits, '.', '_' or '-'.");
+    }
+    if (mirror_image_find(image, request->name) != NULL) {
+        return (struct refusal){KAFKA_DUPLICATE_RESOURCE,
+                                VIEW_LITERAL("A mirror of this name exists already.")};
+    }
+    if (record_table_count(image->mirrors) >= MIRRORS_MAX) {
+        return invalid("A cluster can have at most 16 mirrors. Delete one first.");
+    }
+    const struct mirror_record defaults = {.name = request->name,
+                                           .pattern = VIEW_LITERAL("(?!__).*"),
+                                           .sync_interval_ms = DEFAULT_SYNC_INTERVAL_MS};
+    return define(defaults, request, records);
+}
+
+/* The copier compares each log with its source again, and stops the topic if the cause remains. */
+static void retry_stopped_topics(const struct mirror_image *image, struct view mirror,
+                                 struct record_list *records)
+{
+    for (size_t i = 0; i < record_table_count(image->topics); i++) {
+        struct mirror_topic_record topic =
+            *(const struct mirror_topic_record *)record_table_at(image->topics, i);
+        if (topic.stop_reason.data != NULL && view_equal(topic.mirror, mirror)) {
+            topic.stop_reason = VIEW_NULL;
+            record_list_add(records, &mirror_topic_record_type, 0, &topic);
+        }
+    }
+}
+
+/* -1 for an operation that is not a state change. */
+static int target_state(struct view operation)
+{
+    static const char *const operations[] = {[MIRROR_RUNNING] = MIRROR_RESUME,
+                                             [MIRROR_PAUSED] = MIRROR_PAUSE,
+                                             [MIRROR_DRAINING] = MIRROR_PROMOTE,
+                                             [MIRROR_PROMOTING] = MIRROR_FORCE_PROMOTE,
+                                             [MIRROR_DELETING] = MIRROR_DELETE};
+    for (int state = MIRROR_RUNNING; state <= MIRROR_DELETING; state++) {
+        if (view_is(operation, operations[state])) {
+            return state;
+        }
+    }
+    return -1;
+}
+
+struct refusal controller_alter_mirror(const struct controller *controller,
+                                       const struct alter_mirror_request *request,
+                                       struct arena *arena, struct record_list *records)
+{
+    const struct mirror_image *image = image_mirrors(controller->image);
+    if (view_is(request->operation, MIRROR_CREATE)) {
+        return create(image, request, arena, records);
+    }
+    const struct mirror_record *mirror = mirror_image_find(image, request->name);
+    int state = target_state(request->operation);
+    if (state < 0 && !view_is(request->operation, MIRROR_ALTER)) {
+        return invalid("The operation is unknown.");
+    }
+    if (mirror == NULL) {
+        return (struct refusal){KAFKA_RESOURCE_NOT_FOUND,
+                                VIEW_LITERAL("The mirror does not exist.")};
+    }
+    assert(mirror->state != MIRROR_DELETED);
+    if (mirror->state >= MIRROR_PROMOTING && state != MIRROR_DELETING) {
+        return state >= MIRROR_DRAINING && mirror->state != MIRROR_DELETING
+                   ? REFUSAL_NONE
+                   : invalid("The mirror was promoted or deleted, which cannot be undone.");
+    }
+    if (state < 0) {
+        return define(*mirror, request, records);
+    }
+    if (state == MIRROR_RUNNING) {
+        retry_stopped_topics(image, mirror->name, records);
+    }
+    mirror_record_state(mirror, mirror->state == MIRROR_PROMOTED ? MIRROR_DELETED : state, records);
+    return REFUSAL_NONE;
+}

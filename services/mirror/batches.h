@@ -1,0 +1,31 @@
+/* Checks the batches that a source has sent, and prepares them for the local log. Pure. */
+#ifndef OTTLA_SERVICES_MIRROR_BATCHES_H
+#define OTTLA_SERVICES_MIRROR_BATCHES_H
+
+#include "protocol/records.h"
+
+/* A cluster's own producer ids are below this, and copied ones are not. */
+#define MIRROR_PRODUCER_ID_BASE ((int64_t)1 << 48)
+
+#define MIRROR_MAX_OFFSET ((int64_t)1 << 62)
+
+enum batches_fault {
+    BATCHES_VALID,
+    BATCHES_CORRUPT,
+    BATCHES_OLD_FORMAT, /* magic 0 or 1 */
+    BATCHES_DIVERGED,   /* the source's log does not continue the local one */
+};
+
+/* The end of a local log. */
+struct log_tip {
+    int64_t next_offset;
+    struct batch_header last; /* without records: there is none to compare */
+    bool is_verified;         /* the source has that batch too, or has removed it */
+};
+
+/* Takes the whole batches from the tip's offset on, and advances the tip. Their producer ids are
+ * mapped in place. A fault is returned only if no batch precedes it. */
+enum batches_fault batches_take(uint8_t *records, size_t length, struct log_tip *tip,
+                                struct view *taken);
+
+#endif

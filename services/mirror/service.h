@@ -1,0 +1,9 @@
+/* The mirror service, for broker_run. docs/internals/mirror.md describes it. */
+#ifndef OTTLA_SERVICES_MIRROR_SERVICE_H
+#define OTTLA_SERVICES_MIRROR_SERVICE_H
+
+#include "broker/mirror/host.h"
+
+extern const struct mirror_service mirror_service;
+
+#endif
