@@ -3,6 +3,7 @@ import type { ComponentType } from "preact";
 import type { IconName } from "../components/Icon";
 import { ClusterSection } from "../pages/cluster/ClusterSection";
 import { GroupsSection } from "../pages/groups/GroupsSection";
+import { MirrorsSection } from "../pages/mirrors/MirrorsSection";
 import { OverviewPage } from "../pages/overview/OverviewPage";
 import { SecuritySection } from "../pages/security/SecuritySection";
 import { TopicsPage } from "../pages/topics/TopicsPage";
@@ -19,7 +20,7 @@ export interface Section {
   Page: ComponentType<{ segments: string[] }>;
 }
 
-// In the order of the navigation: overview, topics, groups, transactions, security, cluster.
+// In the order of the navigation.
 export const sections: Section[] = [
   { id: "overview", label: "Overview", icon: "overview", key: "o", Page: OverviewPage },
   { id: "topics", label: "Topics", icon: "topics", key: "t", Page: TopicsPage },
@@ -31,6 +32,7 @@ export const sections: Section[] = [
     key: "x",
     Page: TransactionsSection,
   },
+  { id: "mirrors", label: "Mirrors", icon: "copy", key: "m", Page: MirrorsSection },
   { id: "security", label: "Security", icon: "security", key: "s", Page: SecuritySection },
   { id: "cluster", label: "Cluster", icon: "cluster", key: "c", Page: ClusterSection },
 ];

@@ -1,0 +1,21 @@
+import { Badge, type Tone } from "../../components/Badge";
+
+const STATES: Record<string, [label: string, Tone]> = {
+  running: ["Running", "good"],
+  paused: ["Paused", "warn"],
+  draining: ["Draining", "accent"],
+  promoting: ["Promoting", "accent"],
+  deleting: ["Deleting", "warn"],
+  promoted: ["Promoted", "neutral"],
+  stopped: ["Stopped", "bad"],
+};
+
+/** The state of a mirror, or of one of its topics. */
+export function StateBadge({ state }: { state: string }) {
+  const [label, tone] = STATES[state] ?? [state, "neutral"];
+  return (
+    <Badge dot tone={tone}>
+      {label}
+    </Badge>
+  );
+}

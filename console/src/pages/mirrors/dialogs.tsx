@@ -1,0 +1,124 @@
+import { useState } from "preact/hooks";
+import { api } from "../../api/client";
+import { ConfirmDialog, FormDialog } from "../../components/Dialog";
+import { Checkbox, TextField } from "../../components/Fields";
+import { type Pair, PairsField } from "../../components/PairsField";
+import { toast } from "../../components/Toasts";
+import { path } from "../../lib/query";
+import { href, navigate } from "../../lib/router";
+
+const COMMON_SETTINGS = [
+  "security.protocol",
+  "sasl.mechanism",
+  "sasl.jaas.config",
+  "ssl.truststore.location",
+  "ssl.truststore.password",
+];
+
+export function CreateMirrorDialog({ onClose }: { onClose: () => void }) {
+  const [name, setName] = useState("");
+  const [source, setSource] = useState("");
+  const [pattern, setPattern] = useState("");
+  const [throttle, setThrottle] = useState("");
+  const [acls, setAcls] = useState(false);
+  const [settings, setSettings] = useState<Pair[]>([]);
+
+  const create = async () => {
+    await api.post("/mirrors", {
+      name,
+      source,
+      acls,
+      pattern: pattern || undefined,
+      throttle_bytes: Number(throttle),
+      settings: Object.fromEntries(settings.map(({ key, value }) => [key, value])),
+    });
+    toast(`Created mirror ${name}.`);
+    navigate(href(path`/mirrors/${name}`));
+  };
+
+  return (
+    <FormDialog title="Create mirror" submitLabel="Create" onSubmit={create} onClose={onClose}>
+      <TextField label="Name" required value={name} onChange={setName} />
+      <TextField
+        label="Source"
+        hint="Its bootstrap servers, as the brokers of this cluster reach them."
+        placeholder="host:9092"
+        required
+        value={source}
+        onChange={setSource}
+      />
+      <div class="field-row">
+        <TextField
+          label="Topics"
+          hint="A regular expression."
+          placeholder="All"
+          value={pattern}
+          onChange={setPattern}
+        />
+        <TextField
+          label="Throttle"
+          hint="Bytes a second, for each broker."
+          type="number"
+          min={0}
+          placeholder="None"
+          value={throttle}
+          onChange={setThrottle}
+        />
+      </div>
+      <Checkbox label="Copy ACLs" value={acls} onChange={setAcls} />
+      <PairsField
+        noun="Client setting"
+        suggestions={COMMON_SETTINGS}
+        pairs={settings}
+        onChange={setSettings}
+      />
+    </FormDialog>
+  );
+}
+
+interface DialogProps {
+  name: string;
+  onClose: () => void;
+}
+
+export function PromoteDialog({ name, onClose }: DialogProps) {
+  const [force, setForce] = useState(false);
+  const promote = () => api.post(path`/mirrors/${name}/promote`, { force });
+  return (
+    <ConfirmDialog
+      title="Promote mirror"
+      submitLabel="Promote"
+      onSubmit={promote}
+      onClose={onClose}
+    >
+      <p>
+        Stop the clients of the source first. The mirror copies the rest, aborts open transactions
+        and makes its topics writable. This cannot be undone.
+      </p>
+      <Checkbox
+        label="Do not wait for the source"
+        hint="Records that are not copied yet are left behind."
+        value={force}
+        onChange={setForce}
+      />
+    </ConfirmDialog>
+  );
+}
+
+export function DeleteDialog({ name, onClose }: DialogProps) {
+  const remove = async () => {
+    await api.delete(path`/mirrors/${name}`);
+    navigate(href("/mirrors"));
+  };
+  return (
+    <ConfirmDialog
+      title="Delete mirror"
+      submitLabel="Delete"
+      typedName={name}
+      onSubmit={remove}
+      onClose={onClose}
+    >
+      <p>Copying ends at once and cannot be resumed. The topics stay, and become writable.</p>
+    </ConfirmDialog>
+  );
+}
