@@ -51,7 +51,7 @@ _ottla() {
     _ottla_offer < <(grep -oE '^ +(-., )?--[a-z.-]+' <<<"$help" | grep -oE -e '--.*' | sort -u)
   elif [[ $previous == --topic || $previous == --group ]]; then
     _ottla_offer < <(_ottla_names "${previous#--}")
-  elif [[ $previous == --from || $previous == --to || $previous == --before ]]; then
+  elif [[ $command != mirror && $previous =~ ^--(from|to|before)$ ]]; then
     _ottla_offer < <(printf '%s\n' first last)
   elif [[ $COMP_CWORD == "$first" && $help == *$'\nCommands:'* ]]; then
     _ottla_offer < <(sed -n '/^Commands:/,/^$/s/^  \([a-zA-Z-]\+\).*/\1/p' <<<"$help")

@@ -96,6 +96,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} delivers delayed records more than 5 s late. Look for long transactions, or add partitions."
+      - alert: OttlaMirrorFailing
+        expr: max by (job, mirror) (ottla_mirror_problems + ottla_mirror_stopped_topics) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} does not copy everything. Run ottla mirror status."
       - alert: OttlaConsumerLagGrowing
         expr: >-
           sum by (job, consumergroup, topic) (kafka_consumergroup_lag) > 1000
