@@ -152,7 +152,7 @@ def delay_seeds():
 
 def main():
     makers = {'http': http_seeds, 'search': search_seeds, 'delay': delay_seeds,
-              'legacy': legacy_seeds,
+              'legacy': legacy_seeds, 'mirror': batch_seeds,
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,

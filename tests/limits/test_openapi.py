@@ -28,6 +28,7 @@ EXISTING = """[parameters]
 "path.group" = "billing"
 "path.transaction" = "pay"
 "path.broker" = "1"
+"path.mirror" = "old"
 "path.user" = "dave"
 """
 SETTINGS = acls.AUTHORIZER | {
@@ -46,6 +47,7 @@ def generate(config, *words):
         api.post("/topics", name="orders", partitions=2)
         api.post("/topics/orders/records", records=[{"key": "k", "value_base64": "/w=="}, {}])
         api.post("/groups/billing/reset", to="earliest", topics=["orders"])
+        api.post("/mirrors", name="old", source=broker.bootstrap)
         TransactionalProducer(client, "pay").send("orders", 0, [b"open"])
         with open(os.path.join(broker.own_dir, "schemathesis.toml"), "w") as out:
             out.write(config)
@@ -56,6 +58,7 @@ def generate(config, *words):
         command += ["--suppress-health-check", "all", "--request-timeout", "60", *words]
         environment = os.environ | {"NO_PROXY": "*", "no_proxy": "*"}
         environment["SCHEMATHESIS_HOOKS"] = os.path.join(HERE, "openapi_hooks.py")
+        environment["MIRROR_SOURCE"] = broker.bootstrap
         status = subprocess.run(command, cwd=broker.own_dir, env=environment, check=False)
         assert status.returncode == 0, "schemathesis found failures"
         assert api.get("/cluster")["healthy"]

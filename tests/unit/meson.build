@@ -1,5 +1,5 @@
 # Each folder's meson.build names its test files; one executable for one source file under test.
-foreach part : ['base', 'protocol', 'security', 'raft', 'storage', 'broker', 'cli']
+foreach part : ['base', 'protocol', 'security', 'raft', 'storage', 'broker', 'services', 'cli']
   if fs.exists(part / 'meson.build')
     subdir(part)
   endif

@@ -1,0 +1,47 @@
+#!/usr/bin/env python3
+"""The console's pages of mirrors."""
+
+from harness import LOGIN, MARKUP, OPEN, expect, flow, main
+
+import workload
+from client import Client, batch
+from ottla import Broker
+
+
+@flow(OPEN, LOGIN)
+def test_a_mirror_is_created_paused_promoted_and_deleted(tab):
+    with Broker() as source, Client(source.port) as client:
+        for topic in ("orders", "taken"):
+            client.create_topic(topic)
+        client.produce("orders", 0, batch([b"first"]))
+        tab.cluster.create_topic("taken")
+        page = tab.open("/mirrors")
+        expect(page.get_by_role("heading", name="No mirrors")).to_be_visible()
+        tab.button("Create mirror").click()
+        pattern = rf"orders|taken|\Q{MARKUP}\E"
+        tab.fill({"Name": "old", "Source": source.bootstrap, "Topics": pattern})
+        tab.screenshot("create-mirror")
+        tab.submit("Create")
+        expect(tab.stat("Lag")).to_have_text("0")
+        expect(page.get_by_text(pattern)).to_be_visible()
+        expect(page.get_by_text("another topic of this name")).to_be_visible()
+        tab.screenshot("mirror")
+
+        tab.button("Pause").click()
+        expect(tab.row("orders")).to_contain_text("Paused")
+        client.produce("orders", 0, batch([b"second"]))
+        client.delete_topics(["taken"])
+        tab.button("Resume").click()
+        expect(tab.row("orders")).to_contain_text("Running")
+        tab.button("Promote").click()
+        tab.submit("Promote")
+        expect(page.get_by_text("You can delete this mirror")).to_be_visible()
+        assert workload.wait_records(tab.cluster, "orders", 2) == ["first", "second"]
+        tab.button("Delete").click()
+        tab.fill({"Type the name to confirm": "old"})
+        tab.submit("Delete")
+        expect(page.get_by_role("heading", name="No mirrors")).to_be_visible()
+
+
+if __name__ == "__main__":
+    main(globals())
