@@ -19,6 +19,7 @@ from acls import AUTHORIZER
 from client import Client, batch, wait_for
 from cluster import Cluster
 from metrics import Scrape, get, listener, promtool
+from mirroring import Mirror
 from ottla import TOP, Broker
 from transactional import TransactionalProducer
 
@@ -43,6 +44,7 @@ def used_broker_scrape():
         client.fetch("t", 0, 0)
         commit(client, "g", {("t", 0): 1})
         commit(client, b'a\xff"\\\n\x00', {("t", 0): 0})
+        Mirror(broker).create(broker, "--topics", "none")
         return Scrape(broker)
 
 
