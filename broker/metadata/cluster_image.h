@@ -75,6 +75,7 @@ struct cluster_image {
     int16_t format_level;        /* of the cluster (format_level.h) */
     bool has_kafka_group_hash;   /* image_has_kafka_group_hash */
     struct security_image security;
+    struct mirror_image mirrors;
     struct record_table *group_configs; /* read through group_config.h */
 };
 
