@@ -55,14 +55,17 @@ subdir('io')
 foreach part : ['protocol', 'security', 'raft', 'storage', 'broker']
   subdir(part)
 endforeach
+subdir('schema')
 subdir('client')
 subdir('broker/takeover')
 subdir('services/mirror')
 subdir('services/http_api')
+subdir('services/schema_registry')
 subdir('cli')
 subdir('console')
 executable('ottla', cli_sources, http_api_sources, console_sources, version_header,
-  dependencies: [cli_dep, takeover_dep, mirror_dep, broker_dep, yaml_headers], install: true)
+  dependencies: [cli_dep, takeover_dep, mirror_dep, registry_dep, broker_dep, yaml_headers],
+  install: true)
 subdir('packaging')
 if get_option('tests')
   subdir('tests')

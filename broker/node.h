@@ -59,6 +59,9 @@ struct broker {
     /* security/ */
     struct node_security *security;
 
+    /* http/ */
+    const struct schema_directory *schemas; /* null: the node serves no HTTP */
+
     /* authorizer/ */
     const struct authorizer *authorizer; /* null: none */
 

@@ -13,7 +13,9 @@
 #include "cli/container/zookeeper/stand_in.h"
 #include "cli/node_command.h"
 #include "cli/redpanda/rpk.h"
+#include "cli/registry_command.h"
 #include "cli/shortcuts/people.h"
+#include "cli/shortcuts/schema.h"
 #include "cli/tools/tools.h"
 #include "io/java_options.h"
 
@@ -40,6 +42,7 @@ static const struct {
     {"produce", people_produce_main},       {"redpanda", rpk_redpanda_main},
     {"replay", people_replay_main},         {"rpk", rpk_main},
     {"topic", people_topic_main},           {"mirror", people_mirror_main},
+    {"schema", people_schema_main},         {"schema-registry", registry_command_main},
 };
 
 /* Threads give memory back in larger steps, and there are no more pools than threads that allocate

@@ -13,8 +13,10 @@ cli_lib = static_library('cli',
   'records/line_parser.c',
   'records/line_splitter.c',
   'records/produce_lines.c',
-  include_directories: root, dependencies: client_dep)
-cli_dep = declare_dependency(link_with: cli_lib, dependencies: client_dep)
+  'records/remote_registry.c',
+  'records/typed_records.c',
+  include_directories: root, dependencies: [client_dep, schema_dep])
+cli_dep = declare_dependency(link_with: cli_lib, dependencies: [client_dep, schema_dep])
 
 # libyaml is loaded at run time (redpanda/yaml_props.h).
 yaml_headers = dependency('yaml-0.1').partial_dependency(compile_args: true, includes: true)
@@ -54,6 +56,7 @@ cli_sources = files(
   'shortcuts/produce.c',
   'shortcuts/replay.c',
   'shortcuts/report.c',
+  'shortcuts/schema.c',
   'shortcuts/topic.c',
   'recover.c',
   'redpanda/broker_keys.c',
@@ -64,6 +67,7 @@ cli_sources = files(
   'redpanda/start.c',
   'redpanda/start_flags.c',
   'redpanda/yaml_props.c',
+  'registry_command.c',
   'settings.c',
   'takeover.c',
   'tools/cluster.c',
@@ -87,6 +91,7 @@ cli_sources = files(
   'tools/reassign/generate.c',
   'tools/reassign/log_moves.c',
   'tools/reassign/main.c',
+  'tools/records/avro_properties.c',
   'tools/records/console_consumer.c',
   'tools/records/console_producer.c',
   'tools/records/console_share_consumer.c',

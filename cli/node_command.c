@@ -14,7 +14,7 @@
 #include "broker/config/config.h"
 #include "broker/server/broker.h"
 #include "broker/version.h"
-#include "services/http_api/api.h"
+#include "cli/services.h"
 #include "services/mirror/service.h"
 #include "cli/format.h"
 #include "cli/container/container.h"
@@ -273,7 +273,7 @@ static int run_configured(const struct arguments *arguments, struct container *c
         return code;
     }
     return container != NULL ? container_serve(container, config)
-                             : broker_run(config, NULL, &json_api, &mirror_service);
+                             : broker_run(config, NULL, &node_services, &mirror_service);
 }
 
 /* Loads the configuration and runs server, format, recover or takeover. */

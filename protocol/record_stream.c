@@ -12,8 +12,10 @@
 enum field { FIELD_HEAD, FIELD_VALUE, FIELD_HEADER_COUNT, FIELD_HEADER_KEY, FIELD_HEADER_VALUE };
 
 enum {
-    /* The longest state: length, attributes, timestamp delta, offset delta and key length. */
-    LOOKAHEAD_BYTES = 3 * VARINT32_LIMIT_BYTES + 1 + VARINT64_LIMIT_BYTES,
+    /* The longest state: length, attributes, timestamp delta, offset delta and key length;
+     * and the start of the key. */
+    LOOKAHEAD_BYTES =
+        3 * VARINT32_LIMIT_BYTES + 1 + VARINT64_LIMIT_BYTES + RECORD_STREAM_OBSERVED_BYTES,
     REFILL_COST = 64, /* besides its bytes, so that empty blocks are not free */
 };
 
@@ -139,6 +141,17 @@ static void read_delay(struct record_stream *stream, enum field field)
     }
 }
 
+static void observe(const struct record_stream *stream, enum field field, bool is_null)
+{
+    static const enum record_part parts[] = {
+        RECORD_KEY, RECORD_VALUE, [FIELD_HEADER_KEY] = RECORD_HEADER_KEY, RECORD_HEADER_VALUE};
+    size_t length = stream->skip_bytes;
+    struct view start = view_slice(stream->window, 0,
+                                   length < stream->window.length ? length : stream->window.length);
+    assert(field != FIELD_HEADER_COUNT);
+    stream->observe(stream->observer, parts[field], is_null ? VIEW_NULL : start, length);
+}
+
 /* Parses the current state and moves to the next. False if the record is malformed. */
 static bool parse_field(struct record_stream *stream)
 {
@@ -159,6 +172,9 @@ static bool parse_field(struct record_stream *stream)
         return false;
     }
     stream->record_left_bytes -= used;
+    if (stream->observe != NULL && field != FIELD_HEADER_COUNT) {
+        observe(stream, field, number < 0);
+    }
     if (stream->reads_delays) {
         read_delay(stream, field);
     }

@@ -16,6 +16,7 @@
 
 enum {
     RECORD_STREAM_BUFFER_BYTES = 64 * 1024,
+    RECORD_STREAM_OBSERVED_BYTES = 17,
     /* A snappy block cannot be streamed. This limit equals that of a zstd window. */
     RECORD_STREAM_BLOCK_MAX_BYTES = 128 * 1024 * 1024,
 };
@@ -28,11 +29,19 @@ struct record_summary {
     struct record_delay delay; /* zeroed unless the stream reads delays */
 };
 
+enum record_part { RECORD_KEY, RECORD_VALUE, RECORD_HEADER_KEY, RECORD_HEADER_VALUE };
+
+/* Gets the first RECORD_STREAM_OBSERVED_BYTES or more of a part, or the null view. */
+typedef void record_observer(void *context, enum record_part part, struct view start,
+                             size_t length);
+
 /* Starts zeroed and can be reused for any number of batches. */
 struct record_stream {
     struct decompressor decompressor; /* the caller may set is_strict */
     bool reads_delays;                /* and this */
-    enum delay_header delay_header;   /* of the current header */
+    record_observer *observe;         /* and these two */
+    void *observer;
+    enum delay_header delay_header; /* of the current header */
     struct batch_header header;
     uint8_t *buffer;      /* RECORD_STREAM_BUFFER_BYTES; null until a batch is compressed */
     struct view window;   /* uncompressed bytes that are not parsed yet */

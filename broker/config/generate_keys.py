@@ -65,7 +65,7 @@ def read_check(key):
         text = f"{low} to {ranged[2]}" if ranged[2] else f"at least {low}"
         text += f", or {ranged[3]}" if ranged[3] else ""
         return ("RANGE", low, top, ranged[3], [], text)
-    listed = re.fullmatch(r"(\(case insensitive\) )?\[([A-Za-z0-9_, ]+)\]", valid)
+    listed = re.fullmatch(r"(\(case insensitive\) )?\[([A-Za-z0-9_., ]+)\]", valid)
     if listed:
         choices = [word.strip() for word in listed[2].split(",")]
         name = "CHOICES_ANY_CASE" if listed[1] else "CHOICES"

@@ -152,7 +152,10 @@ static struct view text_of(const struct resolver *from, enum config_key key)
         return override->value;
     }
     const struct config_synonym *synonym = synonym_in_use(from->config, key);
-    assert(synonym != NULL && synonym->multiplier == 1);
+    if (synonym == NULL) {
+        return view_text(config_keys[key].default_text);
+    }
+    assert(synonym->multiplier == 1);
     return config_text(from->config, (enum config_key)synonym->key);
 }
 
@@ -257,6 +260,24 @@ static void store_cleaner(const struct config *config, struct topic_settings *se
                                     : 0;
 }
 
+bool topic_key_is_for_schemas(enum config_key key)
+{
+    return key == TOPIC_CONFIG_CONFLUENT_KEY_SCHEMA_VALIDATION ||
+           key == TOPIC_CONFIG_CONFLUENT_KEY_SUBJECT_NAME_STRATEGY ||
+           key == TOPIC_CONFIG_CONFLUENT_VALUE_SCHEMA_VALIDATION ||
+           key == TOPIC_CONFIG_CONFLUENT_VALUE_SUBJECT_NAME_STRATEGY;
+}
+
+#define STRATEGY_PACKAGE "io.confluent.kafka.serializers.subject."
+
+static uint8_t strategy_of(struct view validates, struct view name)
+{
+    return !view_is(validates, "true")                            ? SUBJECT_NOT_VALIDATED
+           : view_is(name, STRATEGY_PACKAGE "TopicNameStrategy")  ? SUBJECT_TOPIC
+           : view_is(name, STRATEGY_PACKAGE "RecordNameStrategy") ? SUBJECT_RECORD
+                                                                  : SUBJECT_BOTH;
+}
+
 void topic_settings_resolve(const struct config *config, const struct topic_override *overrides,
                             uint32_t count, struct topic_settings *settings)
 {
@@ -278,6 +299,12 @@ void topic_settings_resolve(const struct config *config, const struct topic_over
     settings->preallocates = view_is(text_of(&from, TOPIC_CONFIG_PREALLOCATE), "true");
     settings->delays_delivery =
         view_is(text_of(&from, TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE), "true");
+    settings->subject_strategies[0] =
+        strategy_of(text_of(&from, TOPIC_CONFIG_CONFLUENT_KEY_SCHEMA_VALIDATION),
+                    text_of(&from, TOPIC_CONFIG_CONFLUENT_KEY_SUBJECT_NAME_STRATEGY));
+    settings->subject_strategies[1] =
+        strategy_of(text_of(&from, TOPIC_CONFIG_CONFLUENT_VALUE_SCHEMA_VALIDATION),
+                    text_of(&from, TOPIC_CONFIG_CONFLUENT_VALUE_SUBJECT_NAME_STRATEGY));
     settings->producer_expire_ms = config_int(config, CONFIG_PRODUCER_ID_EXPIRATION_MS);
     bool parsed = config_real_parse(text_of(&from, TOPIC_CONFIG_MIN_CLEANABLE_DIRTY_RATIO),
                                     &settings->min_cleanable_ratio);

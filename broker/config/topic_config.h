@@ -32,6 +32,8 @@ enum topic_compression {
     TOPIC_COMPRESSION_PRODUCER = 5
 };
 
+enum subject_strategy { SUBJECT_NOT_VALIDATED, SUBJECT_TOPIC, SUBJECT_RECORD, SUBJECT_BOTH };
+
 struct topic_settings {
     int64_t retention_ms;             /* -1 for ever */
     int64_t retention_bytes;          /* of one partition; -1 without limit */
@@ -69,7 +71,17 @@ struct topic_settings {
     bool deletes;                     /* cleanup.policy has delete */
     bool preallocates;
     bool delays_delivery;             /* ottla.delayed.delivery.enable */
+    uint8_t subject_strategies[2];    /* enum subject_strategy, of keys and of values */
 };
+
+/* Whether keys or values need a registered schema id. */
+static inline bool topic_settings_validate_schemas(const struct topic_settings *settings)
+{
+    return (settings->subject_strategies[0] | settings->subject_strategies[1]) != 0;
+}
+
+/* Whether the key belongs to schema validation. */
+bool topic_key_is_for_schemas(enum config_key key);
 
 /* Reads one override as a client gives it. STATUS_NOT_FOUND: no topic has such a key.
  * STATUS_INVALID: the value is null, wrong or too long; *why is a sentence for the client.

@@ -10,6 +10,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "broker/controller/mirrors.h"
+#include "broker/metadata/format_level.h"
 
 struct changer {
     struct command *command;
@@ -67,6 +68,12 @@ static enum status set_value(struct changer *changer, struct view name, struct v
     }
     if (status != STATUS_OK) {
         *refusal = refuse(KAFKA_INVALID_CONFIG, why);
+        return STATUS_OK;
+    }
+    if (topic_key_is_for_schemas(override.key) &&
+        image_format_level(changer->command->controller->image) < FORMAT_LEVEL_SCHEMAS) {
+        why = VIEW_LITERAL("Schema validation needs cluster format level 6.");
+        *refusal = (struct refusal){KAFKA_INVALID_CONFIG, why};
         return STATUS_OK;
     }
     insert_override(changer, override);

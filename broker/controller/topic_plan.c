@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "broker/config/topic_name.h"
+#include "broker/metadata/format_level.h"
 #include "io/random.h"
 
 #define CREATABLE create_topics_request_creatable_topic
@@ -69,6 +70,12 @@ static enum status plan_overrides(struct command *command, const struct CREATABL
             return status;
         }
         if (status != STATUS_OK) {
+            *refusal = (struct refusal){KAFKA_INVALID_CONFIG, why};
+            return STATUS_OK;
+        }
+        if (topic_key_is_for_schemas(override.key) &&
+            image_format_level(command->controller->image) < FORMAT_LEVEL_SCHEMAS) {
+            why = VIEW_LITERAL("Schema validation needs cluster format level 6.");
             *refusal = (struct refusal){KAFKA_INVALID_CONFIG, why};
             return STATUS_OK;
         }

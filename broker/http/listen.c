@@ -1,4 +1,4 @@
-/* The listening socket of ottla.http.listener. */
+/* The listening sockets of ottla.http.listener and of the Schema Registry. */
 #include "broker/http/listen.h"
 
 #include <assert.h>
@@ -65,7 +65,7 @@ static int bind_host(struct view host, uint16_t port, int *fd)
     return error;
 }
 
-static void log_address(int fd, bool has_tls)
+static void log_address(int fd, bool has_tls, const char *served)
 {
     struct sockaddr_storage address = {0};
     socklen_t length = sizeof address;
@@ -75,8 +75,8 @@ static void log_address(int fd, bool has_tls)
     getnameinfo((struct sockaddr *)&address, length, host, sizeof host, port, sizeof port,
                 NI_NUMERICHOST | NI_NUMERICSERV);
     bool is_ipv6 = address.ss_family == AF_INET6;
-    log_info("http", "Serving /metrics, /health/live and /health/ready on %s://%s%s%s:%s",
-             has_tls ? "https" : "http", is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
+    log_info("http", "Serving %s on %s://%s%s%s:%s", served, has_tls ? "https" : "http",
+             is_ipv6 ? "[" : "", host, is_ipv6 ? "]" : "", port);
 }
 
 enum status http_listen(const struct config *config, bool has_tls, int *fd)
@@ -97,7 +97,7 @@ enum status http_listen(const struct config *config, bool has_tls, int *fd)
     }
     int error = bind_host(host, port, fd);
     if (error == 0) {
-        log_address(*fd, has_tls);
+        log_address(*fd, has_tls, "/metrics, /health/live and /health/ready");
         return STATUS_OK;
     }
     assert(*fd < 0);
@@ -109,4 +109,25 @@ enum status http_listen(const struct config *config, bool has_tls, int *fd)
            VIEW_PRINT(text), strerror(error),
            is_optional ? "Running without metrics and health checks. " : "");
     return is_optional ? STATUS_OK : STATUS_IO;
+}
+
+enum status http_listen_for_registry(const char *key, struct view address, bool has_tls, int *fd)
+{
+    struct view host = VIEW_EMPTY;
+    uint16_t port = 0;
+    *fd = -1;
+    if (!host_port_parse(address, &host, &port) ||
+        memchr(address.data, '/', address.length) != NULL) {
+        log_error("config", "%s=%.*s is invalid. Write host:port, as in 127.0.0.1:8081.", key,
+                  VIEW_PRINT(address));
+        return STATUS_INVALID;
+    }
+    int error = bind_host(host, port, fd);
+    assert((error == 0) == (*fd >= 0));
+    if (error != 0) {
+        log_error("http", "Cannot bind %s=%.*s: %s.", key, VIEW_PRINT(address), strerror(error));
+        return STATUS_IO;
+    }
+    log_address(*fd, has_tls, "the Schema Registry");
+    return STATUS_OK;
 }

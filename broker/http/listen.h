@@ -1,15 +1,20 @@
-/* The listening socket of ottla.http.listener. */
+/* The listening sockets of ottla.http.listener and of the Schema Registry. */
 #ifndef OTTLA_BROKER_HTTP_LISTEN_H
 #define OTTLA_BROKER_HTTP_LISTEN_H
 
 #include <stdbool.h>
 
 #include "base/status.h"
+#include "base/view.h"
 
 struct config;
 
 /* Sets *fd to a non-blocking listening socket, or to -1, and logs the outcome. It is no error if
  * the key is empty, or if it names port 9404, on any host, and that is taken. */
 MUST_USE enum status http_listen(const struct config *config, bool has_tls, int *fd);
+
+/* The same for a HOST:PORT that the setting `key` gives the registry. Any failure is an error. */
+MUST_USE enum status http_listen_for_registry(const char *key, struct view address, bool has_tls,
+                                              int *fd);
 
 #endif

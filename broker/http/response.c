@@ -4,10 +4,13 @@
 #include <assert.h>
 #include <event2/buffer.h>
 #include <event2/http.h>
+#include <event2/http_struct.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "broker/http/connections.h"
 
 void http_respond(struct evhttp_request *request, int code, const char *content_type)
 {
@@ -34,12 +37,44 @@ void http_respond_text(struct evhttp_request *request, int code, const char *lin
     http_respond(request, code, "text/plain; charset=utf-8");
 }
 
-bool http_is_for_api(struct evhttp_request *request)
+static const char *const prefixes[] = {HTTP_API_PREFIX, HTTP_REGISTRY_PREFIX};
+
+enum http_service http_service_of(struct evhttp_request *request)
 {
     const char *path = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request));
-    size_t length = strlen(HTTP_API_PREFIX);
-    return path != NULL && strncmp(path, HTTP_API_PREFIX, length) == 0 &&
-           (path[length] == '/' || path[length] == 0);
+    for (int service = 0; path != NULL && service < HTTP_SERVICE_NONE; service++) {
+        size_t length = strlen(prefixes[service]);
+        if (strncmp(path, prefixes[service], length) == 0 &&
+            (path[length] == '/' || path[length] == 0)) {
+            return service;
+        }
+    }
+    return HTTP_SERVICE_NONE;
+}
+
+const char *http_service_path(struct evhttp_request *request)
+{
+    enum http_service service = http_service_of(request);
+    assert(service != HTTP_SERVICE_NONE);
+    return evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request)) + strlen(prefixes[service]);
+}
+
+bool http_is_for_api(struct evhttp_request *request)
+{
+    return http_service_of(request) != HTTP_SERVICE_NONE;
+}
+
+void http_direct_to_registry(struct evhttp_request *request)
+{
+    /* libevent takes the first segment of "//a/b" for a host. */
+    const char *target = evhttp_request_get_uri(request);
+    const char *path = *target == '/' ? target : evhttp_uri_get_path(request->uri_elems);
+    char moved[HTTP_MAX_HEADER_BYTES + sizeof HTTP_REGISTRY_PREFIX];
+    path = path != NULL ? path + strspn(path, "/") : "";
+    snprintf(moved, sizeof moved, HTTP_REGISTRY_PREFIX "/%.*s", (int)strcspn(path, "?#"), path);
+    evhttp_uri_set_flags(request->uri_elems, EVHTTP_URI_NONCONFORMANT);
+    evhttp_uri_set_path(request->uri_elems, moved);
+    assert(http_service_of(request) == HTTP_SERVICE_REGISTRY);
 }
 
 void http_respond_error(struct evhttp_request *request, int code, const char *message)
@@ -52,11 +87,13 @@ void http_respond_error(struct evhttp_request *request, int code, const char *me
                        : code == HTTP_FORBIDDEN   ? "FORBIDDEN"
                        : code == HTTP_SERVUNAVAIL ? "UNAVAILABLE"
                                                   : "INVALID_REQUEST";
-    json_t *error = json_pack("{s{ssss}}", "error", "code", name, "message", message);
+    bool is_registry = http_service_of(request) == HTTP_SERVICE_REGISTRY;
+    json_t *error = is_registry ? json_pack("{siss}", "error_code", code, "message", message)
+                                : json_pack("{s{ssss}}", "error", "code", name, "message", message);
     char *text = json_dumps(error, JSON_COMPACT);
     assert(text != NULL);
     evbuffer_add_printf(evhttp_request_get_output_buffer(request), "%s\n", text);
     free(text);
     json_decref(error);
-    http_respond(request, code, "application/json");
+    http_respond(request, code, is_registry ? HTTP_REGISTRY_TYPE : "application/json");
 }

@@ -5,6 +5,13 @@
 #include <stdbool.h>
 
 #define HTTP_API_PREFIX "/api/v1"
+#define HTTP_REGISTRY_PREFIX "/registry"
+#define HTTP_REGISTRY_TYPE "application/vnd.schemaregistry.v1+json"
+
+enum { HTTP_REGISTRY_MAX_LISTENERS = 4 };
+
+/* The services below a path prefix. Each has its own threads. */
+enum http_service { HTTP_SERVICE_API, HTTP_SERVICE_REGISTRY, HTTP_SERVICE_NONE };
 
 /* Status codes that libevent does not name. */
 enum {
@@ -24,11 +31,20 @@ void http_respond(struct evhttp_request *request, int code, const char *content_
 /* Sends one line of plain text. */
 void http_respond_text(struct evhttp_request *request, int code, const char *line);
 
-/* Sends an error: in the JSON API's form to a request for that, and else as a line of text. The
+/* Sends an error: in a service's form to a request for that, and else as a line of text. The
  * message is UTF-8. */
 void http_respond_error(struct evhttp_request *request, int code, const char *message);
 
-/* Whether the request's path belongs to the JSON API. */
+/* Whether the request's path belongs to any service. */
 bool http_is_for_api(struct evhttp_request *request);
+
+/* The request's service. */
+enum http_service http_service_of(struct evhttp_request *request);
+
+/* Its path below that service's prefix. */
+const char *http_service_path(struct evhttp_request *request);
+
+/* Puts the registry's prefix before the path, for a port that serves nothing else. */
+void http_direct_to_registry(struct evhttp_request *request);
 
 #endif

@@ -30,11 +30,18 @@ enum { BODY_PART = 32 }; /* of the memory budget, for requests as they arrive */
 
 struct http_server {
     struct broker *broker;
+    const struct http_services *services;
+    size_t budget_bytes;
+    struct view address;
+    bool is_registry_port;
+    struct http_server *next;
+    void *registry; /* the last server of the list owns it and the next member */
+    char *registry_topic;
     struct event_base *base;
     struct http_connections *connections;
     struct http_gate *gate;
     struct scraper *scraper;
-    struct http_gateway *gateway;
+    struct http_gateway *gateways[HTTP_SERVICE_NONE];
     char *api_obstacle; /* why the API and the console are off; null: they are on */
     int stop_fd;
     struct event *stop_event;
@@ -118,7 +125,7 @@ static void admitted(void *context, struct evhttp_request *request,
     struct http_server *server = context;
     if (http_is_for_api(request)) {
         assert(server->api_obstacle == NULL);
-        http_gateway_request(server->gateway, request, principal);
+        http_gateway_request(server->gateways[http_service_of(request)], request, principal);
         return;
     }
     const struct route *route = route_of(request);
@@ -141,7 +148,7 @@ static const char *objection_to(const struct http_server *server, struct evhttp_
     const struct route *route = route_of(request);
     const char *objection = route != NULL && route->takes_any_host
                                 ? NULL
-                                : exposure_check_host(server->broker, request);
+                                : exposure_check_host(server->broker, server->address, request);
     if (objection != NULL || !http_is_for_api(request)) {
         return objection;
     }
@@ -166,6 +173,9 @@ static void dispatch_to_route(struct http_server *server, struct evhttp_request 
 static void dispatch(void *context, struct evhttp_request *request)
 {
     struct http_server *server = context;
+    if (server->is_registry_port) {
+        http_direct_to_registry(request);
+    }
     const char *objection = objection_to(server, request);
     if (objection != NULL) {
         http_respond_error(request, HTTP_FORBIDDEN, objection);
@@ -181,7 +191,9 @@ static void stop_requested(evutil_socket_t fd, short what, void *argument)
     struct http_server *server = argument;
     (void)fd;
     (void)what;
-    http_gateway_stop(server->gateway);
+    for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
+        http_gateway_stop(server->gateways[i]);
+    }
     http_connections_drain(server->connections);
 }
 
@@ -193,8 +205,7 @@ static void *thread_main(void *argument)
 }
 
 /* Takes over the socket. Returns an errno value. */
-static int start(struct http_server *server, const struct http_api *api, size_t budget_bytes,
-                 int socket_fd)
+static int start(struct http_server *server, int socket_fd)
 {
     server->stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     server->base = server->stop_fd >= 0 ? event_base_new() : NULL;
@@ -205,14 +216,21 @@ static int start(struct http_server *server, const struct http_api *api, size_t 
     assert(socket_fd >= 0 && !server->has_thread);
     server->connections =
         http_connections_new(server->base, socket_fd, http_gate_security(server->gate)->tls,
-                             budget_bytes / BODY_PART, dispatch, server);
+                             server->budget_bytes / BODY_PART, dispatch, server);
     server->scraper = scraper_new(server->broker, server->base, server->connections);
-    server->gateway =
-        http_gateway_new(server->broker, server->base, server->connections, api, budget_bytes);
-    if (server->scraper == NULL || server->gateway == NULL ||
+    for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
+        server->gateways[i] =
+            http_gateway_new(server->broker, server->base, server->connections,
+                             server->services->apis[i], server->registry, server->budget_bytes);
+        if (server->gateways[i] == NULL) {
+            return EMFILE;
+        }
+    }
+    if (server->scraper == NULL ||
         !http_gate_start(server->gate, server->base, server->connections, admitted, server)) {
         return EMFILE;
     }
+    server->broker->schemas = http_gateway_directory(server->gateways[HTTP_SERVICE_REGISTRY]);
     server->stop_event = event_new(server->base, server->stop_fd, EV_READ, stop_requested, server);
     event_add(server->stop_event, NULL);
     int error = pthread_create(&server->thread, NULL, thread_main, server);
@@ -223,35 +241,50 @@ static int start(struct http_server *server, const struct http_api *api, size_t 
     return error;
 }
 
-enum status http_server_start(struct broker *broker, const struct http_api *api,
-                              size_t budget_bytes, struct http_server **server)
+static void note_obstacle(struct http_server *server)
 {
-    int socket_fd = -1;
-    *server = NULL;
-    if (config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER).length == 0) {
-        return STATUS_OK;
+    const char *obstacle =
+        exposure_obstacle(server->broker, server->address, http_gate_security(server->gate));
+    if (obstacle != NULL) {
+        server->api_obstacle =
+            view_copy_text(arena_format(&server->broker->arena, "%s off: %s.",
+                                        server->is_registry_port ? "The Schema Registry's port is"
+                                                                 : "The API and the console are",
+                                        obstacle));
+        log_at(server->is_registry_port ? LOG_WARN : LOG_INFO, "http", "%s", server->api_obstacle);
     }
-    struct http_gate *gate = NULL;
-    enum status status = http_gate_open(broker, &gate);
+}
+
+/* Puts a copy of `plan` at the head of the list, if its port can be bound. */
+static enum status add_server(struct http_server plan, struct http_server **list)
+{
+    const struct config *config = plan.broker->config;
+    int socket_fd = -1;
+    plan.next = *list;
+    enum status status = http_gate_open(plan.broker, plan.address,
+                                        plan.next != NULL ? plan.next->gate : NULL, &plan.gate);
     if (status == STATUS_OK) {
-        status = http_listen(broker->config, http_gate_security(gate)->tls != NULL, &socket_fd);
+        bool has_tls = http_gate_security(plan.gate)->tls != NULL;
+        status = plan.is_registry_port ? http_listen_for_registry("ottla.schema.registry.listener",
+                                                                  plan.address, has_tls, &socket_fd)
+                                       : http_listen(config, has_tls, &socket_fd);
     }
     if (socket_fd < 0) {
-        http_gate_free(gate);
+        http_gate_free(plan.gate);
         return status;
     }
     assert(status == STATUS_OK);
-    *server = memory_new_zero(1, sizeof **server);
-    (*server)->broker = broker;
-    (*server)->gate = gate;
-    const char *obstacle = exposure_obstacle(broker, http_gate_security(gate));
-    if (obstacle != NULL) {
-        struct view line =
-            arena_format(&broker->arena, "The API and the console are off: %s.", obstacle);
-        (*server)->api_obstacle = view_copy_text(line);
-        log_info("http", "%s", (*server)->api_obstacle);
+    if (plan.next == NULL) {
+        plan.registry_topic =
+            view_copy_text(config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC));
     }
-    int error = start(*server, api, budget_bytes, socket_fd);
+    plan.registry = plan.next != NULL
+                        ? plan.next->registry
+                        : plan.services->apis[HTTP_SERVICE_REGISTRY]->open(plan.registry_topic);
+    note_obstacle(&plan);
+    *list = memory_new(sizeof plan);
+    **list = plan;
+    int error = start(*list, socket_fd);
     if (error != 0) {
         log_error("http",
                   "Cannot start the HTTP listener: %s. Raise the limits on open files and "
@@ -259,6 +292,29 @@ enum status http_server_start(struct broker *broker, const struct http_api *api,
                   strerror(error));
     }
     return error == 0 ? STATUS_OK : STATUS_IO;
+}
+
+enum status http_server_start(struct broker *broker, const struct http_services *api,
+                              size_t budget_bytes, struct http_server **server)
+{
+    struct http_server plan = {broker, api, budget_bytes,
+                               config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)};
+    uint32_t count;
+    const struct view *ports =
+        config_list(broker->config, CONFIG_OTTLA_SCHEMA_REGISTRY_LISTENER, &count);
+    *server = NULL;
+    if (count > HTTP_REGISTRY_MAX_LISTENERS) {
+        log_error("config", "ottla.schema.registry.listener takes at most %d addresses.",
+                  HTTP_REGISTRY_MAX_LISTENERS);
+        return STATUS_INVALID;
+    }
+    enum status status = plan.address.length > 0 ? add_server(plan, server) : STATUS_OK;
+    plan.is_registry_port = true;
+    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+        plan.address = ports[i];
+        status = add_server(plan, server);
+    }
+    return status;
 }
 
 void http_server_stop(struct http_server *server)
@@ -275,6 +331,10 @@ void http_server_stop(struct http_server *server)
     server->gate = NULL;
     http_connections_free(server->connections);
     server->connections = NULL;
+    http_server_stop(server->next);
+    if (server->next == NULL) {
+        server->services->apis[HTTP_SERVICE_REGISTRY]->close(server->registry);
+    }
 }
 
 void http_server_free(struct http_server *server)
@@ -287,7 +347,11 @@ void http_server_free(struct http_server *server)
         event_free(server->stop_event);
     }
     scraper_free(server->scraper);
-    http_gateway_free(server->gateway);
+    for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
+        http_gateway_free(server->gateways[i]);
+    }
+    http_server_free(server->next);
+    free(server->registry_topic);
     free(server->api_obstacle);
     if (server->base != NULL) {
         event_base_free(server->base);

@@ -1,5 +1,6 @@
 /* The HTTP listener (ottla.http.listener), on a thread of its own: health checks, metrics, the JSON
- * API and the console. */
+ * API, the Schema Registry and the console. Each port of ottla.schema.registry.listener is a
+ * further server of this kind. */
 #ifndef OTTLA_BROKER_HTTP_SERVER_H
 #define OTTLA_BROKER_HTTP_SERVER_H
 
@@ -8,13 +9,13 @@
 #include "base/status.h"
 
 struct broker;
-struct http_api;
+struct http_services;
 struct http_server;
 
 /* Binds the port and serves from now on; the broker must be configured, but not open.
- * *server is null if the listener is off or the default port is taken. An error is logged,
+ * *server is null if there is no port to serve. An error is logged,
  * and is to fail the start. `budget_bytes` is the node's whole memory budget. */
-MUST_USE enum status http_server_start(struct broker *broker, const struct http_api *api,
+MUST_USE enum status http_server_start(struct broker *broker, const struct http_services *api,
                                        size_t budget_bytes, struct http_server **server);
 
 /* Ends the thread and closes all sockets; before the broker is freed. Null is allowed. */

@@ -33,7 +33,7 @@
 #include "storage/log_writer.h"
 #include "storage/flush/write_pacer.h"
 
-struct http_api;
+struct http_services;
 struct mirror_service;
 
 /* Both are called again if the broker restarts itself. */
@@ -89,7 +89,7 @@ extern const struct replicas_listener server_replicas_listener;
 /* Runs a broker until it is told to stop by SIGTERM or SIGINT. Exit code: 0 after a clean stop, 1
  * when it could not start; then one line in the log says why. `listener` may be null. */
 int broker_run(const struct config *config, const struct ready_listener *listener,
-               const struct http_api *api, const struct mirror_service *mirror);
+               const struct http_services *api, const struct mirror_service *mirror);
 
 /* How the journal in that directory is to be opened. */
 struct journal_settings broker_journal_settings(const struct config *config, const char *directory,

@@ -97,7 +97,7 @@ static void harden(const struct config *config)
 }
 
 static int run_once(const struct config *config, const struct ready_listener *listener,
-                    const struct http_api *api, const struct mirror_service *mirror,
+                    const struct http_services *api, const struct mirror_service *mirror,
                     const sigset_t *signals, uint64_t *dir_retry_ms)
 {
     struct broker *broker = broker_new(config, true);
@@ -136,7 +136,7 @@ static void *resize_for_libevent(void *old, size_t size)
 }
 
 int broker_run(const struct config *config, const struct ready_listener *listener,
-               const struct http_api *api, const struct mirror_service *mirror)
+               const struct http_services *api, const struct mirror_service *mirror)
 {
     sigset_t signals;
     assert(config != NULL);

@@ -12,7 +12,7 @@
 #include "broker/quorum/early_question.h"
 #include "broker/server/broker.h"
 #include "broker/security/node_security.h"
-#include "services/http_api/api.h"
+#include "cli/services.h"
 #include "services/mirror/service.h"
 #include "cli/container/health.h"
 #include "cli/container/topic_list.h"
@@ -216,7 +216,7 @@ int startup_run_broker(const struct config *config, int health_file, struct memb
     startup.pending.timeout_ms = CREATE_TIMEOUT_MS;
     sem_init(&startup.stop, 0, 0);
     const struct ready_listener listener = {on_ready, on_stopped, &startup, on_starting};
-    int code = broker_run(config, &listener, &json_api, &mirror_service);
+    int code = broker_run(config, &listener, &node_services, &mirror_service);
     code = presence_stop(startup.presence) ? code : 1;
     sem_destroy(&startup.stop);
     arena_free(&startup.arena);

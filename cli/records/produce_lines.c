@@ -52,6 +52,7 @@ static bool send_line(struct session *session, struct view line, int64_t number)
     array_arena_init(&arena);
     const char *error = run->parse != NULL ? run->parse(&arena, line, &record)
                                            : line_parser_parse(&run->parser, &arena, line, &record);
+    error = error == NULL && run->convert != NULL ? run->convert(run->converter, &record) : error;
     bool goes_on = error == NULL;
     if (error != NULL) {
         command_error("%s on line number %" PRId64 ": '%.*s'", error, number, VIEW_PRINT(line));

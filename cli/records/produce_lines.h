@@ -10,6 +10,9 @@ struct produce_lines {
     struct line_parser parser;
     /* Replaces the parser if it is not null. */
     const char *(*parse)(struct arena *arena, struct view line, struct producer_record *record);
+    /* Changes each parsed record if it is not null. Returns an error message, or null. */
+    const char *(*convert)(void *converter, struct producer_record *record);
+    void *converter;
     struct producer_record base; /* the fields that a line does not set */
     struct strings values;       /* if there are any, they replace stdin */
     bool is_synchronous;         /* each record is acknowledged before the next is sent */

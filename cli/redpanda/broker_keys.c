@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "broker/config/endpoint.h"
 #include "cli/redpanda/start_flags.h"
 #include "protocol/crc32c.h"
@@ -396,6 +397,35 @@ static void derive_admin(struct derivation *own)
     }
 }
 
+/* A port stays off if it asks for TLS, or for a login that the broker does not have. */
+static void derive_registry(struct derivation *own)
+{
+    struct strings ports = {0};
+    bool needs_tls = false;
+    EACH(prop, *own->props) {
+        if (text_starts_with(prop->key, "schema_registry.schema_registry_api_tls")) {
+            needs_tls |=
+                strstr(prop->key, ".enabled") != NULL && strcasecmp(prop->value, "false") != 0;
+        } else if (text_starts_with(prop->key, "schema_registry.schema_registry_api")) {
+            prop->key = text_format(own->arena, "redpanda%s", strchr(prop->key, '.'));
+        }
+    }
+    struct addresses_of_key addresses = take_addresses(own, "schema_registry_api", "8081");
+    EACH(address, addresses) {
+        if (needs_tls || (strcmp(address->login, "http_basic") == 0 && !own->result->has_login)) {
+            log_warn("redpanda",
+                     "The schema registry's port %s is off: its TLS or login settings are not "
+                     "supported.",
+                     address->port);
+        } else {
+            strings_add(own->arena, &ports, host_port(own, address));
+        }
+    }
+    if (ports.count > 0) {
+        set(own, "ottla.schema.registry.listener", strings_join(own->arena, ports, ","));
+    }
+}
+
 const char *broker_keys_derive(struct arena *arena, struct props *props, const char *bootstrap_user,
                                struct broker_keys *result)
 {
@@ -409,6 +439,7 @@ const char *broker_keys_derive(struct arena *arena, struct props *props, const c
     derive_access(&own, has_sasl);
     error = error != NULL ? error : derive_quorum(&own);
     derive_admin(&own);
+    derive_registry(&own);
     set(&own, "listeners", strings_join(arena, own.listeners, ","));
     set(&own, "advertised.listeners", strings_join(arena, own.advertised, ","));
     set(&own, "listener.security.protocol.map", strings_join(arena, own.protocols, ","));

@@ -66,13 +66,12 @@ static void log_unused(struct arena *arena, struct props flags, struct props pro
         }
     }
     EACH(name, names) {
-        wants_service |= strstr(*name, "pandaproxy") != NULL || strstr(*name, "registry") != NULL;
+        wants_service |= strstr(*name, "pandaproxy") != NULL;
     }
     if (names.count > 0) {
         log_at(wants_service ? LOG_WARN : LOG_INFO, LOG,
                "%sIgnoring these settings of Redpanda: %s",
-               wants_service ? "There is no HTTP proxy or schema registry. " : "",
-               strings_join(arena, names, ", "));
+               wants_service ? "There is no HTTP proxy. " : "", strings_join(arena, names, ", "));
     }
 }
 

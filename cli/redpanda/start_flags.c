@@ -17,6 +17,8 @@ static const struct address_flag {
      ""},
     {"rpc-addr", "REDPANDA_RPC_ADDRESS", "redpanda.rpc_server", ""},
     {"advertise-rpc-addr", "REDPANDA_ADVERTISE_RPC_ADDRESS", "redpanda.advertised_rpc_api", ""},
+    {"schema-registry-addr", "REDPANDA_SCHEMA_REGISTRY_ADDRESS",
+     "schema_registry.schema_registry_api", ""},
     {"seeds", "REDPANDA_SEEDS", "redpanda.seed_servers", ".host"},
 };
 

@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "cli/shortcuts/position.h"
+#include "cli/records/typed_records.h"
+#include "cli/shortcuts/schema.h"
 #include "client/records/record_json.h"
 #include "cli/shortcuts/report.h"
 #include "cli/records/consume_records.h"
@@ -21,6 +23,9 @@ static const struct option_spec options[] = {
     {"partition|p", "index", "Read only this partition.", OPTION_INT32},
     {"verbose|v", NULL, "Print time, topic, partition, offset and key before each value."},
     {"json", NULL, "Print each record as a JSON object on one line."},
+    {"decode|d", NULL,
+     "Print keys and values that have a schema id as JSON. --registry implies it."},
+    OPTION_REGISTRY,
     OPTIONS_PEOPLE,
     {0},
 };
@@ -29,6 +34,7 @@ struct printer {
     bool is_json;
     bool is_verbose;
     bool escapes;
+    struct typed_records typed;
 };
 
 static void print_bytes(const struct printer *printer, struct view bytes, char end)
@@ -67,6 +73,20 @@ static bool print(void *context, const struct consumed *consumed)
     }
     print_bytes(printer, record->value, '\n');
     return true;
+}
+
+/* A record that does not fit its schema is printed as it is. */
+static bool print_decoded(void *context, const struct consumed *consumed)
+{
+    struct printer *printer = context;
+    struct consumed decoded = *consumed;
+    const char *error = typed_records_decode(&printer->typed, &decoded);
+    if (error != NULL) {
+        command_error("Offset %" PRId64 " of %s-%d: %s", consumed->record.offset, consumed->topic,
+                      consumed->partition, error);
+    }
+    return (error == NULL || !typed_records_lacks_registry(&printer->typed)) &&
+           print(printer, &decoded);
 }
 
 static const char *read_options(struct command *command, struct consume_records *run)
@@ -138,11 +158,20 @@ static int run(struct command *command)
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
+    typed_records_init(&printer.typed);
+    if (options_count(command->options, "decode|registry") > 0) {
+        printer.typed.registry = people_registry(command);
+        printer.typed.decodes[0] = printer.is_json || printer.is_verbose;
+        printer.typed.decodes[1] = true;
+        records.print = print_decoded;
+    }
     if (!command_start_client(command, "ottla") ||
         check_topics(command, records.subscription.topics) != 0) {
         return 1;
     }
-    return consume_records_run(command->client, &records);
+    int code = consume_records_run(command->client, &records);
+    typed_records_free(&printer.typed);
+    return code;
 }
 
 int people_consume_main(int count, char **words)

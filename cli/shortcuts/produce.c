@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/records/typed_records.h"
+#include "cli/shortcuts/schema.h"
 #include "client/records/record_json.h"
 #include "cli/records/produce_lines.h"
 
@@ -15,6 +17,10 @@ static const struct option_spec options[] = {
     {"partition|p", "index", "The partition; the default depends on the key.", OPTION_INT32},
     {"compression|z", "codec", "gzip, snappy, lz4 or zstd."},
     {"json", NULL, "Each line is a JSON object, as `ottla consume --json` prints it."},
+    {"subject", "name", "Encode each value, which is JSON, with this subject's latest schema."},
+    {"subject-of-key", "name", "The same for keys."},
+    {"message", "name", "The Protobuf message of the values, if not the first.", 0, "subject"},
+    OPTION_REGISTRY,
     OPTIONS_PEOPLE,
     {0},
 };
@@ -71,7 +77,23 @@ static const char *read_options(struct command *command, struct produce_lines *l
                  : producer_settings_read(command->arena, &command->props, &lines->settings);
 }
 
-static int run(struct command *command)
+static const char *prepare_schemas(struct command *command, struct typed_records *typed,
+                                   struct produce_lines *lines)
+{
+    const struct options *given = command->options;
+    if (options_count(given, "subject|subject-of-key") == 0) {
+        return options_has(given, "registry") ? "--registry needs --subject." : NULL;
+    }
+    typed->registry = people_registry(command);
+    typed->sides[0].source.subject = options_value(given, "subject-of-key");
+    typed->sides[1].source = (struct typed_source){options_value(given, "subject"),
+                                                   .message = options_value(given, "message")};
+    lines->convert = typed_records_encode;
+    lines->converter = typed;
+    return typed_records_prepare(typed);
+}
+
+static int produce(struct command *command, struct typed_records *typed)
 {
     struct strings words = command->options->words;
     if (!people_expect_words(command, 1, -1, "topic")) {
@@ -87,6 +109,10 @@ static int run(struct command *command)
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
+    error = prepare_schemas(command, typed, &lines);
+    if (error != NULL) {
+        return command_error("%s", error);
+    }
     if (!command_start_client(command, "ottla")) {
         return 1;
     }
@@ -99,6 +125,15 @@ static int run(struct command *command)
         people_progress("Produced %" PRId64 " record%s to %s.\n", lines.acknowledged,
                         lines.acknowledged == 1 ? "" : "s", lines.topic);
     }
+    return code;
+}
+
+static int run(struct command *command)
+{
+    struct typed_records typed;
+    typed_records_init(&typed);
+    int code = produce(command, &typed);
+    typed_records_free(&typed);
     return code;
 }
 

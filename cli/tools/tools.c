@@ -6,6 +6,10 @@
 
 const struct tool tools[] = {
     {"kafka-acls", "AclCommand", "Add, remove and list ACLs", kafka_acls_main},
+    {"kafka-avro-console-consumer", NULL, "Write Avro records to stdout as JSON",
+     kafka_avro_console_consumer_main},
+    {"kafka-avro-console-producer", NULL, "Produce the JSON lines of stdin as Avro",
+     kafka_avro_console_producer_main},
     {"kafka-broker-api-versions", "BrokerApiVersionsCommand",
      "Print the API versions of each broker", kafka_broker_api_versions_main},
     {"kafka-cluster", "ClusterTool", "Show the cluster id and nodes; unregister a broker",

@@ -17,6 +17,8 @@ const struct tool *tools_find(const char *program);
 
 /* The entry functions. */
 int kafka_acls_main(int count, char **words);
+int kafka_avro_console_consumer_main(int count, char **words);
+int kafka_avro_console_producer_main(int count, char **words);
 int kafka_broker_api_versions_main(int count, char **words);
 int kafka_cluster_main(int count, char **words);
 int kafka_configs_main(int count, char **words);

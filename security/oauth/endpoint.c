@@ -4,14 +4,11 @@
 #include <assert.h>
 #include <ctype.h>
 #include <poll.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#define CURL_DISABLE_TYPECHECK
-#include <curl/curl.h>
 #include <jansson.h>
 
 #include "base/memory.h"
@@ -19,41 +16,11 @@
 #include "io/config_file.h"
 #include "io/file_whole.h"
 #include "io/kept_files.h"
-#include "security/library.h"
+#include "security/curl.h"
 #include "security/setting.h"
 #include "security/stores/key_store.h"
 
-/* curl.h also defines this function as a macro. */
-#undef curl_easy_setopt
-#undef curl_easy_getinfo
-
-/* clang-format off */
-#define CURL_FUNCTIONS(F) \
-    F(easy_cleanup) F(easy_getinfo) F(easy_init) F(easy_perform) F(easy_setopt) F(easy_strerror) \
-    F(global_init)
-/* clang-format on */
-#define CURL_FIELD(name) __typeof__(curl_##name) *(name);
-#define CURL_PLACE(name) {"curl_" #name, offsetof(struct curl_table, name)},
-
 enum { DEFAULT_TIMEOUT_MS = 10000, PAUSE_SLICE_MS = 100 };
-
-struct curl_table {
-    CURL_FUNCTIONS(CURL_FIELD)
-};
-
-static struct curl_table curl;
-static pthread_once_t once = PTHREAD_ONCE_INIT;
-static struct security_failure load_failure; /* empty: loaded */
-
-static void load(void)
-{
-    static const struct library_symbol symbols[] = {CURL_FUNCTIONS(CURL_PLACE){NULL, 0}};
-    library_load("libcurl.so.4", "libcurl (Debian's package libcurl4)", symbols, &curl,
-                 &load_failure);
-    if (load_failure.text[0] == '\0' && curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        security_fail(&load_failure, "cannot initialize libcurl");
-    }
-}
 
 static bool has_prefix(const char *text, const char *prefix)
 {
@@ -144,9 +111,7 @@ bool oauth_endpoint_open(struct oauth_endpoint *endpoint, struct sasl_setting ur
     if (!has_prefix(url.value, "http://") && !has_prefix(url.value, "https://")) {
         return security_fail(failure, "%s must start with http://, https:// or file:", url.name);
     }
-    pthread_once(&once, load);
-    return (load_failure.text[0] == '\0' ||
-            security_fail(failure, "%s: %s", url.name, load_failure.text)) &&
+    return (curl_load(failure) || security_fail(failure, "%s: %s", url.name, failure->text)) &&
            setting_number(setting_of(settings, "sasl.login.connect.timeout.ms"), 1,
                           &endpoint->connect_ms, failure) &&
            setting_number(setting_of(settings, "sasl.login.read.timeout.ms"), 1, &endpoint->read_ms,

@@ -22,6 +22,7 @@ http_api_sources = [openapi_document] + files(
   'read.c',
   'replay.c',
   'routes.c',
+  'schemas.c',
   'security.c',
   'tokens.c',
   'topics.c',

@@ -213,7 +213,16 @@ def read_records() -> Json:
         "value_": nullable(TEXT),
         "value_base64_": TEXT,
     }
-    record = members(**PARTITION, offset=INT, timestamp=INT, **pair, headers=array(members(**pair)))
+    decoded = members(schema_id_=INT, schema_type_=TEXT, json_=TEXT, error_=TEXT)
+    record = members(
+        **PARTITION,
+        offset=INT,
+        timestamp=INT,
+        **pair,
+        headers=array(members(**pair)),
+        key_decoded_=decoded,
+        value_decoded_=decoded,
+    )
     result = members(
         items=array(record),
         next=about(TEXT, "`cursor` for the next request."),
@@ -231,6 +240,7 @@ def read_records() -> Json:
         "limit_": PAGING["limit_"],
         "wait_ms_": about(between(0, 5000), "Wait this long if there is no record."),
         "isolation_": {**one_of("read_committed read_uncommitted"), "default": "read_committed"},
+        "decode_": about({"type": "boolean"}, "Decode and search data that has a schema id."),
         "key_": about(TEXT, "The key is this."),
         "contains_": about(TEXT, "The key, the value or a header's value contains this."),
         "header_": about(TEXT, "A header has this name."),
@@ -259,9 +269,13 @@ def record_paths() -> Json:
         partition_=nullable(between(0)),
         timestamp_=between(-1, INT64_MAX),
         headers_=array(members(**pair)),
+        key_decoded_=ignored,
+        value_decoded_=ignored,
         topic_=ignored,
         offset_=ignored,
     )
+    subject = about(TEXT, "Encode the JSON with the latest schema of this subject.")
+    message = about(TEXT, "Its Protobuf message, if not the first.")
     before = about(between(-1, INT64_MAX), "An offset, or -1 for all records.")
     return {
         "/topics/{topic}/records": {
@@ -269,7 +283,13 @@ def record_paths() -> Json:
             "post": operation(
                 "Writes records with acks=all. Status 207 means that some of them failed.",
                 items(members(partition=INT, offset=KNOWN_INT, error_=ERROR)),
-                takes=body(records=array(record, minItems=1, maxItems=10000)),
+                takes=body(
+                    records=array(record, minItems=1, maxItems=10000),
+                    key_subject_=subject,
+                    key_message_=message,
+                    value_subject_=subject,
+                    value_message_=message,
+                ),
                 statuses=(200, 207),
             ),
             "delete": operation(

@@ -3,6 +3,7 @@
 
 #include "services/http_api/delivery.h"
 #include "services/http_api/handlers.h"
+#include "services/http_api/schemas.h"
 #include "client/records/partitioner.h"
 #include "client/records/record_json.h"
 #include "io/clock.h"
@@ -104,9 +105,20 @@ static json_t *results_of(struct exchange *exchange, struct records records,
     return json_pack("{so}", "items", items);
 }
 
+static bool encode_records(struct conversions *conversions, struct records records)
+{
+    bool is_done = true;
+    for (int32_t i = 0; i < records.count && is_done; i++) {
+        is_done = conversions_encode(conversions, &records.items[i], i);
+    }
+    conversions_free(conversions);
+    return is_done;
+}
+
 json_t *api_produce_records(struct exchange *exchange)
 {
     const json_t *list = api_member(exchange, exchange->body, "records", JSON_ARRAY, true);
+    struct conversions conversions = conversions_for_writing(exchange);
     struct records records = {0};
     for (size_t i = 0; i < json_array_size(list) && json_array_size(list) <= RECORDS_MAX; i++) {
         read_record(exchange, json_array_get(list, i), ARRAY_PUSH(exchange->arena, records));
@@ -114,7 +126,8 @@ json_t *api_produce_records(struct exchange *exchange)
     if (records.count == 0) {
         api_complain(exchange, "\"records\" must have 1 to %d records.", RECORDS_MAX);
     }
-    if (!api_ready(exchange) || !choose_partitions(exchange, records)) {
+    if (!api_ready(exchange) || !encode_records(&conversions, records) ||
+        !choose_partitions(exchange, records)) {
         return NULL;
     }
     struct partition_batches batches = build_batches(exchange->arena, records);

@@ -10,6 +10,7 @@
 #include "services/http_api/export.h"
 #include "services/http_api/filter.h"
 #include "services/http_api/handlers.h"
+#include "services/http_api/schemas.h"
 #include "client/records/record_json.h"
 #include "client/util/text.h"
 #include "io/clock.h"
@@ -43,6 +44,7 @@ struct lane {
 struct reading {
     struct exchange *exchange;
     struct filter filter;
+    struct conversions conversions;
     int64_t limit;
     bool reads_committed;
     struct topic_partitions partitions;
@@ -191,15 +193,17 @@ static size_t estimate_bytes(const struct record *record)
 static bool take(struct reading *reading, struct lane *lane, const struct consumed *one)
 {
     const struct record *record = &one->record;
-    size_t bytes = estimate_bytes(record);
+    size_t decoded_bytes = conversions_bytes(&reading->conversions);
+    size_t bytes = estimate_bytes(record) + decoded_bytes;
     if (bytes <= RECORD_MAX_BYTES) {
         size_t tree_bytes = 3 * (record->body.length + (size_t)record->header_count * HEADER_BYTES);
-        if (!api_reserve(reading->exchange, bytes + tree_bytes)) {
+        if (!api_reserve(reading->exchange, bytes + tree_bytes + decoded_bytes)) {
             lane->position = record->offset;
             reading->scanned_records--;
             return false;
         }
         json_t *item = record_json_of(one);
+        conversions_describe(&reading->conversions, item);
         export_record(reading->format, item, reading->count++ == 0,
                       &reading->exchange->call->response);
         json_decref(item);
@@ -251,13 +255,17 @@ static bool scan(struct reading *reading, int32_t index, int64_t share,
         }
         reading->scanned_records++;
         reading->scanned_bytes += (int64_t)one.record.body.length;
-        if (filter_matches(&reading->filter, &one.record)) {
+        struct record decoded = one.record;
+        bool is_decoded = conversions_decode(&reading->conversions, &decoded);
+        if (filter_matches(&reading->filter, &one.record) ||
+            (is_decoded && filter_matches(&reading->filter, &decoded))) {
             if (!take(reading, lane, &one)) {
                 return false;
             }
             share--;
         }
-        if (reading->scanned_bytes - checked_bytes >= CLOCK_EVERY_BYTES) {
+        if (reading->scanned_bytes - checked_bytes >= CLOCK_EVERY_BYTES ||
+            conversions_bytes(&reading->conversions) > 0) {
             checked_bytes = reading->scanned_bytes;
             share = has_time(reading) ? share : 0;
         }
@@ -411,7 +419,7 @@ json_t *api_read_records(struct exchange *exchange)
 {
     static const char *const formats[] = {"json", "jsonl", "csv", NULL};
     static const char *const isolations[] = {"read_uncommitted", "read_committed", NULL};
-    struct reading reading = {exchange, filter_read(exchange)};
+    struct reading reading = {exchange, filter_read(exchange), conversions_for_reading(exchange)};
     const struct start start = read_start(exchange);
     int64_t wait_ms = api_query_number(exchange, "wait_ms", 0, WAIT_MAX_MS, 0);
     reading.format = (enum export_format)api_choice(
@@ -431,6 +439,7 @@ json_t *api_read_records(struct exchange *exchange)
     export_start(reading.format, &exchange->call->response);
     json_t *result =
         seek(&reading, &start) && read_or_wait(&reading, wait_ms) ? finish(&reading) : NULL;
+    conversions_free(&reading.conversions);
     buffer_free(&reading.fetched.scratch);
     return result;
 }

@@ -65,6 +65,12 @@ def test_flags_become_settings():
         assert "levels" in node.run("redpanda", "start", "--print-settings")[2]
 
 
+def test_the_schema_registrys_ports_are_opened():
+    key, flag = "ottla.schema.registry.listener", "--schema-registry-addr"
+    assert settings(f"{flag} in://0.0.0.0,out://a:18081")[key] == "0.0.0.0:8081,a:18081"
+    assert not settings(f"{flag} in://a:1|http_basic").get(key)
+
+
 def test_values_may_be_quoted():
     flags = "--node-id {0}1{0} --advertise-rpc-addr={0}b:2{0} --kafka-addr {0}x://c:3,y://c:4{0}"
     plain = settings(flags.format(""), "--seeds a:1,b:2")

@@ -38,3 +38,7 @@ executable('fuzz_search', 'fuzz_search.c', '../../services/http_api/exchange.c',
   '../../services/http_api/filter.c', '../../services/http_api/json_scan.c',
   dependencies: [cli_dep, libevent, libevent_extra], c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
+executable('fuzz_schema', 'fuzz_schema.c', dependencies: schema_dep, c_args: '-fsanitize=fuzzer',
+  link_args: '-fsanitize=fuzzer')
+executable('fuzz_registry', 'fuzz_registry.c', dependencies: registry_dep,
+  c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')

@@ -42,6 +42,7 @@ LAYERS = (
     "client/zookeeper/",
     "broker/takeover/",
     "services/mirror/",
+    "services/schema_registry/",
     "services/http_api/",
     "cli/command/",
     "cli/records/",

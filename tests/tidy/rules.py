@@ -10,7 +10,7 @@ P95_FUNCTION = 50
 ASSERTS_PER_1000_LINES = 25
 # Most of cli/ handles input from users and brokers, which must not reach an assert.
 CLI_ASSERTS_PER_1000_LINES = 15
-TOOL_FOLDERS = ("client", "services", "cli")
+TOOL_FOLDERS = ("client", "services", "cli", "schema")
 
 # What each room may include. broker and whatever is built on it may use everything.
 ROOMS = {
@@ -18,10 +18,11 @@ ROOMS = {
     "io": {"base", "io"},
     "protocol": {"base", "protocol", "messages"},
     "security": {"base", "io", "protocol", "messages", "security"},
+    "schema": {"base", "schema"},
     "raft": {"base", "raft"},
     "storage": {"base", "io", "protocol", "messages", "storage"},
 }
-PURE_ROOMS = ("protocol", "raft")
+PURE_ROOMS = ("protocol", "raft", "schema")
 PURE_COORDINATORS = tuple(f"broker/coordinator/{name}/"
                           for name in ("common", "group", "transaction", "share"))
 IMPURE_HEADERS = re.compile(r"sys/.*|fcntl\.h|unistd\.h|pthread\.h|threads\.h|time\.h|poll\.h|"
@@ -46,7 +47,7 @@ MUTABLE_STATICS = {"base/log.c"}
 # So is the heap, with its counter and its depot of freed memory.
 MUTABLE_STATICS |= {"base/memory.c", "base/memory_cache.c"}
 # So is a loaded library: these are set once, under pthread_once.
-MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/oauth/endpoint.c"}
+MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/curl.c"}
 # So are the copies of secrets, which are made before the first thread starts.
 MUTABLE_STATICS |= {"io/kept_files.c"}
 HALF_DONE = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK")) + r")\b")

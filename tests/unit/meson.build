@@ -1,5 +1,6 @@
 # Each folder's meson.build names its test files; one executable for one source file under test.
-foreach part : ['base', 'protocol', 'security', 'raft', 'storage', 'broker', 'services', 'cli']
+foreach part : ['base', 'protocol', 'security', 'raft', 'storage', 'broker', 'schema', 'services',
+                'cli']
   if fs.exists(part / 'meson.build')
     subdir(part)
   endif

@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "broker/api/records/delay_split.h"
+#include "broker/api/records/schema_ids.h"
 #include "messages/errors.h"
 #include "protocol/legacy/up_conversion.h"
 
@@ -69,7 +70,8 @@ static bool reads_records(const struct batch_check *check)
     const struct topic_settings *settings = check->settings;
     const struct batch_header *header = &check->header;
     if (check->opens_compressed || batch_compression(header) == COMPRESSION_NONE ||
-        settings->compacts || settings->delays_delivery || recompresses(check)) {
+        settings->compacts || settings->delays_delivery || recompresses(check) ||
+        check->schema_ids != NULL) {
         return true;
     }
     return !settings->uses_append_time &&
@@ -146,6 +148,9 @@ static bool check_record(struct batch_checker *checker, const struct record_summ
         }
         check->delayed_count++;
         why = why != NULL ? why : delay_error(check, &record->delay);
+    }
+    if (check->schema_ids != NULL && why == NULL) {
+        why = schema_ids_add_record(check->schema_ids, settings);
     }
     if (why != NULL) {
         refuse(&check->refusal, index);
@@ -270,6 +275,8 @@ static bool begin(struct batch_checker *checker, struct batch_check *check, int6
     *credit -= batch_check_uses_codec(check) ? CODEC_START_COST : 0;
     checker->stream.decompressor.is_strict = true;
     checker->stream.reads_delays = check->settings->delays_delivery;
+    checker->stream.observe = check->schema_ids != NULL ? schema_ids_observe : NULL;
+    checker->stream.observer = check->schema_ids;
     check->delayed_count = 0;
     enum status status = record_stream_start(&checker->stream, check->batch, &check->header);
     if (status != STATUS_OK) {

@@ -50,6 +50,9 @@ struct batch_check {
      * `repacked` have the others. */
     int32_t delayed_count;
     struct block *delayed;       /* the batch of those; else null; the caller's */
+    /* Only with schema validation; the caller sets and frees them. */
+    const struct topic_image *topic;
+    struct schema_ids *schema_ids;
 };
 
 /* The state of the check in progress. Starts zeroed; serves one check after the other. */

@@ -8,12 +8,14 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "base/memory.h"
 #include "broker/node.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
 #include "broker/api/records/produce_forward.h"
+#include "broker/api/records/schema_ids.h"
 #include "broker/api/records/validation.h"
 #include "broker/api/transactions/verification.h"
 #include "broker/request/authorize.h"
@@ -502,6 +504,10 @@ static void begin_part(struct request *request, struct produce_part *part,
         check->may_delay = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_QUEUES;
         check->opens_compressed =
             config_bool(request->home->broker->config, CONFIG_OTTLA_VALIDATE_COMPRESSED_RECORDS);
+        if (topic_settings_validate_schemas(check->settings)) {
+            check->topic = part->topic;
+            check->schema_ids = request_take(request, 1, sizeof *check->schema_ids);
+        }
     }
 }
 
@@ -595,6 +601,9 @@ static void produce_release(struct request *request)
         block_unref(state->parts[i].check->repacked);
         block_unref(state->parts[i].check->delayed);
         refusal_free(&state->parts[i].check->refusal);
+        if (state->parts[i].check->schema_ids != NULL) {
+            memory_free(state->parts[i].check->schema_ids->items);
+        }
     }
 }
 

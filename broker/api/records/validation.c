@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/api/records/schema_lookup.h"
+#include "broker/node.h"
 #include "broker/request/request_quota.h"
 #include "messages/errors.h"
 
@@ -23,6 +25,8 @@ struct validator {
     struct shard_task task;
     struct validation_queue usual;
     struct validation_queue large;
+    struct validation_queue parked; /* for the Schema Registry */
+    struct schema_cache *schemas;
     int64_t credit; /* left for the usual queue until the task runs */
 };
 
@@ -32,11 +36,12 @@ static struct validation *head_of(const struct validation_queue *queue)
     return link == NULL ? NULL : container_of(link, struct validation, link);
 }
 
-static bool uses_codec(const struct validation *validation)
+static bool may_wait(const struct validation *validation)
 {
     for (int32_t i = 0; i < validation->count; i++) {
         const struct batch_check *check = &validation->checks[i];
-        if (check->settings != NULL && batch_check_uses_codec(check)) {
+        if (check->settings != NULL &&
+            (check->schema_ids != NULL || batch_check_uses_codec(check))) {
             return true;
         }
     }
@@ -76,12 +81,52 @@ static void finish(struct validator *validator, struct validation *validation)
     validation->done(validation);
 }
 
+static void schema_looked_up(struct shard *shard, struct mail *mail);
+
+/* Finishes the validation, or parks it for one lookup. */
+static void check_schemas(struct validator *validator, struct validation *validation)
+{
+    assert(validation->lookup == NULL);
+    for (; validation->approved < validation->count; validation->approved++) {
+        struct batch_check *check = &validation->checks[validation->approved];
+        if (check->schema_ids != NULL) {
+            validation->lookup = schema_lookup_next(&validator->schemas, validator->shard, check);
+        }
+        if (validation->lookup != NULL) {
+            const struct schema_directory *directory = validator->shard->broker->schemas;
+            validation->lookup->validation = validation;
+            validation->lookup->mail.run = schema_looked_up;
+            list_remove(&validation->link);
+            list_push_back(&validator->parked.requests, &validation->link);
+            directory->ask(directory->context, validation->lookup);
+            return;
+        }
+    }
+    finish(validator, validation);
+}
+
+static void schema_looked_up(struct shard *shard, struct mail *mail)
+{
+    struct schema_lookup *lookup = container_of(mail, struct schema_lookup, mail);
+    struct validation *validation = lookup->validation;
+    if (validation != NULL) {
+        struct validator *validator = shard->validator;
+        assert(validation->lookup == lookup);
+        validation->lookup = NULL;
+        schema_lookup_apply(validator->schemas, &validation->checks[validation->approved],
+                            lookup->status);
+        check_schemas(validator, validation);
+        shard_background(shard, &validator->task); /* for the connection's next request */
+    }
+    free(lookup);
+}
+
 static void run_queue(struct validator *validator, struct validation_queue *queue, int64_t *credit)
 {
     struct validation *head;
     while (*credit > 0 && (head = head_of(queue)) != NULL) {
         if (run_checks(head, &queue->checker, credit)) {
-            finish(validator, head);
+            check_schemas(validator, head);
         } else if (queue == &validator->usual && head->spent > LARGE_CREDIT) {
             batch_checker_abandon(&queue->checker); /* its current batch starts again */
             list_remove(&head->link);
@@ -108,7 +153,7 @@ void validation_start(struct validation *validation)
     struct validator *validator = validation->request->home->validator;
     struct validation *before = connection == NULL ? NULL : connection->validating;
     assert(validation->done != NULL && validation->next == 0);
-    if (before == NULL && !uses_codec(validation)) {
+    if (before == NULL && !may_wait(validation)) {
         struct batch_checker checker = {0}; /* allocates nothing without a codec */
         int64_t credit = INT64_MAX;
         bool is_complete = run_checks(validation, &checker, &credit);
@@ -136,6 +181,14 @@ static void cancel_queue(struct validator *validator, struct validation_queue *q
     struct validation *head;
     batch_checker_abandon(&queue->checker);
     while ((head = head_of(queue)) != NULL) {
+        if (head->lookup != NULL) {
+            head->lookup->validation = NULL;
+        }
+        for (int32_t i = head->approved; i < head->next; i++) {
+            if (head->checks[i].schema_ids != NULL && head->checks[i].error == KAFKA_NONE) {
+                head->checks[i].error = KAFKA_NOT_LEADER_OR_FOLLOWER;
+            }
+        }
         for (; head->next < head->count; head->next++) {
             head->checks[head->next].error = KAFKA_NOT_LEADER_OR_FOLLOWER;
         }
@@ -147,6 +200,7 @@ void validator_cancel_all(struct shard *shard)
 {
     struct validator *validator = shard->validator;
     cancel_queue(validator, &validator->large); /* first: successors join the usual queue */
+    cancel_queue(validator, &validator->parked);
     cancel_queue(validator, &validator->usual);
     if (list_contains(&validator->task.link)) {
         list_remove(&validator->task.link);
@@ -161,6 +215,7 @@ void validator_open(struct shard *shard)
     validator->credit = TURN_CREDIT;
     list_init(&validator->usual.requests);
     list_init(&validator->large.requests);
+    list_init(&validator->parked.requests);
     shard->validator = validator;
 }
 
@@ -170,6 +225,8 @@ void validator_close(struct shard *shard)
     assert(head_of(&validator->usual) == NULL && head_of(&validator->large) == NULL);
     batch_checker_free(&validator->usual.checker);
     batch_checker_free(&validator->large.checker);
+    assert(head_of(&validator->parked) == NULL);
+    free(validator->schemas);
     free(validator);
     shard->validator = NULL;
 }

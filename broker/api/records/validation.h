@@ -3,7 +3,8 @@
  * A request whose batches need no codec is validated at once. The others share a credit of work for
  * each turn of the loop, and queue when it is spent. A request that needs unusually much work moves
  * to a second queue, so that it delays only its like. Produce requests of one connection finish in
- * the order in which they came. A shard decompresses at most two batches at a time.
+ * the order in which they came. A shard decompresses at most two batches at a time. A request that
+ * waits for the Schema Registry holds up only its own connection.
  */
 #ifndef OTTLA_BROKER_API_RECORDS_VALIDATION_H
 #define OTTLA_BROKER_API_RECORDS_VALIDATION_H
@@ -23,6 +24,8 @@ struct validation {
     struct validation *successor; /* the connection's next Produce request, if it waits for this */
     int32_t next;                 /* the first check that is not complete */
     int64_t spent;                /* credit */
+    int32_t approved;             /* the checks whose schema ids are decided */
+    struct schema_lookup *lookup; /* pending for the next one; else null */
 };
 
 /* Creates and releases shard->validator. */

@@ -1,4 +1,4 @@
-/* One request to the JSON API, as the HTTP listener hands it to the API's implementation. That is a
+/* One request to a service, as the HTTP listener hands it to its implementation. That is a
  * Kafka client of the cluster, which runs on a thread of its own and may block. */
 #ifndef OTTLA_BROKER_HTTP_API_CALL_H
 #define OTTLA_BROKER_HTTP_API_CALL_H
@@ -16,10 +16,14 @@ struct dial_security;
 
 struct http_api_call {
     const char *method;
-    const char *path;  /* after HTTP_API_PREFIX; not decoded */
+    const char *path;  /* after the service's prefix; not decoded */
     const char *query; /* likewise; empty if there is none */
     struct view body;
+    const char *body_type;     /* the Content-Type header, or empty */
+    const char *accepted_type; /* the Accept header, or empty */
+    uint64_t arrival_ns;
     struct principal principal;
+    bool is_from_node; /* a lookup for schema validation, with no client behind it */
     bool is_read_only;
     atomic_bool is_abandoned; /* the client has closed its connection, or the node stops */
     /* Whether other requests wait for a thread or for memory. */
@@ -31,9 +35,13 @@ struct http_api_call {
     size_t max_memory_bytes;
 
     /* Whether this node's ACLs allow the operation; a denial is audited under `route`. The null
-     * name stands for any resource of the type, or the cluster. */
+     * name stands for any resource of the type, or the cluster. A null route audits nothing. */
     bool (*authorize)(const struct http_api_call *call, const char *route,
                       enum acl_operation operation, enum acl_resource resource, struct view name);
+
+    /* Audits a change that is not a Kafka request of the principal. `response` may be null. */
+    void (*audit)(const struct http_api_call *call, const char *route, const char *response,
+                  int kafka_error);
 
     /* The way into the cluster: the brokers' addresses on one listener. */
     const char *host; /* of this node */
@@ -44,6 +52,11 @@ struct http_api_call {
     const struct dial_security *dial; /* to other nodes, as this node; null: PLAINTEXT */
     int interrupt_fd;                 /* readable when the node stops */
     void *session; /* the connections of an earlier call by this user from this host, or null */
+
+    /* The Schema Registry's state, and the user as which it reads and writes its topic. */
+    void *service;
+    struct principal service_principal;
+    int (*connect_as_service)(const struct http_api_call *call);
 
     /* The response. */
     int status;
@@ -60,6 +73,13 @@ struct http_api {
     void (*handle)(struct http_api_call *call);
     /* Does not block. */
     void (*free_session)(void *session);
+    /* Make and free the state that all calls share; null if there is none. Neither blocks. */
+    void *(*open)(const char *topic);
+    void (*close)(void *service);
+};
+
+struct http_services {
+    const struct http_api *apis[HTTP_SERVICE_NONE];
 };
 
 #endif

@@ -44,11 +44,11 @@ static bool is_loopback(struct view host)
            (family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&address));
 }
 
-static struct view bound_host(const struct broker *broker)
+static struct view bound_host(struct view address)
 {
     struct view host = VIEW_EMPTY;
     uint16_t port;
-    (void)host_port_parse(config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER), &host, &port);
+    (void)host_port_parse(address, &host, &port);
     return host;
 }
 
@@ -73,10 +73,10 @@ static bool has_sasl(const struct listener *listener)
 }
 
 /* Null, or how the HTTP listener lets in more than this Kafka listener. */
-static const char *weakness(const struct broker *broker, const struct listener *listener,
-                            const struct listener_security *http)
+static const char *weakness(const struct broker *broker, struct view address,
+                            const struct listener *listener, const struct listener_security *http)
 {
-    struct view host = bound_host(broker);
+    struct view host = bound_host(address);
     bool has_tls = listener->protocol == SECURITY_SASL_SSL || listener->protocol == SECURITY_SSL;
     assert(!listener->is_controller);
     if (needs_certificate(broker, listener) && !http->requires_certificate) {
@@ -100,7 +100,7 @@ static const char *weakness(const struct broker *broker, const struct listener *
     return NULL;
 }
 
-struct listener_security exposure_api_security(const struct broker *broker,
+struct listener_security exposure_api_security(const struct broker *broker, struct view address,
                                                const struct listener_security *http)
 {
     struct listener_security best = *http;
@@ -114,7 +114,7 @@ struct listener_security exposure_api_security(const struct broker *broker,
         struct listener_security with_login = *http;
         with_login.sasl = listener->security->sasl;
         assert(with_login.sasl != NULL);
-        bool fits = weakness(broker, listener, &with_login) == NULL;
+        bool fits = weakness(broker, address, listener, &with_login) == NULL;
         int rank = 2 * fits + 1 + !listener->is_inter_broker;
         if ((fits || is_forced(broker)) && rank > best_rank &&
             (http_takes_basic(with_login.sasl) || http_takes_bearer(with_login.sasl))) {
@@ -125,7 +125,8 @@ struct listener_security exposure_api_security(const struct broker *broker,
     return best;
 }
 
-const char *exposure_obstacle(const struct broker *broker, const struct listener_security *api)
+const char *exposure_obstacle(const struct broker *broker, struct view address,
+                              const struct listener_security *api)
 {
     bool has_login = api->sasl != NULL || api->requires_certificate;
     bool has_equal = is_forced(broker);
@@ -141,7 +142,7 @@ const char *exposure_obstacle(const struct broker *broker, const struct listener
         if (listener->is_controller) {
             continue;
         }
-        obstacle = weakness(broker, listener, api);
+        obstacle = weakness(broker, address, listener, api);
         /* An open listener beside one with a login is often meant for a private network. */
         if (!has_login && !is_forced(broker) &&
             (has_sasl(listener) || needs_certificate(broker, listener))) {
@@ -160,19 +161,19 @@ bool exposure_of_metrics(const struct broker *broker, const struct listener_secu
         is_secured |= broker->listeners.items[i].protocol != SECURITY_PLAINTEXT;
     }
     return is_secured && http->sasl == NULL && !http->requires_certificate &&
-           !is_loopback(bound_host(broker));
+           !is_loopback(bound_host(config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)));
 }
 
-static bool is_own_name(const struct broker *broker, struct view host)
+static bool is_own_name(const struct broker *broker, struct view address, struct view host)
 {
-    struct in6_addr address;
+    struct in6_addr parsed;
     char own[HOST_BYTES] = "";
     uint32_t count;
     const struct view *allowed =
         config_list(broker->config, CONFIG_OTTLA_HTTP_ALLOWED_HOSTS, &count);
     (void)gethostname(own, sizeof own - 1);
-    bool is_own = parse_address(host, &address) != AF_UNSPEC || is_loopback(host) ||
-                  is_named(host, view_text(own)) || is_named(host, bound_host(broker));
+    bool is_own = parse_address(host, &parsed) != AF_UNSPEC || is_loopback(host) ||
+                  is_named(host, view_text(own)) || is_named(host, bound_host(address));
     for (int i = 0; i < broker->listeners.count; i++) {
         is_own |= is_named(host, broker->listeners.items[i].advertised_host);
     }
@@ -190,10 +191,11 @@ static struct view host_of(const char *authority)
     return (struct view){(const uint8_t *)host, strcspn(host, is_bracketed ? "]" : ":")};
 }
 
-const char *exposure_check_host(const struct broker *broker, struct evhttp_request *request)
+const char *exposure_check_host(const struct broker *broker, struct view address,
+                                struct evhttp_request *request)
 {
     const char *host = evhttp_find_header(evhttp_request_get_input_headers(request), "Host");
-    return host != NULL && is_own_name(broker, host_of(host))
+    return host != NULL && is_own_name(broker, address, host_of(host))
                ? NULL
                : "The Host header names no host of this node; add it to ottla.http.allowed.hosts.";
 }

@@ -1,4 +1,4 @@
-/* Whether the API may be served, and to which web pages. */
+/* Whether the API may be served, and to which web pages. `address` is the listener's HOST:PORT. */
 #ifndef OTTLA_BROKER_HTTP_API_EXPOSURE_H
 #define OTTLA_BROKER_HTTP_API_EXPOSURE_H
 
@@ -9,19 +9,21 @@ struct evhttp_request;
 
 /* The security of the API: that of the HTTP listener, and if that has no login, the login of a
  * SASL listener. */
-struct listener_security exposure_api_security(const struct broker *broker,
+struct listener_security exposure_api_security(const struct broker *broker, struct view address,
                                                const struct listener_security *http);
 
 /* Null, or why the API is off. With ottla.http.api.enable=auto it is on only if some Kafka listener
  * lets in the same clients, and it has a login if any Kafka listener has one. */
-const char *exposure_obstacle(const struct broker *broker, const struct listener_security *api);
+const char *exposure_obstacle(const struct broker *broker, struct view address,
+                              const struct listener_security *api);
 
 /* Whether /metrics needs no login and is reachable from other hosts, on a node that restricts its
  * Kafka clients. */
 bool exposure_of_metrics(const struct broker *broker, const struct listener_security *http);
 
 /* Null, or the objection to a Host header that DNS rebinding could give. */
-const char *exposure_check_host(const struct broker *broker, struct evhttp_request *request);
+const char *exposure_check_host(const struct broker *broker, struct view address,
+                                struct evhttp_request *request);
 
 /* After that: null, or the objection to a request that a foreign web page has made. */
 const char *exposure_check_origin(struct evhttp_request *request);

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "broker/api/records/schema_lookup.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/http/api/memory_pool.h"
 #include "broker/http/api/session_pool.h"
@@ -26,19 +27,22 @@
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
+#include "messages/errors.h"
 
-enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 1024 * 1024 };
+enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 4 * 1024 * 1024 };
 enum { UNSENT_PART = 8, SMALL_RESPONSE_BYTES = 64 * 1024 }; /* of the memory budget */
 /* With the handler's own time, these stay below HTTP_PARKED_S. */
 enum { QUEUE_MAX_MS = 20000, DELAY_MAX_MS = 10000 };
 enum { BLOCKED_MAX_MS = 1000, WATCH_US = 50000 };
+enum { REGISTRY_BLOCKED_MAX_MS = 10000 }; /* many serializers do not retry */
 
 struct http_gateway {
-    struct broker *broker;
+    struct broker *broker; /* null in a process that runs only the registry */
     struct event_base *base;
     struct http_connections *connections;
     const struct http_api *api;
     struct session_pool *sessions;
+    void *service;
     struct listener listener; /* of the socket pairs: one of the node's, without its security */
     char *host;               /* null before the first request */
     const struct dial_security *dial;
@@ -55,12 +59,15 @@ struct http_gateway {
     int done_fd;
     int interrupt_fd;
     struct event *done_event;
+    struct schema_directory directory;
+    struct mailbox lookups; /* from the shards */
 };
 
 struct job {
     struct http_api_call call;
     struct list_link link;
     struct http_gateway *gateway;
+    struct schema_lookup *lookup; /* null: it has an HTTP request */
     struct shard *shard;
     struct arena arena;
     pthread_t thread;
@@ -68,13 +75,48 @@ struct job {
     atomic_bool is_done;
     struct event *delay; /* null: none */
     uint64_t arrival_ms;
+    uint64_t blocked_max_ms;
     struct memory_account memory;
 };
 
-static int connect_local(const struct http_api_call *call)
+static int connect_as(const struct http_api_call *call, const struct principal *principal)
 {
     const struct job *job = (const struct job *)call;
-    return local_socket_open(job->shard, &job->gateway->listener, &call->principal);
+    return local_socket_open(job->shard, &job->gateway->listener, principal);
+}
+
+static int connect_local(const struct http_api_call *call)
+{
+    return connect_as(call, &call->principal);
+}
+
+static int connect_as_service(const struct http_api_call *call)
+{
+    return connect_as(call, &call->service_principal);
+}
+
+static bool is_stopping(const struct http_gateway *gateway)
+{
+    return gateway->is_stopped ||
+           (gateway->broker != NULL && atomic_load(&gateway->broker->stopping));
+}
+
+static void audit(const struct http_api_call *call, const char *route, const char *response,
+                  int kafka_error)
+{
+    const char *const members[][2] = {
+        {"{\"path\":", call->path}, {",\"query\":", call->query}, {",\"response\":", response}};
+    struct buffer details = {0};
+    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
+        size_t length = details.length;
+        buffer_append(&details, members[i][0], strlen(members[i][0]));
+        audit_quote(&details, view_text(members[i][1]));
+        details.length = details.length < AUDIT_DETAILS_BYTES ? details.length : length;
+    }
+    assert(details.length > 0);
+    buffer_append(&details, "}", 1);
+    audit_change(&call->principal, route, buffer_view(&details), kafka_error_name(kafka_error));
+    buffer_free(&details);
 }
 
 static bool is_crowded(const struct http_api_call *call)
@@ -93,7 +135,9 @@ static bool authorize(const struct http_api_call *call, const char *route,
                       enum acl_operation operation, enum acl_resource resource, struct view name)
 {
     const struct broker *broker = ((const struct job *)call)->gateway->broker;
-    enum acl_policy policy = authorizer_policy(broker->authorizer, call->principal.user);
+    enum acl_policy policy = broker == NULL
+                                 ? ACL_POLICY_UNRESTRICTED
+                                 : authorizer_policy(broker->authorizer, call->principal.user);
     if (policy == ACL_POLICY_UNRESTRICTED) {
         return true;
     }
@@ -105,7 +149,7 @@ static bool authorize(const struct http_api_call *call, const char *route,
     bool is_allowed = (allowed & 1U << operation) != 0 ||
                       (name.data == NULL && acl_allows_any(&question, operation));
     record_table_unref(acls);
-    if (!is_allowed) {
+    if (!is_allowed && route != NULL) {
         audit_denial(&call->principal, route, operation, resource,
                      name.data != NULL ? name : VIEW_LITERAL("*"));
     }
@@ -127,6 +171,10 @@ static void free_job(struct job *job)
 {
     assert(!job->has_thread);
     list_remove(&job->link);
+    if (job->lookup != NULL) {
+        job->lookup->status = job->call.status != 0 ? job->call.status : HTTP_SERVUNAVAIL;
+        shard_post(job->lookup->shard, &job->lookup->mail);
+    }
     session_pool_put(job->gateway->sessions, &job->call.principal, job->call.session);
     if (job->delay != NULL) {
         event_free(job->delay);
@@ -189,9 +237,8 @@ static void reject(struct job *job, const char *reason)
 static void check_abandoned(struct job *job)
 {
     const struct http_gateway *gateway = job->gateway;
-    if (gateway->is_stopped || atomic_load(&gateway->broker->stopping) ||
-        (strcmp(job->call.method, "GET") == 0 &&
-         http_request_is_abandoned(gateway->connections, job))) {
+    if (is_stopping(gateway) || (strcmp(job->call.method, "GET") == 0 && job->lookup == NULL &&
+                                 http_request_is_abandoned(gateway->connections, job))) {
         atomic_store(&job->call.is_abandoned, true);
     }
 }
@@ -215,7 +262,7 @@ static bool must_give_way(const struct job *job)
 {
     uint64_t waited_ms = clock_monotonic_ms() - job->arrival_ms;
     return waited_ms > QUEUE_MAX_MS ||
-           (waited_ms > BLOCKED_MAX_MS &&
+           (waited_ms > job->blocked_max_ms &&
             http_connections_blocked_ms(job->gateway->connections) > BLOCKED_MAX_MS);
 }
 
@@ -226,9 +273,9 @@ static void start_waiting(struct http_gateway *gateway)
     for (struct list_link *at = list_first(&gateway->waiting); at != NULL; at = next) {
         struct job *job = container_of(at, struct job, link);
         next = list_next(&gateway->waiting, at);
-        if (!http_request_is_parked(gateway->connections, job)) {
+        if (job->lookup == NULL && !http_request_is_parked(gateway->connections, job)) {
             free_job(job);
-        } else if (gateway->is_stopped || atomic_load(&gateway->broker->stopping)) {
+        } else if (is_stopping(gateway)) {
             reject(job, "The node is stopping. The request was not run.");
         } else if (gateway->running < THREADS_MAX && start_thread(job)) {
             list_remove(at);
@@ -298,6 +345,8 @@ static void finish(struct job *job)
     evtimer_add(job->delay, &wait);
 }
 
+static void take_lookups(struct http_gateway *gateway);
+
 static void jobs_done(evutil_socket_t fd, short what, void *argument)
 {
     struct http_gateway *gateway = argument;
@@ -305,6 +354,7 @@ static void jobs_done(evutil_socket_t fd, short what, void *argument)
     struct list_link *next;
     (void)what;
     eventfd_read(fd, &count);
+    take_lookups(gateway);
     for (struct list_link *at = list_first(&gateway->started); at != NULL; at = next) {
         struct job *job = container_of(at, struct job, link);
         next = list_next(&gateway->started, at);
@@ -319,10 +369,12 @@ static void jobs_done(evutil_socket_t fd, short what, void *argument)
 
 struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *base,
                                       struct http_connections *connections,
-                                      const struct http_api *api, size_t budget_bytes)
+                                      const struct http_api *api, void *service,
+                                      size_t budget_bytes)
 {
     struct http_gateway *gateway = memory_new_zero(1, sizeof *gateway);
-    *gateway = (struct http_gateway){broker, base, connections, api, session_pool_new(base, api)};
+    *gateway =
+        (struct http_gateway){broker, base, connections, api, session_pool_new(base, api), service};
     memory_pool_init(&gateway->memory, budget_bytes);
     gateway->unsent_max_bytes = budget_bytes / UNSENT_PART;
     gateway->watch = evtimer_new(base, watch, gateway);
@@ -373,65 +425,128 @@ static const char *method_of(struct evhttp_request *request)
     }
 }
 
+static const char *header_of(struct job *job, struct evhttp_request *request, const char *name)
+{
+    const char *value = evhttp_find_header(evhttp_request_get_input_headers(request), name);
+    return (const char *)arena_format(&job->arena, "%s", value != NULL ? value : "").data;
+}
+
+static void attach_to_node(struct job *job, struct broker *broker)
+{
+    struct view user = config_text(broker->config, CONFIG_OTTLA_SCHEMA_REGISTRY_USER);
+    job->shard = &broker->shards[job->gateway->next_shard++ % (unsigned)broker->shard_count];
+    job->call.is_read_only = config_bool(broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY);
+    job->call.incarnation = broker->self.incarnation;
+    job->call.service_principal =
+        (struct principal){user.length > 0 ? user : authorizer_first_super_user(broker->authorizer),
+                           VIEW_LITERAL("127.0.0.1:0")};
+}
+
+static struct job *add_job(struct http_gateway *gateway)
+{
+    struct job *job = memory_new_zero(1, sizeof *job);
+    job->gateway = gateway;
+    job->arrival_ms = clock_monotonic_ms();
+    job->blocked_max_ms = REGISTRY_BLOCKED_MAX_MS;
+    job->call = (struct http_api_call){.arrival_ns = clock_monotonic_ns(),
+                                       .is_crowded = is_crowded,
+                                       .reserve = reserve,
+                                       .max_memory_bytes = gateway->memory.request_bytes,
+                                       .authorize = authorize,
+                                       .host = gateway->host,
+                                       .port = gateway->listener.advertised_port != 0
+                                                   ? gateway->listener.advertised_port
+                                                   : gateway->listener.port,
+                                       .audit = audit,
+                                       .service = gateway->service,
+                                       .connect_as_service = connect_as_service,
+                                       .connect_local = connect_local,
+                                       .dial = gateway->dial,
+                                       .interrupt_fd = gateway->interrupt_fd};
+    if (gateway->broker != NULL) {
+        attach_to_node(job, gateway->broker);
+    }
+    arena_init(&job->arena, SIZE_MAX / 2);
+    list_push_back(&gateway->waiting, &job->link);
+    return job;
+}
+
 static void fill_call(struct job *job, struct evhttp_request *request,
                       const struct principal *principal)
 {
-    const struct http_gateway *gateway = job->gateway;
-    const struct evhttp_uri *uri = evhttp_request_get_evhttp_uri(request);
-    const char *query = evhttp_uri_get_query(uri);
+    struct http_api_call *call = &job->call;
+    const char *query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(request));
     struct evbuffer *input = evhttp_request_get_input_buffer(request);
     size_t length = evbuffer_get_length(input);
     uint8_t *body = arena_take(&job->arena, length + 1, 1);
-    assert(body != NULL && strlen(evhttp_uri_get_path(uri)) >= strlen(HTTP_API_PREFIX));
+    assert(body != NULL);
     evbuffer_remove(input, body, length);
-    job->call = (struct http_api_call){
-        .method = method_of(request),
-        .path = (const char *)arena_format(&job->arena, "%s",
-                                           evhttp_uri_get_path(uri) + strlen(HTTP_API_PREFIX))
-                    .data,
-        .query = (const char *)arena_format(&job->arena, "%s", query != NULL ? query : "").data,
-        .body = {body, length},
-        .principal = {arena_copy(&job->arena, principal->user),
-                      arena_copy(&job->arena, principal->address)},
-        .is_read_only = config_bool(gateway->broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY),
-        .is_crowded = is_crowded,
-        .reserve = reserve,
-        .max_memory_bytes = gateway->memory.request_bytes,
-        .authorize = authorize,
-        .host = gateway->host,
-        .port = gateway->listener.advertised_port != 0 ? gateway->listener.advertised_port
-                                                       : gateway->listener.port,
-        .incarnation = gateway->broker->self.incarnation,
-        .connect_local = connect_local,
-        .dial = gateway->dial,
-        .interrupt_fd = gateway->interrupt_fd};
+    call->method = method_of(request);
+    call->path = (const char *)arena_format(&job->arena, "%s", http_service_path(request)).data;
+    call->query = (const char *)arena_format(&job->arena, "%s", query != NULL ? query : "").data;
+    call->body = (struct view){body, length};
+    call->body_type = header_of(job, request, "Content-Type");
+    call->accepted_type = header_of(job, request, "Accept");
+    call->principal = (struct principal){arena_copy(&job->arena, principal->user),
+                                         arena_copy(&job->arena, principal->address)};
+}
+
+static void take_lookups(struct http_gateway *gateway)
+{
+    for (struct mail *mail = mailbox_drain(&gateway->lookups), *next; mail != NULL; mail = next) {
+        bool has_listener = gateway->host != NULL || choose_listener(gateway);
+        struct job *job = add_job(gateway);
+        next = mail->next;
+        job->lookup = container_of(mail, struct schema_lookup, mail);
+        job->call.is_from_node = true;
+        job->call.method = "GET";
+        job->call.path = job->lookup->path;
+        job->call.query = "";
+        job->call.principal = job->call.service_principal;
+        if (!has_listener) {
+            free_job(job);
+        }
+    }
+}
+
+static void ask(void *context, struct schema_lookup *lookup)
+{
+    struct http_gateway *gateway = context;
+    mailbox_push(&gateway->lookups, &lookup->mail);
+    eventfd_write(gateway->done_fd, 1);
+}
+
+const struct schema_directory *http_gateway_directory(struct http_gateway *gateway)
+{
+    assert(gateway->broker != NULL);
+    gateway->directory = (struct schema_directory){ask, gateway};
+    return &gateway->directory;
 }
 
 void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *request,
                           const struct principal *principal)
 {
     struct broker *broker = gateway->broker;
-    if (gateway->is_stopped || !atomic_load(&broker->serving) || atomic_load(&broker->stopping)) {
+    if (is_stopping(gateway) || (broker != NULL && !atomic_load(&broker->serving))) {
         http_respond_error(request, HTTP_SERVUNAVAIL, "The node is starting or stopping.");
         return;
     }
-    if (acceptor_bans(broker, http_request_origin(gateway->connections, request).address)) {
+    if (broker != NULL &&
+        acceptor_bans(broker, http_request_origin(gateway->connections, request).address)) {
         http_respond_error(request, HTTP_FORBIDDEN,
                            "max.connections.per.ip is 0 for this address.");
         return;
     }
-    if (gateway->host == NULL && !choose_listener(gateway)) {
+    if (broker != NULL && gateway->host == NULL && !choose_listener(gateway)) {
         http_respond_error(request, HTTP_SERVUNAVAIL, "The node advertises no listener.");
         return;
     }
-    struct job *job = memory_new_zero(1, sizeof *job);
-    job->gateway = gateway;
-    job->arrival_ms = clock_monotonic_ms();
-    job->shard = &broker->shards[gateway->next_shard++ % (unsigned)broker->shard_count];
-    arena_init(&job->arena, SIZE_MAX / 2);
+    struct job *job = add_job(gateway);
+    if (http_service_of(request) == HTTP_SERVICE_API) {
+        job->blocked_max_ms = BLOCKED_MAX_MS;
+    }
     fill_call(job, request, principal);
     http_request_park(gateway->connections, request, job);
-    list_push_back(&gateway->waiting, &job->link);
     start_waiting(gateway);
 }
 
@@ -456,6 +571,10 @@ void http_gateway_free(struct http_gateway *gateway)
         return;
     }
     assert(gateway->running == 0);
+    for (struct mail *mail = mailbox_drain(&gateway->lookups), *next; mail != NULL; mail = next) {
+        next = mail->next;
+        free(container_of(mail, struct schema_lookup, mail)); /* its shard has cancelled it */
+    }
     if (gateway->done_event != NULL) {
         event_free(gateway->done_event);
     }

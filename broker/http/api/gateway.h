@@ -9,12 +9,14 @@
 struct broker;
 struct http_gateway;
 
-/* It takes its shares of the node's memory budget. Null if the system has no descriptor left. */
+/* It takes its shares of the node's memory budget. Null if the system has no descriptor left.
+ * Without a broker, calls have no way into a cluster, and no ACLs apply. */
 struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *base,
                                       struct http_connections *connections,
-                                      const struct http_api *api, size_t budget_bytes);
+                                      const struct http_api *api, void *service,
+                                      size_t budget_bytes);
 
-/* Takes an authenticated request below HTTP_API_PREFIX, and responds later. */
+/* Takes an authenticated request below the service's prefix, and responds later. */
 void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *request,
                           const struct principal *principal);
 
@@ -23,5 +25,8 @@ void http_gateway_stop(struct http_gateway *gateway);
 
 /* After that, and after the broker is freed, whose connections refer to it. Null is allowed. */
 void http_gateway_free(struct http_gateway *gateway);
+
+/* The way for shards into the registry's gateway. It lives as long as that. */
+const struct schema_directory *http_gateway_directory(struct http_gateway *gateway);
 
 #endif

@@ -62,13 +62,17 @@ static enum status read_security(struct broker *broker, struct http_gate *gate)
     return STATUS_OK;
 }
 
-enum status http_gate_open(struct broker *broker, struct http_gate **gate)
+enum status http_gate_open(struct broker *broker, struct view address,
+                           const struct http_gate *first, struct http_gate **gate)
 {
     *gate = memory_new_zero(1, sizeof **gate);
     (*gate)->broker = broker;
-    enum status status = read_security(broker, *gate);
-    (*gate)->api = exposure_api_security(broker, &(*gate)->security);
-    if (status == STATUS_OK && exposure_of_metrics(broker, &(*gate)->security)) {
+    (*gate)->security = first != NULL ? first->security : (struct listener_security){0};
+    enum status status = first != NULL ? STATUS_OK : read_security(broker, *gate);
+    (*gate)->api = exposure_api_security(broker, address, &(*gate)->security);
+    if (status == STATUS_OK &&
+        view_equal(address, config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)) &&
+        exposure_of_metrics(broker, &(*gate)->security)) {
         log_warn("http", "/metrics names all topics and groups without a login, and "
                          "ottla.http.listener is not on loopback. Set ottla.http.listener.name to "
                          "a listener with a login, or restrict access to the port.");

@@ -16,8 +16,10 @@ typedef void http_admitted_handler(void *context, struct evhttp_request *request
                                    const struct principal *principal);
 
 /* Reads the settings and the key stores; the broker's security must be open. On a failure it logs
- * the key and the cause. The gate is to be freed in any case. */
-MUST_USE enum status http_gate_open(struct broker *broker, struct http_gate **gate);
+ * the key and the cause. The gate is to be freed in any case. `first` is null, or the gate
+ * of another address, whose key stores this one shares. */
+MUST_USE enum status http_gate_open(struct broker *broker, struct view address,
+                                    const struct http_gate *first, struct http_gate **gate);
 
 /* The security of the API, whose TLS is that of all paths. All zero without TLS and login. */
 const struct listener_security *http_gate_security(const struct http_gate *gate);

@@ -1,6 +1,7 @@
-/* kafka-console-consumer. */
+/* kafka-console-consumer and kafka-avro-console-consumer. */
 #include "cli/records/consume_records.h"
 #include "cli/records/formatter.h"
+#include "cli/tools/records/avro_properties.h"
 #include "cli/tools/records/properties.h"
 #include "cli/tools/tools.h"
 #include "io/random.h"
@@ -119,10 +120,33 @@ static const char *read_settings(struct command *command, struct consume_records
     return error != NULL ? error : read_subscription(command, run);
 }
 
-static int run(struct command *command)
+struct typed_formatter {
+    struct formatter *formatter;
+    struct typed_records *typed;
+};
+
+static bool print_typed(void *context, const struct consumed *consumed)
+{
+    const struct typed_formatter *both = context;
+    struct consumed decoded = *consumed;
+    const char *error = typed_records_decode(both->typed, &decoded);
+    if (error == NULL) {
+        return formatter_print(both->formatter, &decoded);
+    }
+    command_error("Offset %" PRId64 " of %s-%d: %s", consumed->record.offset, consumed->topic,
+                  consumed->partition, error);
+    return both->formatter->skips_errors && !typed_records_lacks_registry(both->typed);
+}
+
+/* `typed` is null in the plain tool. */
+static int consume(struct command *command, struct typed_records *typed)
 {
     struct formatter formatter;
     struct consume_records records = {.print = formatter_print, .context = &formatter};
+    struct typed_formatter both = {&formatter, typed};
+    if (typed != NULL) {
+        records = (struct consume_records){.print = print_typed, .context = &both};
+    }
     if (!properties_of_client(command, properties)) {
         return 1;
     }
@@ -130,7 +154,7 @@ static int run(struct command *command)
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
-    if (!properties_of_formatter(command, &formatter) ||
+    if (!properties_of_formatter(command, &formatter, typed) ||
         !command_start_client(command, "console-consumer")) {
         return 1;
     }
@@ -146,6 +170,28 @@ static int run(struct command *command)
         puts("shutdown_complete");
     }
     return code;
+}
+
+static int run(struct command *command)
+{
+    return consume(command, NULL);
+}
+
+static int run_avro(struct command *command)
+{
+    struct typed_records typed;
+    typed_records_init(&typed);
+    int code = consume(command, &typed);
+    typed_records_free(&typed);
+    return code;
+}
+
+int kafka_avro_console_consumer_main(int count, char **words)
+{
+    static const struct command_spec spec = {
+        "kafka-avro-console-consumer",
+        "Prints Avro records as JSON. Set --property schema.registry.url.", options, run_avro};
+    return command_main(&spec, count, words);
 }
 
 int kafka_console_consumer_main(int count, char **words)

@@ -1,5 +1,6 @@
-/* kafka-console-producer. */
+/* kafka-console-producer and kafka-avro-console-producer. */
 #include "cli/records/produce_lines.h"
+#include "cli/tools/records/avro_properties.h"
 #include "cli/tools/records/properties.h"
 #include "cli/tools/tools.h"
 
@@ -47,7 +48,8 @@ static const struct option_property properties[] = {
     {0},
 };
 
-static int run(struct command *command)
+/* `typed` is null in the plain tool. */
+static int produce(struct command *command, struct typed_records *typed)
 {
     const struct options *given = command->options;
     struct arena *arena = command->arena;
@@ -70,6 +72,12 @@ static int run(struct command *command)
                                   .prompt = ">"};
     const char *error = line_parser_configure(arena, &reader, &lines.parser);
     error = error != NULL ? error : producer_settings_read(arena, &command->props, &lines.settings);
+    if (error == NULL && typed != NULL) {
+        lines.convert = typed_records_encode;
+        lines.converter = typed;
+        error =
+            avro_properties_prepare(arena, &reader, lines.topic, lines.parser.parses_key, typed);
+    }
     if (error != NULL) {
         return command_error("%s", error);
     }
@@ -79,6 +87,29 @@ static int run(struct command *command)
     }
     client_settings(command->client)->auto_creates_topics = true;
     return produce_lines_run(command->client, &lines);
+}
+
+static int run(struct command *command)
+{
+    return produce(command, NULL);
+}
+
+static int run_avro(struct command *command)
+{
+    struct typed_records typed;
+    typed_records_init(&typed);
+    int code = produce(command, &typed);
+    typed_records_free(&typed);
+    return code;
+}
+
+int kafka_avro_console_producer_main(int count, char **words)
+{
+    static const struct command_spec spec = {
+        "kafka-avro-console-producer",
+        "Produces JSON lines as Avro. Set --property schema.registry.url and value.schema.",
+        options, run_avro};
+    return command_main(&spec, count, words);
 }
 
 int kafka_console_producer_main(int count, char **words)

@@ -163,7 +163,7 @@ static int run(struct command *command)
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
-    if (!properties_of_formatter(command, &console.formatter) ||
+    if (!properties_of_formatter(command, &console.formatter, NULL) ||
         !command_start_client(command, DEFAULT_ID)) {
         return 1;
     }

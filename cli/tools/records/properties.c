@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "cli/tools/records/avro_properties.h"
+
 #include <assert.h>
 
 bool properties_from_options(const struct command *command, const char *file_option,
@@ -51,7 +53,8 @@ const char *properties_imply(struct command *command, const char *option, const 
     return NULL;
 }
 
-bool properties_of_formatter(struct command *command, struct formatter *formatter)
+bool properties_of_formatter(struct command *command, struct formatter *formatter,
+                             struct typed_records *typed)
 {
     static const struct option_property shortcuts[] = {
         {"key-deserializer", "key.deserializer"}, {"value-deserializer", "value.deserializer"}};
@@ -70,6 +73,15 @@ bool properties_of_formatter(struct command *command, struct formatter *formatte
     if (error != NULL) {
         command_error("%s", error);
         return false;
+    }
+    if (typed != NULL) {
+        typed->registry = remote_configure(command->arena, &props, NULL, AVRO_TOOLS_DEFAULT_URL);
+        typed->wraps_unions = true;
+        typed->requires_id = true;
+        for (int i = 0; i < 2; i++) {
+            typed->decodes[i] =
+                formatter->prints[COLUMN_KEY + i] && props_take(&props, shortcuts[i].key) == NULL;
+        }
     }
     props_warn_unused(command->arena, &props);
     return true;

@@ -4,6 +4,7 @@
 
 #include "cli/command/command.h"
 #include "cli/records/formatter.h"
+#include "cli/records/typed_records.h"
 
 /* An option that stands for a client property. A table of these ends with a row of zeros. */
 struct option_property {
@@ -24,7 +25,9 @@ MUST_USE bool properties_of_client(struct command *command, const struct option_
 MUST_USE const char *properties_imply(struct command *command, const char *option, const char *key,
                                       const char *value);
 
-/* Configures the formatter from the options of the console consumers. Prints any error. */
-MUST_USE bool properties_of_formatter(struct command *command, struct formatter *formatter);
+/* Configures the formatter from the options of the console consumers, and `typed` unless that is
+ * null. Prints any error. */
+MUST_USE bool properties_of_formatter(struct command *command, struct formatter *formatter,
+                                      struct typed_records *typed);
 
 #endif

@@ -30,6 +30,8 @@ export function toError(thrown: unknown): Error {
 }
 
 interface RequestOptions {
+  /** Another service than the HTTP API. */
+  base?: string;
   query?: Query;
   body?: unknown;
   signal?: AbortSignal;
@@ -41,11 +43,14 @@ async function errorOf(response: Response): Promise<ApiError> {
   // A proxy in front of the broker may respond with something else than the API's error.
   const body = (await response.json().catch(() => null)) as {
     error?: { code?: string; message?: string };
+    message?: string;
   } | null;
   return new ApiError(
     response.status,
     body?.error?.code ?? `HTTP_${response.status}`,
-    body?.error?.message ?? `The request failed with HTTP status ${response.status}.`,
+    body?.error?.message ??
+      body?.message ??
+      `The request failed with HTTP status ${response.status}.`,
   );
 }
 
@@ -59,7 +64,7 @@ export async function request(
   if (/\/\.\.?($|[/?])/.test(path)) {
     throw new Error('A browser cannot use the names "." and "..". Use a Kafka client for them.');
   }
-  const { query, body, signal } = options;
+  const { base = "api/v1", query, body, signal } = options;
   const authorization = options.authorization ?? login.get().authorization;
   // With X-Requested-With, a 401 has no Basic challenge, so the browser opens no dialog.
   const headers = new Headers({ "X-Requested-With": "ottla-console" });
@@ -71,7 +76,7 @@ export async function request(
   }
   let response: Response;
   try {
-    response = await fetch(`api/v1${path}${queryString(query)}`, {
+    response = await fetch(`${base}${path}${queryString(query)}`, {
       method,
       headers,
       signal,

@@ -5,6 +5,7 @@ import { ClusterSection } from "../pages/cluster/ClusterSection";
 import { GroupsSection } from "../pages/groups/GroupsSection";
 import { MirrorsSection } from "../pages/mirrors/MirrorsSection";
 import { OverviewPage } from "../pages/overview/OverviewPage";
+import { SchemasSection } from "../pages/schemas/SchemasSection";
 import { SecuritySection } from "../pages/security/SecuritySection";
 import { TopicsPage } from "../pages/topics/TopicsPage";
 import { TransactionsSection } from "../pages/transactions/TransactionsSection";
@@ -25,6 +26,7 @@ export const sections: Section[] = [
   { id: "overview", label: "Overview", icon: "overview", key: "o", Page: OverviewPage },
   { id: "topics", label: "Topics", icon: "topics", key: "t", Page: TopicsPage },
   { id: "groups", label: "Groups", icon: "groups", key: "g", Page: GroupsSection },
+  { id: "schemas", label: "Schemas", icon: "schemas", key: "r", Page: SchemasSection },
   {
     id: "transactions",
     label: "Transactions",

@@ -7,7 +7,8 @@ import { toBase64 } from "../../lib/bytes";
 import { download } from "../../lib/download";
 import { formatBytes } from "../../lib/format";
 import { useQueryState } from "../../lib/router";
-import { bytesOf, type Payload } from "./record";
+import { formatName } from "../schemas/registry";
+import { bytesOf, type Decoded, type Payload } from "./record";
 import { hexDump, indentJson, isJson, withVisibleControls } from "./render";
 
 const SHOWN_BYTES_MAX = 64 * 1024;
@@ -46,13 +47,15 @@ function rendered({ bytes, text, isJson }: Content, format: string) {
 interface PayloadViewProps {
   part: "key" | "value";
   payload: NonNullable<Payload>;
+  decoded?: Decoded;
   fileName: string;
 }
 
-export function PayloadView({ part, payload, fileName }: PayloadViewProps) {
+export function PayloadView({ part, payload: stored, decoded, fileName }: PayloadViewProps) {
   const title = part === "key" ? "Key" : "Value";
-  const content = useMemo(() => contentOf(payload), [payload]);
   const [chosen, setChosen] = useQueryState(`${part}_as`);
+  const payload = chosen === "hex" ? stored : (decoded?.json ?? stored);
+  const content = useMemo(() => contentOf(payload), [payload]);
   const isText = typeof payload === "string";
   const isStructured = content.isJson && /^\s*[{[]/.test(content.text);
   const format = chosen || (isStructured ? "json" : isText ? "text" : "hex");
@@ -86,6 +89,13 @@ export function PayloadView({ part, payload, fileName }: PayloadViewProps) {
       <pre class={format === "hex" ? "payload hex" : "payload"} tabIndex={0}>
         {body}
       </pre>
+      {decoded && (
+        <p class="field-hint">
+          {decoded.error === undefined
+            ? `${formatName(decoded.schema_type)} with schema id ${String(decoded.schema_id)}. Hex shows the stored bytes.`
+            : `Not decoded: ${decoded.error}`}
+        </p>
+      )}
       {format === "json" && !content.isJson && (
         <p class="field-hint">This is not valid JSON, so it is shown as text.</p>
       )}

@@ -14,6 +14,7 @@ import { previewOf } from "./render";
 const FORMATS = [
   { value: "text", label: "Text" },
   { value: "json", label: "JSON" },
+  { value: "schema", label: "Schema" },
   { value: "base64", label: "Base64" },
   { value: "tombstone", label: "Tombstone" },
 ] as const;
@@ -60,19 +61,24 @@ export function ProduceDialog(
   const [format, setFormat] = useState<Format>(
     record?.value === null ? "tombstone" : record?.value_base64 ? "base64" : "text",
   );
+  const [subject, setSubject] = useState(`${topic.name}-value`);
   const [headers, setHeaders] = useState<Pair[]>(
     record?.headers.map((one) => ({ key: one.key ?? "", value: one.value ?? "" })) ?? [],
   );
 
   const send = async () => {
-    const receipts = await produce(topic.name, [
-      {
-        key: key === "" ? null : key,
-        partition: partition === "" ? undefined : Number(partition),
-        headers,
-        ...valueOf(format, value),
-      },
-    ]);
+    const receipts = await produce(
+      topic.name,
+      [
+        {
+          key: key === "" ? null : key,
+          partition: partition === "" ? undefined : Number(partition),
+          headers,
+          ...valueOf(format, value),
+        },
+      ],
+      format === "schema" ? subject : undefined,
+    );
     toast(`Produced to ${placeOf(receipts)}.`);
     onChanged();
   };
@@ -111,6 +117,15 @@ export function ProduceDialog(
           <TextArea label="Value" hideLabel rows={10} value={value} onChange={setValue} />
         )}
       </div>
+      {format === "schema" && (
+        <TextField
+          label="Subject"
+          hint="The JSON is encoded with its latest version."
+          required
+          value={subject}
+          onChange={setSubject}
+        />
+      )}
       <PairsField noun="Header" pairs={headers} onChange={setHeaders} />
     </FormDialog>
   );

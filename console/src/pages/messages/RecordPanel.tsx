@@ -23,7 +23,7 @@ const HEADERS_SHOWN_MAX = 200;
 
 async function fetchRecord(topic: string, id: string, signal: AbortSignal): Promise<StoredRecord> {
   const [partition, offset] = id.split(":");
-  const query = { partition, offset, limit: 1, isolation: "read_uncommitted" };
+  const query = { partition, offset, limit: 1, decode: true, isolation: "read_uncommitted" };
   const [record] = (await api.get<ReadResult>(recordsPath(topic), query, signal)).items;
   if (!record || idOf(record) !== id) {
     throw new ApiError(404, "NOT_FOUND", "It may have been deleted or compacted away.");
@@ -79,7 +79,14 @@ function Part({
   const payload = useMemo(() => payloadOf(record, part), [record, part]);
   if (payload !== null) {
     const fileName = `${topic}-${record.partition}-${record.offset}`;
-    return <PayloadView part={part} payload={payload} fileName={fileName} />;
+    return (
+      <PayloadView
+        part={part}
+        payload={payload}
+        decoded={record[`${part}_decoded`]}
+        fileName={fileName}
+      />
+    );
   }
   return (
     <header class="row">

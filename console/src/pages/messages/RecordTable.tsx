@@ -4,11 +4,12 @@ import { Badge } from "../../components/Badge";
 import { formatTime } from "../../lib/format";
 import { useKeys } from "../../lib/keys";
 import { href, setQuery, useRoute } from "../../lib/router";
-import { idOf, type KeyValue, payloadOf, type StoredRecord } from "./record";
-import { previewOf } from "./render";
+import { formatName } from "../schemas/registry";
+import { idOf, payloadOf, type StoredRecord } from "./record";
+import { integerOf, previewOf } from "./render";
 
 /** The beginning of a key or a value. */
-function Preview({ pair, part }: { pair: KeyValue; part: "key" | "value" }) {
+function Preview({ pair, part }: { pair: StoredRecord; part: "key" | "value" }) {
   return useMemo(() => {
     const payload = payloadOf(pair, part);
     if (payload === null && part === "value") {
@@ -17,9 +18,15 @@ function Preview({ pair, part }: { pair: KeyValue; part: "key" | "value" }) {
     if (payload === null || payload === "") {
       return <span class="muted">{payload === null ? "null" : "empty"}</span>;
     }
+    const decoded = pair[`${part}_decoded`];
+    const integer = integerOf(payload);
+    const kind =
+      formatName(decoded?.schema_type) ||
+      (integer ? "Integer" : typeof payload !== "string" && "Binary");
     return (
       <>
-        {typeof payload !== "string" && <Badge>Binary</Badge>} <code>{previewOf(payload)}</code>
+        {kind && <Badge>{kind}</Badge>}{" "}
+        <code>{previewOf(decoded?.json ?? integer ?? payload)}</code>
       </>
     );
   }, [pair, part]);

@@ -49,6 +49,7 @@ export function recordsPath(topic: string): string {
 export function queryOf(selection: Selection, ranges: Range[]): Query {
   return {
     ...selection.conditions,
+    decode: true,
     isolation: selection.uncommitted ? "read_uncommitted" : undefined,
     partition: ranges.map(({ partition }) => partition).join(),
     cursor: ranges.map(({ partition, from }) => `${partition}:${from}`).join(),

@@ -17,7 +17,17 @@ export interface NewRecord extends KeyValue {
   headers?: KeyValue[];
 }
 
+/** A key or value that has a schema id: its JSON text, or why there is none. */
+export interface Decoded {
+  schema_id?: number;
+  schema_type?: string;
+  json?: string;
+  error?: string;
+}
+
 export interface StoredRecord extends KeyValue {
+  key_decoded?: Decoded;
+  value_decoded?: Decoded;
   partition: number;
   offset: number;
   timestamp: number;
@@ -48,9 +58,14 @@ export interface Receipt {
 }
 
 /** Returns a receipt for each record. Some may carry an error; if all would, this throws. */
-export async function produce(topic: string, records: NewRecord[]): Promise<Receipt[]> {
+export async function produce(
+  topic: string,
+  records: NewRecord[],
+  valueSubject?: string,
+): Promise<Receipt[]> {
   const target = path`/topics/${topic}/records`;
-  return (await api.post<{ items: Receipt[] }>(target, { records })).items;
+  return (await api.post<{ items: Receipt[] }>(target, { records, value_subject: valueSubject }))
+    .items;
 }
 
 /** Says where a single record was written. */

@@ -1,0 +1,101 @@
+/* A gateway without a broker for each listener, and CORS. */
+#include "broker/http/standalone.h"
+
+#include <assert.h>
+#include <event2/event.h>
+#include <event2/http.h>
+#include <string.h>
+
+#include "broker/http/api/exposure.h"
+#include "broker/http/api/gateway.h"
+
+enum { BUDGET_BYTES = 512 * 1024 * 1024, BODY_BYTES = 16 * HTTP_MAX_BODY_BYTES };
+
+struct port {
+    const struct http_standalone *settings;
+    bool has_tls;
+    struct http_connections *connections;
+    struct http_gateway *gateway;
+};
+
+static bool is_allowed_origin(const char *list, const char *origin)
+{
+    while (origin != NULL && *(list += strspn(list, ", ")) != 0) {
+        struct view item = {(const uint8_t *)list, strcspn(list, ", ")};
+        if (view_is(item, "*") || view_is(item, origin)) {
+            return true;
+        }
+        list += item.length;
+    }
+    return false;
+}
+
+static void dispatch(void *context, struct evhttp_request *request)
+{
+    const struct port *port = context;
+    const struct evkeyvalq *input = evhttp_request_get_input_headers(request);
+    struct evkeyvalq *output = evhttp_request_get_output_headers(request);
+    struct http_origin from = http_request_origin(port->connections, request);
+    const char *origin = evhttp_find_header(input, "Origin");
+    const char *objection = NULL;
+    assert(port->gateway != NULL);
+    http_direct_to_registry(request);
+    if (is_allowed_origin(port->settings->origins, origin)) {
+        evhttp_add_header(output, "Access-Control-Allow-Origin", origin);
+        evhttp_add_header(output, "Access-Control-Allow-Methods", port->settings->methods);
+        evhttp_add_header(output, "Access-Control-Allow-Headers", port->settings->headers);
+    } else if (evhttp_find_header(input, "Host") != NULL) {
+        objection = exposure_check_origin(request);
+    }
+    if (port->has_tls && from.tls == NULL) {
+        http_respond_error(request, HTTP_BADREQUEST, "This port needs https.");
+    } else if (objection != NULL) {
+        http_respond_error(request, HTTP_FORBIDDEN, objection);
+    } else if (evhttp_request_get_command(request) == EVHTTP_REQ_OPTIONS) {
+        http_respond(request, HTTP_OK, HTTP_REGISTRY_TYPE);
+    } else {
+        http_gateway_request(
+            port->gateway, request,
+            &(struct principal){VIEW_LITERAL("ANONYMOUS"), view_text(from.address)});
+    }
+}
+
+static void stop_requested(evutil_socket_t fd, short what, void *argument)
+{
+    struct port *ports = argument;
+    assert(fd == ports->settings->stop_fd && what == EV_READ);
+    for (int i = 0; i < ports->settings->listener_count; i++) {
+        http_gateway_stop(ports[i].gateway);
+        http_connections_drain(ports[i].connections);
+    }
+}
+
+bool http_standalone_run(const struct http_standalone *settings)
+{
+    struct port ports[HTTP_REGISTRY_MAX_LISTENERS] = {0};
+    struct event_base *base = event_base_new();
+    bool is_ready = base != NULL;
+    assert(settings->listener_count > 0 && settings->listener_count <= HTTP_REGISTRY_MAX_LISTENERS);
+    for (int i = 0; is_ready && i < settings->listener_count; i++) {
+        struct port *port = &ports[i];
+        *port = (struct port){settings, settings->listeners[i].tls != NULL};
+        port->connections =
+            http_connections_new(base, settings->listeners[i].fd, settings->listeners[i].tls,
+                                 BODY_BYTES, dispatch, port);
+        port->gateway = http_gateway_new(NULL, base, port->connections, settings->api,
+                                         settings->service, BUDGET_BYTES);
+        is_ready = port->gateway != NULL;
+    }
+    if (is_ready) {
+        event_base_once(base, settings->stop_fd, EV_READ, stop_requested, ports, NULL);
+        event_base_dispatch(base);
+    }
+    for (int i = 0; i < settings->listener_count; i++) {
+        http_connections_free(ports[i].connections);
+        http_gateway_free(ports[i].gateway);
+    }
+    if (base != NULL) {
+        event_base_free(base);
+    }
+    return is_ready;
+}

@@ -1,0 +1,27 @@
+/* The HTTP listeners of a process that runs only the Schema Registry. They have no login. */
+#ifndef OTTLA_BROKER_HTTP_STANDALONE_H
+#define OTTLA_BROKER_HTTP_STANDALONE_H
+
+#include "broker/http/api/call.h"
+#include "base/status.h"
+
+struct tls_context;
+
+struct http_standalone {
+    const struct http_api *api;
+    void *service;
+    struct {
+        int fd;                  /* listening; it is taken over */
+        struct tls_context *tls; /* null: plain HTTP */
+    } listeners[HTTP_REGISTRY_MAX_LISTENERS];
+    int listener_count;
+    const char *origins; /* the web pages that may call it: "*", or a list with commas */
+    const char *methods; /* for those */
+    const char *headers;
+    int stop_fd;
+};
+
+/* Serves on the calling thread until stop_fd is readable. False if descriptors run out. */
+MUST_USE bool http_standalone_run(const struct http_standalone *settings);
+
+#endif

@@ -1,0 +1,198 @@
+/* Each request has its own connection. Messages do not show a URL's password. */
+#include "cli/records/remote_registry.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buffer.h"
+#include "security/curl.h"
+
+enum { CONNECT_MS = 5000, REQUEST_MS = 30000, RESPONSE_MAX_BYTES = 8 * 1024 * 1024 };
+
+static const char *take_either(struct arena *arena, struct props *props, const char *key)
+{
+    const char *plain = props_take(props, key);
+    const char *prefixed = props_take(props, text_format(arena, "schema.registry.%s", key));
+    return prefixed != NULL ? prefixed : plain;
+}
+
+struct remote_registry remote_configure(struct arena *arena, struct props *props, const char *url,
+                                        const char *default_url)
+{
+    const char *choices[] = {default_url, getenv("OTTLA_SCHEMA_REGISTRY_URL"),
+                             props_take(props, "schema.registry.url"), url};
+    assert(default_url != NULL);
+    for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
+        url = choices[i] != NULL ? choices[i] : url;
+    }
+    return (struct remote_registry){text_split(arena, url, ','),
+                                    take_either(arena, props, "basic.auth.user.info"),
+                                    take_either(arena, props, "bearer.auth.token"),
+                                    props_take(props, "schema.registry.ssl.ca.location")};
+}
+
+const char *remote_quote(struct task *task, const char *text)
+{
+    struct sink out = {task};
+    for (const uint8_t *at = (const uint8_t *)text; *at != 0; at++) {
+        sink_format(&out, isalnum(*at) || *at == '-' ? "%c" : "%%%02X", *at);
+    }
+    return sink_string(&out);
+}
+
+static size_t on_data(char *bytes, size_t size, size_t count, void *context)
+{
+    struct buffer *content = context;
+    assert(size == 1 && content->length <= RESPONSE_MAX_BYTES);
+    if (count == 0 || count > RESPONSE_MAX_BYTES - content->length) {
+        return 0;
+    }
+    buffer_append(content, bytes, count);
+    return count;
+}
+
+struct transfer {
+    const char *method;
+    const char *body;
+    long status;
+    struct buffer content;
+    const struct doc *response;
+};
+
+static CURLcode perform(const struct remote_registry *registry, const char *url,
+                        struct transfer *transfer)
+{
+    char type[] = "Content-Type: application/json";
+    struct curl_slist headers = {type};
+    CURL *request = curl.easy_init();
+    assert(request != NULL && transfer->content.length == 0);
+    curl.easy_setopt(request, CURLOPT_URL, url);
+    curl.easy_setopt(request, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl.easy_setopt(request, CURLOPT_CUSTOMREQUEST, transfer->method);
+    curl.easy_setopt(request, CURLOPT_HTTPHEADER, &headers);
+    curl.easy_setopt(request, CURLOPT_NOSIGNAL, 1L);
+    curl.easy_setopt(request, CURLOPT_PROXY, "");
+    curl.easy_setopt(request, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
+    curl.easy_setopt(request, CURLOPT_TIMEOUT_MS, (long)REQUEST_MS);
+    curl.easy_setopt(request, CURLOPT_WRITEFUNCTION, on_data);
+    curl.easy_setopt(request, CURLOPT_WRITEDATA, &transfer->content);
+    curl.easy_setopt(request, CURLOPT_USERPWD, registry->login);
+    curl.easy_setopt(request, CURLOPT_XOAUTH2_BEARER, registry->token);
+    curl.easy_setopt(request, CURLOPT_HTTPAUTH,
+                     registry->token != NULL ? CURLAUTH_BEARER : CURLAUTH_BASIC);
+    if (registry->trusted != NULL) {
+        curl.easy_setopt(request, CURLOPT_CAPATH, NULL);
+        curl.easy_setopt(request, CURLOPT_CAINFO, registry->trusted);
+    }
+    if (transfer->body != NULL) {
+        curl.easy_setopt(request, CURLOPT_POSTFIELDS, transfer->body);
+    }
+    CURLcode code = curl.easy_perform(request);
+    curl.easy_getinfo(request, CURLINFO_RESPONSE_CODE, &transfer->status);
+    curl.easy_cleanup(request);
+    return code;
+}
+
+static void parse_response(struct task *task, void *context)
+{
+    struct transfer *transfer = context;
+    transfer->response = doc_parse(task, buffer_view(&transfer->content), 0);
+}
+
+const struct doc *remote_call(struct task *task, const struct remote_registry *registry,
+                              const char *method, const char *path, const struct doc *body)
+{
+    struct security_failure failure = {"its URL is empty"};
+    assert(*path == '/');
+    for (int i = 0; i < registry->urls.count && curl_load(&failure); i++) {
+        struct transfer transfer = {method, body != NULL ? doc_print(task, body, 0) : NULL};
+        const char *url = registry->urls.items[i];
+        bool has_slash = *url != 0 && url[strlen(url) - 1] == '/';
+        CURLcode code =
+            perform(registry, task_format(task, "%s%s", url, path + has_slash), &transfer);
+        bool is_json = code == CURLE_OK && task_try(task, parse_response, &transfer);
+        buffer_free(&transfer.content);
+        if (is_json && transfer.status == 200) {
+            return transfer.response;
+        }
+        const char *message = doc_get_text(task, transfer.response, "message");
+        if (message != NULL && transfer.status >= 400 && transfer.status < 500) {
+            task_fail(task, (int)transfer.status, "%s", message);
+        }
+        security_fail(
+            &failure, "%s: %s", strchr(url, '@') != NULL ? strrchr(url, '@') + 1 : url,
+            code != CURLE_OK ? curl.easy_strerror(code)
+            : message != NULL
+                ? message
+                : task_format(task, "HTTP status %ld without a registry's JSON", transfer.status));
+    }
+    task_fail(task, REMOTE_UNREACHABLE, "Cannot use the Schema Registry: %s", failure.text);
+}
+
+const struct doc *remote_version(struct task *task, const struct remote_registry *registry,
+                                 const char *subject, const char *version)
+{
+    return remote_call(task, registry, "GET",
+                       task_format(task, "/subjects/%s/versions/%s%s", remote_quote(task, subject),
+                                   remote_quote(task, version),
+                                   isdigit((uint8_t)*version) ? "?deleted=true" : ""),
+                       NULL);
+}
+
+const char *remote_member(struct task *task, const struct doc *response, const char *name)
+{
+    const struct doc *value = doc_get(task, response, name);
+    if (value == NULL || value->text == NULL) {
+        task_fail(task, REMOTE_UNREACHABLE, "The Schema Registry's response has no \"%s\"", name);
+    }
+    return value->text;
+}
+
+struct closure {
+    const struct remote_registry *registry;
+    struct dict seen;
+    struct vector imports;
+};
+
+static void add_references(struct task *task, struct closure *closure, const char *parent,
+                           const struct doc *response)
+{
+    int context = text_starts_with(parent, ":.") ? (int)strcspn(parent + 1, ":") + 2 : 0;
+    EACH_IN(const struct doc, reference,
+            doc_items(doc_get(task, response, "references"), DOC_ARRAY)) {
+        const char *name = remote_member(task, reference, "name");
+        const char *subject = remote_member(task, reference, "subject");
+        if (!dict_add(task, &closure->seen, name, reference)) {
+            continue;
+        }
+        if (closure->seen.count > SCHEMA_MAX_REFERENCES) {
+            task_fail(task, TASK_LIMIT, "The schema has more than %d references",
+                      SCHEMA_MAX_REFERENCES);
+        }
+        subject = task_format(task, "%.*s%s", text_starts_with(subject, ":.") ? 0 : context, parent,
+                              subject);
+        const struct doc *inner = remote_version(task, closure->registry, subject,
+                                                 remote_member(task, reference, "version"));
+        add_references(task, closure, subject, inner);
+        *VECTOR_NEW(task, &closure->imports, struct schema_import) =
+            (struct schema_import){name, remote_member(task, inner, "schema")};
+    }
+}
+
+const struct schema *remote_parse(struct task *task, const struct remote_registry *registry,
+                                  const char *subject, const struct doc *response)
+{
+    const char *name = doc_get_text(task, response, "schemaType");
+    int type = name != NULL ? word_index(schema_type_names, name) : SCHEMA_AVRO;
+    struct closure closure = {registry};
+    if (type < 0) {
+        task_reject(task, "The schema is not Avro, Protobuf or JSON Schema");
+    }
+    add_references(task, &closure, subject, response);
+    assert(closure.imports.count == (int)closure.seen.count);
+    return schema_parse(
+        task, type,
+        &(struct schema_source){remote_member(task, response, "schema"), closure.imports});
+}

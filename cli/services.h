@@ -1,0 +1,10 @@
+/* The services that a broker's HTTP listener offers. */
+#ifndef OTTLA_CLI_SERVICES_H
+#define OTTLA_CLI_SERVICES_H
+
+#include "services/http_api/api.h"
+#include "services/schema_registry/registry.h"
+
+static const struct http_services node_services = {{&json_api, &registry_api}};
+
+#endif

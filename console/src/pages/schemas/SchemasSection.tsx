@@ -1,0 +1,83 @@
+// #/schemas and #/schemas/SUBJECT.
+import "./schemas.css";
+import { DialogButton } from "../../components/DialogButton";
+import { Card, Name, PageHeader } from "../../components/Layout";
+import { LongTable } from "../../components/Pager";
+import { SearchBox } from "../../components/SearchBox";
+import { Empty, Loaded } from "../../components/States";
+import type { Column } from "../../components/Table";
+import { useLoad } from "../../lib/load";
+import { path } from "../../lib/query";
+import { href, useQueryState } from "../../lib/router";
+import { RegisterDialog } from "./RegisterDialog";
+import { get } from "./registry";
+import { SubjectPage } from "./SubjectPage";
+
+const POLL_MS = 5000;
+
+const COLUMNS: Column<string>[] = [
+  {
+    title: "Subject",
+    kind: "wide",
+    cell: (name) => <Name text={name} href={href(path`/schemas/${name}`)} />,
+  },
+];
+
+function SubjectList() {
+  const load = useLoad((signal) => get<string[]>("/subjects", signal), [], { pollMs: POLL_MS });
+  const [search, setSearch] = useQueryState("search");
+  return (
+    <>
+      <PageHeader
+        title="Schemas"
+        description={
+          <>
+            Set <code>schema.registry.url</code> to{" "}
+            <code>{new URL("registry", location.href).href}</code>.
+          </>
+        }
+        actions={
+          <DialogButton
+            kind="primary"
+            icon="plus"
+            dialog={(onClose) => <RegisterDialog onClose={onClose} />}
+          >
+            Register schema
+          </DialogButton>
+        }
+      />
+      <Card
+        title="Subjects"
+        actions={<SearchBox label="Search subjects" value={search} onChange={setSearch} />}
+      >
+        <Loaded load={load} what="the subjects" needs="Describe on their topics">
+          {(names) => (
+            <LongTable
+              label="Subjects"
+              columns={COLUMNS}
+              rows={names.filter((name) => name.toLowerCase().includes(search.toLowerCase()))}
+              rowKey={(name) => name}
+              empty={
+                <Empty icon="schemas" title={search ? "No matching subjects" : "No schemas"}>
+                  Serializers register their schema with the first record.
+                </Empty>
+              }
+            />
+          )}
+        </Loaded>
+      </Card>
+    </>
+  );
+}
+
+export function SchemasSection({
+  segments: [subject, version = "latest"],
+}: {
+  segments: string[];
+}) {
+  return subject === undefined ? (
+    <SubjectList />
+  ) : (
+    <SubjectPage subject={subject} version={version} />
+  );
+}

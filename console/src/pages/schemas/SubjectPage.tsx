@@ -1,0 +1,126 @@
+// One version of a subject, and its differences from another.
+import { Badge } from "../../components/Badge";
+import { CopyButton } from "../../components/CopyButton";
+import { DialogButton } from "../../components/DialogButton";
+import { Select } from "../../components/Fields";
+import { Card, Facts, Name, PageHeader, Stat, Stats } from "../../components/Layout";
+import { Loaded } from "../../components/States";
+import { useLoad } from "../../lib/load";
+import { path } from "../../lib/query";
+import { href, navigate, useQueryState } from "../../lib/router";
+import { diff, textOf } from "./lines";
+import { RegisterDialog } from "./RegisterDialog";
+import { formatName, get, type Version } from "./registry";
+
+async function fetchSubject(subject: string, version: string, other: string, signal: AbortSignal) {
+  const versions = path`/subjects/${subject}/versions`;
+  const [numbers, shown, compared, config] = await Promise.all([
+    get<number[]>(versions, signal),
+    get<Version>(versions + path`/${version}`, signal),
+    other ? get<Version>(versions + path`/${other}`, signal) : undefined,
+    get<{ compatibilityLevel: string }>(path`/config/${subject}?defaultToGlobal=true`, signal),
+  ]);
+  return { numbers, shown, compared, level: config.compatibilityLevel };
+}
+
+function References({ of: { subject, references } }: { of: Version }) {
+  const context = /^:\.[^:]*:/.exec(subject)?.[0] ?? "";
+  const link = (name: string, version: number) =>
+    href(path`/schemas/${name.startsWith(":.") ? name : context + name}/${String(version)}`);
+  return references ? (
+    <Card title="References" padded>
+      <Facts
+        items={references.map((one) => [
+          one.name,
+          <Name
+            key={one.name}
+            text={`${one.subject}, version ${one.version}`}
+            href={link(one.subject, one.version)}
+          />,
+        ])}
+      />
+    </Card>
+  ) : null;
+}
+
+function Details({ numbers, shown, compared, level }: Awaited<ReturnType<typeof fetchSubject>>) {
+  const [other, setOther] = useQueryState("compare");
+  const options = numbers.map((number) => ({ value: String(number), label: `Version ${number}` }));
+  const text = textOf(shown);
+  return (
+    <>
+      <Stats>
+        <Stat label="Schema id" value={shown.id} />
+        <Stat label="Versions" value={numbers.length} />
+        <Stat label="Compatibility" value={level.replace("_", " ").toLowerCase()} />
+      </Stats>
+      <Card
+        title="Schema"
+        padded
+        actions={
+          <>
+            <Select
+              label="Version"
+              hideLabel
+              options={options}
+              value={String(shown.version)}
+              onChange={(number) => navigate(href(path`/schemas/${shown.subject}/${number}`))}
+            />
+            <Select
+              label="Compare with"
+              hideLabel
+              options={[
+                { value: "", label: "Compare with…" },
+                ...options.map(({ value }) => ({ value, label: `Compared with ${value}` })),
+              ]}
+              value={other}
+              onChange={setOther}
+            />
+            <CopyButton label="Copy the schema" text={text} />
+          </>
+        }
+      >
+        <pre class="schema-text" tabIndex={0}>
+          {compared
+            ? diff(textOf(compared), text).map(({ change: Tag, text }) =>
+                Tag ? <Tag>{`${Tag === "ins" ? "+" : "-"} ${text}`}</Tag> : `  ${text}\n`,
+              )
+            : text}
+        </pre>
+      </Card>
+      <References of={shown} />
+    </>
+  );
+}
+
+export function SubjectPage({ subject, version }: { subject: string; version: string }) {
+  const [other] = useQueryState("compare");
+  const load = useLoad(
+    (signal) => fetchSubject(subject, version, other, signal),
+    [subject, version, other],
+  );
+  const shown = load.data?.shown;
+  return (
+    <>
+      <PageHeader
+        title={subject}
+        parent={{ label: "Schemas", href: href("/schemas") }}
+        badges={shown && <Badge>{formatName(shown.schemaType)}</Badge>}
+        actions={
+          shown && (
+            <DialogButton
+              kind="primary"
+              icon="plus"
+              dialog={(onClose) => <RegisterDialog from={shown} onClose={onClose} />}
+            >
+              New version
+            </DialogButton>
+          )
+        }
+      />
+      <Loaded load={load} what="this subject" needs="Describe on its topic" framed>
+        {(loaded) => <Details {...loaded} />}
+      </Loaded>
+    </>
+  );
+}

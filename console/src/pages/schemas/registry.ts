@@ -1,0 +1,29 @@
+// The Schema Registry's API, which the broker serves beside its own.
+import { request } from "../../api/client";
+
+export interface Version {
+  subject: string;
+  version: number;
+  id: number;
+  schemaType: string;
+  schema: string;
+  references?: { name: string; subject: string; version: number }[];
+}
+
+export const FORMATS = [
+  { value: "AVRO", label: "Avro" },
+  { value: "PROTOBUF", label: "Protobuf" },
+  { value: "JSON", label: "JSON Schema" },
+];
+
+export function formatName(type: string | undefined): string {
+  return FORMATS.find(({ value }) => value === type)?.label ?? "";
+}
+
+export async function get<T>(path: string, signal: AbortSignal): Promise<T> {
+  return (await (await request("GET", path, { base: "registry", signal })).json()) as T;
+}
+
+export async function post<T>(path: string, body: object): Promise<T> {
+  return (await (await request("POST", path, { base: "registry", body })).json()) as T;
+}

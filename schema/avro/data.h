@@ -1,0 +1,17 @@
+/* Avro's binary encoding, to and from JSON. Bytes are strings of U+0000 to U+00FF, and a logical
+ * type has the value of its base type. */
+#ifndef OTTLA_SCHEMA_AVRO_DATA_H
+#define OTTLA_SCHEMA_AVRO_DATA_H
+
+#include "schema/avro/avro.h"
+
+/* A union has the value of its branch, or with `wraps` {"type": value} unless that is null.
+ * All of the data must be used. */
+const struct doc *avro_decode(struct task *task, const struct avro_type *type, struct view data,
+                              bool wraps);
+
+/* A union takes {"type": value}, or a value for the first branch that fits. An absent field has its
+ * default. */
+void avro_encode(struct sink *out, const struct avro_type *type, const struct doc *value);
+
+#endif

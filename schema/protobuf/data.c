@@ -1,0 +1,196 @@
+/* Repeated numbers are written unpacked, which every parser accepts. */
+#include "schema/protobuf/data.h"
+
+#include <assert.h>
+#include <ctype.h>
+
+#include "base/base64.h"
+#include "schema/protobuf/model.h"
+#include "schema/protobuf/wire.h"
+
+static const char *json_name_of(struct task *task, const struct proto_decl *field)
+{
+    return field->json_name != NULL ? field->json_name : proto_camel_case(task, field->name, false);
+}
+
+static bool is_message(const struct proto_decl *field)
+{
+    return field->type == PROTO_MESSAGE || field->type == PROTO_GROUP;
+}
+
+static const struct doc *decode_item(struct task *task, const struct proto_decl *field,
+                                     struct proto_item item)
+{
+    enum proto_type type = field->type;
+    if (is_message(field)) {
+        return proto_decode(task, field->value.target, item.bytes);
+    }
+    if (!proto_is_numeric(field)) {
+        return type == PROTO_STRING ? doc_of_bytes(task, item.bytes)
+                                    : doc_string(task, binary_base64(task, item.bytes));
+    }
+    const char *text = proto_numeric_text(task, field, item.bits);
+    bool is_quoted = !isdigit((uint8_t)text[*text == '-']) || type == PROTO_INT64 ||
+                     type == PROTO_UINT64 || type == PROTO_SINT64 || type == PROTO_FIXED64 ||
+                     type == PROTO_SFIXED64;
+    return doc_new(task,
+                   type == PROTO_BOOL ? DOC_BOOLEAN
+                   : is_quoted        ? DOC_STRING
+                                      : DOC_NUMBER,
+                   text);
+}
+
+static struct vector *items_of(struct task *task, struct dict *by_field,
+                               const struct proto_decl *decl)
+{
+    return dict_of_pair(task, by_field, decl, NULL, sizeof(struct vector));
+}
+
+/* Returns the fields that occur, possibly twice. A member of a oneof clears the previous one. */
+static struct vector collect(struct task *task, const struct proto_decl *message, struct view data,
+                             struct dict *by_field)
+{
+    struct vector fields = {0};
+    assert(message->kind == DECL_MESSAGE);
+    for (struct proto_item item; proto_next(task, &data, &item);) {
+        const struct proto_decl *field = proto_by_number(message, item.number);
+        if (field == NULL) {
+            continue;
+        }
+        struct vector *items = items_of(task, by_field, field);
+        if (items->count == 0 && field->oneof != NULL) {
+            struct vector *chosen = items_of(task, by_field, field->oneof);
+            vector_truncate(chosen->count > 0 ? chosen->items[chosen->count - 1] : items, 0);
+            vector_add(task, chosen, items);
+        }
+        if (items->count == 0) {
+            vector_add(task, &fields, field);
+        }
+        proto_collect(task, field, item, items);
+    }
+    return fields;
+}
+
+static const struct doc *decode_single(struct task *task, const struct proto_decl *field,
+                                       struct dict *by_field)
+{
+    struct vector items = *items_of(task, by_field, field);
+    struct proto_item item =
+        items.count > 0 ? *(struct proto_item *)items.items[items.count - 1] : proto_item_of(field);
+    item.bytes = is_message(field) ? proto_merge(task, items) : item.bytes;
+    return decode_item(task, field, item);
+}
+
+static const struct doc *decode_repeated(struct task *task, const struct proto_decl *field,
+                                         struct vector items)
+{
+    const struct proto_decl *entry = field->value.target;
+    bool is_map = proto_is_map(field) && !is_message(proto_by_number(entry, 1));
+    struct doc *doc = is_map ? doc_object(task) : doc_array(task);
+    EACH_IN(const struct proto_item, item, items) {
+        if (is_map) {
+            struct dict parts = {0};
+            collect(task, entry, item->bytes, &parts);
+            const char *key = decode_single(task, proto_by_number(entry, 1), &parts)->text;
+            doc_set(task, doc, key, decode_single(task, proto_by_number(entry, 2), &parts));
+        } else {
+            doc_push(task, doc, decode_item(task, field, *item));
+        }
+    }
+    return doc;
+}
+
+const struct doc *proto_decode(struct task *task, const struct proto_decl *message,
+                               struct view data)
+{
+    struct doc *doc = doc_object(task);
+    struct dict by_field = {0};
+    task_enter(task);
+    EACH_IN(const struct proto_decl, field, collect(task, message, data, &by_field)) {
+        struct vector *items = items_of(task, &by_field, field);
+        if (items->count > 0) {
+            doc_set(task, doc, json_name_of(task, field),
+                    field->label == PROTO_REPEATED ? decode_repeated(task, field, *items)
+                                                   : decode_single(task, field, &by_field));
+            vector_truncate(items, 0);
+        }
+    }
+    task_leave(task);
+    return doc;
+}
+
+/* Encoding ------------------------------------------------------------------------------------ */
+
+static void encode_item(struct sink *out, const struct proto_decl *field, const struct doc *value)
+{
+    struct task *task = out->task;
+    struct proto_item item = proto_item_of(field);
+    if (is_message(field) && value->kind == DOC_OBJECT) {
+        struct sink inner = {task};
+        proto_encode(&inner, field->value.target, value);
+        item.bytes = sink_view(&inner);
+    } else if (proto_is_numeric(field) && value->text != NULL) {
+        item.bits = proto_numeric_bits(task, field, value->text, 10);
+    } else if (field->type == PROTO_STRING && value->kind == DOC_STRING) {
+        item.bytes = doc_text_bytes(task, value->text);
+    } else if (field->type != PROTO_BYTES || value->kind != DOC_STRING ||
+               !base64_decode(&task->arena, view_text(value->text), &item.bytes)) {
+        task_reject(task, "'%.200s' is not a valid %.200s", field->full, field->value.name);
+    }
+    proto_put(out, item);
+}
+
+static void encode_field(struct sink *out, const struct proto_decl *field, const struct doc *value)
+{
+    if (field->label != PROTO_REPEATED) {
+        encode_item(out, field, value);
+        return;
+    }
+    if (value->kind != (proto_is_map(field) ? DOC_OBJECT : DOC_ARRAY)) {
+        task_reject(out->task, "'%.200s' must be an %s", field->full,
+                    proto_is_map(field) ? "object" : "array");
+    }
+    EACH_IN(const struct doc, item, doc_items(value, DOC_ARRAY)) {
+        encode_item(out, field, item);
+    }
+    EACH_IN(const struct doc_member, member, doc_items(value, DOC_OBJECT)) {
+        struct sink entry = {out->task};
+        encode_item(&entry, proto_by_number(field->value.target, 1),
+                    doc_string(out->task, member->name));
+        encode_item(&entry, proto_by_number(field->value.target, 2), member->value);
+        proto_put_bytes(out, field->number, sink_view(&entry));
+    }
+}
+
+void proto_encode(struct sink *out, const struct proto_decl *message, const struct doc *value)
+{
+    struct task *task = out->task;
+    struct dict used = {0};
+    struct dict oneofs = {0};
+    assert(message->kind == DECL_MESSAGE);
+    if (value->kind != DOC_OBJECT) {
+        task_reject(task, "%.200s must be an object", message->full);
+    }
+    task_enter(task);
+    EACH_IN(const struct proto_decl, field, message->by_number) {
+        const char *name =
+            doc_get(task, value, field->name) != NULL ? field->name : json_name_of(task, field);
+        const struct doc *member = doc_get(task, value, name);
+        bool is_set =
+            member != NULL && dict_add(task, &used, name, member) && member->kind != DOC_NULL;
+        if (!is_set && field->label == PROTO_REQUIRED) {
+            task_reject(task, "The required field '%.200s' is missing", field->full);
+        } else if (is_set && field->oneof != NULL &&
+                   !dict_add(task, &oneofs, field->oneof->name, field)) {
+            task_reject(task, "Only one field of '%.200s' may be set", field->oneof->full);
+        } else if (is_set) {
+            encode_field(out, field, member);
+        }
+    }
+    EACH_IN(const struct doc_member, member, value->items) {
+        if (dict_get(task, &used, member->name) == NULL) {
+            task_reject(task, "%.200s has no field '%.200s'", message->full, member->name);
+        }
+    }
+    task_leave(task);
+}

@@ -1,0 +1,15 @@
+/* Protobuf messages, to and from Protobuf's JSON mapping. Well-known types such as Timestamp are
+ * ordinary messages here. */
+#ifndef OTTLA_SCHEMA_PROTOBUF_DATA_H
+#define OTTLA_SCHEMA_PROTOBUF_DATA_H
+
+#include "schema/protobuf/protobuf.h"
+
+/* The fields that the data has, without unknown ones and extensions. */
+const struct doc *proto_decode(struct task *task, const struct proto_decl *message,
+                               struct view data);
+
+/* Members may have a field's name or its JSON name. */
+void proto_encode(struct sink *out, const struct proto_decl *message, const struct doc *value);
+
+#endif

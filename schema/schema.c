@@ -1,0 +1,63 @@
+/* Dispatch by schema type. */
+#include "schema/schema.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "schema/avro/avro.h"
+#include "schema/json/json_schema.h"
+#include "schema/protobuf/protobuf.h"
+
+const char *const schema_type_names[] = {"AVRO", "JSON", "PROTOBUF", NULL};
+
+const struct schema *schema_parse(struct task *task, enum schema_type type,
+                                  const struct schema_source *source)
+{
+    struct schema *schema = TASK_NEW(task, struct schema);
+    assert(source->imports.count <= SCHEMA_MAX_REFERENCES);
+    if (source->is_strict && strlen(source->text) > SCHEMA_MAX_BYTES) {
+        task_fail(task, TASK_LIMIT, "The schema has more than %d bytes", SCHEMA_MAX_BYTES);
+    }
+    schema->type = type;
+    if (type == SCHEMA_AVRO) {
+        schema->avro = avro_parse(task, source);
+    } else if (type == SCHEMA_JSON) {
+        schema->json = json_schema_parse(task, source);
+    } else {
+        assert(type == SCHEMA_PROTOBUF);
+        schema->protobuf = proto_load(task, source);
+        schema->is_serialized = schema->protobuf->is_serialized;
+    }
+    return schema;
+}
+
+const char *schema_text(struct task *task, const struct schema *schema, enum schema_form form)
+{
+    bool normalizes = form == SCHEMA_NORMALIZED;
+    if (schema->type == SCHEMA_AVRO) {
+        return avro_print(task, schema->avro, normalizes, form == SCHEMA_RESOLVED);
+    }
+    if (schema->type == SCHEMA_JSON) {
+        return doc_print(task, schema->json->doc, normalizes ? DOC_SORTED : 0);
+    }
+    return form == SCHEMA_SERIALIZED ? proto_write_descriptor(task, schema->protobuf)
+                                     : proto_print(task, schema->protobuf, normalizes);
+}
+
+void schema_compare(struct comparison *check, const struct schema *reader,
+                    const struct schema *writer)
+{
+    if (reader->type != writer->type) {
+        comparison_fail(check, "SCHEMA_TYPE_CHANGED", NULL,
+                        "The %s schema is %s and the %s one is %s", check->reader,
+                        schema_type_names[reader->type], check->writer,
+                        schema_type_names[writer->type]);
+    } else if (reader->type == SCHEMA_AVRO) {
+        avro_compare(check, reader->avro, writer->avro);
+    } else if (reader->type == SCHEMA_JSON) {
+        json_schema_compare(check, reader->json, writer->json);
+    } else {
+        proto_compare(check, reader->protobuf, writer->protobuf);
+    }
+    assert(check->trials == 0 && (check->failures > 0) == (check->findings.count > 0));
+}

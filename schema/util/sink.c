@@ -1,0 +1,63 @@
+/* A sink doubles its capacity; the task's zeroed memory terminates the text. */
+#include "schema/util/sink.h"
+
+#include <assert.h>
+#include <string.h>
+
+char *sink_extend(struct sink *sink, size_t length)
+{
+    assert(sink->length <= sink->capacity);
+    if (sink->data == NULL || length >= sink->capacity - sink->length) {
+        sink->capacity = 2 * sink->capacity + length + 8;
+        sink->data =
+            memcpy(task_take(sink->task, sink->capacity, 1), sink_string(sink), sink->length);
+    }
+    sink->length += length;
+    return sink->data + sink->length - length;
+}
+
+void sink_bytes(struct sink *sink, const void *bytes, size_t length)
+{
+    assert(bytes != NULL);
+    memcpy(sink_extend(sink, length), bytes, length);
+}
+
+void sink_byte(struct sink *sink, unsigned byte)
+{
+    *sink_extend(sink, 1) = (char)byte;
+}
+
+void sink_text(struct sink *sink, const char *text)
+{
+    sink_bytes(sink, text, strlen(text));
+}
+
+void sink_code_point(struct sink *sink, uint32_t code)
+{
+    static const uint8_t leads[] = {0, 0xc0, 0xe0, 0xf0};
+    assert(code <= 0x10ffff);
+    int following = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
+    sink_byte(sink, leads[following] | code >> (6 * following));
+    while (following-- > 0) {
+        sink_byte(sink, 0x80 | (code >> (6 * following) & 0x3f));
+    }
+}
+
+void sink_format(struct sink *sink, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    const char *text = task_vformat(sink->task, format, arguments);
+    va_end(arguments);
+    sink_text(sink, text);
+}
+
+const char *sink_string(const struct sink *sink)
+{
+    return sink->data != NULL ? sink->data : "";
+}
+
+struct view sink_view(const struct sink *sink)
+{
+    return (struct view){(const uint8_t *)sink_string(sink), sink->length};
+}

@@ -1,0 +1,106 @@
+/* Merging: properties and tags by key, rules by name, and sensitive names as a set. */
+#include "services/schema_registry/contracts.h"
+
+#include <assert.h>
+
+#include "services/schema_registry/query.h"
+
+#define VERSION_PROPERTY "confluent:version"
+
+void contracts_check_rules(struct task *task, const struct doc *rule_set)
+{
+    static const char *const lists[] = {"migrationRules", "domainRules", "encodingRules"};
+    static const char *const migrations[] = {"UPGRADE", "DOWNGRADE", "UPDOWN", NULL};
+    static const char *const accesses[] = {"WRITE", "READ", "WRITEREAD", NULL};
+    for (int i = 0; i < 3; i++) {
+        const char *const *modes = i == 0 ? migrations : accesses;
+        struct dict names = {0};
+        EACH_IN(const struct doc, rule, doc_items(doc_get(task, rule_set, lists[i]), DOC_ARRAY)) {
+            const char *name = doc_get_text(task, rule, "name");
+            const char *mode = doc_get_text(task, rule, "mode");
+            if (name == NULL || *name == 0 || !dict_add(task, &names, name, rule)) {
+                task_fail(task, REGISTRY_INVALID_RULES, "Each rule in %s needs a name of its own",
+                          lists[i]);
+            }
+            if (mode != NULL && word_index(modes, mode) < 0) {
+                task_fail(task, REGISTRY_INVALID_RULES,
+                          "The rule '%s' in %s needs the mode %s, %s or %s", name, lists[i],
+                          modes[0], modes[1], modes[2]);
+            }
+        }
+    }
+}
+
+static const char *key_of(struct task *task, const struct doc *item)
+{
+    const char *name = doc_get_text(task, item, "name");
+    return name != NULL ? name : doc_print(task, item, 0);
+}
+
+static void merge_lists(struct task *task, const struct doc *below, const struct doc *above,
+                        struct doc *merged)
+{
+    struct dict replaced = {0};
+    assert(below->kind == DOC_ARRAY && above->kind == DOC_ARRAY);
+    EACH_IN(const struct doc, item, above->items) {
+        dict_add(task, &replaced, key_of(task, item), item);
+    }
+    EACH_IN(const struct doc, item, below->items) {
+        if (dict_get(task, &replaced, key_of(task, item)) == NULL) {
+            doc_push(task, merged, item);
+        }
+    }
+    EACH_IN(const struct doc, item, above->items) {
+        doc_push(task, merged, item);
+    }
+}
+
+static const struct doc *merge(struct task *task, const struct doc *below, const struct doc *above,
+                               int levels)
+{
+    if (above == NULL || above->kind == DOC_NULL) {
+        return below;
+    }
+    if (levels == 0 || above->text != NULL || !doc_is(below, above->kind)) {
+        return above;
+    }
+    struct doc *merged = doc_new(task, above->kind, NULL);
+    if (above->kind == DOC_ARRAY) {
+        merge_lists(task, below, above, merged);
+    }
+    for (int i = 0; i < 2; i++) {
+        EACH_IN(const struct doc_member, member, doc_items(i == 0 ? below : above, DOC_OBJECT)) {
+            doc_set(task, merged, member->name,
+                    merge(task, doc_get(task, merged, member->name), member->value, levels - 1));
+        }
+    }
+    return merged;
+}
+
+void contracts_inherit(struct task *task, struct content *content, const struct content *previous,
+                       const struct doc *config)
+{
+    const struct doc *metadata = content->metadata != NULL ? content->metadata : previous->metadata;
+    const struct doc *rules = content->rule_set != NULL ? content->rule_set : previous->rule_set;
+    metadata = merge(task, doc_get(task, config, "defaultMetadata"), metadata, 2);
+    rules = merge(task, doc_get(task, config, "defaultRuleSet"), rules, 2);
+    content->metadata = merge(task, metadata, doc_get(task, config, "overrideMetadata"), 2);
+    content->rule_set = merge(task, rules, doc_get(task, config, "overrideRuleSet"), 2);
+}
+
+const char *contracts_property(struct task *task, const struct content *content, const char *name)
+{
+    const struct doc *value =
+        member_value(task, doc_get(task, content->metadata, "properties"), name);
+    return value != NULL ? value->text : NULL;
+}
+
+void contracts_set_version(struct task *task, struct content *content, int32_t version)
+{
+    assert(version > 0);
+    if (contracts_property(task, content, VERSION_PROPERTY) != NULL) {
+        const char *text =
+            task_format(task, "{\"properties\":{\"" VERSION_PROPERTY "\":\"%d\"}}", version);
+        content->metadata = merge(task, content->metadata, doc_parse(task, view_text(text), 0), 2);
+    }
+}

@@ -1,0 +1,21 @@
+/* Metadata and rule sets, which Confluent calls data contracts. Clients run the rules. */
+#ifndef OTTLA_SERVICES_SCHEMA_REGISTRY_CONTRACTS_H
+#define OTTLA_SERVICES_SCHEMA_REGISTRY_CONTRACTS_H
+
+#include "services/schema_registry/content.h"
+
+/* Fails unless each rule has a name of its own and a mode that fits its list. Null is allowed. */
+void contracts_check_rules(struct task *task, const struct doc *rule_set);
+
+/* Takes what the content lacks from the previous version, and merges the config's defaults below it
+ * and its overrides above it. */
+void contracts_inherit(struct task *task, struct content *content, const struct content *previous,
+                       const struct doc *config);
+
+/* A property of the metadata, or null. */
+const char *contracts_property(struct task *task, const struct content *content, const char *name);
+
+/* Updates the property confluent:version, if the content has it. */
+void contracts_set_version(struct task *task, struct content *content, int32_t version);
+
+#endif

@@ -1,0 +1,218 @@
+/* Compaction compares the bytes of keys, so their members have Confluent's order. */
+#include "services/schema_registry/records.h"
+
+#include <assert.h>
+
+#include "base/base64.h"
+#include "services/schema_registry/names.h"
+
+static const char *const setting_types[] = {"CONFIG", "MODE", NULL};
+
+static struct doc *new_key(struct task *task, const char *type, const char *subject)
+{
+    struct doc *key = doc_object(task);
+    doc_set_text(task, key, "keytype", type);
+    doc_set_text(task, key, "subject", *subject != 0 ? subject : NULL);
+    return key;
+}
+
+static void add(struct changes *changes, struct doc *key, int magic, const struct doc *value)
+{
+    struct task *task = changes->task;
+    doc_set_integer(task, key, "magic", magic);
+    *VECTOR_NEW(task, &changes->records, struct topic_record) = (struct topic_record){
+        doc_print(task, key, 0), value != NULL ? doc_print(task, value, 0) : NULL};
+}
+
+static struct doc *with_version(struct task *task, struct doc *object, const char *subject,
+                                int32_t number)
+{
+    assert(number > 0);
+    doc_set_text(task, object, "subject", subject);
+    doc_set_integer(task, object, "version", number);
+    return object;
+}
+
+void records_put_version(struct changes *changes, const char *subject, int32_t number, int32_t id,
+                         const struct content *content, bool is_deleted)
+{
+    struct task *task = changes->task;
+    struct doc *value = with_version(task, doc_object(task), subject, number);
+    assert(id >= 0);
+    doc_set_integer(task, value, "id", id);
+    content_write(task, content, value);
+    doc_set(task, value, "deleted", doc_boolean(task, is_deleted));
+    add(changes, with_version(task, new_key(task, "SCHEMA", ""), subject, number), 1, value);
+}
+
+void records_remove_version(struct changes *changes, const struct version *version)
+{
+    struct task *task = changes->task;
+    assert(version->is_deleted);
+    add(changes,
+        with_version(task, new_key(task, "SCHEMA", ""), version->subject->name, version->number), 1,
+        NULL);
+}
+
+void records_delete_subject(struct changes *changes, const char *subject, int32_t up_to)
+{
+    struct task *task = changes->task;
+    add(changes, new_key(task, "DELETE_SUBJECT", subject), 0,
+        with_version(task, doc_object(task), subject, up_to));
+}
+
+void records_set(struct changes *changes, const char *subject, enum setting setting,
+                 const struct doc *value)
+{
+    struct task *task = changes->task;
+    struct doc *stored = doc_object(task);
+    doc_set_text(task, stored, "subject", *subject != 0 ? subject : NULL);
+    EACH_IN(const struct doc_member, member, doc_items(value, DOC_OBJECT)) {
+        doc_set(task, stored, member->name, member->value);
+    }
+    if (*subject == 0) { /* the key has two spellings, and compaction would keep the other */
+        struct doc *other = new_key(task, setting_types[setting], "");
+        doc_set(task, other, "subject", doc_new(task, DOC_NULL, "null"));
+        add(changes, other, 0, value != NULL ? stored : NULL);
+    }
+    add(changes, new_key(task, setting_types[setting], subject), 0, value != NULL ? stored : NULL);
+}
+
+void records_set_context(struct changes *changes, const char *prefix, bool exists)
+{
+    struct task *task = changes->task;
+    struct doc *parts[] = {new_key(task, "CONTEXT", ""), doc_object(task)};
+    assert(*prefix != 0);
+    for (int i = 0; i < 2; i++) {
+        doc_set_text(task, parts[i], "tenant", "default");
+        doc_set_text(task, parts[i], "context", name_of_context(task, prefix));
+    }
+    add(changes, parts[0], 0, exists ? parts[1] : NULL);
+}
+
+void records_add_marker(struct changes *changes, const struct catalog *catalog, const char *token)
+{
+    struct task *task = changes->task;
+    struct doc *value = doc_object(task);
+    struct doc *ids = doc_object(task);
+    assert(changes->records.count > 0);
+    EACH_HASHED(const struct context, context, catalog->contexts) {
+        /* Only a soft-deleted version can be removed, so a live one keeps its id in the log. */
+        const struct entry *highest = catalog_entry(context, context->max_id);
+        if (context->max_id > 0 &&
+            (highest == NULL || catalog_uses(task, highest, false).count == 0)) {
+            doc_set_integer(task, ids, name_of_context(task, context->prefix), context->max_id);
+        }
+    }
+    doc_set_text(task, value, "write", token);
+    doc_set(task, value, "maxIds", ids);
+    *VECTOR_NEW(task, &changes->records, struct topic_record) =
+        (struct topic_record){RECORDS_MARKER_KEY, doc_print(task, value, 0)};
+}
+
+/* Replay -------------------------------------------------------------------------------------- */
+
+static struct context *note_id(struct task *task, struct catalog *catalog, const char *subject,
+                               int32_t id)
+{
+    struct context *context =
+        catalog_add_context(catalog, name_context(task, name_qualify(task, "", subject)));
+    context->max_id = id > context->max_id ? id : context->max_id;
+    return context;
+}
+
+static bool read_guid(struct task *task, const struct doc *value, struct uuid *guid)
+{
+    const char *text = doc_get_text(task, value, "md5");
+    struct view bytes;
+    if (text != NULL && base64_decode(&task->arena, view_text(text), &bytes) &&
+        bytes.length == UUID_BYTES) {
+        memcpy(guid->bytes, bytes.data, UUID_BYTES);
+        return true;
+    }
+    return guid_parse(doc_get_text(task, value, "guid"), guid);
+}
+
+static void replay_version(struct task *task, struct catalog *catalog, const char *subject,
+                           int32_t number, const struct doc *value)
+{
+    int32_t id = member_number(task, value, "id", -1);
+    if (number <= 0 || (value != NULL && id < 0)) {
+        task_reject(task, "It has no version or no id");
+    }
+    if (value == NULL) {
+        struct version *version = catalog_version(catalog_subject(catalog, subject), number, true);
+        if (version != NULL) {
+            catalog_remove_version(catalog, version);
+        }
+        return;
+    }
+    struct context *context = note_id(task, catalog, subject, id);
+    struct entry *entry = catalog_entry(context, id);
+    struct content content = content_read(task, value);
+    bool is_deleted = doc_is_true(doc_get(task, value, "deleted"));
+    struct uuid guid;
+    if (entry == NULL) {
+        entry = catalog_add_entry(task, context, id, &content,
+                                  read_guid(task, value, &guid) ? &guid : NULL);
+    } else if (!same_text(entry->text, content.text)) {
+        task_reject(task, "Id %d already has another schema", id);
+    }
+    context->is_listed = true;
+    catalog_put_version(catalog, subject, number, entry, is_deleted);
+}
+
+static void clear_deleted(struct task *task, struct catalog *catalog, const char *scope)
+{
+    struct vector deleted = {0};
+    EACH_HASHED(const struct subject, subject, catalog->subjects) {
+        bool is_inside = *name_local(scope) == 0 ? name_matches(subject->name, scope)
+                                                 : same_text(subject->name, scope);
+        EACH_IN(const struct version, version, subject->versions) {
+            if (is_inside && version->is_deleted) {
+                vector_add(task, &deleted, version);
+            }
+        }
+    }
+    EACH_IN(struct version, version, deleted) {
+        catalog_remove_version(catalog, version);
+    }
+}
+
+void records_replay(struct task *task, struct catalog *catalog, int64_t offset,
+                    struct view key_text, struct view value_text)
+{
+    const struct doc *key = doc_parse(task, key_text.data != NULL ? key_text : VIEW_EMPTY, 0);
+    const struct doc *value = value_text.length > 0 ? doc_parse(task, value_text, 0) : NULL;
+    const char *type = doc_get_text(task, key, "keytype");
+    const char *subject = doc_get_text(task, key, "subject");
+    const char *context = doc_get_text(task, key, "context");
+    int setting = word_index(setting_types, type);
+    int64_t expected = offset;
+    subject = name_qualify(task, "", subject != NULL ? subject : "");
+    doc_to_integer(doc_get(task, key, "seq"), 0, INT64_MAX, &expected);
+    if (expected != offset && value != NULL) {
+        return; /* a write of Redpanda that lost a race; its tombstones repeat an earlier key */
+    }
+    if (same_text(type, "SCHEMA")) {
+        replay_version(task, catalog, subject, member_number(task, key, "version", 0), value);
+    } else if (setting >= 0) {
+        catalog_set(catalog, subject, setting,
+                    doc_is(value, DOC_OBJECT) ? doc_print(task, value, 0) : NULL);
+    } else if (same_text(type, "DELETE_SUBJECT")) {
+        int32_t up_to = member_number(task, value, "version", 0);
+        EACH_IN(struct version, version, catalog_versions(catalog_subject(catalog, subject))) {
+            version->is_deleted |= version->number <= up_to;
+        }
+    } else if (same_text(type, "CLEAR_SUBJECT") && value != NULL) {
+        clear_deleted(task, catalog, subject);
+    } else if (same_text(type, "CONTEXT") && context != NULL) {
+        note_id(task, catalog, task_format(task, ":%s:", context), 0)->is_listed = value != NULL;
+    } else if (same_text(type, "NOOP")) {
+        const struct doc *ids = doc_get(task, value, "maxIds");
+        EACH_IN(const struct doc_member, member, doc_items(ids, DOC_OBJECT)) {
+            note_id(task, catalog, task_format(task, ":%s:", member->name),
+                    member_number(task, ids, member->name, 0));
+        }
+    }
+}

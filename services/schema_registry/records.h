@@ -1,0 +1,39 @@
+/* The records of the schemas topic, in Confluent's format. */
+#ifndef OTTLA_SERVICES_SCHEMA_REGISTRY_RECORDS_H
+#define OTTLA_SERVICES_SCHEMA_REGISTRY_RECORDS_H
+
+#include "services/schema_registry/catalog.h"
+
+/* The last record of each batch that this registry writes. Other registries skip it, and its
+ * member order keeps their NOOP records from compacting it away. */
+#define RECORDS_MARKER_KEY "{\"magic\":0,\"keytype\":\"NOOP\"}"
+
+struct topic_record {
+    const char *key;
+    const char *value; /* null: a tombstone */
+};
+
+/* The records of one request, which are appended atomically. */
+struct changes {
+    struct task *task;
+    struct vector records;
+};
+
+/* These add a record. A null value removes a setting. */
+void records_put_version(struct changes *changes, const char *subject, int32_t number, int32_t id,
+                         const struct content *content, bool is_deleted);
+void records_remove_version(struct changes *changes, const struct version *version);
+void records_delete_subject(struct changes *changes, const char *subject, int32_t up_to);
+void records_set(struct changes *changes, const char *subject, enum setting setting,
+                 const struct doc *value);
+void records_set_context(struct changes *changes, const char *prefix, bool exists);
+
+/* Adds the marker. It has a token that is unique to the write, and the highest ids, which the log
+ * would no longer show after a hard delete and compaction. */
+void records_add_marker(struct changes *changes, const struct catalog *catalog, const char *token);
+
+/* Applies a record. An invalid one fails the task and changes no version. */
+void records_replay(struct task *task, struct catalog *catalog, int64_t offset, struct view key,
+                    struct view value);
+
+#endif

@@ -1,0 +1,217 @@
+/* The course of a request: catch up with the topic, run the handler, append its records, and run it
+ * again if another write came first. */
+#include "services/schema_registry/registry.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+#include "base/memory.h"
+#include "io/clock.h"
+#include "io/random.h"
+#include "services/schema_registry/routes.h"
+#include "services/schema_registry/settings.h"
+#include "services/schema_registry/store.h"
+
+enum { REQUEST_MAX_MS = 15000, IMMUTABLE_WAIT_MS = 1000, OUTAGE_RETRY_MS = 5000 };
+
+const struct registry_settings registry_defaults = {
+    "_schemas", "schema-registry", "BACKWARD", 3, 1000, true, true};
+
+struct registry {
+    struct store store;
+    pthread_mutex_t write_lock; /* keeps this node's writes from conflicting with each other */
+};
+
+struct attempt {
+    struct store_access access;
+    struct task task;
+    struct query query;
+    const struct registry_route *route;
+    struct ticket ticket;
+    const char *response; /* null: it has no body */
+};
+
+static void find_route(struct task *task, void *context)
+{
+    struct attempt *attempt = context;
+    const struct store *store = attempt->access.store;
+    attempt->query = (struct query){task,
+                                    attempt->access.call,
+                                    &store->settings,
+                                    &store->image.catalog,
+                                    store->cluster_id,
+                                    .changes = {task}};
+    attempt->route = registry_route(&attempt->query);
+}
+
+static void run_handler(struct task *task, void *context)
+{
+    struct attempt *attempt = context;
+    struct query *query = &attempt->query;
+    find_route(task, attempt);
+    if ((attempt->route->flags & ROUTE_ALIASED) != 0) {
+        query->subject = settings_resolve_alias(query, query->subject);
+    }
+    if (attempt->route->operation != 0) {
+        query_authorize(query, attempt->route->operation, query->subject);
+    }
+    const struct doc *result = attempt->route->handle(query);
+    attempt->response = result == NULL               ? NULL
+                        : result->kind == DOC_STRING ? task_format(task, "%s", result->text)
+                                                     : doc_print(task, result, 0);
+    if (query->changes.records.count == 0) {
+        return;
+    }
+    assert(attempt->route->operation != 0 && attempt->route->operation != ACL_DESCRIBE);
+    if (query->call->is_read_only) {
+        task_fail(task, REGISTRY_DENIED,
+                  "This node changes nothing over HTTP: ottla.http.api.read.only is set.");
+    }
+    records_add_marker(&query->changes, query->catalog, guid_text(task, random_uuid()));
+}
+
+/* True if it has records to append. Nothing that is kept refers to the catalog. */
+static bool run(struct attempt *attempt)
+{
+    struct store *store = attempt->access.store;
+    task_free(&attempt->task);
+    pthread_rwlock_rdlock(&store->image_lock);
+    attempt->ticket = store->image.ticket;
+    bool is_done = task_try(&attempt->task, run_handler, attempt);
+    pthread_rwlock_unlock(&store->image_lock);
+    return is_done && attempt->query.changes.records.count > 0;
+}
+
+static void fail_by_store(struct attempt *attempt)
+{
+    const struct last_failure *failure = &attempt->access.failure;
+    struct task *task = &attempt->task;
+    task->code = failure->code == KAFKA_POLICY_VIOLATION    ? REGISTRY_NOT_PERMITTED
+                 : failure->code == KAFKA_MESSAGE_TOO_LARGE ? REGISTRY_TOO_LARGE
+                 : failure->code == KAFKA_REQUEST_TIMED_OUT ? REGISTRY_TIMEOUT
+                                                            : REGISTRY_STORE_ERROR;
+    bool lacks_rights = attempt->access.store->settings.client == NULL &&
+                        (failure->code == KAFKA_TOPIC_AUTHORIZATION_FAILED ||
+                         failure->code == KAFKA_GROUP_AUTHORIZATION_FAILED);
+    snprintf(task->message, sizeof task->message, "Cannot use the topic %s: %s%s",
+             attempt->access.store->settings.topic, failure->message,
+             lacks_rights ? " See ottla.schema.registry.user." : "");
+}
+
+static void commit(struct registry *registry, struct attempt *attempt)
+{
+    struct store_access *access = &attempt->access;
+    enum store_outcome outcome;
+    pthread_mutex_lock(&registry->write_lock);
+    do {
+        outcome = STORE_FAILED;
+        failure_set(&access->failure, KAFKA_REQUEST_TIMED_OUT, "Timed out behind other writes.");
+        if (clock_monotonic_ms() < access->deadline_ms) {
+            outcome = store_append(access, attempt->ticket, attempt->query.changes.records);
+        }
+    } while (outcome == STORE_CONFLICT && run(attempt));
+    pthread_mutex_unlock(&registry->write_lock);
+    if (outcome == STORE_FAILED) {
+        fail_by_store(attempt);
+    }
+    if (outcome != STORE_CONFLICT) {
+        access->call->audit(access->call, attempt->route->pattern, attempt->response,
+                            outcome == STORE_WRITTEN ? KAFKA_NONE : access->failure.code);
+    }
+}
+
+/* Consumers keep working while the topic is unavailable. */
+static bool serve_immutable(struct attempt *attempt)
+{
+    struct store_access *access = &attempt->access;
+    uint64_t failed_ms = atomic_load(&access->store->failed_ms);
+    bool is_down = failed_ms != 0 && clock_monotonic_ms() < failed_ms + OUTAGE_RETRY_MS;
+    access->deadline_ms = clock_monotonic_ms() + IMMUTABLE_WAIT_MS;
+    bool is_current = !is_down && store_sync(access, access->call->arrival_ns);
+    bool has_records = run(attempt);
+    assert(!has_records);
+    return is_current || attempt->task.code == 0;
+}
+
+static void serve(struct registry *registry, struct attempt *attempt)
+{
+    struct store_access *access = &attempt->access;
+    if (!task_try(&attempt->task, find_route, attempt) ||
+        ((attempt->route->flags & ROUTE_IMMUTABLE) != 0 && serve_immutable(attempt))) {
+        return;
+    }
+    access->deadline_ms = clock_monotonic_ms() + REQUEST_MAX_MS;
+    if ((attempt->route->flags & ROUTE_STATIC) == 0 &&
+        !store_sync(access, access->call->arrival_ns)) {
+        fail_by_store(attempt);
+    } else if (run(attempt)) {
+        commit(registry, attempt);
+    }
+}
+
+static void describe_error(struct task *task, void *context)
+{
+    struct attempt *attempt = context;
+    struct doc *error = doc_object(task);
+    int code = task->code == TASK_INVALID ? REGISTRY_INVALID_SCHEMA
+               : task->code == TASK_LIMIT ? REGISTRY_TOO_LARGE
+                                          : task->code;
+    assert(code >= HTTP_BADREQUEST);
+    doc_set_integer(task, error, "error_code", code);
+    doc_set_text(task, error, "message",
+                 task_format(task, "%s%s", task->code == TASK_INVALID ? "Invalid schema: " : "",
+                             task->message));
+    attempt->access.call->status = code >= 1000 ? code / 100 : code;
+    attempt->response = doc_print(task, error, 0);
+}
+
+static void handle(struct http_api_call *call)
+{
+    struct registry *registry = call->service;
+    struct attempt attempt = {{&registry->store, call}};
+    task_init(&attempt.task);
+    serve(registry, &attempt);
+    call->status = attempt.response != NULL ? HTTP_OK : HTTP_NOCONTENT;
+    call->content_type = same_text(call->accepted_type, "application/json") ? "application/json"
+                                                                            : HTTP_REGISTRY_TYPE;
+    if (attempt.task.code != 0) {
+        task_free(&attempt.task);
+        bool is_described = task_try(&attempt.task, describe_error, &attempt);
+        assert(is_described);
+    }
+    if (attempt.response != NULL) {
+        buffer_append(&call->response, attempt.response, strlen(attempt.response));
+    }
+    task_free(&attempt.task);
+}
+
+struct registry *registry_new(const struct registry_settings *settings)
+{
+    struct registry *registry = memory_new(sizeof *registry);
+    assert(word_index(registry_levels, settings->level) >= 0);
+    store_init(&registry->store, settings);
+    pthread_mutex_init(&registry->write_lock, NULL);
+    return registry;
+}
+
+struct store *registry_store(struct registry *registry)
+{
+    return &registry->store;
+}
+
+static void *open_in_broker(const char *topic)
+{
+    struct registry_settings settings = registry_defaults;
+    settings.topic = topic;
+    return registry_new(&settings);
+}
+
+static void close_registry(void *service)
+{
+    struct registry *registry = service;
+    store_destroy(&registry->store);
+    pthread_mutex_destroy(&registry->write_lock);
+    free(registry);
+}
+
+const struct http_api registry_api = {handle, .open = open_in_broker, .close = close_registry};

@@ -1,0 +1,36 @@
+/* A Schema Registry with Confluent's REST API, whose state is a Kafka topic. */
+#ifndef OTTLA_SERVICES_SCHEMA_REGISTRY_REGISTRY_H
+#define OTTLA_SERVICES_SCHEMA_REGISTRY_REGISTRY_H
+
+#include "broker/http/api/call.h"
+#include "client/config.h"
+
+struct registry;
+
+/* The strings must outlive the registry. */
+struct registry_settings {
+    const char *topic;
+    const char *group; /* in which Confluent's registry elects its leader */
+    const char *level; /* the default compatibility level */
+    int32_t replication_factor;
+    int32_t search_limit; /* of GET /schemas */
+    bool is_mode_mutable;
+    bool is_strict;                     /* validates new schemas */
+    const struct client_config *client; /* null: the broker that makes the calls */
+};
+
+extern const struct registry_settings registry_defaults;
+
+/* The names of the compatibility levels; ends with null. */
+extern const char *const registry_levels[];
+
+/* Its calls need a registry as their `service`. */
+extern const struct http_api registry_api;
+
+/* Connects with the first request. registry_api.close frees it. */
+struct registry *registry_new(const struct registry_settings *settings);
+
+/* For serde.c. */
+struct store *registry_store(struct registry *registry);
+
+#endif

@@ -1,0 +1,207 @@
+/* Metadata, ListOffsets, CreateTopics and Produce for partition 0. */
+#include "services/schema_registry/topic.h"
+
+#include <assert.h>
+
+#include "client/admin/configs.h"
+#include "client/admin/groups.h"
+#include "client/admin/topics.h"
+#include "client/admin/offsets.h"
+#include "io/clock.h"
+#include "messages/list_offsets.h"
+#include "messages/metadata.h"
+#include "messages/produce.h"
+#include "protocol/records.h"
+
+enum { LAST_PRODUCE_WITH_NAMES = 12, POLL_TIMEOUT_MS = 1000 };
+
+static bool list_offset(struct client *client, const char *topic, int64_t timestamp,
+                        uint64_t deadline, int64_t *offset)
+{
+    struct list_offsets_request_list_offsets_partition partition = {.current_leader_epoch = -1,
+                                                                    .timestamp = timestamp};
+    struct list_offsets_request_list_offsets_topic wanted = {
+        .name = view_text(topic), .partitions = &partition, .partitions_count = 1};
+    const struct list_offsets_request request = {
+        .replica_id = -1, .topics = &wanted, .topics_count = 1, .timeout_ms = POLL_TIMEOUT_MS};
+    struct list_offsets_response response;
+    struct arena arena;
+    assert(timestamp == ADMIN_LATEST || timestamp == ADMIN_EARLIEST);
+    array_arena_init(&arena);
+    const struct call call = {
+        TO_LEADER(topic, 0), {API_LIST_OFFSETS, &request, 1}, &response, &arena};
+    bool is_done = client_call_once(client, &call, deadline) &&
+                   client_check_results(client, response.topics_count, 1) &&
+                   client_check_results(client, response.topics->partitions_count, 1) &&
+                   client_check(client, response.topics->partitions->error_code, VIEW_NULL);
+    *offset = is_done && response.topics->partitions->offset > 0
+                  ? response.topics->partitions->offset
+                  : 0;
+    arena_free(&arena);
+    return is_done;
+}
+
+/* One broker's metadata can lag behind the creation of a topic that already has records. */
+static bool is_known_to_any_broker(struct client *client, const char *topic, uint64_t deadline)
+{
+    struct metadata_request_metadata_request_topic wanted = {.name = view_text(topic)};
+    const struct metadata_request request = {.topics = &wanted, .topics_count = 1};
+    struct metadata_response response;
+    struct cluster_info cluster = {0};
+    struct arena arena;
+    array_arena_init(&arena);
+    bool is_known = !client_cluster(client, &arena, &cluster);
+    EACH(node, cluster.nodes) {
+        const struct call call = {TO_NODE(node->id), {API_METADATA, &request}, &response, &arena};
+        is_known = is_known || clock_monotonic_ms() >= deadline ||
+                   (client_call_once(client, &call, clock_monotonic_ms() + POLL_TIMEOUT_MS) &&
+                    response.topics_count == 1 &&
+                    response.topics->error_code != KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
+    }
+    arena_free(&arena);
+    return is_known;
+}
+
+static bool find_end_once(struct client *client, const char *topic, uint64_t deadline,
+                          struct topic_end *end)
+{
+    const struct topic_info *info = client_topic(client, topic, deadline);
+    *end = (struct topic_end){info != NULL};
+    if (info == NULL) {
+        return client_failure(client).code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION &&
+               (!is_known_to_any_broker(client, topic, deadline) ||
+                client_check(client, KAFKA_LEADER_NOT_AVAILABLE, VIEW_NULL));
+    }
+    if (info->partitions.count > 1) {
+        return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
+                           "It has %d partitions, and must have one.", info->partitions.count);
+    }
+    end->id = info->id;
+    return list_offset(client, topic, ADMIN_LATEST, deadline, &end->offset);
+}
+
+bool topic_find_end(struct client *client, const char *topic, struct topic_end *end)
+{
+    struct retry retry = client_retry_start(client);
+    assert(!client_settings(client)->auto_creates_topics);
+    while (!find_end_once(client, topic, retry.deadline, end)) {
+        if (!client_backoff(client, &retry)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool topic_find_start(struct client *client, const char *topic, int64_t *offset)
+{
+    struct retry retry = client_retry_start(client);
+    while (!list_offset(client, topic, ADMIN_EARLIEST, retry.deadline, offset)) {
+        if (!client_backoff(client, &retry)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The controller also counts the brokers that are down, so the highest factor is tried first. */
+bool topic_create(struct client *client, const struct registry_settings *settings)
+{
+    struct new_topic topic = {settings->topic, 1, (int16_t)settings->replication_factor};
+    struct arena arena;
+    bool is_done;
+    assert(topic.replication_factor > 0);
+    array_arena_init(&arena);
+    props_set(&arena, &topic.configs, "cleanup.policy", "compact");
+    do {
+        is_done = admin_create_topic(client, &arena, &topic) ||
+                  client_failure(client).code == KAFKA_TOPIC_ALREADY_EXISTS;
+    } while (!is_done && client_failure(client).code == KAFKA_INVALID_REPLICATION_FACTOR &&
+             --topic.replication_factor > 0);
+    arena_free(&arena);
+    return is_done;
+}
+
+static bool check_policy(struct client *client, struct arena *arena, const char *topic)
+{
+    struct resource_configs configs;
+    if (!admin_describe_configs(client, arena, ADMIN_TOPIC, (struct strings){&topic, 1}, false,
+                                &configs)) {
+        return false;
+    }
+    const char *policy =
+        configs.count == 1 ? admin_config_value(configs.items, "cleanup.policy") : NULL;
+    return policy == NULL || same_text(policy, "compact") ||
+           failure_set(
+               client_last_failure(client), KAFKA_POLICY_VIOLATION,
+               "The topic %s has cleanup.policy=%s, which would delete schemas. Set it to compact.",
+               topic, policy);
+}
+
+/* Without the offsets topic there is no group, and asking for one would create that topic. */
+static bool check_group(struct client *client, struct arena *arena, const char *id)
+{
+    struct group_description group;
+    if (client_topic(client, "__consumer_offsets", client_retry_start(client).deadline) == NULL &&
+        client_failure(client).code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
+        return true;
+    }
+    if (!admin_describe_classic_group(client, arena, id, &group)) {
+        return client_failure(client).code == KAFKA_GROUP_ID_NOT_FOUND;
+    }
+    return group.members.count == 0 ||
+           failure_set(client_last_failure(client), KAFKA_POLICY_VIOLATION,
+                       "Another schema registry is active: the group '%s' has a member at %s. This "
+                       "one is read-only until that one stops.",
+                       id, group.members.items->host);
+}
+
+bool topic_check_writable(struct client *client, const struct registry_settings *settings)
+{
+    struct arena arena;
+    array_arena_init(&arena);
+    bool is_writable = check_group(client, &arena, settings->group) &&
+                       check_policy(client, &arena, settings->topic);
+    arena_free(&arena);
+    return is_writable;
+}
+
+bool topic_append(struct client *client, const char *topic, struct ticket ticket,
+                  struct vector records)
+{
+    struct batch_builder builder;
+    struct buffer batch = {0};
+    struct arena arena;
+    assert(records.count > 1 && ticket.producer_id > 0 && ticket.sequence >= 0);
+    batch_builder_start(&builder);
+    builder.header.producer_id = ticket.producer_id;
+    builder.header.producer_epoch = 0;
+    builder.header.base_sequence = ticket.sequence;
+    EACH_IN(const struct topic_record, record, records) {
+        batch_builder_add(&builder, clock_wall_ms(), view_text(record->key),
+                          view_text(record->value), NULL, 0);
+    }
+    batch_builder_finish(&builder, 0, &batch);
+    struct produce_request_partition_produce_data partition = {0, {buffer_view(&batch)}};
+    struct produce_request_topic_produce_data data = {
+        view_text(topic), .partition_data = &partition, .partition_data_count = 1};
+    const struct produce_request request = {VIEW_NULL, -1,
+                                            client_settings(client)->request_timeout_ms, &data, 1};
+    struct produce_response response;
+    array_arena_init(&arena);
+    const struct call call = {TO_LEADER(topic, 0),
+                              {API_PRODUCE, &request, 0, LAST_PRODUCE_WITH_NAMES},
+                              &response,
+                              &arena};
+    bool is_done = client_call(client, &call) &&
+                   client_check_results(client, response.responses_count, 1) &&
+                   client_check_results(client, response.responses->partition_responses_count, 1);
+    if (is_done) {
+        int code = response.responses->partition_responses->error_code;
+        is_done =
+            code == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER || code == KAFKA_DUPLICATE_SEQUENCE_NUMBER ||
+            client_check(client, code, response.responses->partition_responses->error_message);
+    }
+    arena_free(&arena);
+    buffer_free(&batch);
+    return is_done;
+}

@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+"""The console's Schemas page, and records that have a schema."""
+
+from harness import LOGIN, MARKUP, expect, flow, main
+
+from messages import expect_values, part, search, stored
+from registry import compact, record
+
+
+@flow(LOGIN)
+def test_schemas_are_registered_compared_and_used(tab):
+    tab.cluster.create_topic("typed")
+    page = tab.open("/schemas")
+    expect(page.get_by_role("heading", name="No schemas")).to_be_visible()
+    tab.button("Register schema").click()
+    tab.fill({"Subject": "typed-value", "Schema": record(n="int")})
+    tab.submit("Register")
+    tab.button("New version").click()
+    for note, verdict in (("string", "field 'note'"), (("string", MARKUP), "is compatible")):
+        tab.fill({"Schema": record(n="long", note=note)})
+        tab.button("Check compatibility").click()
+        expect(tab.dialog).to_contain_text(verdict)
+    tab.submit("Register")
+    expect(tab.stat("Schema id")).to_have_text("2")
+    page.get_by_label("Compare with").select_option("1")
+    expect(page.locator("del")).to_have_text(['- "type": "int"'])
+    expect(page.locator("ins").last).to_contain_text(compact(MARKUP))
+    tab.screenshot("schema")
+    tab.goto("/schemas")
+    expect(tab.row()).to_have_text(["typed-value"])
+
+    tab.goto("/topics/typed")
+    values = [compact({"n": n, "note": "x"}) for n in (1, 2**63 - 1)]
+    for value in values:
+        tab.button("Produce").click()
+        tab.dialog.get_by_role("radio", name="Schema").check()
+        tab.fill({"Value": value})
+        tab.submit("Produce")
+    assert stored(tab.cluster, "typed", "value")[0] == ("\0\0\0\0\2\2\2x",)
+    search(tab, {"Text in key, value or headers": "5807"})
+    expect_values(tab, ["Avro " + values[1]])
+    tab.row(values[1]).click()
+    expect(part(tab, "Value")).to_contain_text('"n": 9223372036854775807')
+    tab.screenshot("schema-record")
+
+
+if __name__ == "__main__":
+    main(globals())

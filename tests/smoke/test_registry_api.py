@@ -1,0 +1,258 @@
+#!/usr/bin/env python3
+"""The Schema Registry's REST API on one node."""
+
+import hashlib
+import os
+import sys
+import uuid
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+from http_api import Api, quoted
+from registry import compact, one_node, record, reference
+
+V1, V2, V3 = record(a="int"), record(a="int", b=("int", 0)), record(a="int", b="int")
+
+
+def test_registration_lookup_and_lists():
+    with one_node() as (broker, api):
+        assert (api.get(""), api.get("/subjects"), api.get("/contexts")) == ({}, [], ["."])
+        assert Api(broker).error("GET", "/topics/_schemas")[0] == 404
+        assert [api.register("s", one) for one in (V1, V2, V1)] == [1, 2, 1]
+        assert api.register(quoted("a/ü +"), "\ufeff" + V1.replace(",", ",\r\n"), unknown=1) == 1
+        guid = str(uuid.UUID(hashlib.md5(V2.encode()).hexdigest()))
+        schema = {"guid": guid, "schemaType": "AVRO", "schema": V2}
+        version = {"subject": "s", "version": 2, "id": 2} | schema
+        expected = {
+            "/subjects": ["a/ü +", "s"],
+            "/subjects/?subjectPrefix=a%2F": ["a/ü +"],
+            "/subjects?offset=1&limit=1": ["s"],
+            "/subjects/s/versions": [1, 2],
+            "/subjects/s/versions/latest": version,
+            "/subjects/s/versions/-1": version,
+            "/schemas/ids/2?fetchMaxId=True": schema | {"maxId": 2},
+            "/schemas/ids/1/subjects": ["a/ü +", "s"],
+            "/schemas/ids/2/versions": [{"subject": "s", "version": 2}],
+            "/schemas?latestOnly=true&subjectPrefix=s": [version],
+            f"/schemas/guids/{guid}": schema,
+            f"/schemas/guids/{guid}/ids": [{"context": ".", "id": 2}],
+        }
+        for _ in range(2):
+            assert {path: api.get(path) for path in expected} == expected
+            assert api.call("POST", "/subjects/s?normalize=False", schema=V2) == version
+            assert compact(api.get("/subjects/s/versions/2/schema")) == V2 == api.text
+            broker.restart()
+            api.wait()
+
+
+def test_errors_and_limits():
+    with one_node() as (_, api):
+        api.register("s", V1)
+        expected = {
+            "/subjects/x/versions": 40401,
+            "/subjects/s/versions/2": 40402,
+            "/subjects/s/versions/0": 42202,
+            "/subjects/s/versions/%ff": 42202,
+            "/schemas/ids/9": 40403,
+            "/schemas/guids/1": 40403,
+            "/config/s": 40408,
+            "/mode/s": 40409,
+            "/associations/resources/-/t": 404,
+            "/subjects/s": 405,
+            "/subjects?limit=x": 400,
+        }
+        assert {path: api.error("GET", path) for path in expected} == expected
+        assert api.error("POST", "/subjects/s", schema=V2) == 40403
+        assert api.error("POST", "/subjects/s", data="{") == 400
+        assert api.error("PUT", "/config", compatibility="sideways") == 42203
+        assert api.error("PUT", "/mode", mode="x") == 42204
+        assert {api.rejects(name, V1) for name in ("a%0A", "a%00", "%ff", "__GLOBAL", ":.c:")} == {
+            42208
+        }
+        assert {api.rejects("t", one) for one in ("", "{", '"x"', {}, record(a=("int", "x")))} == {
+            42201
+        }
+        assert api.rejects("t", V1, schemaType="XML") == 42201
+        assert api.rejects("t", compact({"$ref": api.url}), schemaType="JSON") == 42201
+        assert api.rejects("t", "[" * 100000) == 42209
+        assert api.rejects("t", compact({"type": "int", "x": "x" * 1000000})) == 42209
+        assert api.register("t", record(**{f"f{i}": "int" for i in range(20000)})) == 2
+
+
+def test_all_levels():
+    """The verdicts for three candidates, as the third version."""
+    levels = {
+        "NONE": "+++",
+        "BACKWARD": "++-",
+        "BACKWARD_TRANSITIVE": "-+-",
+        "FORWARD": "+-+",
+        "FORWARD_TRANSITIVE": "+--",
+        "FULL": "+--",
+        "FULL_TRANSITIVE": "---",
+    }
+    second = record(a=("int", 0), b=("int", 0))
+    with one_node() as (_, api):
+        for level, verdicts in levels.items():
+            assert api.call("PUT", "/config", compatibility=level) == {"compatibility": level}
+            for i, schema in enumerate((V3, record(a="long"), record(c="int"))):
+                api.register(f"{level}{i}", V1)
+                api.register(f"{level}{i}", second)
+                path, passes = f"/subjects/{level}{i}/versions", verdicts[i] == "+"
+                assert api.call("POST", "/compatibility" + path, schema=schema) == {
+                    "is_compatible": passes
+                }, path
+                assert api.send("POST", path, schema=schema)[0] == (200 if passes else 409)
+        assert "field 'c'" in api.text
+        assert api.rejects("FULL0", "{}", schemaType="JSON") == 409
+        assert api.delete("/config") == {"compatibilityLevel": "FULL_TRANSITIVE"}
+        assert api.get("/config/x?defaultToGlobal=true") == {"compatibilityLevel": "BACKWARD"}
+        result = api.call(
+            "POST", "/compatibility/subjects/FULL0/versions/1?verbose=true", schema=V3
+        )
+        assert "READER_FIELD_MISSING_DEFAULT_VALUE" in result["messages"][0]
+        assert api.call("POST", "/compatibility/subjects/x/versions/latest", schema=V1)[
+            "is_compatible"
+        ]
+
+
+def test_soft_and_hard_deletion():
+    with one_node() as (_, api):
+        api.register("s", V1)
+        api.register("s", V2)
+        api.call("PUT", "/config/s", compatibility="NONE")
+        assert api.error("DELETE", "/subjects/s/versions/1?permanent=true") == 40407
+        assert api.error("DELETE", "/subjects/s?permanent=true") == 40405
+        assert api.delete("/subjects/s/versions/1") == 1
+        assert api.error("DELETE", "/subjects/s/versions/1") == 40406
+        assert api.get("/subjects/s/versions?deletedOnly=true") == [1]
+        assert api.get("/schemas/ids/1")["schema"] == V1
+        assert api.call("POST", "/subjects/s?deleted=true", schema=V1)["version"] == 1
+        assert api.register("s", V1) == 1
+        assert api.get("/subjects/s/versions?deleted=true") == api.delete("/subjects/s") == [2, 3]
+        assert api.error("DELETE", "/subjects/s") == 40404
+        assert (api.get("/subjects"), api.get("/subjects?deleted=true")) == ([], ["s"])
+        assert api.delete("/subjects/s?permanent=true") == [2, 3]
+        assert (api.error("GET", "/schemas/ids/1"), api.error("GET", "/config/s")) == (40403, 40408)
+        assert api.register("s", V1) == 3 and api.get("/subjects/s/versions") == [1]
+
+
+def test_references_and_normalisation():
+    with one_node() as (_, api):
+        outer = record("Outer", r="R")
+        assert api.rejects("o", outer, references=[reference("R", "r")]) == 42201
+        api.register("r", V1)
+        assert api.register("o", outer, references=[reference("R", "r", -1)]) == 2
+        assert api.get("/schemas/ids/2")["references"] == [reference("R", "r")]
+        inlined = api.get("/schemas/ids/2?format=resolved")["schema"]
+        assert inlined == outer.replace('"R"', V1) and api.register("o", inlined) == 2
+        assert api.get("/subjects/r/versions/1/referencedby") == [2]
+        assert api.error("DELETE", "/subjects/r") == 42206
+        assert api.delete("/subjects/o") == api.delete("/subjects/r") == [1]
+        assert api.rejects("o", outer, references=[reference("R", "r")]) == 42201
+        assert api.register("j", '{"a":0.10,"b":1}', schemaType="JSON") == 3
+        other = {"schema": '{"b":1,"a":0.10}', "schemaType": "JSON"}
+        assert api.error("POST", "/subjects/j", **other) == 40403
+        assert api.call("POST", "/subjects/j?normalize=true", **other)["id"] == 3
+        api.call("PUT", "/config", normalize=True)
+        assert api.register("k", **other) == 3
+
+
+def test_modes_and_import():
+    with one_node() as (_, api):
+        api.register("s", V1)
+        assert api.rejects("s", V2, id=7) == api.error("PUT", "/mode", mode="IMPORT") == 42205
+        api.call("PUT", "/mode", mode="READONLY")
+        assert api.rejects("s", V2) == api.error("DELETE", "/subjects/s") == 42205
+        assert api.register("s", V1) == 1
+        api.call("PUT", "/mode/s", mode="READWRITE")
+        api.delete("/subjects/s")
+        api.call("PUT", "/mode", mode="READONLY_OVERRIDE")
+        assert api.rejects("s", V2) == 42205
+        api.delete("/mode/s")
+        api.call("PUT", "/mode", mode="IMPORT")
+        assert api.register("s", V3, id=70, version=5) == 70
+        assert api.register("s", '"int"', id=1, version=2) == 1
+        assert api.rejects("t", V2) == api.rejects("t", V2, id=70) == 42205
+        api.call("PUT", "/mode", mode="READWRITE")
+        assert api.register("s", V1) == 71 and api.get("/subjects/s/versions") == [2, 5, 6]
+
+
+def test_contexts_and_aliases():
+    with one_node() as (_, api):
+        assert api.register(":.:s", V1) == api.register(":.c:t", V2) == 1
+        assert api.get("/contexts") == [".", ".c"] and api.get("/subjects") == [":.c:t", "s"]
+        assert api.get("/contexts/.c/subjects") == [":.c:t"]
+        for path in (
+            "/contexts/.c/schemas/ids/1",
+            "/schemas/ids/1?subject=:.c:",
+            "/schemas/ids/1?subject=t",
+        ):
+            assert api.get(path)["schema"] == V2
+        api.call("PUT", "/config/:.__GLOBAL:", compatibility="FULL")
+        api.call("PUT", "/config", compatibility="NONE")
+        assert api.get("/config/:.c:t?defaultToGlobal=true") == {"compatibilityLevel": "FULL"}
+        api.call("PUT", "/config/other", alias=":.c:t")
+        assert api.get("/subjects/other/versions/1")["schema"] == V2
+        assert api.error("DELETE", "/contexts/.c") == 42211
+        api.delete("/subjects/:.c:t")
+        api.delete("/subjects/:.c:t?permanent=true")
+        assert api.send("DELETE", "/contexts/.c")[0] == 204 and api.get("/contexts") == ["."]
+
+
+def test_metadata_and_rules():
+    rules = {"domainRules": [{"name": "r", "mode": "WRITE", "type": "CEL", "expr": "a > 0"}]}
+    with one_node() as (_, api):
+        api.call("PUT", "/config/s", compatibilityGroup="major")
+        api.register("s", V1, metadata={"properties": {"major": "1"}}, ruleSet=rules)
+        assert api.register("s", V1) == 1 and api.register("t", V1) == 2
+        assert api.rejects("s", V3) == 409
+        api.call("PUT", "/config/s", overrideMetadata={"properties": {"owner": "x"}})
+        api.register("s", V3, metadata={"properties": {"major": "2"}})
+        latest = api.get("/subjects/s/versions/latest")
+        assert latest["ruleSet"] == rules and latest["metadata"] == {
+            "properties": {"major": "2", "owner": "x"}
+        }
+        assert api.get("/subjects/s/metadata?key=major&value=1")["version"] == 1
+        assert api.rejects("s", V3, ruleSet={"migrationRules": rules["domainRules"]}) == 42210
+
+
+def test_records_that_do_not_fit_their_schema():
+    with one_node() as (broker, registry):
+        api, path = Api(broker), "/topics/t/records"
+        api.post("/topics", name="t", partitions=1)
+        registry.register(
+            "s", record(a={"type": "array", "items": "null"}, u=(["null", "float"], None))
+        )
+        for value, cause in (
+            ({}, "'a' is missing"),
+            ({"a": [], "u": "x"}, "'u'"),
+            ({"b": 1}, "'b'"),
+            ("{", "column"),
+        ):
+            body = {"records": [{"value": {"a": []}}, {"value": value}], "value_subject": "s"}
+            assert api.error("POST", path, body) == (400, "INVALID_RECORD") and cause in api.message
+        assert api.error("POST", path, body | {"value_subject": "x"})[0] == 404
+        api.post(
+            path,
+            records=[{"key": {"a": [], "u": {"float": 0.1}}}],
+            key_subject="s",
+            value_subject="s",
+        )
+        endless = {"key_base64": "AAAAAAH+/////38="}
+        api.post(path, records=[{"key": "\0\0\0\0\1"}, endless, {"key": "\0\0\0\0\7"}])
+        good, short, large, unknown = items = api.read_all("t", decode=True)
+        assert good["key_decoded"] == {
+            "schema_id": 1,
+            "schema_type": "AVRO",
+            "json": '{"a":[],"u":0.1}',
+        }
+        assert (
+            "too early" in short["key_decoded"]["error"]
+            and "memory" in large["key_decoded"]["error"]
+        )
+        assert "key_decoded" not in unknown and "key_decoded" not in api.read_all("t")[0]
+        api.post(path, records=items)
+
+
+cases.main("smoke", globals())
