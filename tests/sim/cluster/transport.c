@@ -272,3 +272,10 @@ void resolver_close(struct resolver *resolver)
 {
     (void)resolver;
 }
+
+/* Only mirrors and the HTTP API open local sockets, and neither is simulated. */
+struct transport *transport_from_socket(int fd)
+{
+    (void)fd;
+    world_fail("the simulated network has no local sockets");
+}
