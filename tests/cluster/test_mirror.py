@@ -11,6 +11,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import metrics
+import registry
 import wire
 from client import Client, Tail, batch, wait_for
 from http_api import Api
@@ -277,6 +278,19 @@ def test_mistakes_are_named():
         for number in range(15):
             api.post("/mirrors", name=f"m{number}", source=source.bootstrap)
         assert "at most 16" in Mirror(target, "more").run("create", *origin, code=1)
+
+
+def test_a_schema_registry_moves_with_its_topic():
+    first, second = registry.record(a="int"), registry.record(b="int")
+    with pair(metrics.listener()) as (source, target):
+        old, new = registry.of_broker(source), registry.of_broker(target)
+        assert old.register("s", first) == 1
+        mirror = Mirror(target).create(source)
+        wait_equal(source, target, "_schemas")
+        assert new.dump() == old.dump()
+        new.rejects("u", second)
+        mirror.run("promote")
+        assert [new.register("u", second), new.register("v", first)] == [2, 1]
 
 
 if __name__ == "__main__":
