@@ -106,6 +106,7 @@ char *task_vformat(struct task *task, const char *format, va_list arguments)
 {
     va_list again;
     va_copy(again, arguments);
+    assert(format != NULL);
     int length = vsnprintf(NULL, 0, format, again);
     va_end(again);
     assert(length >= 0);
