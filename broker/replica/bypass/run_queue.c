@@ -11,7 +11,7 @@
 
 /* In parts or multiples of ottla.journal.bypass.bytes. */
 enum { MIN_BATCH_PART = 32, MIN_RUN_PART = 10, LONG_RUN_FIFTHS = 2, LOADED_TIMES = 2 };
-enum { SAMPLES = 1024, PAUSE_US = 5000000, FULL_PLACES_PERCENT = 90 };
+enum { SAMPLES = 1024, RETRY_SAMPLES = 256, PAUSE_US = 5000000, FULL_PLACES_PERCENT = 90 };
 enum { QUIET_US = 2000, MAX_LINGER_US = 10000, MAX_WAIT_US = 1000000, POLL_MS = 1 };
 
 static uint64_t now_us(void)
@@ -64,7 +64,7 @@ void run_queue_count(struct run_queue *queue, int64_t bytes)
 }
 
 /* Producers may have too little in flight for their partitions. A sync for each short run, and the
- * wait for it, then cost more than the second write. */
+ * wait for it, then cost more than the second write. A retry ends early if it has no long run. */
 void run_queue_sample(struct run_queue *queue, size_t bytes)
 {
     if (bytes == 0 || !queue->is_loaded) {
@@ -72,7 +72,8 @@ void run_queue_sample(struct run_queue *queue, size_t bytes)
     }
     queue->sampled_bytes += bytes;
     queue->long_run_bytes += bytes >= queue->large_bytes / 5 * LONG_RUN_FIFTHS ? bytes : 0;
-    if (++queue->samples < SAMPLES) {
+    bool is_hopeless = queue->paused_until_us > 0 && queue->long_run_bytes == 0;
+    if (++queue->samples < (is_hopeless ? RETRY_SAMPLES : SAMPLES)) {
         return;
     }
     if (queue->long_run_bytes < queue->sampled_bytes / 2) {
