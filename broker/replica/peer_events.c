@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "base/log.h"
+#include "broker/config/config.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/replica/elections.h"
@@ -153,10 +154,16 @@ static void check_disk(struct group *group, uint64_t now_ms)
     if (!group->leads || since_ms >= now_ms || now_ms - since_ms < STALLED_MS) {
         return;
     }
+    /* A disk may pause for as long as a whole node may. */
+    int32_t limit_ms = config_int(group->shard->broker->config, CONFIG_OTTLA_NODE_SILENT_MS);
+    limit_ms = limit_ms > STALLED_MS ? limit_ms : STALLED_MS;
+    if (now_ms - since_ms < (uint64_t)limit_ms) {
+        return;
+    }
     struct raft_event transfer = {.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE};
     if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_STALL)) {
         log_warn("replica", "No journal write has completed for %d ms; transferring the leadership "
-                 "of %s and of other partitions with pending writes. Check the disk.", STALLED_MS,
+                 "of %s and of other partitions with pending writes. Check the disk.", limit_ms,
                  GROUP_LABEL(group));
     }
     group_step(group, &transfer);

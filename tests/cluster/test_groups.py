@@ -306,6 +306,20 @@ def test_a_leader_whose_disk_stands_still_hands_over():
         assert_equal_logs(cluster, "t")
 
 
+def test_a_disk_may_stall_for_the_failure_detection_timeout():
+    with Cluster(3, {**SMALL, "ottla.node.silent.ms": 10000}, kind=Faulty) as cluster:
+        cluster.create_topic("t")
+        cluster.produce("t", 0, batch([b"before"]))
+        leader = cluster.leader("t")
+        cluster[leader].fault("STALL")
+        with cluster.connect(leader) as client:
+            client.send_body(PRODUCE, 7, produce_body("t", 0, batch([b"stalled"])), False)
+            time.sleep(2.5)  # the length of the stall
+        cluster[leader].heal()
+        assert "transferring the leadership" not in cluster[leader].log_tail(1000)
+        assert cluster.wait_leader("t") == leader
+
+
 def test_a_slow_follower_slows_nobody():
     with Cluster(3, SMALL, kind=Faulty) as cluster:
         cluster.create_topic("t")
