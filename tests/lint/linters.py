@@ -14,12 +14,14 @@ from pathlib import Path
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "..", "console")]
 
+import tiers
 import toolchains
 import workspace
 from ottla import TOP
 
 SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell"}
 TIMEOUT_S = 600
+ANALYZER_STEPS = 10000  # for a function; clang's default is 225,000
 NPM_SCRIPTS = {"eslint": "lint", "tsc": "typecheck"}
 
 
@@ -58,13 +60,19 @@ def compiler_arguments(path, build):
             "-I", os.path.join(build, "protocol")]
 
 
+def analyzer_arguments():
+    """The static analyzer takes most of the layer's time; only the full tier has its full depth."""
+    words = ["-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={ANALYZER_STEPS}"]
+    return [] if tiers.tier() == "full" else [f"--extra-arg={word}" for word in words]
+
+
 def command(linter, path, build):
     if linter == "clang-format":
         return ["clang-format-14", f"--style=file:{TOP}/.clang-format", "--dry-run", "--Werror",
                 path]
     if linter == "clang-tidy":
         return ["clang-tidy-14", f"--config-file={TOP}/.clang-tidy", "--quiet", path,
-                *compiler_arguments(path, build)]
+                *analyzer_arguments(), *compiler_arguments(path, build)]
     if linter == "ruff":
         return [python_tool("ruff"), "check", f"--config={TOP}/ruff.toml", "--no-cache", "--quiet",
                 "--output-format=concise", path]
