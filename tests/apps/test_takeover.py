@@ -230,6 +230,23 @@ def test_members_of_the_new_group_types_carry_on():
             assert ranges == [(0, 1), (7, 9)]
 
 
+def test_a_separate_metadata_directory_is_only_read():
+    with (
+        tempfile.TemporaryDirectory() as metadata,
+        Kafka(settings={"metadata.log.dir": metadata}) as kafka,
+    ):
+        harness.write(kafka.bootstrap, "orders", ["kept"])
+        kafka.stop()
+        before = fingerprint(metadata)
+        assert any("__cluster_metadata-0" in str(name) for name in before)
+        with kafka.successor() as ottla:
+            harness.crash(ottla)
+            assert read(ottla, "orders") == ["kept"]
+        assert_same(fingerprint(metadata), before)
+        kafka.takeover("--undo")
+        assert read(kafka.start(), "orders") == ["kept"]
+
+
 def test_an_undo_after_kafka_was_started_too_early():
     with Kafka() as kafka:
         harness.write(kafka.bootstrap, "orders", ["kept"])
