@@ -101,6 +101,7 @@ static const char *read_registry(struct setup *setup)
         props_take_int(arena, props, "schema.search.max.limit", 1, &settings->search_limit),
         props_take_bool(arena, props, "mode.mutability", &settings->is_mode_mutable),
         props_take_bool(arena, props, "schema.validate.new.schemas", &settings->is_strict),
+        props_take_bool(arena, props, "schema.validate.fields", &settings->validates_fields),
         word_index(registry_levels, settings->level) < 0
             ? "schema.compatibility.level is not a compatibility level"
             : NULL,

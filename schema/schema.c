@@ -6,7 +6,7 @@
 
 #include "schema/avro/avro.h"
 #include "schema/json/json_schema.h"
-#include "schema/protobuf/protobuf.h"
+#include "schema/protobuf/model.h"
 
 const char *const schema_type_names[] = {"AVRO", "JSON", "PROTOBUF", NULL};
 
@@ -40,8 +40,27 @@ const char *schema_text(struct task *task, const struct schema *schema, enum sch
     if (schema->type == SCHEMA_JSON) {
         return doc_print(task, schema->json->doc, normalizes ? DOC_SORTED : 0);
     }
-    return form == SCHEMA_SERIALIZED ? proto_write_descriptor(task, schema->protobuf)
-                                     : proto_print(task, schema->protobuf, normalizes);
+    return form == SCHEMA_SERIALIZED
+               ? proto_write_descriptor(task, schema->protobuf)
+               : proto_print(task, schema->protobuf, normalizes, form != SCHEMA_UNEXTENDED);
+}
+
+bool schema_has_field(struct task *task, const struct schema *schema, const char *name)
+{
+    if (schema->type == SCHEMA_AVRO) {
+        return schema->avro->kind == AVRO_RECORD &&
+               dict_get(task, &schema->avro->by_name, name) != NULL;
+    }
+    if (schema->type == SCHEMA_JSON) {
+        return doc_get(task, doc_get(task, schema->json->doc, "properties"), name) != NULL;
+    }
+    assert(schema->type == SCHEMA_PROTOBUF);
+    EACH_IN(const struct proto_decl, message, schema->protobuf->root->messages) {
+        if (proto_by_name(task, message, name) != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void schema_compare(struct comparison *check, const struct schema *reader,

@@ -15,6 +15,7 @@ enum schema_form {
     SCHEMA_CANONICAL, /* the text that a registry stores */
     SCHEMA_NORMALIZED,
     SCHEMA_RESOLVED,   /* Avro with its references inlined; otherwise canonical */
+    SCHEMA_UNEXTENDED, /* Protobuf without extensions and custom options; otherwise canonical */
     SCHEMA_SERIALIZED, /* Protobuf as a base64 FileDescriptorProto; otherwise canonical */
 };
 
@@ -34,6 +35,9 @@ const struct schema *schema_parse(struct task *task, enum schema_type type,
 
 /* The schema's text in that form. */
 const char *schema_text(struct task *task, const struct schema *schema, enum schema_form form);
+
+/* Whether the top-level record or object, or a top-level message, has that field. */
+bool schema_has_field(struct task *task, const struct schema *schema, const char *name);
 
 /* Adds to check->findings why `reader` cannot read the data of `writer`. */
 void schema_compare(struct comparison *check, const struct schema *reader,

@@ -13,6 +13,7 @@ struct printer {
     struct task *task;
     struct sink out;
     bool normalizes;
+    bool has_extensions;
     bool starts_section;
     int depth;
 };
@@ -111,7 +112,10 @@ static struct vector options_of(const struct printer *printer, const struct prot
     const struct doc *value = decl->default_value;
     EACH_IN(const struct doc_member, option,
             printer->normalizes ? proto_normal_options(task, decl) : decl->options) {
-        vector_add(task, &options, option);
+        if (printer->has_extensions || *option->name != '(' ||
+            strstr(option->name, "(confluent.") != NULL) {
+            vector_add(task, &options, option);
+        }
     }
     if (value != NULL) {
         if (printer->normalizes && value->kind == DOC_NUMBER) {
@@ -330,11 +334,15 @@ static void print_sections(struct printer *printer, const struct proto_decl *sco
     print_members(printer, scope);
     printer->starts_section = true;
     print_scopes(printer, "oneof", in_order(printer, scope->oneofs, order_oneofs));
-    print_ranges(printer, scope, "extensions", scope->extension_ranges);
+    if (printer->has_extensions) {
+        print_ranges(printer, scope, "extensions", scope->extension_ranges);
+    }
     printer->starts_section = true;
     print_scopes(printer, "message", listed_messages(printer, scope));
     print_scopes(printer, "enum", scope->enums);
-    print_extensions(printer, in_order(printer, scope->extensions, proto_order_by_number));
+    if (printer->has_extensions) {
+        print_extensions(printer, in_order(printer, scope->extensions, proto_order_by_number));
+    }
     printer->starts_section = true;
     print_scopes(printer, "service", scope->services);
 }
@@ -358,9 +366,10 @@ static void print_imports(struct printer *printer, struct vector imports, const 
     }
 }
 
-const char *proto_print(struct task *task, const struct proto_file *file, bool normalizes)
+const char *proto_print(struct task *task, const struct proto_file *file, bool normalizes,
+                        bool has_extensions)
 {
-    struct printer printer = {task, {task}, normalizes, true};
+    struct printer printer = {task, {task}, normalizes, has_extensions, true};
     if (file->edition != NULL) {
         sink_format(&printer.out, "edition = \"%s\";\n", file->edition);
     } else if (file->syntax != NULL || normalizes) {

@@ -119,7 +119,8 @@ struct proto_file {
 const struct proto_file *proto_load(struct task *task, const struct schema_source *source);
 
 /* The text in Confluent's layout. */
-const char *proto_print(struct task *task, const struct proto_file *file, bool normalizes);
+const char *proto_print(struct task *task, const struct proto_file *file, bool normalizes,
+                        bool has_extensions);
 
 /* The FileDescriptorProto in base64. Options without a known definition are left out. */
 const char *proto_write_descriptor(struct task *task, const struct proto_file *file);

@@ -13,7 +13,7 @@ struct probe {
     const struct candidate *candidate;
     const struct version *version;
     enum schema_form form;
-    struct uuid digest; /* of the candidate in that form */
+    struct uuid digest; /* of the candidate in that form, without CONTRACT_VERSION */
     bool is_hit;
 };
 
@@ -88,6 +88,12 @@ static struct content latest_content(const struct candidate *candidate)
                           : (struct content){0};
 }
 
+bool candidate_has_text(const struct query *query)
+{
+    const char *text = content_read(query->task, query->body).text;
+    return text[strspn(text, " \t\r\n")] != 0;
+}
+
 struct candidate candidate_read(const struct query *query)
 {
     struct task *task = query->task;
@@ -95,9 +101,9 @@ struct candidate candidate_read(const struct query *query)
                                   settings_config(query), name_context(task, query->subject),
                                   content_read(task, query->body)};
     struct content *content = &candidate.content;
-    if (content->text[strspn(content->text, " \t\r\n")] == 0) {
+    if (!candidate_has_text(query)) {
         struct content latest = latest_content(&candidate);
-        if (latest.text == NULL || (content->metadata == NULL && content->rule_set == NULL)) {
+        if (latest.text == NULL) {
             task_reject(task, "Empty schema");
         }
         *content = (struct content){latest.type, latest.text, latest.references, content->metadata,
@@ -140,7 +146,7 @@ bool candidate_inherit(struct candidate *candidate)
 {
     const struct content latest = latest_content(candidate);
     contracts_inherit(candidate->query->task, &candidate->content, &latest, candidate->config);
-    return candidate->content.metadata != NULL || candidate->content.rule_set != NULL;
+    return content_has_contract(&candidate->content);
 }
 
 static void match_parsed(struct task *task, void *context)
@@ -148,8 +154,12 @@ static void match_parsed(struct task *task, void *context)
     struct probe *probe = context;
     const struct entry *entry = probe->version->entry;
     const struct schema *schema = resolve_entry(task, probe->candidate->query->catalog, entry);
-    const struct content content = in_form(task, catalog_content(task, entry), schema, probe->form);
-    probe->is_hit = uuid_equal(content_digest(task, &content), probe->digest);
+    struct content content = in_form(task, catalog_content(task, entry), schema, probe->form);
+    const char *wanted = contracts_property(task, &probe->candidate->content, CONTRACT_VERSION);
+    contracts_set_version(task, &content, 0);
+    probe->is_hit =
+        (wanted == NULL || same_text(wanted, task_format(task, "%d", probe->version->number))) &&
+        uuid_equal(content_digest(task, &content), probe->digest);
 }
 
 /* Text from another registry, or from a descriptor, can differ for an equal schema. The search has
@@ -163,7 +173,8 @@ static const struct version *find_parsed(const struct candidate *candidate, stru
                  : candidate->content.type == SCHEMA_AVRO && candidate->content.references == NULL
                      ? SCHEMA_RESOLVED
                      : SCHEMA_CANONICAL;
-    const struct content content = in_form(task, candidate->content, candidate->schema, probe.form);
+    struct content content = in_form(task, candidate->content, candidate->schema, probe.form);
+    contracts_set_version(task, &content, 0);
     probe.digest = content_digest(task, &content);
     task_init(&scope);
     for (int i = 0; i < versions.count && !probe.is_hit && scope.steps < TASK_MAX_STEPS / 4; i++) {
@@ -225,22 +236,23 @@ static void detect_conflict(struct task *task, void *context)
     probe->is_hit = compare_with(task, probe).count > 0;
 }
 
-static void explain(struct task *task, const struct probe *probe, const char *level,
-                    struct doc *messages)
+static void explain(struct task *task, const struct probe *probe, struct doc *messages)
 {
-    const char *root = probe->candidate->content.type == SCHEMA_AVRO ? "" : "#";
+    bool is_avro = probe->candidate->content.type == SCHEMA_AVRO;
     EACH_IN(const struct finding, finding, compare_with(task, probe)) {
-        doc_push(task, messages,
-                 doc_string(task,
-                            task_format(task, "{errorType:'%s', description:'%s (path '%s%s')'}",
-                                        finding->type, finding->description, root, finding->path)));
+        doc_push(
+            task, messages,
+            doc_string(task,
+                       task_format(task,
+                                   is_avro ? "{errorType:'%s', description:'%s (path '%s')'}"
+                                           : "{errorType:\"%s\", description:\"%s (path '#%s')\"}",
+                                   finding->type, finding->description, finding->path)));
     }
     assert(messages->items.count > 0);
     doc_push(task, messages,
              doc_string(task, task_format(task, "{oldSchemaVersion: %d}", probe->version->number)));
     doc_push(task, messages,
              doc_string(task, task_format(task, "{oldSchema: '%s'}", probe->version->entry->text)));
-    doc_push(task, messages, doc_string(task, task_format(task, "{compatibility: '%s'}", level)));
 }
 
 static bool is_in_group(const struct candidate *candidate, const struct version *version)
@@ -261,6 +273,14 @@ const struct doc *candidate_check(const struct candidate *candidate, const struc
     const char *level = doc_get_text(task, candidate->config, "compatibilityLevel");
     struct vector versions = catalog_versions(candidate->subject);
     struct doc *messages = doc_array(task);
+    const struct doc *setting = doc_get(task, candidate->config, "validateFields");
+    bool validates =
+        setting != NULL ? doc_is_true(setting) : candidate->query->settings->validates_fields;
+    if (validates) {
+        const struct content previous =
+            only != NULL ? catalog_content(task, only->entry) : latest_content(candidate);
+        contracts_check_reserved(task, &candidate->content, candidate->schema, &previous, messages);
+    }
     for (int i = same_text(level, "NONE") ? 0 : versions.count; i-- > 0;) {
         struct probe probe = {candidate, versions.items[i]};
         if (probe.version->is_deleted || (only != NULL && probe.version != only) ||
@@ -269,11 +289,16 @@ const struct doc *candidate_check(const struct candidate *candidate, const struc
         }
         task_scoped(task, detect_conflict, &probe);
         if (probe.is_hit) {
-            explain(task, &probe, level, messages);
+            explain(task, &probe, messages);
         }
         if (probe.is_hit || strstr(level, "TRANSITIVE") == NULL) {
             break;
         }
+    }
+    if (messages->items.count > 0) {
+        doc_push(task, messages,
+                 doc_string(task, task_format(task, "{validateFields: '%s', compatibility: '%s'}",
+                                              validates ? "true" : "false", level)));
     }
     return messages;
 }

@@ -14,6 +14,9 @@ struct candidate {
     bool normalizes;
 };
 
+/* Whether the body has the text of a schema. */
+bool candidate_has_text(const struct query *query);
+
 /* Parses the body leniently. Without a schema, it stands for the latest version's. */
 struct candidate candidate_read(const struct query *query);
 

@@ -106,7 +106,7 @@ struct content catalog_content(struct task *task, const struct entry *entry)
 }
 
 struct vector catalog_referrers(struct task *task, const struct catalog *catalog,
-                                const struct version *version)
+                                const struct version *version, bool includes_deleted)
 {
     struct vector entries = {0};
     EACH_HASHED(const struct context, context, catalog->contexts) {
@@ -116,7 +116,7 @@ struct vector catalog_referrers(struct task *task, const struct catalog *catalog
                 refers |= entry->references[i].version == version->number &&
                           same_text(entry->references[i].subject, version->subject->name);
             }
-            if (refers && catalog_uses(task, entry, false).count > 0) {
+            if (refers && catalog_uses(task, entry, includes_deleted).count > 0) {
                 vector_add(task, &entries, entry);
             }
         }
@@ -142,6 +142,9 @@ struct entry *catalog_add_entry(struct task *task, struct context *context, int3
     struct vector listed = doc_items(content->references, DOC_ARRAY);
     struct reference *references = task_take(task, (size_t)listed.count, sizeof *references);
     struct identity identity = {content_digest(task, content), content->type};
+    struct uuid chosen = guid != NULL                    ? *guid
+                         : content_has_contract(content) ? content_guid(task, content)
+                                                         : identity.digest;
     struct doc *object = doc_object(task);
     assert(catalog_entry(context, id) == NULL);
     doc_set(task, object, "references", content->references);
@@ -158,7 +161,7 @@ struct entry *catalog_add_entry(struct task *task, struct context *context, int3
     struct entry *entry = memory_new(sizeof *entry + (size_t)listed.count * sizeof *references);
     *entry = (struct entry){id,
                             identity,
-                            guid != NULL ? *guid : identity.digest,
+                            chosen,
                             memory_copy_text(content->text),
                             extras != NULL ? memory_copy_text(extras) : NULL,
                             (struct reference *)(entry + 1),
@@ -233,8 +236,8 @@ static void drop_subject_if_unused(struct catalog *catalog, struct subject *subj
     }
 }
 
-void catalog_put_version(struct catalog *catalog, const char *name, int32_t number,
-                         struct entry *entry, bool is_deleted)
+struct version *catalog_put_version(struct catalog *catalog, const char *name, int32_t number,
+                                    struct entry *entry, bool is_deleted)
 {
     assert(number > 0);
     struct subject *subject = add_subject(catalog, name);
@@ -248,13 +251,14 @@ void catalog_put_version(struct catalog *catalog, const char *name, int32_t numb
         assert(rank > 0 && versions->items[rank - 1] == replaced);
         versions->items[rank - 1] = version;
         free_version(replaced);
-        return;
+        return version;
     }
     versions->items = memory_resize(versions->items, (size_t)versions->count + 2, sizeof(void *));
     memmove(&versions->items[rank + 1], &versions->items[rank],
             (size_t)(versions->count - rank) * sizeof(void *));
     versions->items[rank] = version;
     versions->items[++versions->count] = NULL;
+    return version;
 }
 
 void catalog_remove_version(struct catalog *catalog, struct version *version)

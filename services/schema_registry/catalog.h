@@ -40,6 +40,7 @@ struct version {
     bool is_deleted; /* softly */
     struct subject *subject;
     struct entry *entry;
+    int64_t timestamp; /* of its record */
 };
 
 /* A subject, or the settings of a context. */
@@ -89,20 +90,20 @@ struct vector catalog_uses(struct task *task, const struct entry *entry, bool in
 /* The entry's content, which borrows its text. */
 struct content catalog_content(struct task *task, const struct entry *entry);
 
-/* The ids that refer to the version. */
+/* The entries that refer to the version. */
 struct vector catalog_referrers(struct task *task, const struct catalog *catalog,
-                                const struct version *version);
+                                const struct version *version, bool includes_deleted);
 
 /* Finds or adds a context. */
 struct context *catalog_add_context(struct catalog *catalog, const char *prefix);
 
-/* Adds an id, which must get a version next. A null GUID is the digest. */
+/* Adds an id, which must get a version next. A null GUID is computed. */
 struct entry *catalog_add_entry(struct task *task, struct context *context, int32_t id,
                                 const struct content *content, const struct uuid *guid);
 
 /* Adds or replaces a version. */
-void catalog_put_version(struct catalog *catalog, const char *name, int32_t number,
-                         struct entry *entry, bool is_deleted);
+struct version *catalog_put_version(struct catalog *catalog, const char *name, int32_t number,
+                                    struct entry *entry, bool is_deleted);
 
 /* Frees the version, and its entry and subject if nothing else is left of them. */
 void catalog_remove_version(struct catalog *catalog, struct version *version);

@@ -1,9 +1,12 @@
-/* The digest is Confluent's GUID for content without metadata and rules. */
+/* A GUID covers the strings of a contract without separators, so two contracts can share one. Ids
+ * therefore follow a digest of their own. */
 #include "services/schema_registry/content.h"
 
 #include <assert.h>
 
 #include "security/openssl.h"
+
+const char *const content_rule_lists[] = {"migrationRules", "domainRules", "encodingRules", NULL};
 
 int32_t member_number(struct task *task, const struct doc *object, const char *name,
                       int32_t fallback)
@@ -87,11 +90,9 @@ static const struct doc *without_defaults(struct task *task, const struct doc *d
     return copy;
 }
 
-struct uuid content_digest(struct task *task, const struct content *content)
+static struct sink schema_bytes(struct task *task, const struct content *content)
 {
     struct sink input = {task};
-    struct uuid digest;
-    assert(openssl.EVP_Digest != NULL);
     sink_text(&input, content->text);
     EACH_IN(const struct doc, reference, doc_items(content->references, DOC_ARRAY)) {
         sink_text(&input, doc_get_text(task, reference, "name"));
@@ -100,6 +101,23 @@ struct uuid content_digest(struct task *task, const struct content *content)
             sink_byte(&input, (uint32_t)member_number(task, reference, "version", 0) >> shift);
         }
     }
+    return input;
+}
+
+static struct uuid md5_of(const struct sink *input)
+{
+    struct uuid digest;
+    assert(openssl.EVP_Digest != NULL);
+    if (openssl.EVP_Digest(input->data, input->length, digest.bytes, NULL, openssl.EVP_md5(),
+                           NULL) != 1) {
+        task_reject(input->task, "OpenSSL provides no MD5");
+    }
+    return digest;
+}
+
+struct uuid content_digest(struct task *task, const struct content *content)
+{
+    struct sink input = schema_bytes(task, content);
     for (int i = 0; i < 2; i++) {
         const struct doc *extra = i == 0 ? content->metadata : content->rule_set;
         extra = extra != NULL ? without_defaults(task, extra) : NULL;
@@ -107,9 +125,81 @@ struct uuid content_digest(struct task *task, const struct content *content)
             sink_format(&input, "%c%s", 1 + i, doc_print(task, extra, DOC_SORTED));
         }
     }
-    if (openssl.EVP_Digest(input.data, input.length, digest.bytes, NULL, openssl.EVP_md5(), NULL) !=
-        1) {
-        task_reject(task, "OpenSSL provides no MD5");
+    return md5_of(&input);
+}
+
+bool content_has_contract(const struct content *content)
+{
+    return content->metadata != NULL || content->rule_set != NULL;
+}
+
+/* A scalar, a sorted set, or a sorted map with its keys. */
+static void add_strings(struct sink *input, const struct doc *doc)
+{
+    struct task *task = input->task;
+    struct vector texts = {0};
+    if (doc != NULL && doc->text != NULL && doc->kind != DOC_NULL) {
+        sink_text(input, doc->text);
     }
-    return digest;
+    EACH_IN(const struct doc, item, doc_items(doc, DOC_ARRAY)) {
+        vector_add(task, &texts, item->text != NULL ? item->text : "");
+    }
+    EACH_IN(const char, text, vector_sorted(task, texts, order_by_text)) {
+        sink_text(input, text);
+    }
+    EACH_IN(const struct doc_member, member,
+            vector_sorted(task, doc_items(doc, DOC_OBJECT), order_by_name)) {
+        sink_text(input, member->name);
+        add_strings(input, member->value);
+    }
+}
+
+static void add_members(struct sink *input, const struct doc *object, const char *const *names)
+{
+    assert(object != NULL);
+    for (; *names != NULL; names++) {
+        add_strings(input, doc_get(input->task, object, *names));
+    }
+}
+
+static void add_rule(struct sink *input, const struct doc *rule)
+{
+    static const char *const modes[] = {"UPGRADE", "DOWNGRADE", "UPDOWN", "WRITE",
+                                        "READ",    "WRITEREAD", NULL};
+    const char *mode = doc_get_text(input->task, rule, "mode");
+    add_members(input, rule, (const char *[]){"name", "doc", NULL});
+    sink_byte(input, same_text(doc_get_text(input->task, rule, "kind"), "CONDITION"));
+    sink_byte(input, (uint8_t)word_index(modes, mode != NULL ? mode : "WRITEREAD"));
+    add_members(input, rule,
+                (const char *[]){"type", "tags", "params", "expr", "onSuccess", "onFailure", NULL});
+    sink_byte(input, doc_is_true(doc_get(input->task, rule, "disabled")));
+}
+
+struct vector content_rules(struct task *task, const struct content *content)
+{
+    struct vector rules = {0};
+    for (const char *const *list = content_rule_lists; *list != NULL; list++) {
+        EACH_IN(const struct doc, rule,
+                doc_items(doc_get(task, content->rule_set, *list), DOC_ARRAY)) {
+            vector_add(task, &rules, rule);
+        }
+    }
+    return rules;
+}
+
+struct uuid content_guid(struct task *task, const struct content *content)
+{
+    struct sink input = schema_bytes(task, content);
+    if (content->metadata != NULL) {
+        sink_byte(&input, 1);
+        add_members(&input, content->metadata,
+                    (const char *[]){"tags", "properties", "sensitive", NULL});
+    }
+    if (content->rule_set != NULL) {
+        sink_byte(&input, 1);
+    }
+    EACH_IN(const struct doc, rule, content_rules(task, content)) {
+        add_rule(&input, rule);
+    }
+    return md5_of(&input);
 }

@@ -5,14 +5,12 @@
 
 #include "services/schema_registry/query.h"
 
-#define VERSION_PROPERTY "confluent:version"
-
 void contracts_check_rules(struct task *task, const struct doc *rule_set)
 {
-    static const char *const lists[] = {"migrationRules", "domainRules", "encodingRules"};
+    const char *const *lists = content_rule_lists;
     static const char *const migrations[] = {"UPGRADE", "DOWNGRADE", "UPDOWN", NULL};
     static const char *const accesses[] = {"WRITE", "READ", "WRITEREAD", NULL};
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; lists[i] != NULL; i++) {
         const char *const *modes = i == 0 ? migrations : accesses;
         struct dict names = {0};
         EACH_IN(const struct doc, rule, doc_items(doc_get(task, rule_set, lists[i]), DOC_ARRAY)) {
@@ -95,12 +93,57 @@ const char *contracts_property(struct task *task, const struct content *content,
     return value != NULL ? value->text : NULL;
 }
 
+static struct doc *without(struct task *task, const struct doc *object, const char *name)
+{
+    struct doc *copy = doc_object(task);
+    EACH_IN(const struct doc_member, member, doc_items(object, DOC_OBJECT)) {
+        doc_set(task, copy, member->name, same_text(member->name, name) ? NULL : member->value);
+    }
+    return copy;
+}
+
 void contracts_set_version(struct task *task, struct content *content, int32_t version)
 {
-    assert(version > 0);
-    if (contracts_property(task, content, VERSION_PROPERTY) != NULL) {
-        const char *text =
-            task_format(task, "{\"properties\":{\"" VERSION_PROPERTY "\":\"%d\"}}", version);
-        content->metadata = merge(task, content->metadata, doc_parse(task, view_text(text), 0), 2);
+    struct doc *metadata = without(task, content->metadata, "properties");
+    struct doc *properties =
+        without(task, doc_get(task, content->metadata, "properties"), CONTRACT_VERSION);
+    assert(version >= 0);
+    doc_set_text(task, properties, CONTRACT_VERSION,
+                 version > 0 ? task_format(task, "%d", version) : NULL);
+    doc_set(task, metadata, "properties", properties);
+    content->metadata = metadata;
+}
+
+static struct vector reserved_names(struct task *task, const struct content *content)
+{
+    const char *at = contracts_property(task, content, "confluent:reserved");
+    struct vector names = {0};
+    for (; at != NULL && *(at += strspn(at, ", ")) != 0; at += strcspn(at, ", ")) {
+        vector_add(task, &names, task_copy(task, at, strcspn(at, ", ")));
+    }
+    return names;
+}
+
+void contracts_check_reserved(struct task *task, const struct content *content,
+                              const struct schema *schema, const struct content *previous,
+                              struct doc *messages)
+{
+    struct dict reserved = {0};
+    assert(content->type == schema->type);
+    EACH_IN(const char, name, reserved_names(task, content)) {
+        if (dict_add(task, &reserved, name, name) && schema_has_field(task, schema, name)) {
+            doc_push(
+                task, messages,
+                doc_string(task, task_format(task, "A field conflicts with the reserved field %s.",
+                                             name)));
+        }
+    }
+    EACH_IN(const char, name, reserved_names(task, previous)) {
+        if (dict_add(task, &reserved, name, name)) {
+            doc_push(task, messages,
+                     doc_string(task,
+                                task_format(task, "The metadata has the reserved field %s removed.",
+                                            name)));
+        }
     }
 }

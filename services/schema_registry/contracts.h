@@ -4,6 +4,8 @@
 
 #include "services/schema_registry/content.h"
 
+#define CONTRACT_VERSION "confluent:version"
+
 /* Fails unless each rule has a name of its own and a mode that fits its list. Null is allowed. */
 void contracts_check_rules(struct task *task, const struct doc *rule_set);
 
@@ -15,7 +17,13 @@ void contracts_inherit(struct task *task, struct content *content, const struct 
 /* A property of the metadata, or null. */
 const char *contracts_property(struct task *task, const struct content *content, const char *name);
 
-/* Updates the property confluent:version, if the content has it. */
+/* Sets the property CONTRACT_VERSION; 0 removes it. */
 void contracts_set_version(struct task *task, struct content *content, int32_t version);
+
+/* Adds a message for each name in confluent:reserved that the schema uses, and for each that only
+ * the previous version reserves. */
+void contracts_check_reserved(struct task *task, const struct content *content,
+                              const struct schema *schema, const struct content *previous,
+                              struct doc *messages);
 
 #endif

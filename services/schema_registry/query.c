@@ -68,8 +68,25 @@ struct vector query_subjects(const struct query *query, const char *default_pref
     }
     prefix = name_qualify(query->task, query->context, prefix);
     EACH_HASHED(const struct subject, subject, query->catalog->subjects) {
-        if (subject->versions.count > 0 && name_matches(subject->name, prefix) &&
-            query_may_see(query, subject->name)) {
+        if (name_matches(subject->name, prefix) && query_may_see(query, subject->name)) {
+            vector_add(query->task, &subjects, subject);
+        }
+    }
+    return vector_sorted(query->task, subjects, order_by_name);
+}
+
+struct vector query_namesakes(const struct query *query)
+{
+    struct vector subjects = {0};
+    if (name_local(query->subject) != query->subject ||
+        catalog_versions(catalog_subject(query->catalog, query->subject)).count > 0) {
+        return subjects;
+    }
+    EACH_HASHED(const struct context, context, query->catalog->contexts) {
+        const struct subject *subject = catalog_subject(
+            query->catalog, name_qualify(query->task, context->prefix, query->subject));
+        if (subject != NULL && *context->prefix != 0) {
+            assert(view_equal(name_topic(subject->name), name_topic(query->subject)));
             vector_add(query->task, &subjects, subject);
         }
     }
@@ -92,7 +109,8 @@ int32_t query_version_number(const struct query *query)
     if (strcasecmp(query->argument, "latest") != 0 &&
         (!text_to_int32(query->argument, &number) || number == 0 || number < VERSION_LATEST)) {
         task_fail(query->task, REGISTRY_INVALID_VERSION,
-                  "'%s' is not a valid version id. Use 1 to 2147483647, or \"latest\".",
+                  "The specified version '%s' is not a valid version id. Use 1 to 2147483647, or "
+                  "\"latest\".",
                   query->argument);
     }
     return number;

@@ -12,6 +12,7 @@
 
 /* The HTTP status is the first three digits. */
 enum registry_error {
+    REGISTRY_NOT_ACCEPTABLE = 406,
     REGISTRY_UNSUPPORTED_MEDIA = 415,
     REGISTRY_UNPROCESSABLE = 422,
     REGISTRY_DENIED = 40301,
@@ -69,8 +70,13 @@ const struct doc *query_list(const struct query *query, struct vector docs);
 /* Whether `deleted` and `deletedOnly` select an item. */
 bool query_selects(const struct query *query, bool is_deleted);
 
-/* The subjects that match `subjectPrefix` and that the caller may see, sorted. */
+/* The subjects that match `subjectPrefix` and that the caller may see, sorted. Some may have
+ * only settings. */
 struct vector query_subjects(const struct query *query, const char *default_prefix);
+
+/* The subjects of that name in other contexts, if the path's names no context and has no
+ * versions. They have the same ACLs. */
+struct vector query_namesakes(const struct query *query);
 
 /* The path's subject, version number and version; these fail if there is none. */
 const struct subject *query_subject(const struct query *query, bool includes_deleted);

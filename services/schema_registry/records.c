@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "base/base64.h"
+#include "schema/util/binary.h"
 #include "services/schema_registry/names.h"
 
 static const char *const setting_types[] = {"CONFIG", "MODE", NULL};
@@ -33,16 +34,22 @@ static struct doc *with_version(struct task *task, struct doc *object, const cha
     return object;
 }
 
-void records_put_version(struct changes *changes, const char *subject, int32_t number, int32_t id,
-                         const struct content *content, bool is_deleted)
+void records_put_version(struct changes *changes, const char *subject,
+                         const struct version_record *version)
 {
     struct task *task = changes->task;
-    struct doc *value = with_version(task, doc_object(task), subject, number);
-    assert(id >= 0);
-    doc_set_integer(task, value, "id", id);
-    content_write(task, content, value);
-    doc_set(task, value, "deleted", doc_boolean(task, is_deleted));
-    add(changes, with_version(task, new_key(task, "SCHEMA", ""), subject, number), 1, value);
+    struct doc *value = with_version(task, doc_object(task), subject, version->number);
+    assert(version->id >= 0);
+    doc_set_integer(task, value, "id", version->id);
+    if (!uuid_equal(version->guid, content_digest(task, &version->content))) {
+        /* Records carry the GUID, so it must not depend on how a registry computes it. */
+        doc_set_text(task, value, "md5",
+                     binary_base64(task, (struct view){version->guid.bytes, UUID_BYTES}));
+    }
+    content_write(task, &version->content, value);
+    doc_set(task, value, "deleted", doc_boolean(task, version->is_deleted));
+    add(changes, with_version(task, new_key(task, "SCHEMA", ""), subject, version->number), 1,
+        value);
 }
 
 void records_remove_version(struct changes *changes, const struct version *version)
@@ -134,7 +141,7 @@ static bool read_guid(struct task *task, const struct doc *value, struct uuid *g
 }
 
 static void replay_version(struct task *task, struct catalog *catalog, const char *subject,
-                           int32_t number, const struct doc *value)
+                           int32_t number, const struct doc *value, int64_t timestamp)
 {
     int32_t id = member_number(task, value, "id", -1);
     if (number <= 0 || (value != NULL && id < 0)) {
@@ -159,7 +166,7 @@ static void replay_version(struct task *task, struct catalog *catalog, const cha
         task_reject(task, "Id %d already has another schema", id);
     }
     context->is_listed = true;
-    catalog_put_version(catalog, subject, number, entry, is_deleted);
+    catalog_put_version(catalog, subject, number, entry, is_deleted)->timestamp = timestamp;
 }
 
 static void clear_deleted(struct task *task, struct catalog *catalog, const char *scope)
@@ -179,23 +186,23 @@ static void clear_deleted(struct task *task, struct catalog *catalog, const char
     }
 }
 
-void records_replay(struct task *task, struct catalog *catalog, int64_t offset,
-                    struct view key_text, struct view value_text)
+void records_replay(struct task *task, struct catalog *catalog, const struct record *record)
 {
-    const struct doc *key = doc_parse(task, key_text.data != NULL ? key_text : VIEW_EMPTY, 0);
-    const struct doc *value = value_text.length > 0 ? doc_parse(task, value_text, 0) : NULL;
+    const struct doc *key = doc_parse(task, record->key.data != NULL ? record->key : VIEW_EMPTY, 0);
+    const struct doc *value = record->value.length > 0 ? doc_parse(task, record->value, 0) : NULL;
     const char *type = doc_get_text(task, key, "keytype");
     const char *subject = doc_get_text(task, key, "subject");
     const char *context = doc_get_text(task, key, "context");
     int setting = word_index(setting_types, type);
-    int64_t expected = offset;
+    int64_t expected = record->offset;
     subject = name_qualify(task, "", subject != NULL ? subject : "");
     doc_to_integer(doc_get(task, key, "seq"), 0, INT64_MAX, &expected);
-    if (expected != offset && value != NULL) {
+    if (expected != record->offset && value != NULL) {
         return; /* a write of Redpanda that lost a race; its tombstones repeat an earlier key */
     }
     if (same_text(type, "SCHEMA")) {
-        replay_version(task, catalog, subject, member_number(task, key, "version", 0), value);
+        replay_version(task, catalog, subject, member_number(task, key, "version", 0), value,
+                       record->timestamp);
     } else if (setting >= 0) {
         catalog_set(catalog, subject, setting,
                     doc_is(value, DOC_OBJECT) ? doc_print(task, value, 0) : NULL);

@@ -2,6 +2,7 @@
 #ifndef OTTLA_SERVICES_SCHEMA_REGISTRY_RECORDS_H
 #define OTTLA_SERVICES_SCHEMA_REGISTRY_RECORDS_H
 
+#include "protocol/records.h"
 #include "services/schema_registry/catalog.h"
 
 /* The last record of each batch that this registry writes. Other registries skip it, and its
@@ -13,6 +14,14 @@ struct topic_record {
     const char *value; /* null: a tombstone */
 };
 
+struct version_record {
+    int32_t number;
+    int32_t id;
+    struct uuid guid;
+    struct content content;
+    bool is_deleted;
+};
+
 /* The records of one request, which are appended atomically. */
 struct changes {
     struct task *task;
@@ -20,8 +29,8 @@ struct changes {
 };
 
 /* These add a record. A null value removes a setting. */
-void records_put_version(struct changes *changes, const char *subject, int32_t number, int32_t id,
-                         const struct content *content, bool is_deleted);
+void records_put_version(struct changes *changes, const char *subject,
+                         const struct version_record *version);
 void records_remove_version(struct changes *changes, const struct version *version);
 void records_delete_subject(struct changes *changes, const char *subject, int32_t up_to);
 void records_set(struct changes *changes, const char *subject, enum setting setting,
@@ -33,7 +42,6 @@ void records_set_context(struct changes *changes, const char *prefix, bool exist
 void records_add_marker(struct changes *changes, const struct catalog *catalog, const char *token);
 
 /* Applies a record. An invalid one fails the task and changes no version. */
-void records_replay(struct task *task, struct catalog *catalog, int64_t offset, struct view key,
-                    struct view value);
+void records_replay(struct task *task, struct catalog *catalog, const struct record *record);
 
 #endif

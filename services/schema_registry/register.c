@@ -94,7 +94,9 @@ static const struct doc *add_version(struct query *query, const struct candidate
     id = entry != NULL ? entry->id : id >= 0 ? id : max_id + 1;
     assert(catalog_entry(context, id) == entry);
     list_context(query, candidate->context, context);
-    records_put_version(&query->changes, query->subject, number, id, &content, false);
+    struct uuid guid = entry != NULL ? entry->guid : content_guid(task, &content);
+    records_put_version(&query->changes, query->subject,
+                        &(struct version_record){number, id, guid, content});
     EACH_IN(const struct version, old, catalog_versions(candidate->subject)) {
         if (old->is_deleted && old->entry == entry && old->number < number) {
             records_remove_version(&query->changes, old);
@@ -102,8 +104,7 @@ static const struct doc *add_version(struct query *query, const struct candidate
     }
     doc_set_integer(task, result, "id", id);
     doc_set_integer(task, result, "version", number);
-    doc_set_text(task, result, "guid",
-                 guid_text(task, entry != NULL ? entry->guid : content_digest(task, &content)));
+    doc_set_text(task, result, "guid", guid_text(task, guid));
     if (resolve_form(query) != SCHEMA_CANONICAL) {
         content.text = schema_text(task, candidate->schema, resolve_form(query));
     }
@@ -118,10 +119,17 @@ const struct doc *register_schema(struct query *query)
     int32_t number = member_number(task, query->body, "version", 0);
     settings_check_name(query, false);
     contracts_check_rules(task, doc_get(task, query->body, "ruleSet"));
+    if (doc_items(doc_get(task, query->body, "schemaTagsToAdd"), DOC_ARRAY).count > 0 ||
+        doc_items(doc_get(task, query->body, "schemaTagsToRemove"), DOC_ARRAY).count > 0) {
+        task_reject(task,
+                    "This registry does not edit tags. Put them in the schema or its metadata");
+    }
     struct candidate candidate = candidate_read(query);
-    const struct version *known = candidate_find(&candidate, false, id, number);
+    const struct version *latest = catalog_version(candidate.subject, VERSION_LATEST, false);
+    int32_t sought = number == VERSION_LATEST && latest != NULL ? latest->number : number;
+    const struct version *known = candidate_find(&candidate, false, id, sought);
     if (known == NULL && id <= 0 && candidate_inherit(&candidate)) {
-        known = candidate_find(&candidate, false, id, number);
+        known = candidate_find(&candidate, false, id, sought);
     }
     if (known != NULL) {
         struct doc *result = doc_object(task);
@@ -132,7 +140,7 @@ const struct doc *register_schema(struct query *query)
     bool imports = settings_require_writable(query) != MODE_READWRITE;
     if (imports ? id < 0 : id > 0) {
         task_fail(task, REGISTRY_NOT_PERMITTED,
-                  imports ? "Subject %s is in import mode, so a schema needs an id"
+                  imports ? "Subject %s is not in read-write mode, so a schema needs an id"
                           : "Subject %s is not in import mode, so a schema cannot have an id",
                   query->subject);
     }
@@ -141,41 +149,85 @@ const struct doc *register_schema(struct query *query)
     if (!imports) {
         candidate_validate(&candidate);
         require_compatible(&candidate);
+    }
+    if (!imports &&
+        (sought != 0 || contracts_property(task, &candidate.content, CONTRACT_VERSION) != NULL)) {
         contracts_set_version(task, &candidate.content, number);
     }
     return add_version(query, &candidate, id, number);
 }
 
+static const struct version *look_up(const struct query *query, bool includes_deleted)
+{
+    if (catalog_version(catalog_subject(query->catalog, query->subject), VERSION_LATEST,
+                        includes_deleted) == NULL ||
+        !candidate_has_text(query)) {
+        return NULL;
+    }
+    struct candidate candidate = candidate_read(query);
+    const struct version *version = candidate_find(&candidate, includes_deleted, 0, 0);
+    return version == NULL && candidate_inherit(&candidate)
+               ? candidate_find(&candidate, includes_deleted, 0, 0)
+               : version;
+}
+
 const struct doc *register_lookup(struct query *query)
 {
     bool includes_deleted = query_flag(query, "deleted");
-    query_subject(query, includes_deleted);
-    struct candidate candidate = candidate_read(query);
-    const struct version *version = candidate_find(&candidate, includes_deleted, 0, 0);
-    if (version == NULL && candidate_inherit(&candidate)) {
-        version = candidate_find(&candidate, includes_deleted, 0, 0);
+    const struct version *version = look_up(query, includes_deleted);
+    struct query other = *query;
+    EACH_IN(const struct subject, subject, query_namesakes(query)) {
+        other.subject = subject->name;
+        version = version != NULL ? version : look_up(&other, includes_deleted);
     }
     if (version == NULL) {
+        query_subject(query, includes_deleted);
         task_fail(query->task, REGISTRY_NO_SCHEMA, "Schema not found");
     }
-    return render_version(query, version);
+    return render_version(query, version, true);
 }
 
-const struct doc *register_test(struct query *query)
+struct test {
+    const struct query *query;
+    const struct doc *messages;
+};
+
+static void run_test(struct task *task, void *context)
 {
-    struct task *task = query->task;
-    struct doc *result = doc_object(task);
+    struct test *test = context;
+    const struct query *query = test->query;
     int32_t number = query->argument != NULL ? query_version_number(query) : 0;
     const struct version *only =
         catalog_version(catalog_subject(query->catalog, query->subject), number, false);
     if (only == NULL && number > 0) {
         task_fail(task, REGISTRY_NO_VERSION, "Version %d not found.", number);
     }
+    if (!candidate_has_text(query)) {
+        task_reject(task, "Empty schema");
+    }
     struct candidate candidate = candidate_read(query);
     candidate_validate(&candidate);
     candidate_inherit(&candidate);
-    const struct doc *messages = candidate_check(&candidate, only);
-    doc_set(task, result, "is_compatible", doc_boolean(task, messages->items.count == 0));
-    doc_set(task, result, "messages", query_flag(query, "verbose") ? messages : NULL);
+    test->messages = candidate_check(&candidate, only);
+}
+
+/* With `verbose`, an invalid schema is a finding and not an error. */
+const struct doc *register_test(struct query *query)
+{
+    struct task *task = query->task;
+    struct doc *result = doc_object(task);
+    struct doc *invalid = doc_array(task);
+    struct test test = {query, invalid};
+    bool is_verbose = query_flag(query, "verbose");
+    if (!task_try(task, run_test, &test)) {
+        if (!is_verbose || task->code != TASK_INVALID) {
+            task_fail(task, task->code, "%s", task_format(task, "%s", task->message));
+        }
+        assert(test.messages == invalid);
+        doc_push(task, invalid,
+                 doc_string(task, task_format(task, "Invalid schema: %s", task->message)));
+    }
+    doc_set(task, result, "is_compatible", doc_boolean(task, test.messages->items.count == 0));
+    doc_set(task, result, "messages", is_verbose ? test.messages : NULL);
     return result;
 }

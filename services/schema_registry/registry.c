@@ -172,8 +172,8 @@ static void handle(struct http_api_call *call)
     task_init(&attempt.task);
     serve(registry, &attempt);
     call->status = attempt.response != NULL ? HTTP_OK : HTTP_NOCONTENT;
-    call->content_type = same_text(call->accepted_type, "application/json") ? "application/json"
-                                                                            : HTTP_REGISTRY_TYPE;
+    const char *type = registry_response_type(call->accepted_type);
+    call->content_type = type != NULL ? type : HTTP_REGISTRY_TYPE;
     if (attempt.task.code != 0) {
         task_free(&attempt.task);
         bool is_described = task_try(&attempt.task, describe_error, &attempt);

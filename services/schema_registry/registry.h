@@ -16,6 +16,7 @@ struct registry_settings {
     int32_t search_limit; /* of GET /schemas */
     bool is_mode_mutable;
     bool is_strict;                     /* validates new schemas */
+    bool validates_fields;              /* against confluent:reserved */
     const struct client_config *client; /* null: the broker that makes the calls */
 };
 

@@ -61,10 +61,11 @@ const struct schema *resolve_entry(struct task *task, const struct catalog *cata
 enum schema_form resolve_form(const struct query *query)
 {
     const char *format = query_text(query, "format");
-    return format == NULL                          ? SCHEMA_CANONICAL
-           : strcasecmp(format, "serialized") == 0 ? SCHEMA_SERIALIZED
-           : strcasecmp(format, "resolved") == 0   ? SCHEMA_RESOLVED
-                                                   : SCHEMA_CANONICAL;
+    return format == NULL                                 ? SCHEMA_CANONICAL
+           : strcasecmp(format, "serialized") == 0        ? SCHEMA_SERIALIZED
+           : strcasecmp(format, "resolved") == 0          ? SCHEMA_RESOLVED
+           : strcasecmp(format, "ignore_extensions") == 0 ? SCHEMA_UNEXTENDED
+                                                          : SCHEMA_CANONICAL;
 }
 
 struct doc *render_entry(const struct query *query, const struct entry *entry, struct doc *object)
@@ -72,23 +73,30 @@ struct doc *render_entry(const struct query *query, const struct entry *entry, s
     struct task *task = query->task;
     struct content content = catalog_content(task, entry);
     enum schema_form form = resolve_form(query);
-    if ((form == SCHEMA_SERIALIZED && content.type == SCHEMA_PROTOBUF) ||
-        (form == SCHEMA_RESOLVED && content.type == SCHEMA_AVRO)) {
+    if (form != SCHEMA_CANONICAL &&
+        content.type == (form == SCHEMA_RESOLVED ? SCHEMA_AVRO : SCHEMA_PROTOBUF)) {
         content.text = schema_text(task, resolve_entry(task, query->catalog, entry), form);
+    }
+    const char *style = query_text(query, "referenceFormat");
+    for (int i = 0;
+         style != NULL && strcasecmp(style, "qualified") == 0 && i < entry->reference_count; i++) {
+        doc_set_text(task, content.references->items.items[i], "subject",
+                     entry->references[i].subject);
     }
     doc_set_text(task, object, "guid", guid_text(task, entry->guid));
     content_write(task, &content, object);
     return object;
 }
 
-struct doc *render_version(const struct query *query, const struct version *version)
+struct doc *render_version(const struct query *query, const struct version *version, bool has_id)
 {
     struct task *task = query->task;
     struct doc *object = doc_object(task);
     doc_set_text(task, object, "subject", version->subject->name);
     doc_set_integer(task, object, "version", version->number);
-    doc_set_integer(task, object, "id", version->entry->id);
+    doc_set(task, object, "id", has_id ? doc_integer(task, version->entry->id) : NULL);
     render_entry(query, version->entry, object);
-    doc_set(task, object, "deleted", version->is_deleted ? doc_boolean(task, true) : NULL);
+    doc_set_integer(task, object, "ts", version->timestamp);
+    doc_set(task, object, "deleted", doc_boolean(task, version->is_deleted));
     return object;
 }

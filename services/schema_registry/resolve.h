@@ -19,7 +19,7 @@ enum schema_form resolve_form(const struct query *query);
 /* Adds the entry's GUID and content to the object, and returns that. */
 struct doc *render_entry(const struct query *query, const struct entry *entry, struct doc *object);
 
-/* The same with subject, version and id. */
-struct doc *render_version(const struct query *query, const struct version *version);
+/* The same with subject, version, time and state, and with the id if `has_id`. */
+struct doc *render_version(const struct query *query, const struct version *version, bool has_id);
 
 #endif

@@ -22,6 +22,11 @@ static const struct doc *get_version(struct query *query)
                      VIEW_LITERAL("{\"version\":\"" OTTLA_VERSION "\",\"commitId\":\"ottla\"}"), 0);
 }
 
+static const struct doc *get_deployment(struct query *query)
+{
+    return doc_parse(query->task, VIEW_LITERAL("{\"attributes\":[]}"), 0);
+}
+
 static const struct doc *get_cluster(struct query *query)
 {
     struct task *task = query->task;
@@ -75,6 +80,7 @@ static const struct registry_route routes[] = {
     {"GET /contexts", contexts_list, ACL_DESCRIBE},
     {"DELETE /contexts/{context}", contexts_delete, ACL_ALTER_CONFIGS},
     {"GET /v1/metadata/id", get_cluster},
+    {"GET /v1/metadata/deployment", get_deployment, 0, ROUTE_STATIC},
     {"GET /v1/metadata/version", get_version, 0, ROUTE_STATIC},
     {"GET /validations/topic/{subject}/{prefix}", validations_by_topic, 0, ROUTE_IMMUTABLE},
     {"GET /validations/record/{subject}/{prefix}", validations_by_record, 0, ROUTE_IMMUTABLE},
@@ -183,6 +189,30 @@ static void read_body(struct query *query)
     }
 }
 
+const char *registry_response_type(const char *accept)
+{
+    static const char *const ranges[][2] = {
+        {HTTP_REGISTRY_TYPE, HTTP_REGISTRY_TYPE},
+        {"application/vnd.schemaregistry+json", "application/vnd.schemaregistry+json"},
+        {"application/json", "application/json"},
+        {"application/*", HTTP_REGISTRY_TYPE},
+        {"*/*", HTTP_REGISTRY_TYPE},
+    };
+    const char *chosen = NULL;
+    double best = 0;
+    accept = accept != NULL && *accept != 0 ? accept : "*/*";
+    for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++) {
+        const char *at = strcasestr(accept, ranges[i][0]);
+        const char *weight = at != NULL ? memmem(at, strcspn(at, ","), "q=", 2) : NULL;
+        double quality = weight != NULL ? strtod(weight + 2, NULL) : at != NULL;
+        if (quality > best) {
+            best = quality;
+            chosen = ranges[i][1];
+        }
+    }
+    return chosen;
+}
+
 const struct registry_route *registry_route(struct query *query)
 {
     struct vector segments = read_path(query);
@@ -195,6 +225,9 @@ const struct registry_route *registry_route(struct query *query)
         has_path |= matches;
         if (matches && view_is(method, query->call->method)) {
             query->route = pattern;
+            if (registry_response_type(query->call->accepted_type) == NULL) {
+                task_fail(query->task, REGISTRY_NOT_ACCEPTABLE, "HTTP 406 Not Acceptable");
+            }
             if (*pattern == 'P' && segments.count > 0) {
                 read_body(query);
             }

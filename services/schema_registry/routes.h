@@ -23,6 +23,9 @@ struct registry_route {
 /* Parses the call's URL and body into the query. */
 const struct registry_route *registry_route(struct query *query);
 
+/* The media type for an Accept header, which may be null. Null if none is acceptable. */
+const char *registry_response_type(const char *accept);
+
 /* subjects.c */
 registry_handler subjects_list, subjects_versions, subjects_version, subjects_text,
     subjects_referrers, subjects_by_metadata, subjects_delete, subjects_delete_version;

@@ -6,38 +6,92 @@
 #include "services/schema_registry/routes.h"
 #include "services/schema_registry/settings.h"
 
+static bool has_rule_type(struct task *task, const struct entry *entry, const char *type)
+{
+    const struct content content = catalog_content(task, entry);
+    EACH_IN(const struct doc, rule, content_rules(task, &content)) {
+        if (same_text(doc_get_text(task, rule, "type"), type)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Adds the targets of the subjects that are aliases. `aliases` gets an array for each target. */
+static struct vector with_targets(const struct query *query, struct vector subjects,
+                                  struct dict *aliases)
+{
+    struct task *task = query->task;
+    struct vector all = {0};
+    assert(aliases->count == 0);
+    EACH_IN(const struct subject, subject, subjects) {
+        dict_add(task, aliases, subject->name, doc_array(task));
+        vector_add(task, &all, subject);
+    }
+    EACH_IN(const struct subject, subject, subjects) {
+        const struct subject *target =
+            catalog_subject(query->catalog, settings_resolve_alias(query, subject->name));
+        if (target == NULL || target == subject || !query_may_see(query, target->name)) {
+            continue;
+        }
+        if (dict_add(task, aliases, target->name, doc_array(task))) {
+            vector_add(task, &all, target);
+        }
+        doc_push(task, dict_get(task, aliases, target->name), doc_string(task, subject->name));
+    }
+    return all;
+}
+
 const struct doc *schemas_list(struct query *query)
 {
-    struct doc *list = doc_array(query->task);
+    struct task *task = query->task;
+    struct doc *list = doc_array(task);
+    struct vector subjects = query_subjects(query, "");
     struct vector versions = {0};
+    struct dict aliases = {0};
+    const char *rule = query_text(query, "ruleType");
     bool only_latest = query_flag(query, "latestOnly");
     bool includes_deleted = query_flag(query, "deleted");
-    EACH_IN(const struct subject, subject, query_subjects(query, "")) {
+    subjects = query_flag(query, "aliases") ? with_targets(query, subjects, &aliases) : subjects;
+    EACH_IN(const struct subject, subject, subjects) {
         const struct version *latest = catalog_version(subject, VERSION_LATEST, includes_deleted);
         EACH_IN(const struct version, version, subject->versions) {
-            if (only_latest ? version == latest : includes_deleted || !version->is_deleted) {
-                vector_add(query->task, &versions, version);
+            if ((only_latest ? version == latest : includes_deleted || !version->is_deleted) &&
+                (rule == NULL || *rule == 0 || has_rule_type(task, version->entry, rule))) {
+                vector_add(task, &versions, version);
             }
         }
     }
     EACH_IN(const struct version, version,
             query_page(query, versions, query->settings->search_limit)) {
-        doc_push(query->task, list, render_version(query, version));
+        struct doc *item = render_version(query, version, true);
+        const struct doc *names = dict_get(task, &aliases, version->subject->name);
+        doc_set(task, item, "aliases", doc_items(names, DOC_ARRAY).count > 0 ? names : NULL);
+        doc_push(task, list, item);
     }
     return list;
 }
 
-/* Whether the caller may see a subject of the entry, and one with that local name if it is set. */
-static bool is_visible(const struct query *query, const struct entry *entry, const char *local)
+/* A version of the entry that the caller may see, with that local name if it is set, and live if
+ * possible. Null if there is none. */
+static const struct version *visible_use(const struct query *query, const struct entry *entry,
+                                         const char *local)
 {
-    for (struct list_link *at = entry != NULL ? list_first(&entry->versions) : NULL; at != NULL;
-         at = list_next(&entry->versions, at)) {
-        const char *name = container_of(at, struct version, link)->subject->name;
+    const struct version *found = NULL;
+    for (struct list_link *at = entry != NULL ? list_first(&entry->versions) : NULL;
+         at != NULL && (found == NULL || found->is_deleted); at = list_next(&entry->versions, at)) {
+        const struct version *version = container_of(at, struct version, link);
+        const char *name = version->subject->name;
         if ((local == NULL || same_text(name_local(name), local)) && query_may_see(query, name)) {
-            return true;
+            found = version;
         }
     }
-    return false;
+    return found;
+}
+
+static bool is_visible(const struct query *query, const struct entry *entry, const char *local)
+{
+    return visible_use(query, entry, local) != NULL;
 }
 
 static const struct entry *require_visible(const struct query *query, const struct entry *entry)
@@ -81,7 +135,13 @@ static const struct entry *find_by_id(const struct query *query)
 const struct doc *schemas_by_id(struct query *query)
 {
     const struct entry *entry = find_by_id(query);
-    struct doc *result = render_entry(query, entry, doc_object(query->task));
+    const char *subject = query_text(query, "subject");
+    const struct version *version =
+        subject != NULL ? visible_use(query, entry, name_local(subject)) : NULL;
+    version = version != NULL ? version : visible_use(query, entry, NULL);
+    /* The ACLs may have changed since the search. */
+    struct doc *result = version != NULL ? render_version(query, version, false)
+                                         : render_entry(query, entry, doc_object(query->task));
     assert(entry->id <= entry->context->max_id);
     if (query_flag(query, "fetchMaxId")) {
         doc_set_integer(query->task, result, "maxId", entry->context->max_id);
@@ -195,6 +255,7 @@ const struct doc *contexts_list(struct query *query)
     struct task *task = query->task;
     struct vector names = {0};
     struct vector docs = {0};
+    const char *prefix = query_text(query, "contextPrefix");
     vector_add(task, &names, ".");
     EACH_HASHED(const struct context, context, query->catalog->contexts) {
         if (context->is_listed && *context->prefix != 0) {
@@ -202,7 +263,9 @@ const struct doc *contexts_list(struct query *query)
         }
     }
     EACH_IN(const char, name, vector_sorted(task, names, order_by_text)) {
-        vector_add(task, &docs, doc_string(task, name));
+        if (prefix == NULL || text_starts_with(name, prefix)) {
+            vector_add(task, &docs, doc_string(task, name));
+        }
     }
     return query_list(query, docs);
 }

@@ -151,7 +151,8 @@ const struct doc *settings_get_config(struct query *query)
     bool inherits = query_flag(query, "defaultToGlobal");
     if (!inherits && lacks(query, SETTING_CONFIG)) {
         task_fail(query->task, REGISTRY_NO_CONFIG,
-                  "Subject '%s' has no subject-level compatibility configured", query->subject);
+                  "Subject '%s' does not have subject-level compatibility configured",
+                  query->subject);
     }
     return merged_config(query, inherits);
 }
@@ -224,7 +225,7 @@ const struct doc *settings_get_mode(struct query *query)
     if (!query_flag(query, "defaultToGlobal") && lacks(query, SETTING_MODE) &&
         mode != MODE_READONLY_OVERRIDE) {
         task_fail(query->task, REGISTRY_NO_MODE,
-                  "Subject '%s' has no subject-level mode configured", query->subject);
+                  "Subject '%s' does not have subject-level mode configured", query->subject);
     }
     return mode_doc(query->task, mode);
 }
@@ -259,6 +260,11 @@ const struct doc *settings_put_mode(struct query *query)
 {
     struct task *task = query->task;
     settings_check_name(query, true);
+    if (member_value(task, query->body, "mode") == NULL) {
+        require_mutable_mode(query);
+        records_set(&query->changes, query->subject, SETTING_MODE, NULL);
+        return doc_object(task);
+    }
     enum registry_mode mode =
         choose(task, modes, doc_get(task, query->body, "mode"), REGISTRY_INVALID_MODE, "mode");
     require_mutable_mode(query);
@@ -270,12 +276,23 @@ const struct doc *settings_put_mode(struct query *query)
         prepare_import(query);
     }
     records_set(&query->changes, query->subject, SETTING_MODE, mode_doc(task, mode));
-    return mode_doc(task, mode);
+    struct doc *echo = doc_object(task);
+    doc_set(task, echo, "mode", doc_get(task, query->body, "mode"));
+    return echo;
 }
 
 const struct doc *settings_delete_mode(struct query *query)
 {
     require_mutable_mode(query);
-    remove_setting(query, SETTING_MODE);
+    bool is_recursive = query_flag(query, "recursive") && *name_local(query->subject) == 0;
+    EACH_HASHED(const struct subject, subject, is_recursive ? query->catalog->subjects : NULL) {
+        if (subject->settings[SETTING_MODE] != NULL &&
+            name_matches(subject->name, query->subject)) {
+            records_set(&query->changes, subject->name, SETTING_MODE, NULL);
+        }
+    }
+    if (query->changes.records.count == 0) {
+        remove_setting(query, SETTING_MODE);
+    }
     return mode_doc(query->task, effective_mode(query));
 }

@@ -134,8 +134,7 @@ struct replay {
 static void replay_record(struct task *task, void *context)
 {
     struct replay *replay = context;
-    records_replay(task, &replay->image->catalog, replay->record.offset, replay->record.key,
-                   replay->record.value);
+    records_replay(task, &replay->image->catalog, &replay->record);
 }
 
 /* A marker that a mirror has copied has lost its producer; its offset then gives a new one. */

@@ -11,7 +11,8 @@ const struct doc *subjects_list(struct query *query)
 {
     struct vector names = {0};
     EACH_IN(const struct subject, subject, query_subjects(query, NAME_ALL_CONTEXTS)) {
-        if (query_selects(query, catalog_version(subject, VERSION_LATEST, false) == NULL)) {
+        if (subject->versions.count > 0 &&
+            query_selects(query, catalog_version(subject, VERSION_LATEST, false) == NULL)) {
             vector_add(query->task, &names, doc_string(query->task, subject->name));
         }
     }
@@ -32,7 +33,15 @@ const struct doc *subjects_versions(struct query *query)
 
 const struct doc *subjects_version(struct query *query)
 {
-    return render_version(query, query_version(query, query_flag(query, "deleted")));
+    bool includes_deleted = query_flag(query, "deleted");
+    int32_t number = query_version_number(query);
+    EACH_IN(const struct subject, other, query_namesakes(query)) {
+        if (catalog_version(other, number, includes_deleted) != NULL) {
+            query->subject = other->name;
+            break;
+        }
+    }
+    return render_version(query, query_version(query, includes_deleted), true);
 }
 
 const struct doc *subjects_text(struct query *query)
@@ -48,7 +57,8 @@ static int order_by_id(const void *a, const void *b)
 const struct doc *subjects_referrers(struct query *query)
 {
     struct task *task = query->task;
-    struct vector entries = catalog_referrers(task, query->catalog, query_version(query, true));
+    struct vector entries = catalog_referrers(task, query->catalog, query_version(query, true),
+                                              query_flag(query, "deleted"));
     struct vector ids = {0};
     EACH_IN(const struct entry, entry, vector_sorted(task, entries, order_by_id)) {
         vector_add(task, &ids, doc_integer(task, entry->id));
@@ -81,7 +91,7 @@ const struct doc *subjects_by_metadata(struct query *query)
                                 values.items[k]);
         }
         if (matches) {
-            return render_version(query, version);
+            return render_version(query, version, true);
         }
     }
     task_fail(query->task, REGISTRY_NO_SCHEMA, "Schema not found");
@@ -89,7 +99,8 @@ const struct doc *subjects_by_metadata(struct query *query)
 
 static void require_unreferenced(const struct query *query, const struct version *version)
 {
-    EACH_IN(const struct entry, entry, catalog_referrers(query->task, query->catalog, version)) {
+    EACH_IN(const struct entry, entry,
+            catalog_referrers(query->task, query->catalog, version, false)) {
         task_fail(query->task, REGISTRY_REFERENCED,
                   "The schema with id %d references version %d of subject '%s'.", entry->id,
                   version->number, query->subject);
@@ -122,7 +133,7 @@ const struct doc *subjects_delete(struct query *query)
         require_unreferenced(query, version);
         if (is_permanent && is_live) {
             task_fail(task, REGISTRY_SUBJECT_LIVE,
-                      "Subject '%s' must be soft deleted before it is deleted permanently.",
+                      "Subject '%s' was not deleted first; permanent=true needs that.",
                       subject->name);
         } else if (is_permanent) {
             records_remove_version(&query->changes, version);
@@ -155,12 +166,13 @@ const struct doc *subjects_delete_version(struct query *query)
     settings_require_writable(query);
     require_unreferenced(query, version);
     if (!is_permanent) {
-        const struct content content = catalog_content(task, version->entry);
-        records_put_version(&query->changes, query->subject, version->number, version->entry->id,
-                            &content, true);
+        const struct entry *entry = version->entry;
+        records_put_version(&query->changes, query->subject,
+                            &(struct version_record){version->number, entry->id, entry->guid,
+                                                     catalog_content(task, entry), true});
     } else if (!version->is_deleted) {
         task_fail(task, REGISTRY_VERSION_LIVE,
-                  "Subject '%s' Version %d must be soft deleted before it is deleted permanently.",
+                  "Subject '%s' Version %d was not deleted first; permanent=true needs that.",
                   query->subject, version->number);
     } else {
         records_remove_version(&query->changes, version);

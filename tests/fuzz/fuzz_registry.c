@@ -30,7 +30,8 @@ static void run_line(struct task *task, void *context)
     const char *method = strsep(&run->line, " ");
     char *target = strsep(&run->line, " ");
     if (same_text(method, "R") || target == NULL) {
-        records_replay(task, &run->catalog, 0, view_text(target), view_text(run->line));
+        records_replay(task, &run->catalog,
+                       &(struct record){.key = view_text(target), .value = view_text(run->line)});
         return;
     }
     const char *path = strsep(&target, "?");
@@ -46,7 +47,9 @@ static void run_line(struct task *task, void *context)
     }
     run->is_replaying = true;
     EACH_IN(const struct topic_record, record, query.changes.records) {
-        records_replay(task, &run->catalog, 0, view_text(record->key), view_text(record->value));
+        records_replay(
+            task, &run->catalog,
+            &(struct record){.key = view_text(record->key), .value = view_text(record->value)});
     }
 }
 

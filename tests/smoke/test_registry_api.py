@@ -4,13 +4,15 @@
 import hashlib
 import os
 import sys
+import time
+import urllib.request
 import uuid
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
 from http_api import Api, quoted
-from registry import compact, one_node, record, reference
+from registry import MEDIA_TYPE, compact, one_node, record, reference
 
 V1, V2, V3 = record(a="int"), record(a="int", b=("int", 0)), record(a="int", b="int")
 
@@ -23,7 +25,10 @@ def test_registration_lookup_and_lists():
         assert api.register(quoted("a/ü +"), "\ufeff" + V1.replace(",", ",\r\n"), unknown=1) == 1
         guid = str(uuid.UUID(hashlib.md5(V2.encode()).hexdigest()))
         schema = {"guid": guid, "schemaType": "AVRO", "schema": V2}
-        version = {"subject": "s", "version": 2, "id": 2} | schema
+        written_ms = api.get("/schemas/ids/2")["ts"]
+        assert abs(written_ms / 1000 - time.time()) < 600
+        by_id = {"subject": "s", "version": 2, "ts": written_ms, "deleted": False} | schema
+        version = by_id | {"id": 2}
         expected = {
             "/subjects": ["a/ü +", "s"],
             "/subjects/?subjectPrefix=a%2F": ["a/ü +"],
@@ -31,7 +36,7 @@ def test_registration_lookup_and_lists():
             "/subjects/s/versions": [1, 2],
             "/subjects/s/versions/latest": version,
             "/subjects/s/versions/-1": version,
-            "/schemas/ids/2?fetchMaxId=True": schema | {"maxId": 2},
+            "/schemas/ids/2?fetchMaxId=True": by_id | {"maxId": 2},
             "/schemas/ids/1/subjects": ["a/ü +", "s"],
             "/schemas/ids/2/versions": [{"subject": "s", "version": 2}],
             "/schemas?latestOnly=true&subjectPrefix=s": [version],
@@ -215,6 +220,74 @@ def test_metadata_and_rules():
         }
         assert api.get("/subjects/s/metadata?key=major&value=1")["version"] == 1
         assert api.rejects("s", V3, ruleSet={"migrationRules": rules["domainRules"]}) == 42210
+
+
+def test_versions_and_reserved_fields_in_metadata():
+    def reserving(names):
+        return {"metadata": {"properties": {"confluent:reserved": names}}}
+
+    with one_node() as (_, api):
+        assert [api.register("s", one, version=-1) for one in (V1, V2, V2, V1)] == [1, 2, 2, 3]
+        assert api.get("/schemas/ids/3")["metadata"] == {"properties": {"confluent:version": "3"}}
+        assert api.register("s", V2) == api.call("POST", "/subjects/s", schema=V2)["id"] == 2
+        assert api.rejects("s", V2, version=9) == 42201 and api.register("s", "") == 3
+        assert api.register("unchecked", V1, **reserving("a")) == 4
+        api.call("PUT", "/config", validateFields=True, compatibility="NONE")
+        for kind, text in (
+            ("AVRO", V1),
+            ("JSON", '{"properties": {"a": {}}}'),
+            ("PROTOBUF", "message M { optional bool a = 1; }"),
+        ):
+            api.register(kind, text, schemaType=kind, **reserving("x"))
+            for names, field in (("x, a", "a"), ("y", "x")):
+                assert api.rejects(kind, text, schemaType=kind, **reserving(names)) == 409
+                assert f"reserved field {field}" in api.text
+        one, two = (
+            api.call("POST", "/subjects/g/versions", schema=V1, metadata={"properties": pairs})
+            for pairs in ({"k": "vw"}, {"kv": "w"})
+        )
+        assert one["id"] != two["id"]
+        assert uuid.UUID(one["guid"]).bytes == hashlib.md5(f"{V1}\1kvw".encode()).digest()
+
+
+def test_rarer_parameters():
+    with one_node() as (_, api):
+        api.register(":.c:r", V1, ruleSet={"domainRules": [{"name": "r", "type": "CEL"}]})
+        api.register(":.c:o", record("O", r="R"), references=[reference("R", "r")])
+        found = api.get("/subjects/o/versions/1?referenceFormat=qualified")
+        assert (found["subject"], found["references"]) == (":.c:o", [reference("R", ":.c:r")])
+        assert api.call("POST", "/subjects/r", schema=V1)["subject"] == ":.c:r"
+        assert api.error("GET", "/subjects/r/versions") == 40401
+        assert api.get("/contexts?contextPrefix=.c") == [".c"]
+        assert [one["id"] for one in api.get("/contexts/.c/schemas?ruleType=CEL")] == [1]
+        api.call("PUT", "/config/short", alias=":.c:r")
+        assert [one["aliases"] for one in api.get("/schemas?aliases=true")] == [["short"]]
+        api.delete("/subjects/:.c:o")
+        path = "/subjects/:.c:r/versions/1/referencedby"
+        assert (api.get(path), api.get(path + "?deleted=true")) == ([], [2])
+        for name in (":.c:", ":.c:r", "other"):
+            api.call("PUT", f"/mode/{name}", mode="READONLY")
+        assert api.delete("/mode/:.c:?recursive=true") == api.get("/mode/other")
+        api.call("PUT", "/mode/other", mode=None)
+        assert api.error("GET", "/mode/:.c:r") == api.error("GET", "/mode/other") == 40409
+        text = "message M { extensions 5; option (o) = 1; } extend M { optional M m = 5; }"
+        api.register("p", text, schemaType="PROTOBUF")
+        assert api.get("/schemas/ids/1?format=ignore_extensions")["schema"] == "\nmessage M {}\n"
+        path = "/compatibility/subjects/p/versions"
+        assert api.error("POST", path, schema="{") == 42201
+        assert "column" in api.call("POST", path + "?verbose=true", schema="{")["messages"][0]
+        assert api.rejects("t", V1, schemaTagsToAdd=[{"tags": ["PII"]}]) == 42201
+        short = record("N", n=["null", "N"]).replace('"fields"', '"namespace":"a","fields"')
+        assert api.register("n", short) == api.register("m", record("a.N", n=["null", "a.N"]))
+        for accept, chosen in (
+            (f"{MEDIA_TYPE}; q=0.5, application/json", "application/json"),
+            ("text/html, *; q=.2, */*; q=.2", MEDIA_TYPE),
+        ):
+            request = urllib.request.Request(api.url, headers={"Accept": accept})
+            with urllib.request.urlopen(request) as response:
+                assert response.headers["Content-Type"] == chosen
+        api.headers["Accept"] = "text/html"
+        assert api.error("GET", "/subjects") == 406
 
 
 def test_records_that_do_not_fit_their_schema():
