@@ -144,9 +144,3 @@ enum acl_policy authorizer_policy(const struct authorizer *authorizer, struct vi
     }
     return authorizer->policy;
 }
-
-struct view authorizer_first_super_user(const struct authorizer *authorizer)
-{
-    return authorizer != NULL && authorizer->super_user_count > 0 ? authorizer->super_users[0]
-                                                                  : VIEW_LITERAL("ANONYMOUS");
-}

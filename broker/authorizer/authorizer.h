@@ -18,7 +18,4 @@ MUST_USE enum status authorizer_open(const struct config *config, struct arena *
 /* The policy for the user. The authorizer may be null. */
 enum acl_policy authorizer_policy(const struct authorizer *authorizer, struct view user);
 
-/* The first name in super.users, or ANONYMOUS. The authorizer may be null. */
-struct view authorizer_first_super_user(const struct authorizer *authorizer);
-
 #endif

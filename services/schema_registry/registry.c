@@ -90,12 +90,8 @@ static void fail_by_store(struct attempt *attempt)
                  : failure->code == KAFKA_MESSAGE_TOO_LARGE ? REGISTRY_TOO_LARGE
                  : failure->code == KAFKA_REQUEST_TIMED_OUT ? REGISTRY_TIMEOUT
                                                             : REGISTRY_STORE_ERROR;
-    bool lacks_rights = attempt->access.store->settings.client == NULL &&
-                        (failure->code == KAFKA_TOPIC_AUTHORIZATION_FAILED ||
-                         failure->code == KAFKA_GROUP_AUTHORIZATION_FAILED);
-    snprintf(task->message, sizeof task->message, "Cannot use the topic %s: %s%s",
-             attempt->access.store->settings.topic, failure->message,
-             lacks_rights ? " See ottla.schema.registry.user." : "");
+    snprintf(task->message, sizeof task->message, "Cannot use the topic %s: %s",
+             attempt->access.store->settings.topic, failure->message);
 }
 
 static void commit(struct registry *registry, struct attempt *attempt)

@@ -94,13 +94,9 @@ static bool acquire(struct store_access *access)
         return failure_set(&access->failure, KAFKA_REQUEST_TIMED_OUT,
                            "Timed out behind other requests.");
     }
-    store->proxy = (struct client_proxy){{call->host, call->port},
-                                         connect_local,
-                                         admit_response,
-                                         call,
-                                         call->service_principal.user,
-                                         call->service_principal.address,
-                                         call->incarnation};
+    store->proxy = (struct client_proxy){
+        {call->host, call->port}, connect_local, admit_response, call, VIEW_EMPTY, VIEW_EMPTY,
+        call->incarnation};
     if (store->client == NULL) {
         store->client =
             new_local_client(store, call->dial != NULL ? call->dial : &(struct dial_security){0});

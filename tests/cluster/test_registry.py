@@ -269,6 +269,14 @@ def test_rights_follow_the_topics_acls_and_changes_are_audited():
         ]
 
 
+def test_it_needs_no_acl_on_its_topic():
+    with three_nodes(acls.AUTHORIZER | {"allow.everyone.if.no.acl.found": "true"}) as (cluster, apis):
+        with cluster.connect(1) as client:
+            acls.grant(client, acls.acl("nobody", acls.READ, acls.TOPIC, "_schemas"))
+        assert [api.register(f"s{node}", '"int"') for node, api in apis.items()] == [1, 1, 1]
+        assert Api(cluster[1]).error("GET", "/topics/_schemas/records")[0] == 403
+
+
 def test_its_own_port_follows_the_http_apis_rules():
     port = free_port()
     with Broker({PORT_KEY: f"127.0.0.1:{port}", "ottla.http.api.read.only": "true"}) as broker:

@@ -53,9 +53,8 @@ struct http_api_call {
     int interrupt_fd;                 /* readable when the node stops */
     void *session; /* the connections of an earlier call by this user from this host, or null */
 
-    /* The Schema Registry's state, and the user as which it reads and writes its topic. */
+    /* The Schema Registry's state, and a socket with the node's own rights for its topic. */
     void *service;
-    struct principal service_principal;
     int (*connect_as_service)(const struct http_api_call *call);
 
     /* The response. */

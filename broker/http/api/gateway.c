@@ -92,7 +92,7 @@ static int connect_local(const struct http_api_call *call)
 
 static int connect_as_service(const struct http_api_call *call)
 {
-    return connect_as(call, &call->service_principal);
+    return connect_as(call, NULL);
 }
 
 static bool is_stopping(const struct http_gateway *gateway)
@@ -433,13 +433,9 @@ static const char *header_of(struct job *job, struct evhttp_request *request, co
 
 static void attach_to_node(struct job *job, struct broker *broker)
 {
-    struct view user = config_text(broker->config, CONFIG_OTTLA_SCHEMA_REGISTRY_USER);
     job->shard = &broker->shards[job->gateway->next_shard++ % (unsigned)broker->shard_count];
     job->call.is_read_only = config_bool(broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY);
     job->call.incarnation = broker->self.incarnation;
-    job->call.service_principal =
-        (struct principal){user.length > 0 ? user : authorizer_first_super_user(broker->authorizer),
-                           VIEW_LITERAL("127.0.0.1:0")};
 }
 
 static struct job *add_job(struct http_gateway *gateway)
@@ -502,7 +498,8 @@ static void take_lookups(struct http_gateway *gateway)
         job->call.method = "GET";
         job->call.path = job->lookup->path;
         job->call.query = "";
-        job->call.principal = job->call.service_principal;
+        job->call.principal =
+            (struct principal){VIEW_LITERAL("ottla"), VIEW_LITERAL("127.0.0.1:0")};
         if (!has_listener) {
             free_job(job);
         }
