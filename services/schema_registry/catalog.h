@@ -63,6 +63,7 @@ struct context {
 struct catalog {
     struct subject *subjects;
     struct context *contexts;
+    bool has_redpanda_records;
 };
 
 // NOLINTBEGIN(bugprone-macro-parentheses): `item` is declared here.

@@ -196,7 +196,8 @@ void records_replay(struct task *task, struct catalog *catalog, const struct rec
     int setting = word_index(setting_types, type);
     int64_t expected = record->offset;
     subject = name_qualify(task, "", subject != NULL ? subject : "");
-    doc_to_integer(doc_get(task, key, "seq"), 0, INT64_MAX, &expected);
+    catalog->has_redpanda_records |=
+        doc_to_integer(doc_get(task, key, "seq"), 0, INT64_MAX, &expected);
     if (expected != record->offset && value != NULL) {
         return; /* a write of Redpanda that lost a race; its tombstones repeat an earlier key */
     }

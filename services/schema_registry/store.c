@@ -149,19 +149,22 @@ static void replay_batch(struct store *store, struct partition_reader *reader,
     const struct record *record = &replay->record;
     struct image *image = replay->image;
     struct task task;
+    bool is_whole = true; /* false if another product has just taken one of its ids */
     task_init(&task);
     pthread_rwlock_wrlock(&store->image_lock);
     do {
         assert(record->offset >= image->position);
         if (!task_try(&task, replay_record, replay)) {
+            is_whole = false;
             log_warn("registry", "Skipping the record at offset %" PRId64 " of %s: %s.",
                      record->offset, store->settings.topic, task.message);
         }
         task_free(&task);
         if (view_is(record->key, RECORDS_MARKER_KEY)) {
             image->ticket = ticket_after(&reader->fetched.iterator.header);
-            store->awaited =
-                view_equal(record->value, view_text(store->awaited)) ? NULL : store->awaited;
+            store->awaited = is_whole && view_equal(record->value, view_text(store->awaited))
+                                 ? NULL
+                                 : store->awaited;
         }
         image->position = record->offset + 1;
     } while (reader->fetched.iterator.left_count > 0 &&
@@ -267,6 +270,16 @@ bool store_sync(struct store_access *access, uint64_t since_ns)
     return is_done;
 }
 
+/* Redpanda's registry joins no group. It is a part of the brokers, whose cluster id tells them. */
+static bool check_redpanda(struct store *store)
+{
+    return store->settings.client == NULL || !store->image.catalog.has_redpanda_records ||
+           !text_starts_with(store->cluster_id, "redpanda.") ||
+           failure_set(client_last_failure(store->client), KAFKA_POLICY_VIOLATION,
+                       "Another schema registry is active: that of these Redpanda brokers. This "
+                       "one is read-only until the topic moves to another cluster.");
+}
+
 enum store_outcome store_append(struct store_access *access, struct ticket ticket,
                                 struct vector records)
 {
@@ -281,7 +294,7 @@ enum store_outcome store_append(struct store_access *access, struct ticket ticke
                     ticket.sequence != store->image.ticket.sequence;
     bool is_done =
         is_stale ||
-        (topic_check_writable(store->client, &store->settings) &&
+        (check_redpanda(store) && topic_check_writable(store->client, &store->settings) &&
          (store->end.exists || topic_create(store->client, &store->settings)) &&
          topic_append(store->client, store->settings.topic, ticket, records) && sync_now(store));
     bool is_written = store->awaited == NULL;

@@ -173,6 +173,14 @@ def test_it_only_reads_while_another_registry_is_active():
         assert api.register("t", '"int"') == 1
 
 
+def test_it_only_reads_on_brokers_with_redpandas_registry():
+    with Broker({"cluster.id": "redpanda.1"}) as broker, Standalone(broker.bootstrap) as process:
+        assert process.api.register("s", '"int"') == 1
+        key = compact({"keytype": "CONFIG", "seq": 2, "node": 0, "magic": 0})
+        kcat(broker.bootstrap, "-P", "-t", "_schemas", "-K", "\t", lines=[key + "\t{}"])
+        assert process.api.rejects("t", '"int"') == 42205 and "Redpanda" in process.api.text
+
+
 def test_compaction_keeps_the_highest_id_and_idle_nodes_notice_deletions():
     quick = {
         "log.cleaner.backoff.ms": 50,
