@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "base/list.h"
 #include "base/log.h"
@@ -35,6 +36,7 @@ enum {
     PROGRESS_BYTES = 4096, /* fewer do not keep a connection open */
     TICK_US = 20000,
     DRAIN_MS = 1000,
+    ASIDE_FILES_PART = 16,
 };
 
 /* How long a connection is safe from eviction after each event. */
@@ -45,6 +47,8 @@ struct http_connections {
     struct evconnlistener *listener;
     struct list all; /* least recently used first */
     int count;
+    int aside_count; /* a part of those */
+    int aside_max;
     bool is_adopting;
     uint64_t blocked_since_ms; /* 0: it accepts connections */
     size_t free_slots;
@@ -73,6 +77,7 @@ struct http_connection {
     bool has_slot;
     bool is_busy; /* from the end of a request until its response is sent */
     bool has_served;
+    bool is_aside;
 };
 
 static struct http_connection *connection_of(struct list_link *link)
@@ -83,6 +88,20 @@ static struct http_connection *connection_of(struct list_link *link)
 static struct http_connection *next_of(struct http_connection *connection)
 {
     return connection_of(list_next(&connection->owner->all, &connection->link));
+}
+
+/* Searches go backwards, so that they do not pass the idle connections. */
+static struct http_connection *previous_of(struct http_connection *connection)
+{
+    return &connection->link != list_first(&connection->owner->all)
+               ? connection_of(connection->link.previous)
+               : NULL;
+}
+
+static int ordinary_count(const struct http_connections *owner)
+{
+    assert(owner->aside_count >= 0 && owner->aside_count <= owner->count);
+    return owner->count - owner->aside_count;
 }
 
 static struct bufferevent *stream_of(const struct http_connection *connection)
@@ -119,7 +138,7 @@ static void schedule_tick(struct http_connections *owner)
 /* One connection beyond the limit is served, so that a health probe need not wait for room. */
 static void update_listener(struct http_connections *owner)
 {
-    if (owner->count > HTTP_MAX_CONNECTIONS) {
+    if (ordinary_count(owner) > HTTP_MAX_CONNECTIONS) {
         owner->blocked_since_ms =
             owner->blocked_since_ms != 0 ? owner->blocked_since_ms : clock_monotonic_ms();
         schedule_tick(owner);
@@ -206,6 +225,7 @@ static void forget(struct http_connection *connection)
     struct http_connections *owner = connection->owner;
     assert(owner->count > 0);
     owner->count--;
+    owner->aside_count -= connection->is_aside;
     list_remove(&connection->link);
     stop_waiting_for_slot(connection);
     release_slot(connection);
@@ -289,7 +309,8 @@ static void evict(struct http_connections *owner, bool for_slot)
     uint64_t now_ms = clock_monotonic_ms();
     for (struct http_connection *at = connection_of(list_first(&owner->all)); at != NULL;
          at = next_of(at)) {
-        if ((at->has_slot || !for_slot) && now_ms >= at->grace_end_ms && waits_for_client(at)) {
+        if ((for_slot ? at->has_slot : !at->is_aside) && now_ms >= at->grace_end_ms &&
+            waits_for_client(at)) {
             evhttp_connection_free(at->evhttp);
             return;
         }
@@ -319,7 +340,7 @@ static void adopt(struct http_connection *connection)
         return;
     }
     set_deadline(connection, HTTP_FIRST_REQUEST_S);
-    if (owner->count > HTTP_MAX_CONNECTIONS) {
+    if (ordinary_count(owner) > HTTP_MAX_CONNECTIONS) {
         evict(owner, false);
     }
     update_listener(owner);
@@ -333,7 +354,7 @@ static void prepare_response(struct http_connection *connection, struct evhttp_r
     const struct http_connections *owner = connection->owner;
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
     set_deadline(connection, HTTP_NEXT_REQUEST_S);
-    if ((must_close || owner->count >= HTTP_MAX_CONNECTIONS || owner->drain_end_ms != 0) &&
+    if ((must_close || ordinary_count(owner) >= HTTP_MAX_CONNECTIONS || owner->drain_end_ms != 0) &&
         evhttp_find_header(headers, "Connection") == NULL) {
         evhttp_add_header(headers, "Connection", "close");
     }
@@ -384,7 +405,7 @@ static void tick(evutil_socket_t fd, short what, void *argument)
     struct http_connections *owner = argument;
     (void)fd;
     (void)what;
-    if (owner->count > HTTP_MAX_CONNECTIONS) {
+    if (ordinary_count(owner) > HTTP_MAX_CONNECTIONS) {
         evict(owner, false);
     }
     if (!list_is_empty(&owner->paused)) {
@@ -393,7 +414,7 @@ static void tick(evutil_socket_t fd, short what, void *argument)
     if (owner->drain_end_ms != 0) {
         drain(owner);
     }
-    if (owner->count > HTTP_MAX_CONNECTIONS || !list_is_empty(&owner->paused) ||
+    if (ordinary_count(owner) > HTTP_MAX_CONNECTIONS || !list_is_empty(&owner->paused) ||
         owner->drain_end_ms != 0) {
         schedule_tick(owner);
     }
@@ -420,9 +441,9 @@ static struct bufferevent *accepted(struct event_base *base, void *argument)
 static struct http_connection *find(struct http_connections *connections,
                                     struct evhttp_request *request)
 {
-    struct http_connection *connection = connection_of(list_first(&connections->all));
+    struct http_connection *connection = connection_of(list_last(&connections->all));
     while (connection != NULL && connection->evhttp != evhttp_request_get_connection(request)) {
-        connection = next_of(connection);
+        connection = previous_of(connection);
     }
     assert(connection != NULL);
     return connection;
@@ -497,6 +518,10 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
     size_t slots = body_bytes / HTTP_MAX_BODY_BYTES;
     connections->free_slots = slots > SLOTS_MIN ? slots : SLOTS_MIN;
     connections->tick = evtimer_new(base, tick, connections);
+    struct rlimit files = {0};
+    (void)getrlimit(RLIMIT_NOFILE, &files);
+    rlim_t spare = files.rlim_cur / ASIDE_FILES_PART;
+    connections->aside_max = spare < HTTP_MAX_SET_ASIDE ? (int)spare : HTTP_MAX_SET_ASIDE;
     connections->tls = tls;
     connections->handle = handle;
     connections->context = context;
@@ -555,6 +580,18 @@ struct http_origin http_request_origin(struct http_connections *connections,
                                                          : NULL};
 }
 
+void http_request_set_aside(struct http_connections *connections, struct evhttp_request *request,
+                            bool is_aside)
+{
+    struct http_connection *connection = find(connections, request);
+    if (is_aside != connection->is_aside &&
+        (!is_aside || connections->aside_count < connections->aside_max)) {
+        connection->is_aside = is_aside;
+        connections->aside_count += is_aside ? 1 : -1;
+        update_listener(connections);
+    }
+}
+
 void http_request_park(struct http_connections *connections, struct evhttp_request *request,
                        const void *key)
 {
@@ -567,9 +604,9 @@ void http_request_park(struct http_connections *connections, struct evhttp_reque
 
 static struct http_connection *find_parked(struct http_connections *connections, const void *key)
 {
-    struct http_connection *connection = connection_of(list_first(&connections->all));
+    struct http_connection *connection = connection_of(list_last(&connections->all));
     while (connection != NULL && (connection->parked == NULL || connection->parked_key != key)) {
-        connection = next_of(connection);
+        connection = previous_of(connection);
     }
     return connection;
 }

@@ -16,6 +16,7 @@ struct tls_stream;
 enum {
     HTTP_ADDRESS_BYTES = 64,
     HTTP_MAX_CONNECTIONS = 64, /* one more closes an idle one; without one, the next ones wait */
+    HTTP_MAX_SET_ASIDE = 1024, /* further ones, within 1/16 of the limit on open files */
     HTTP_MAX_HEADER_BYTES = 16 * 1024,
     HTTP_MAX_BODY_BYTES = 1024 * 1024,
     HTTP_FIRST_REQUEST_S = 10, /* from the accept to the end of the first request */
@@ -50,6 +51,11 @@ void http_connections_free(struct http_connections *connections);
 /* The connection of a request that has no response yet. */
 struct http_origin http_request_origin(struct http_connections *connections,
                                        struct evhttp_request *request);
+
+/* Whether the request's connection counts against HTTP_MAX_SET_ASIDE, if that has room, instead of
+ * HTTP_MAX_CONNECTIONS. It holds until the next call for that connection. */
+void http_request_set_aside(struct http_connections *connections, struct evhttp_request *request,
+                            bool is_aside);
 
 /* Whether any request is parked with the key. */
 bool http_request_is_parked(struct http_connections *connections, const void *key);

@@ -299,17 +299,28 @@ def test_its_own_port_follows_the_http_apis_rules():
 
 
 def test_a_thousand_starting_clients_are_served():
-    port, start = free_port(), threading.Barrier(1000)
+    start = threading.Barrier(1000)
 
     def client(i):
         start.wait()
-        return Registry(port).register(f"s{i % 100}", record(f"R{i % 100}"))
+        return api.register(f"s{i % 100}", record(f"R{i % 100}"))
 
     all_descriptors()
-    with one_node({PORT_KEY: f"127.0.0.1:{port}"}) as (broker, _), ThreadPoolExecutor(1000) as pool:
+    with one_node() as (broker, api), ThreadPoolExecutor(1000) as pool:
         ids = pool.map(client, range(1000))
         Api(broker).get("/topics")
         assert sorted(ids) == sorted([*range(1, 101)] * 10)
+
+
+def test_its_clients_leave_the_consoles_connections_free():
+    all_descriptors()
+    with one_node() as (broker, api):
+        clients = [http.client.HTTPConnection("127.0.0.1", api.port) for _ in range(150)]
+        for client in clients * 2:
+            client.request("GET", "/registry/schemas/types")
+            response = client.getresponse()
+            assert b"AVRO" in response.read() and not response.will_close
+        Api(broker).get("/topics")
 
 
 def test_the_process_takes_confluents_settings_and_outlasts_its_broker():

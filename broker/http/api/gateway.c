@@ -270,7 +270,9 @@ static bool must_give_way(const struct job *job)
 static void start_waiting(struct http_gateway *gateway)
 {
     struct list_link *next;
-    for (struct list_link *at = list_first(&gateway->waiting); at != NULL; at = next) {
+    int kept = 0; /* the rest of a long queue is younger, so nothing is due there */
+    for (struct list_link *at = list_first(&gateway->waiting);
+         at != NULL && kept <= HTTP_MAX_CONNECTIONS; at = next) {
         struct job *job = container_of(at, struct job, link);
         next = list_next(&gateway->waiting, at);
         if (job->lookup == NULL && !http_request_is_parked(gateway->connections, job)) {
@@ -285,6 +287,8 @@ static void start_waiting(struct http_gateway *gateway)
             reject(job, "The node cannot start another thread.");
         } else if (must_give_way(job)) {
             reject(job, "The node is busy. The request was not run.");
+        } else {
+            kept++;
         }
     }
     atomic_store(&gateway->is_crowded, !list_is_empty(&gateway->waiting));
@@ -539,9 +543,9 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
         return;
     }
     struct job *job = add_job(gateway);
-    if (http_service_of(request) == HTTP_SERVICE_API) {
-        job->blocked_max_ms = BLOCKED_MAX_MS;
-    }
+    bool is_for_registry = http_service_of(request) == HTTP_SERVICE_REGISTRY;
+    job->blocked_max_ms = is_for_registry ? REGISTRY_BLOCKED_MAX_MS : BLOCKED_MAX_MS;
+    http_request_set_aside(gateway->connections, request, is_for_registry);
     fill_call(job, request, principal);
     http_request_park(gateway->connections, request, job);
     start_waiting(gateway);
