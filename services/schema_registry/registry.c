@@ -13,6 +13,7 @@
 #include "services/schema_registry/store.h"
 
 enum { REQUEST_MAX_MS = 15000, IMMUTABLE_WAIT_MS = 1000, OUTAGE_RETRY_MS = 5000 };
+enum { SHORTCUT_MAX_BYTES = 128 * 1024, SHORTCUT_MAX_STEPS = 20000 };
 
 const struct registry_settings registry_defaults = {
     "_schemas", "schema-registry", "BACKWARD", 3, 1000, true, true};
@@ -161,24 +162,58 @@ static void describe_error(struct task *task, void *context)
     attempt->response = doc_print(task, error, 0);
 }
 
+static void set_response(struct attempt *attempt)
+{
+    struct http_api_call *call = attempt->access.call;
+    call->status = attempt->response != NULL ? HTTP_OK : HTTP_NOCONTENT;
+    const char *type = registry_response_type(call->accepted_type);
+    call->content_type = type != NULL ? type : HTTP_REGISTRY_TYPE;
+    if (attempt->task.code != 0) {
+        task_free(&attempt->task);
+        attempt->task.arena.limit_bytes = TASK_MAX_BYTES;
+        bool is_described = task_try(&attempt->task, describe_error, attempt);
+        assert(is_described);
+    }
+    if (attempt->response != NULL) {
+        buffer_append(&call->response, attempt->response, strlen(attempt->response));
+    }
+}
+
 static void handle(struct http_api_call *call)
 {
     struct registry *registry = call->service;
     struct attempt attempt = {{&registry->store, call}};
     task_init(&attempt.task);
     serve(registry, &attempt);
-    call->status = attempt.response != NULL ? HTTP_OK : HTTP_NOCONTENT;
-    const char *type = registry_response_type(call->accepted_type);
-    call->content_type = type != NULL ? type : HTTP_REGISTRY_TYPE;
-    if (attempt.task.code != 0) {
-        task_free(&attempt.task);
-        bool is_described = task_try(&attempt.task, describe_error, &attempt);
-        assert(is_described);
+    set_response(&attempt);
+    task_free(&attempt.task);
+}
+
+/* One sync covers all lookups that arrived before it. A large schema gets a thread. */
+static enum http_shortcut try_shortcut(struct http_api_call *call)
+{
+    struct store *store = registry_store(call->service);
+    if (!same_text(call->method, "GET") || !(text_starts_with(call->path, "/schemas/ids/") ||
+                                             text_starts_with(call->path, "/schemas/guids/"))) {
+        return SHORTCUT_NONE;
     }
-    if (attempt.response != NULL) {
-        buffer_append(&call->response, attempt.response, strlen(attempt.response));
+    if (atomic_load(&store->synced_ns) <= call->arrival_ns ||
+        pthread_rwlock_tryrdlock(&store->image_lock) != 0) {
+        return SHORTCUT_LATER;
+    }
+    struct attempt attempt = {{store, call}};
+    task_init(&attempt.task);
+    attempt.task.arena.limit_bytes = SHORTCUT_MAX_BYTES;
+    attempt.task.steps = TASK_MAX_STEPS - SHORTCUT_MAX_STEPS;
+    bool is_done =
+        task_try(&attempt.task, run_handler, &attempt) || attempt.task.code != TASK_LIMIT;
+    pthread_rwlock_unlock(&store->image_lock);
+    assert(attempt.query.changes.records.count == 0);
+    if (is_done) {
+        set_response(&attempt);
     }
     task_free(&attempt.task);
+    return is_done ? SHORTCUT_TAKEN : SHORTCUT_NONE;
 }
 
 struct registry *registry_new(const struct registry_settings *settings)
@@ -210,4 +245,5 @@ static void close_registry(void *service)
     free(registry);
 }
 
-const struct http_api registry_api = {handle, .open = open_in_broker, .close = close_registry};
+const struct http_api registry_api = {handle, .try_shortcut = try_shortcut, .open = open_in_broker,
+                                      .close = close_registry};

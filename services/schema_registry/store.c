@@ -257,15 +257,15 @@ static bool sync_now(struct store *store)
         return false;
     }
     assert(store->image.position >= end.offset);
-    store->synced_ns = started_ns;
+    atomic_store(&store->synced_ns, started_ns);
     return true;
 }
 
 bool store_sync(struct store_access *access, uint64_t since_ns)
 {
     struct store *store = access->store;
-    bool is_done =
-        acquire(access) && release(access, store->synced_ns > since_ns || sync_now(store));
+    bool is_done = acquire(access) &&
+                   release(access, atomic_load(&store->synced_ns) > since_ns || sync_now(store));
     atomic_store(&store->failed_ms, is_done ? 0 : clock_monotonic_ms());
     return is_done;
 }

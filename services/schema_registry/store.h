@@ -20,6 +20,7 @@ struct store {
     struct image image;
     char cluster_id[64];
     atomic_uint_fast64_t failed_ms; /* when the last sync failed; 0: it succeeded */
+    atomic_uint_fast64_t synced_ns; /* the start of the last successful sync */
 
     pthread_mutex_t lock; /* for the rest */
     struct client *client;
@@ -27,7 +28,6 @@ struct store {
     struct topic_end end;
     bool is_loaded;
     struct image loading; /* replaces the image when it is complete */
-    uint64_t synced_ns;   /* the start of the last successful sync */
     uint64_t metadata_due_ms;
     const char *awaited; /* the value of this node's marker, until it is replayed */
 };

@@ -61,6 +61,20 @@ def test_racing_nodes_agree_and_read_each_others_writes():
         assert len(cluster.partition(1, "_schemas", 0)["replicaNodes"]) == 3
 
 
+def test_lookups_that_share_a_sync_see_earlier_deletions():
+    def cycle(i):
+        schema = record(f"R{i}", **{f"f{k}": "int" for k in range(5000 if i % 10 == 0 else 1)})
+        path = f"/schemas/ids/{api.register(f's{i}', schema)}"
+        assert all(reader.api.get(path)["schema"] == schema for _ in range(5))
+        api.delete(f"/subjects/s{i}")
+        api.delete(f"/subjects/s{i}?permanent=true")
+        assert reader.api.error("GET", path) == 40403
+
+    with one_node() as (broker, api), Standalone(broker.bootstrap) as reader:
+        with ThreadPoolExecutor(12) as pool:
+            list(pool.map(cycle, range(36)))
+
+
 def test_two_processes_race_on_kafka():
     with (
         KafkaBroker() as kafka,

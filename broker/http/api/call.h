@@ -67,11 +67,19 @@ struct http_api_call {
     int32_t delay_ms; /* a quota's throttle time */
 };
 
+enum http_shortcut {
+    SHORTCUT_NONE,  /* the call needs a thread */
+    SHORTCUT_LATER, /* likewise, but that thread's work also serves the others of its kind */
+    SHORTCUT_TAKEN, /* it has its response */
+};
+
 struct http_api {
     /* Sets the response, and leaves a session in the call. */
     void (*handle)(struct http_api_call *call);
     /* Does not block. */
     void (*free_session)(void *session);
+    /* Handles a call that is cheap and needs no waiting, on the HTTP thread. May be null. */
+    enum http_shortcut (*try_shortcut)(struct http_api_call *call);
     /* Make and free the state that all calls share; null if there is none. Neither blocks. */
     void *(*open)(const char *topic);
     void (*close)(void *service);

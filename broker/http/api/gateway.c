@@ -33,7 +33,7 @@ enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 4 * 1024 * 1024 };
 enum { UNSENT_PART = 8, SMALL_RESPONSE_BYTES = 64 * 1024 }; /* of the memory budget */
 /* With the handler's own time, these stay below HTTP_PARKED_S. */
 enum { QUEUE_MAX_MS = 20000, DELAY_MAX_MS = 10000 };
-enum { BLOCKED_MAX_MS = 1000, WATCH_US = 50000 };
+enum { BLOCKED_MAX_MS = 1000, WATCH_US = 50000, PACER_MAX_MS = 50 };
 enum { REGISTRY_BLOCKED_MAX_MS = 10000 }; /* many serializers do not retry */
 
 struct http_gateway {
@@ -49,6 +49,7 @@ struct http_gateway {
     struct list waiting; /* struct job */
     struct list started;
     int running;
+    const struct job *pacer; /* the running job that others with SHORTCUT_LATER wait for */
     atomic_bool is_crowded;
     bool is_stopped;
     struct memory_pool memory;
@@ -72,6 +73,7 @@ struct job {
     struct arena arena;
     pthread_t thread;
     bool has_thread;
+    enum http_shortcut shortcut;
     atomic_bool is_done;
     struct event *delay; /* null: none */
     uint64_t arrival_ms;
@@ -266,6 +268,22 @@ static bool must_give_way(const struct job *job)
             http_connections_blocked_ms(job->gateway->connections) > BLOCKED_MAX_MS);
 }
 
+static bool follows_pacer(const struct job *job)
+{
+    return job->shortcut == SHORTCUT_LATER && job->gateway->pacer != NULL &&
+           clock_monotonic_ms() - job->arrival_ms < PACER_MAX_MS;
+}
+
+static bool take_shortcut(struct job *job)
+{
+    assert(job->shortcut != SHORTCUT_TAKEN && !job->has_thread);
+    if (job->shortcut == SHORTCUT_LATER) {
+        job->shortcut = job->gateway->api->try_shortcut(&job->call);
+        job->gateway->unsent_bytes += job->call.response.length;
+    }
+    return job->shortcut == SHORTCUT_TAKEN;
+}
+
 /* Starts or rejects the waiting requests, as far as that is due. */
 static void start_waiting(struct http_gateway *gateway)
 {
@@ -275,11 +293,17 @@ static void start_waiting(struct http_gateway *gateway)
          at != NULL && kept <= HTTP_MAX_CONNECTIONS; at = next) {
         struct job *job = container_of(at, struct job, link);
         next = list_next(&gateway->waiting, at);
+        if (!is_stopping(gateway) && follows_pacer(job)) {
+            continue;
+        }
         if (job->lookup == NULL && !http_request_is_parked(gateway->connections, job)) {
             free_job(job);
         } else if (is_stopping(gateway)) {
             reject(job, "The node is stopping. The request was not run.");
+        } else if (take_shortcut(job)) {
+            respond(job);
         } else if (gateway->running < THREADS_MAX && start_thread(job)) {
+            gateway->pacer = job->shortcut == SHORTCUT_LATER ? job : gateway->pacer;
             list_remove(at);
             list_push_back(&gateway->started, at);
             gateway->running++;
@@ -315,6 +339,7 @@ static void join(struct job *job)
     pthread_join(job->thread, NULL);
     job->has_thread = false;
     job->gateway->running--;
+    job->gateway->pacer = job->gateway->pacer != job ? job->gateway->pacer : NULL;
 }
 
 static void delay_over(evutil_socket_t fd, short what, void *job)
@@ -548,6 +573,10 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
     http_request_set_aside(gateway->connections, request, is_for_registry);
     fill_call(job, request, principal);
     http_request_park(gateway->connections, request, job);
+    job->shortcut = gateway->api->try_shortcut != NULL ? SHORTCUT_LATER : SHORTCUT_NONE;
+    if (take_shortcut(job)) {
+        respond(job);
+    }
     start_waiting(gateway);
 }
 
