@@ -13,10 +13,9 @@ cli_lib = static_library('cli',
   'records/line_parser.c',
   'records/line_splitter.c',
   'records/produce_lines.c',
-  'records/remote_registry.c',
   'records/typed_records.c',
-  include_directories: root, dependencies: [client_dep, schema_dep])
-cli_dep = declare_dependency(link_with: cli_lib, dependencies: [client_dep, schema_dep])
+  include_directories: root, dependencies: [client_dep, remote_registry_dep])
+cli_dep = declare_dependency(link_with: cli_lib, dependencies: [client_dep, remote_registry_dep])
 
 # libyaml is loaded at run time (redpanda/yaml_props.h).
 yaml_headers = dependency('yaml-0.1').partial_dependency(compile_args: true, includes: true)

@@ -69,3 +69,7 @@ client_lib = static_library('client',
   include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep])
 client_dep = declare_dependency(link_with: client_lib,
   dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep])
+
+remote_registry_dep = declare_dependency(dependencies: [client_dep, schema_dep],
+  link_with: static_library('remote_registry', 'schemas/remote_registry.c',
+    dependencies: [client_dep, schema_dep]))

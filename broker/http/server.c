@@ -35,8 +35,7 @@ struct http_server {
     struct view address;
     bool is_registry_port;
     struct http_server *next;
-    void *registry; /* the last server of the list owns it and the next member */
-    char *registry_topic;
+    void *registry; /* the last server of the list owns it */
     struct event_base *base;
     struct http_connections *connections;
     struct http_gate *gate;
@@ -274,13 +273,14 @@ static enum status add_server(struct http_server plan, struct http_server **list
         return status;
     }
     assert(status == STATUS_OK);
-    if (plan.next == NULL) {
-        plan.registry_topic =
-            view_copy_text(config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC));
-    }
-    plan.registry = plan.next != NULL
-                        ? plan.next->registry
-                        : plan.services->apis[HTTP_SERVICE_REGISTRY]->open(plan.registry_topic);
+    const struct schema_sources sources = {
+        config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC),
+        config_text(config, CONFIG_CONFLUENT_SCHEMA_REGISTRY_URL),
+        config_text(config, CONFIG_CONFLUENT_BASIC_AUTH_USER_INFO),
+        config_text(config, CONFIG_CONFLUENT_BEARER_AUTH_TOKEN),
+        config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_CA_LOCATION)};
+    plan.registry = plan.next != NULL ? plan.next->registry
+                                      : plan.services->apis[HTTP_SERVICE_REGISTRY]->open(&sources);
     note_obstacle(&plan);
     *list = memory_new(sizeof plan);
     **list = plan;
@@ -351,7 +351,6 @@ void http_server_free(struct http_server *server)
         http_gateway_free(server->gateways[i]);
     }
     http_server_free(server->next);
-    free(server->registry_topic);
     free(server->api_obstacle);
     if (server->base != NULL) {
         event_base_free(server->base);

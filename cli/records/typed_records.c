@@ -43,11 +43,6 @@ static const char *find_id(struct task *task, const struct remote_registry *regi
     return remote_member(task, remote_call(task, registry, "POST", path, body), "id");
 }
 
-static const char *path_of_id(struct task *task, int32_t id, const char *subject)
-{
-    return task_format(task, "/schemas/ids/%d?subject=%s", id, remote_quote(task, subject));
-}
-
 static void prepare(struct task *task, void *context)
 {
     struct typed_records *typed = context;
@@ -63,9 +58,11 @@ static void prepare(struct task *task, void *context)
             side->id < 0) {
             task_reject(task, "A schema id must be a number from 0");
         }
-        side->schema = remote_parse(task, &typed->registry, source->subject,
-                                    remote_call(task, &typed->registry, "GET",
-                                                path_of_id(task, side->id, source->subject), NULL));
+        side->schema = remote_parse(
+            task, &typed->registry, source->subject,
+            remote_call(task, &typed->registry, "GET",
+                        remote_path(task, &(struct payload){.id = side->id}, source->subject),
+                        NULL));
     }
 }
 
@@ -115,9 +112,7 @@ static const struct schema *schema_of(struct task *task, struct conversion *conv
                                       const struct payload *payload, const char *subject)
 {
     struct typed_records *typed = conversion->typed;
-    conversion->path = payload->has_guid
-                           ? task_format(task, "/schemas/guids/%s", guid_text(task, payload->guid))
-                           : path_of_id(task, payload->id, subject);
+    conversion->path = remote_path(task, payload, subject);
     conversion->fetched = dict_get(task, &typed->by_path, conversion->path);
     typed->schemas.steps = 0;
     if (conversion->fetched == NULL && !task_try(&typed->schemas, fetch, conversion) &&

@@ -4,7 +4,7 @@
 #ifndef OTTLA_CLI_RECORDS_TYPED_RECORDS_H
 #define OTTLA_CLI_RECORDS_TYPED_RECORDS_H
 
-#include "cli/records/remote_registry.h"
+#include "client/schemas/remote_registry.h"
 #include "client/records/consumer.h"
 #include "client/records/producer.h"
 

@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_SHORTCUTS_SCHEMA_H
 #define OTTLA_CLI_SHORTCUTS_SCHEMA_H
 
-#include "cli/records/remote_registry.h"
+#include "client/schemas/remote_registry.h"
 #include "cli/shortcuts/people.h"
 
 #define PEOPLE_DEFAULT_REGISTRY "http://localhost:9404/registry"

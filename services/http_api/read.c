@@ -265,7 +265,7 @@ static bool scan(struct reading *reading, int32_t index, int64_t share,
             share--;
         }
         if (reading->scanned_bytes - checked_bytes >= CLOCK_EVERY_BYTES ||
-            conversions_bytes(&reading->conversions) > 0) {
+            reading->conversions.subjects[0] != NULL) {
             checked_bytes = reading->scanned_bytes;
             share = has_time(reading) ? share : 0;
         }

@@ -83,8 +83,10 @@ void conversions_describe(const struct conversions *conversions, json_t *item)
                                 json_pack("{so}", "error", json_of_string(result->error)));
         } else if (result->output.data != NULL) {
             json_object_set_new(item, name,
-                                json_pack("{sissso}", "schema_id", result->id, "schema_type",
-                                          result->type, "json", json_of_text(result->output)));
+                                json_pack("{so*ssso}", "schema_id",
+                                          result->id >= 0 ? json_integer(result->id) : NULL,
+                                          "schema_type", result->type, "json",
+                                          json_of_text(result->output)));
         }
     }
 }

@@ -1,5 +1,5 @@
 # The Schema Registry.
-registry_needs = [schema_dep, client_dep, node_security_dep, libevent, libevent_extra]
+registry_needs = [remote_registry_dep, node_security_dep, libevent, libevent_extra]
 registry_lib = static_library('schema_registry',
   version_header,
   'candidate.c',

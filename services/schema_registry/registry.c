@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
 #include "io/random.h"
@@ -21,6 +22,8 @@ const struct registry_settings registry_defaults = {
 struct registry {
     struct store store;
     pthread_mutex_t write_lock; /* keeps this node's writes from conflicting with each other */
+    struct arena strings;       /* of the settings on a broker */
+    atomic_bool is_remote_failing;
 };
 
 struct attempt {
@@ -130,9 +133,26 @@ static bool serve_immutable(struct attempt *attempt)
     return is_current || attempt->task.code == 0;
 }
 
+/* It holds no lock, and does not read the catalog. Only "not found" rejects the records. */
+static void validate_remotely(struct registry *registry, struct attempt *attempt)
+{
+    struct task *task = &attempt->task;
+    bool has_failed = !task_try(task, run_handler, attempt) && task->code != REMOTE_NOT_FOUND &&
+                      task->code != REGISTRY_NO_SCHEMA;
+    if (!atomic_exchange(&registry->is_remote_failing, has_failed) && has_failed) {
+        log_warn("registry", "Cannot validate schema ids with confluent.schema.registry.url. %s",
+                 task->message);
+    }
+    task->code = has_failed ? REMOTE_UNREACHABLE : task->code;
+}
+
 static void serve(struct registry *registry, struct attempt *attempt)
 {
     struct store_access *access = &attempt->access;
+    if (access->call->is_from_node && access->store->settings.remote.urls.count > 0) {
+        validate_remotely(registry, attempt);
+        return;
+    }
     if (!task_try(&attempt->task, find_route, attempt) ||
         ((attempt->route->flags & ROUTE_IMMUTABLE) != 0 && serve_immutable(attempt))) {
         return;
@@ -218,9 +238,10 @@ static enum http_shortcut try_shortcut(struct http_api_call *call)
 
 struct registry *registry_new(const struct registry_settings *settings)
 {
-    struct registry *registry = memory_new(sizeof *registry);
+    struct registry *registry = memory_new_zero(1, sizeof *registry);
     assert(word_index(registry_levels, settings->level) >= 0);
     store_init(&registry->store, settings);
+    array_arena_init(&registry->strings);
     pthread_mutex_init(&registry->write_lock, NULL);
     return registry;
 }
@@ -230,11 +251,24 @@ struct store *registry_store(struct registry *registry)
     return &registry->store;
 }
 
-static void *open_in_broker(const char *topic)
+static const char *unless_empty(struct arena *arena, struct view text)
 {
-    struct registry_settings settings = registry_defaults;
-    settings.topic = topic;
-    return registry_new(&settings);
+    return text.length > 0 ? text_of(arena, text) : NULL;
+}
+
+static void *open_in_broker(const struct schema_sources *sources)
+{
+    struct registry *registry = registry_new(&registry_defaults);
+    struct registry_settings *settings = &registry->store.settings;
+    struct arena *arena = &registry->strings;
+    settings->topic = text_of(arena, sources->topic);
+    if (sources->urls.length > 0) {
+        settings->remote = (struct remote_registry){
+            text_split(arena, text_of(arena, sources->urls), ','),
+            unless_empty(arena, sources->login), unless_empty(arena, sources->token),
+            unless_empty(arena, sources->trusted)};
+    }
+    return registry;
 }
 
 static void close_registry(void *service)
@@ -242,6 +276,7 @@ static void close_registry(void *service)
     struct registry *registry = service;
     store_destroy(&registry->store);
     pthread_mutex_destroy(&registry->write_lock);
+    arena_free(&registry->strings);
     free(registry);
 }
 

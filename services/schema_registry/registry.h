@@ -4,8 +4,11 @@
 
 #include "broker/http/api/call.h"
 #include "client/config.h"
+#include "client/schemas/remote_registry.h"
 
 struct registry;
+
+enum { REGISTRY_REMOTE_MS = 5000 }; /* for one schema with its references */
 
 /* The strings must outlive the registry. */
 struct registry_settings {
@@ -18,6 +21,7 @@ struct registry_settings {
     bool is_strict;                     /* validates new schemas */
     bool validates_fields;              /* against confluent:reserved */
     const struct client_config *client; /* null: the broker that makes the calls */
+    struct remote_registry remote;      /* for records, if it has URLs */
 };
 
 extern const struct registry_settings registry_defaults;

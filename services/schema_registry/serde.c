@@ -23,6 +23,7 @@ struct serde {
     struct store_access access;
     bool (*hold)(void *context, size_t bytes);
     void *context;
+    struct remote_registry remote; /* without URLs: the catalog */
     bool has_synced;
     bool is_current;
     struct task schemas;
@@ -45,6 +46,8 @@ struct serde *serde_new(struct http_api_call *call, bool (*hold)(void *context, 
 {
     struct serde *serde = memory_new(sizeof *serde);
     *serde = (struct serde){{registry_store(call->service), call}, hold, context};
+    serde->remote = serde->access.store->settings.remote;
+    serde->has_synced = serde->is_current = serde->remote.urls.count > 0;
     task_init(&serde->schemas);
     task_init(&serde->record);
     serde->schemas.arena.limit_bytes = FIRST_LIMIT_BYTES;
@@ -78,8 +81,45 @@ static struct serde_result failure_in(const struct task *task)
 {
     assert(task->code != 0);
     return (struct serde_result){.error = task->message,
-                                 .status = task->code >= REGISTRY_DENIED ? task->code / 100
-                                                                         : HTTP_BADREQUEST};
+                                 .status = task->code >= REGISTRY_DENIED    ? task->code / 100
+                                           : task->code == REMOTE_NOT_FOUND ? HTTP_NOTFOUND
+                                           : task->code > TASK_LIMIT        ? HTTP_SERVUNAVAIL
+                                                                            : HTTP_BADREQUEST};
+}
+
+/* The broker's login may see more than the caller, so the ACLs apply as to the own registry. */
+static void fetch_schema(struct serde *serde, const struct query *query)
+{
+    struct task *task = query->task;
+    struct remote_registry *remote = &serde->remote;
+    const struct doc *response;
+    assert(remote->urls.count > 0);
+    remote->end_ms = clock_monotonic_ms() + REGISTRY_REMOTE_MS;
+    if (serde->encodes) {
+        query_authorize(query, ACL_DESCRIBE, serde->subject);
+        response = remote_version(task, remote, serde->subject, "latest");
+        query_authorize(query, ACL_DESCRIBE,
+                        remote_member(task, response, "subject")); /* an alias */
+    } else {
+        bool is_visible = false;
+        EACH_IN(const char, subject,
+                remote_subjects(task, remote, &serde->payload, serde->subject, true)) {
+            is_visible = is_visible || query_may_see(query, subject);
+        }
+        if (!is_visible) {
+            task_fail(task, REGISTRY_DENIED,
+                      "Schema %s needs Describe on the topic of one of its subjects.", serde->id);
+        }
+        response = remote_call(task, remote, "GET",
+                               remote_path(task, &serde->payload, serde->subject), NULL);
+    }
+    int32_t id = member_number(task, response, "id",
+                               serde->encodes || serde->payload.has_guid ? -1 : serde->payload.id);
+    if (serde->encodes && id < 0) {
+        task_fail(task, REMOTE_UNREACHABLE, "The Schema Registry's response has no id");
+    }
+    const struct schema *schema = remote_parse(task, remote, serde->subject, response);
+    *serde->known = (struct known){schema, {.type = schema_type_names[schema->type], .id = id}};
 }
 
 static void parse_schema(struct task *task, void *context)
@@ -93,6 +133,10 @@ static void parse_schema(struct task *task, void *context)
                           .route = "/topics/{topic}/records",
                           .context = "",
                           .argument = serde->id};
+    if (serde->remote.urls.count > 0) {
+        fetch_schema(serde, &query);
+        return;
+    }
     *VECTOR_NEW(task, &query.parameters, struct doc_member) =
         (struct doc_member){"subject", doc_string(task, serde->subject)};
     if (serde->encodes) {
@@ -110,7 +154,8 @@ static void remember(struct task *task, void *context)
 {
     struct serde *serde = context;
     serde->known = TASK_NEW(task, struct known);
-    if (!task_try(task, parse_schema, serde) && task->code != REGISTRY_NO_SCHEMA) {
+    if (!task_try(task, parse_schema, serde) && task->code != REGISTRY_NO_SCHEMA &&
+        (serde->encodes || task->code != REMOTE_NOT_FOUND)) {
         serde->known->result = failure_in(task);
         serde->known->result.error = task_format(task, "%s", task->message);
         if (task->code == TASK_LIMIT) {
@@ -120,15 +165,23 @@ static void remember(struct task *task, void *context)
     dict_add(task, &serde->by_key, task_format(task, "%s", serde->key), serde->known);
 }
 
+static bool try_remember(struct serde *serde)
+{
+    if (serde->remote.urls.count > 0) {
+        return task_try(&serde->schemas, remember, serde);
+    }
+    pthread_rwlock_rdlock(&serde->access.store->image_lock);
+    bool is_done = task_try(&serde->schemas, remember, serde);
+    pthread_rwlock_unlock(&serde->access.store->image_lock);
+    return is_done;
+}
+
 /* A full cache is emptied. */
 static bool load(struct serde *serde)
 {
     for (;;) {
         bool was_empty = serde->by_key.count == 0;
-        pthread_rwlock_rdlock(&serde->access.store->image_lock);
-        bool is_done = task_try(&serde->schemas, remember, serde);
-        pthread_rwlock_unlock(&serde->access.store->image_lock);
-        if (is_done) {
+        if (try_remember(serde)) {
             return true;
         }
         task_free(&serde->schemas);

@@ -1,5 +1,5 @@
-/* Converts the keys and values of one HTTP API request with the node's registry, within the
- * caller's rights. Each schema is parsed once. */
+/* Converts the keys and values of one HTTP API request with the node's registry or that of its
+ * settings, within the caller's rights. Each schema is parsed once. */
 #ifndef OTTLA_SERVICES_SCHEMA_REGISTRY_SERDE_H
 #define OTTLA_SERVICES_SCHEMA_REGISTRY_SERDE_H
 
@@ -11,7 +11,7 @@ struct serde;
 struct serde_result {
     struct view output;
     const char *type; /* of the schema */
-    int32_t id;
+    int32_t id;       /* -1: not known */
     const char *error;
     int status; /* of the error, in HTTP */
 };

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "io/clock.h"
 #include "schema/avro/avro.h"
 #include "schema/json/json_schema.h"
 #include "schema/payload.h"
@@ -11,9 +12,13 @@
 #include "services/schema_registry/resolve.h"
 #include "services/schema_registry/routes.h"
 
-static const struct entry *entry_of_prefix(const struct query *query)
+struct registration {
+    struct vector subjects;      /* the names of those in which it is live */
+    const struct schema *schema; /* only if that was asked for */
+};
+
+static struct payload read_prefix(const struct query *query)
 {
-    const struct context *context = catalog_context(query->catalog, "");
     struct scanner in = {query->task, query->argument, query->argument};
     struct sink bytes = {query->task};
     struct payload payload;
@@ -25,17 +30,42 @@ static const struct entry *entry_of_prefix(const struct query *query)
     }
     bool has_id = payload_split(VIEW_NULL, sink_view(&bytes), &payload);
     assert(has_id);
+    return payload;
+}
+
+static struct registration find_here(const struct query *query, struct payload payload, bool parses)
+{
+    const struct context *context = catalog_context(query->catalog, "");
     const struct entry *entry = payload.has_guid ? catalog_entry_of_guid(context, payload.guid)
                                                  : catalog_entry(context, payload.id);
+    struct vector subjects = {0};
     if (entry == NULL) {
         task_fail(query->task, REGISTRY_NO_SCHEMA, "Schema not found");
     }
-    return entry;
+    EACH_IN(const struct version, version, catalog_uses(query->task, entry, false)) {
+        vector_add(query->task, &subjects, version->subject->name);
+    }
+    return (struct registration){subjects,
+                                 parses ? resolve_entry(query->task, query->catalog, entry) : NULL};
 }
 
-static struct vector record_names(const struct query *query, const struct entry *entry)
+static struct registration find_remotely(const struct query *query, struct payload payload,
+                                         bool parses)
 {
-    const struct schema *schema = resolve_entry(query->task, query->catalog, entry);
+    struct task *task = query->task;
+    struct remote_registry remote = query->settings->remote;
+    remote.end_ms = clock_monotonic_ms() + REGISTRY_REMOTE_MS;
+    struct registration found = {remote_subjects(task, &remote, &payload, "", false)};
+    if (parses) {
+        found.schema =
+            remote_parse(task, &remote, "",
+                         remote_call(task, &remote, "GET", remote_path(task, &payload, ""), NULL));
+    }
+    return found;
+}
+
+static struct vector record_names(const struct query *query, const struct schema *schema)
+{
     struct vector names = {0};
     if (schema->type == SCHEMA_PROTOBUF) {
         EACH_IN(const struct proto_decl, decl, schema->protobuf->all) {
@@ -57,21 +87,24 @@ static struct vector record_names(const struct query *query, const struct entry 
 /* With a prefix, the subject is that and a record name. */
 static const struct doc *validate(const struct query *query, const char *prefix)
 {
-    const struct entry *entry = entry_of_prefix(query);
-    struct vector names = prefix != NULL ? record_names(query, entry) : (struct vector){0};
+    struct task *task = query->task;
+    const struct registration found = (query->settings->remote.urls.count > 0
+                                           ? find_remotely
+                                           : find_here)(query, read_prefix(query), prefix != NULL);
+    struct dict wanted = {0};
     if (prefix == NULL) {
-        vector_add(query->task, &names, query->subject);
-    }
-    EACH_IN(const char, name, names) {
-        const char *subject = task_format(query->task, "%s%s", prefix != NULL ? prefix : "", name);
-        EACH_IN(const struct version, version,
-                catalog_versions(catalog_subject(query->catalog, subject))) {
-            if (version->entry == entry && !version->is_deleted) {
-                return doc_object(query->task);
-            }
+        dict_add(task, &wanted, query->subject, query);
+    } else {
+        EACH_IN(const char, name, record_names(query, found.schema)) {
+            dict_add(task, &wanted, task_format(task, "%s%s", prefix, name), name);
         }
     }
-    task_fail(query->task, REGISTRY_NO_SCHEMA, "Schema not found");
+    EACH_IN(const char, subject, found.subjects) {
+        if (dict_get(task, &wanted, subject) != NULL) {
+            return doc_object(task);
+        }
+    }
+    task_fail(task, REGISTRY_NO_SCHEMA, "Schema not found");
 }
 
 const struct doc *validations_by_topic(struct query *query)

@@ -9,13 +9,14 @@ import uuid
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import acls
 import cases
 from client import NONE, Client, batch, wait_for
 from client import record as encoded
 from http_api import Api
 from kcat import kcat
-from ottla import Broker
-from registry import one_node, record, three_nodes
+from ottla import Broker, free_port
+from registry import one_node, record, reference, three_nodes
 
 INVALID_RECORD, NOT_ENOUGH_REPLICAS = 87, 19
 VALIDATED = {"confluent_value_schema_validation": "true"}
@@ -115,6 +116,38 @@ def test_a_broker_stops_while_a_batch_waits_for_the_registry():
             except TimeoutError:
                 assert send(client, "plain", b"x") == NONE
             cluster.stop(1)
+
+
+def test_a_registry_at_a_url_validates_decodes_and_encodes():
+    with one_node() as (other, remote):
+        remote.register("I", record("I", n="int"))
+        assert remote.register("t-value", record(i="I"), references=[reference("I", "I")]) == 2
+        urls = f"http://127.0.0.1:{free_port()}, {remote.url.replace('//', '//u:hidden@')}"
+        settings = {"confluent.schema.registry.url": urls, "ottla.shards": 1}
+        with (
+            one_node(settings | acls.OPEN_WITHOUT_ACLS) as (broker, own),
+            Client(broker.port) as client,
+        ):
+            client.create_topic("t", **VALIDATED)
+            client.create_topic(
+                "r", **VALIDATED, confluent_value_subject_name_strategy=STRATEGY % "Record"
+            )
+            assert [send(client, "t", framed(i)) for i in (1, 9)] == [INVALID_RECORD] * 2
+            assert [send(client, "r", framed(i)) for i in (1, 2)] == [NONE, INVALID_RECORD]
+            guid = uuid.UUID(remote.get("/schemas/ids/2")["guid"]).bytes
+            assert send(client, "t", b"\1" + guid + b"\2") == NONE
+            api = Api(broker)
+            api.post(
+                "/topics/t/records", value_subject="t-value", records=[{"value": {"i": {"n": 2}}}]
+            )
+            decoded = [one["value_decoded"]["json"] for one in api.read_all("t", decode=True)]
+            assert decoded == ['{"i":{"n":1}}', '{"i":{"n":2}}'] and own.get("/subjects") == []
+            acls.grant(client, acls.acl("nobody", acls.READ, acls.TOPIC, "I"))
+            assert "Describe" in api.read_all("r", decode=True)[0]["value_decoded"]["error"]
+            other.stop()
+            assert [send(client, "t", framed(i)) for i in (2, 3)] == [NONE, NOT_ENOUGH_REPLICAS]
+            for text in (str(api.read_all("t", decode=True)), broker.log_tail(999)):
+                assert "Cannot use the Schema Registry" in text and "hidden" not in text
 
 
 def test_nothing_passes_without_a_registry():

@@ -88,14 +88,16 @@ void schema_lookup_apply(struct schema_cache *cache, struct batch_check *check, 
 {
     const struct question question = last_question(check);
     assert(check->error == KAFKA_NONE && status >= APPROVED);
-    if (status == APPROVED) {
-        *slot_of(cache, &question) =
-            (struct approval){question, clock_monotonic_ms() + APPROVAL_MS};
+    struct approval *slot = slot_of(cache, &question);
+    bool was_approved = memcmp(&slot->question, &question, sizeof question) == 0;
+    if (status == APPROVED || (status >= FIRST_SERVER_ERROR && was_approved)) {
+        *slot = (struct approval){question, clock_monotonic_ms() + APPROVAL_MS};
         check->schema_ids->count--;
     } else if (status >= FIRST_SERVER_ERROR) {
         check->error = KAFKA_NOT_ENOUGH_REPLICAS; /* every producer retries this error */
-        check->refusal.why = "The Schema Registry cannot read its topic";
+        check->refusal.why = "The Schema Registry is unavailable";
     } else {
+        *slot = was_approved ? (struct approval){0} : *slot;
         check->error = KAFKA_INVALID_RECORD;
         check->refusal.why = question.id.is_of_value
                                  ? "A value's schema id is not registered under the topic's subject"

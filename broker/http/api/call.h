@@ -67,6 +67,15 @@ struct http_api_call {
     int32_t delay_ms; /* a quota's throttle time */
 };
 
+/* Where a broker finds schemas. All but the topic may be null. */
+struct schema_sources {
+    struct view topic;
+    struct view urls; /* of another registry */
+    struct view login;
+    struct view token;
+    struct view trusted;
+};
+
 enum http_shortcut {
     SHORTCUT_NONE,  /* the call needs a thread */
     SHORTCUT_LATER, /* likewise, but that thread's work also serves the others of its kind */
@@ -81,7 +90,7 @@ struct http_api {
     /* Handles a call that is cheap and needs no waiting, on the HTTP thread. May be null. */
     enum http_shortcut (*try_shortcut)(struct http_api_call *call);
     /* Make and free the state that all calls share; null if there is none. Neither blocks. */
-    void *(*open)(const char *topic);
+    void *(*open)(const struct schema_sources *sources);
     void (*close)(void *service);
 };
 

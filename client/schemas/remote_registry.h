@@ -1,10 +1,12 @@
 /* A client of any Schema Registry. An error response fails the task with its HTTP status. */
-#ifndef OTTLA_CLI_RECORDS_REMOTE_REGISTRY_H
-#define OTTLA_CLI_RECORDS_REMOTE_REGISTRY_H
+#ifndef OTTLA_CLIENT_SCHEMAS_REMOTE_REGISTRY_H
+#define OTTLA_CLIENT_SCHEMAS_REMOTE_REGISTRY_H
 
 #include "client/util/props.h"
-#include "schema/schema.h"
 #include "schema/util/doc.h"
+
+struct payload;
+struct schema;
 
 enum { REMOTE_NOT_FOUND = 404, REMOTE_UNREACHABLE = 503 };
 
@@ -13,6 +15,7 @@ struct remote_registry {
     const char *login;   /* USER:PASSWORD, or null */
     const char *token;   /* or null */
     const char *trusted; /* a PEM file; null: the system's certificates */
+    uint64_t end_ms;     /* no request lasts beyond this monotonic time; 0: no bound */
 };
 
 /* Takes schema.registry.url, unless `url` is given, and the properties of the login. */
@@ -29,6 +32,14 @@ const struct doc *remote_call(struct task *task, const struct remote_registry *r
 /* A version of a subject: a number, or "latest". */
 const struct doc *remote_version(struct task *task, const struct remote_registry *registry,
                                  const char *subject, const char *version);
+
+/* The path of the payload's schema. `subject` chooses among contexts. */
+const char *remote_path(struct task *task, const struct payload *payload, const char *subject);
+
+/* The names of the subjects that have that schema. */
+struct vector remote_subjects(struct task *task, const struct remote_registry *registry,
+                              const struct payload *payload, const char *subject,
+                              bool includes_deleted);
 
 /* A scalar member of a response; fails if it is missing. */
 const char *remote_member(struct task *task, const struct doc *response, const char *name);

@@ -1,5 +1,5 @@
 /* Each request has its own connection. Messages do not show a URL's password. */
-#include "cli/records/remote_registry.h"
+#include "client/schemas/remote_registry.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "base/buffer.h"
+#include "io/clock.h"
+#include "schema/payload.h"
 #include "security/curl.h"
 
 enum { CONNECT_MS = 5000, REQUEST_MS = 30000, RESPONSE_MAX_BYTES = 8 * 1024 * 1024 };
@@ -56,6 +58,7 @@ static size_t on_data(char *bytes, size_t size, size_t count, void *context)
 struct transfer {
     const char *method;
     const char *body;
+    long timeout_ms;
     long status;
     struct buffer content;
     const struct doc *response;
@@ -75,7 +78,7 @@ static CURLcode perform(const struct remote_registry *registry, const char *url,
     curl.easy_setopt(request, CURLOPT_NOSIGNAL, 1L);
     curl.easy_setopt(request, CURLOPT_PROXY, "");
     curl.easy_setopt(request, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
-    curl.easy_setopt(request, CURLOPT_TIMEOUT_MS, (long)REQUEST_MS);
+    curl.easy_setopt(request, CURLOPT_TIMEOUT_MS, transfer->timeout_ms);
     curl.easy_setopt(request, CURLOPT_WRITEFUNCTION, on_data);
     curl.easy_setopt(request, CURLOPT_WRITEDATA, &transfer->content);
     curl.easy_setopt(request, CURLOPT_USERPWD, registry->login);
@@ -101,13 +104,22 @@ static void parse_response(struct task *task, void *context)
     transfer->response = doc_parse(task, buffer_view(&transfer->content), 0);
 }
 
+/* The URLs that are left share the time that is left. */
+static long timeout_of(const struct remote_registry *registry, int index)
+{
+    assert(index < registry->urls.count);
+    long share = (long)(registry->end_ms - clock_monotonic_ms()) / (registry->urls.count - index);
+    return registry->end_ms == 0 ? REQUEST_MS : share > 0 ? share : 1;
+}
+
 const struct doc *remote_call(struct task *task, const struct remote_registry *registry,
                               const char *method, const char *path, const struct doc *body)
 {
     struct security_failure failure = {"its URL is empty"};
     assert(*path == '/');
     for (int i = 0; i < registry->urls.count && curl_load(&failure); i++) {
-        struct transfer transfer = {method, body != NULL ? doc_print(task, body, 0) : NULL};
+        struct transfer transfer = {method, body != NULL ? doc_print(task, body, 0) : NULL,
+                                    timeout_of(registry, i)};
         const char *url = registry->urls.items[i];
         bool has_slash = *url != 0 && url[strlen(url) - 1] == '/';
         CURLcode code =
@@ -150,6 +162,39 @@ const char *remote_member(struct task *task, const struct doc *response, const c
     return value->text;
 }
 
+const char *remote_path(struct task *task, const struct payload *payload, const char *subject)
+{
+    return payload->has_guid
+               ? task_format(task, "/schemas/guids/%s", guid_text(task, payload->guid))
+               : task_format(task, "/schemas/ids/%d?subject=%s", payload->id,
+                             remote_quote(task, subject));
+}
+
+struct vector remote_subjects(struct task *task, const struct remote_registry *registry,
+                              const struct payload *payload, const char *subject,
+                              bool includes_deleted)
+{
+    const char *id = task_format(task, "%d", payload->id);
+    struct vector names = {0};
+    if (payload->has_guid) { /* the default context comes first */
+        struct vector ids = doc_items(
+            remote_call(task, registry, "GET",
+                        task_format(task, "%s/ids", remote_path(task, payload, subject)), NULL),
+            DOC_ARRAY);
+        const struct doc *first = ids.count > 0 ? ids.items[0] : NULL;
+        id = remote_quote(task, remote_member(task, first, "id"));
+        subject = task_format(task, ":%s:", remote_member(task, first, "context"));
+    }
+    const char *path =
+        task_format(task, "/schemas/ids/%s/versions?subject=%s%s", id, remote_quote(task, subject),
+                    includes_deleted ? "&deleted=true" : "");
+    EACH_IN(const struct doc, pair,
+            doc_items(remote_call(task, registry, "GET", path, NULL), DOC_ARRAY)) {
+        vector_add(task, &names, remote_member(task, pair, "subject"));
+    }
+    return names;
+}
+
 struct closure {
     const struct remote_registry *registry;
     struct dict seen;
@@ -190,7 +235,8 @@ const struct schema *remote_parse(struct task *task, const struct remote_registr
     if (type < 0) {
         task_reject(task, "The schema is not Avro, Protobuf or JSON Schema");
     }
-    add_references(task, &closure, subject, response);
+    const char *stated = doc_get_text(task, response, "subject");
+    add_references(task, &closure, stated != NULL ? stated : subject, response);
     assert(closure.imports.count == (int)closure.seen.count);
     return schema_parse(
         task, type,
