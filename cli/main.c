@@ -13,7 +13,7 @@
 #include "cli/container/zookeeper/stand_in.h"
 #include "cli/node_command.h"
 #include "cli/redpanda/rpk.h"
-#include "cli/registry_command.h"
+#include "cli/registry/command.h"
 #include "cli/shortcuts/people.h"
 #include "cli/shortcuts/schema.h"
 #include "cli/tools/tools.h"

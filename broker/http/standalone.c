@@ -30,6 +30,25 @@ static bool is_allowed_origin(const char *list, const char *origin)
     return false;
 }
 
+/* False if it has rejected the request. */
+static bool admit(const struct http_standalone *settings, struct evhttp_request *request)
+{
+    const char *header =
+        evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
+    int status = settings->admit != NULL
+                     ? settings->admit(settings->login, http_service_path(request), header)
+                     : HTTP_OK;
+    if (status == HTTP_UNAUTHORIZED) {
+        evhttp_add_header(evhttp_request_get_output_headers(request), "WWW-Authenticate",
+                          "Basic realm=\"Schema Registry\"");
+        http_respond_error(request, status, "Unauthorized");
+    } else if (status != HTTP_OK) {
+        assert(status == HTTP_FORBIDDEN);
+        http_respond_error(request, status, "The user has none of authentication.roles.");
+    }
+    return status == HTTP_OK;
+}
+
 static void dispatch(void *context, struct evhttp_request *request)
 {
     const struct port *port = context;
@@ -53,7 +72,7 @@ static void dispatch(void *context, struct evhttp_request *request)
         http_respond_error(request, HTTP_FORBIDDEN, objection);
     } else if (evhttp_request_get_command(request) == EVHTTP_REQ_OPTIONS) {
         http_respond(request, HTTP_OK, HTTP_REGISTRY_TYPE);
-    } else {
+    } else if (admit(port->settings, request)) {
         http_gateway_request(
             port->gateway, request,
             &(struct principal){VIEW_LITERAL("ANONYMOUS"), view_text(from.address)});

@@ -1,4 +1,4 @@
-/* The HTTP listeners of a process that runs only the Schema Registry. They have no login. */
+/* The HTTP listeners of a process that runs only the Schema Registry. */
 #ifndef OTTLA_BROKER_HTTP_STANDALONE_H
 #define OTTLA_BROKER_HTTP_STANDALONE_H
 
@@ -18,6 +18,9 @@ struct http_standalone {
     const char *origins; /* the web pages that may call it: "*", or a list with commas */
     const char *methods; /* for those */
     const char *headers;
+    /* Status 200, 401 or 403 for a request with that header, which may be null. Null: no login. */
+    int (*admit)(const void *login, const char *path, const char *authorization);
+    const void *login;
     int stop_fd;
 };
 

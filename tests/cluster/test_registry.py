@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """The Schema Registry's topic, its behaviour under races and failures, access, and its ports."""
 
+import base64
+import contextlib
+import hashlib
 import http.client
 import json
 import os
@@ -10,6 +13,7 @@ import sys
 import threading
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -292,7 +296,10 @@ def test_rights_follow_the_topics_acls_and_changes_are_audited():
 
 
 def test_it_needs_no_acl_on_its_topic():
-    with three_nodes(acls.AUTHORIZER | {"allow.everyone.if.no.acl.found": "true"}) as (cluster, apis):
+    with three_nodes(acls.OPEN_WITHOUT_ACLS) as (
+        cluster,
+        apis,
+    ):
         with cluster.connect(1) as client:
             acls.grant(client, acls.acl("nobody", acls.READ, acls.TOPIC, "_schemas"))
         assert [api.register(f"s{node}", '"int"') for node, api in apis.items()] == [1, 1, 1]
@@ -373,11 +380,70 @@ def test_the_process_takes_confluents_settings_and_outlasts_its_broker():
             assert api.get("/schemas/ids/1")["schema"] == '"int"'
             broker.start()
             assert api.register("t", '"long"') == 2
-        env = process.env | {"SCHEMA_REGISTRY_AUTHENTICATION_METHOD": "BASIC"}
-        done = subprocess.run(
-            process.command(), env=env, capture_output=True, text=True, timeout=30
+        for name, value in (
+            ("AUTHENTICATION_METHOD", "BASIC"),
+            ("AUTHENTICATION_METHOD", "BEARER"),
+            ("RESOURCE_EXTENSION_CLASS", "a.SchemaRegistrySecurityResourceExtension"),
+        ):
+            env = process.env | {"SCHEMA_REGISTRY_" + name: value}
+            done = subprocess.run(
+                process.command(), env=env, capture_output=True, text=True, timeout=30
+            )
+            assert done.returncode == 1 and name.lower().replace("_", ".") in done.stderr
+
+
+def test_the_process_checks_passwords_roles_and_certificates():
+    def status(login):
+        header = {"Authorization": "Basic " + base64.b64encode(login.encode()).decode()}
+        return Registry(process.port, "", header).send("GET", "/subjects")[0]
+
+    with Broker() as broker:
+        authority, port = Authority(broker.own_dir), free_port()
+        users, jaas = Path(broker.own_dir, "users"), Path(broker.own_dir, "jaas")
+        digest = hashlib.md5(b"two").hexdigest()
+        users.write_text(
+            f"\ufeffa: one, admin\r\nb: MD5:{digest},x,user\r\nguest: g,other\r\n"
+            "old: CRYPT:x,user\r\nc: OBF:1v2j1uum1xtv1zej1zer1xtn1uvk1v1v,user\r\n"
         )
-        assert done.returncode == 1 and "authentication.method" in done.stderr
+        jaas.write_text(
+            f'SR {{ org.eclipse.jetty.jaas.spi.PropertyFileLoginModule required file="{users}"; }};'
+        )
+        process = Standalone(
+            broker.bootstrap,
+            AUTHENTICATION_METHOD="BASIC",
+            AUTHENTICATION_REALM="SR",
+            AUTHENTICATION_ROLES="admin,user",
+            AUTHENTICATION_SKIP_PATHS="/v1/*",
+            OPTS=f"-Djava.security.auth.login.config={jaas}",
+            SSL_KEYSTORE_LOCATION=authority.issue("registry").pkcs12(),
+            SSL_KEYSTORE_PASSWORD=PASSWORD,
+            SSL_TRUSTSTORE_LOCATION=authority.certificate,
+            SSL_CLIENT_AUTHENTICATION="REQUIRED",
+        )
+        process.env["SCHEMA_REGISTRY_LISTENERS"] += f",https://127.0.0.1:{port}"
+        with process:
+            assert set(map(status, ("a:one", "b:two", "c:password"))) == {200}
+            assert set(map(status, ("a:two", f"b:MD5:{digest}", "old:CRYPT:x", "a:"))) == {401}
+            assert status("guest:g") == 403 and "user old" in process.log_tail()
+            assert process.api.rejects("s", '"int"') == 401
+            url = f"https://127.0.0.1:{port}/v1/metadata/id"
+            urllib.request.urlopen(
+                url, context=authority.client_context(authority.issue("c"))
+            ).close()
+            with contextlib.suppress(OSError):
+                raise AssertionError(
+                    urllib.request.urlopen(url, context=authority.client_context())
+                )
+            remote = {
+                "confluent.schema.registry.url": process.api.url,
+                "confluent.basic.auth.user.info": "a:one",
+            }
+            with one_node(remote) as (other, _):
+                api, body = Api(other), {"value_subject": "s", "records": [{"value": 1}]}
+                api.post("/topics", name="t", partitions=1)
+                assert (
+                    api.error("POST", "/topics/t/records", body)[0] == 404 and "'s'" in api.message
+                )
 
 
 cases.main("cluster", globals())

@@ -1,12 +1,13 @@
 /* Reads Confluent's keys from a file and from SCHEMA_REGISTRY_ variables. A key that would restrict
  * access, and that is not supported, fails the start. */
-#include "cli/registry_command.h"
+#include "cli/registry/command.h"
 
 #include <assert.h>
 #include <ctype.h>
 #include <grp.h>
 #include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -16,6 +17,7 @@
 #include "broker/http/standalone.h"
 #include "cli/container/health.h"
 #include "cli/container/variables.h"
+#include "cli/registry/login.h"
 #include "client/util/interrupt.h"
 #include "schema/util/collections.h"
 #include "security/tls_context.h"
@@ -36,6 +38,7 @@ struct setup {
     struct props props;
     struct client_config client;
     struct registry_settings registry;
+    struct registry_login login;
     struct http_standalone http;
     struct address first; /* listener */
 };
@@ -65,24 +68,34 @@ static const char *take(struct setup *setup, const char *key, const char *fallba
     return value != NULL && *value != 0 ? text_trim(&setup->arena, value) : fallback;
 }
 
+/* Plugins, and the overrides of named listeners, may restrict access in ways that are not built. */
 static const char *check_unsupported(struct setup *setup)
 {
-    static const char *const keys[][2] = {
-        {"authentication.method", "NONE"},
-        {"ssl.client.auth", "false"},
-        {"ssl.client.authentication", "NONE"},
-        {"rest.servlet.initializor.classes", ""},
-        {"confluent.schema.registry.authorizer.class", ""},
-    };
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        if (strcasecmp(take(setup, keys[i][0], keys[i][1]), keys[i][1]) != 0) {
+    EACH(prop, setup->props) {
+        bool is_plugin = strstr(prop->key, "extension.class") != NULL &&
+                         strcasestr(prop->value, "security") != NULL;
+        if (*prop->value != 0 &&
+            (is_plugin || same_text(prop->key, "rest.servlet.initializor.classes") ||
+             text_starts_with(prop->key, "confluent.schema.registry.auth") ||
+             text_starts_with(prop->key, "listener.name."))) {
             return text_format(&setup->arena,
-                               "%s is not supported. For logins and ACLs, use a broker's registry: "
+                               "%s is not supported. For tokens and ACLs, use a broker's registry: "
                                "set ottla.schema.registry.listener there",
-                               keys[i][0]);
+                               prop->key);
         }
     }
     return NULL;
+}
+
+/* The JAAS file and the trust store are looked up in KAFKA_OPTS. */
+static void adopt_java_options(struct setup *setup)
+{
+    const char *own = take(setup, "opts", NULL);
+    const char *others = getenv("KAFKA_OPTS");
+    if (own != NULL) {
+        setenv("KAFKA_OPTS", text_format(&setup->arena, "%s %s", others != NULL ? others : "", own),
+               1);
+    }
 }
 
 static const char *read_registry(struct setup *setup)
@@ -137,12 +150,29 @@ static const char *read_client(struct setup *setup)
             props_take(&setup->props, text_format(&setup->arena, CLIENT_PREFIX "%s", prop->key));
         }
     }
-    if (error == NULL && (setup->client.sasl != NULL || setup->client.tls != NULL)) {
-        log_warn(LOG, "The brokers are secured, but this registry has no login: anyone who reaches "
-                      "its port can change schemas.");
-    }
     setup->registry.client = &setup->client;
     return error;
+}
+
+static const char *client_authentication(struct setup *setup)
+{
+    const char *old = take(setup, "ssl.client.auth", "false");
+    return take(setup, "ssl.client.authentication",
+                strcasecmp(old, "false") == 0  ? "none"
+                : strcasecmp(old, "true") == 0 ? "required"
+                                               : old);
+}
+
+static void warn_if_open(struct setup *setup, const char *url, bool has_tls)
+{
+    bool needs_certificate = strcasecmp(client_authentication(setup), "required") == 0;
+    if (setup->login.count == 0 &&
+        (needs_certificate ? !has_tls : setup->client.sasl != NULL || setup->client.tls != NULL)) {
+        log_warn(
+            LOG,
+            "%s has no login: anyone who reaches it can change schemas. See authentication.method.",
+            url);
+    }
 }
 
 static const char *read_tls(struct setup *setup, struct tls_context **tls)
@@ -151,8 +181,8 @@ static const char *read_tls(struct setup *setup, struct tls_context **tls)
     struct security_failure failure;
     for (int i = 0; i < TLS_KEY_COUNT; i++) {
         const char *name = tls_key_name(i);
-        settings[i] =
-            (struct tls_setting){name, i != TLS_CLIENT_AUTH ? take(setup, name, NULL) : NULL};
+        settings[i] = (struct tls_setting){
+            name, i != TLS_CLIENT_AUTH ? take(setup, name, NULL) : client_authentication(setup)};
     }
     *tls = tls_context_new(settings, true, &failure);
     return *tls == NULL ? text_format(&setup->arena, "%s", failure.text) : NULL;
@@ -178,6 +208,7 @@ static const char *open_listeners(struct setup *setup)
             return text_format(&setup->arena,
                                "listeners: '%s' is not http://HOST:PORT or https://HOST:PORT", url);
         }
+        warn_if_open(setup, url, has_tls);
         setup->first = i == 0 ? address : setup->first;
         authority += same_text(address.host, "0.0.0.0") ? strlen(address.host) : 0; /* IPv6 too */
         error = has_tls ? read_tls(setup, &http->listeners[i].tls) : NULL;
@@ -186,6 +217,8 @@ static const char *open_listeners(struct setup *setup)
             error = "The registry has not started";
         }
     }
+    http->admit = setup->login.count > 0 ? registry_login_admit : NULL;
+    http->login = &setup->login;
     http->listener_count = urls.count;
     http->origins = take(setup, "access.control.allow.origin", "");
     http->methods = take(setup, "access.control.allow.methods", "GET,POST,HEAD");
@@ -203,8 +236,9 @@ static void log_unused(struct setup *setup)
         }
     }
     if (keys.count > 0) {
-        log_info(LOG, "These settings have no effect here: %s.",
-                 strings_join(&setup->arena, keys, ", "));
+        const char *list = strings_join(&setup->arena, keys, ", ");
+        log_at(strstr(list, "auth") != NULL || strstr(list, "ssl.") != NULL ? LOG_WARN : LOG_INFO,
+               LOG, "These settings have no effect here: %s.", list);
     }
 }
 
@@ -229,8 +263,11 @@ static const char *run(struct setup *setup, const char *path)
     const char *error = path != NULL ? props_load(&setup->arena, path, &setup->props) : NULL;
     read_variables(setup);
     props_resolve(&setup->arena, &setup->props);
+    adopt_java_options(setup);
     setup->http.stop_fd = interrupt_open();
     error = error != NULL ? error : check_unsupported(setup);
+    error =
+        error != NULL ? error : registry_login_read(&setup->arena, &setup->props, &setup->login);
     error = error != NULL ? error : read_registry(setup);
     error = error != NULL ? error : read_client(setup);
     if (error != NULL) {
