@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "schema/avro/logical.h"
 #include "schema/util/binary.h"
 
 static const struct doc *decode(struct task *task, const struct avro_type *type, struct view *in,
@@ -24,8 +25,20 @@ static const void *take_member(struct task *task, const struct avro_type *type, 
     return type->members.items[index];
 }
 
-static const struct doc *decode_bytes(struct task *task, struct view bytes)
+static const struct doc *decode_integer(struct task *task, const struct avro_type *type,
+                                        int64_t number, bool wraps)
 {
+    const struct doc *logical = wraps ? NULL : avro_time_of(task, type, number);
+    return logical != NULL ? logical : doc_integer(task, number);
+}
+
+static const struct doc *decode_bytes(struct task *task, const struct avro_type *type,
+                                      struct view bytes, bool wraps)
+{
+    const struct doc *logical = wraps ? NULL : avro_decimal_of(task, type, bytes);
+    if (logical != NULL) {
+        return logical;
+    }
     struct sink text = {task};
     for (size_t i = 0; i < bytes.length; i++) {
         sink_code_point(&text, bytes.data[i]);
@@ -83,15 +96,15 @@ static const struct doc *decode(struct task *task, const struct avro_type *type,
         return doc_boolean(task, binary_fixed(task, in, 1) == 1);
     case AVRO_INT:
     case AVRO_LONG:
-        return doc_integer(task, binary_zigzag(task, in));
+        return decode_integer(task, type, binary_zigzag(task, in), wraps);
     case AVRO_FLOAT:
     case AVRO_DOUBLE:
         return doc_real(task, binary_to_real(binary_fixed(task, in, is_float ? 4 : 8), is_float),
                         is_float);
     case AVRO_BYTES:
-        return decode_bytes(task, take_sized(task, in));
+        return decode_bytes(task, type, take_sized(task, in), wraps);
     case AVRO_FIXED:
-        return decode_bytes(task, binary_take(task, in, (uint64_t)type->size));
+        return decode_bytes(task, type, binary_take(task, in, (uint64_t)type->size), wraps);
     case AVRO_STRING:
         return doc_of_bytes(task, take_sized(task, in));
     case AVRO_ENUM:
@@ -107,7 +120,7 @@ const struct doc *avro_decode(struct task *task, const struct avro_type *type, s
                               bool wraps)
 {
     if (type->kind == AVRO_BYTES) { /* Confluent's serializers write no length here */
-        return decode_bytes(task, data);
+        return decode_bytes(task, type, data, wraps);
     }
     const struct doc *doc = decode(task, type, &data, wraps);
     if (data.length > 0) {
@@ -139,9 +152,11 @@ static void encode_part(const struct encoding *whole, const struct avro_type *ty
 static void require(const struct encoding *at, bool holds)
 {
     if (!holds) {
+        const char *logical = doc_get_text(at->out->task, at->type->doc, "logicalType");
         task_step(at->out->task, 16);
         task_reject(at->out->task, "'%.200s' is not a valid %.200s",
-                    at->field != NULL ? at->field : "value", at->type->name.full);
+                    at->field != NULL ? at->field : "value",
+                    logical != NULL ? logical : at->type->name.full);
     }
 }
 
@@ -149,6 +164,16 @@ static void put_sized(struct sink *out, struct view bytes)
 {
     binary_put_zigzag(out, (int64_t)bytes.length);
     sink_bytes(out, bytes.data, bytes.length);
+}
+
+static void put_bytes(const struct encoding *at, struct view bytes)
+{
+    require(at, bytes.data != NULL &&
+                    (at->type->kind == AVRO_BYTES || (int64_t)bytes.length == at->type->size));
+    if (at->type->kind == AVRO_BYTES && at->field != NULL) {
+        binary_put_zigzag(at->out, (int64_t)bytes.length);
+    }
+    sink_bytes(at->out, bytes.data, bytes.length);
 }
 
 static void encode_text(struct task *task, const struct encoding *at)
@@ -171,11 +196,7 @@ static void encode_text(struct task *task, const struct encoding *at)
         require(at, *in < 0x80 || (*in <= 0xc3 && in[1] != 0));
         sink_byte(&bytes, *in < 0x80 ? *in : (unsigned)(in[0] << 6 | (in[1] & 0x3f)));
     }
-    require(at, type->kind == AVRO_BYTES || (int64_t)bytes.length == type->size);
-    if (type->kind == AVRO_BYTES && at->field != NULL) {
-        binary_put_zigzag(at->out, (int64_t)bytes.length);
-    }
-    sink_bytes(at->out, sink_string(&bytes), bytes.length);
+    put_bytes(at, sink_view(&bytes));
 }
 
 static void encode_record(struct task *task, const struct encoding *at)
@@ -261,13 +282,17 @@ static void encode(struct task *task, void *context)
     const struct encoding *at = context;
     task_enter(task);
     if (at->type->kind <= AVRO_DOUBLE) {
-        encode_primitive(task, at);
+        encode_primitive(task, &(struct encoding){at->out, at->type,
+                                                  avro_time_number(task, at->type, at->value),
+                                                  at->field});
     } else if (at->type->kind == AVRO_RECORD) {
         encode_record(task, at);
     } else if (at->type->kind == AVRO_UNION) {
         encode_union(task, at);
     } else if (at->type->element != NULL) {
         encode_collection(task, at);
+    } else if (at->value->kind == DOC_NUMBER) {
+        put_bytes(at, avro_decimal_bytes(task, at->type, at->value->text));
     } else {
         encode_text(task, at);
     }

@@ -1,11 +1,11 @@
-/* Avro's binary encoding, to and from JSON. Bytes are strings of U+0000 to U+00FF, and a logical
- * type has the value of its base type. */
+/* Avro's binary encoding, to and from JSON. Bytes are strings of U+0000 to U+00FF. */
 #ifndef OTTLA_SCHEMA_AVRO_DATA_H
 #define OTTLA_SCHEMA_AVRO_DATA_H
 
 #include "schema/avro/avro.h"
 
-/* A union has the value of its branch, or with `wraps` {"type": value} unless that is null.
+/* A union has the value of its branch. With `wraps` the result is in Avro's JSON encoding: a union
+ * is {"type": value} unless that is null, and a logical type has the value of its base type.
  * All of the data must be used. */
 const struct doc *avro_decode(struct task *task, const struct avro_type *type, struct view data,
                               bool wraps);

@@ -6,6 +6,7 @@
 
 #include "base/base64.h"
 #include "schema/protobuf/model.h"
+#include "schema/protobuf/well_known.h"
 #include "schema/protobuf/wire.h"
 
 static const char *json_name_of(struct task *task, const struct proto_decl *field)
@@ -18,6 +19,17 @@ static bool is_message(const struct proto_decl *field)
     return field->type == PROTO_MESSAGE || field->type == PROTO_GROUP;
 }
 
+static bool has_type(const struct proto_decl *field, const char *name)
+{
+    return field->value.target != NULL && same_text(field->value.target->full, name);
+}
+
+static bool takes_null(const struct proto_decl *field)
+{
+    return field->label != PROTO_REPEATED &&
+           (has_type(field, PROTO_VALUE) || has_type(field, PROTO_NULL_VALUE));
+}
+
 static const struct doc *decode_item(struct task *task, const struct proto_decl *field,
                                      struct proto_item item)
 {
@@ -28,6 +40,9 @@ static const struct doc *decode_item(struct task *task, const struct proto_decl 
     if (!proto_is_numeric(field)) {
         return type == PROTO_STRING ? doc_of_bytes(task, item.bytes)
                                     : doc_string(task, binary_base64(task, item.bytes));
+    }
+    if (has_type(field, PROTO_NULL_VALUE)) {
+        return doc_new(task, DOC_NULL, "null");
     }
     const char *text = proto_numeric_text(task, field, item.bits);
     bool is_quoted = !isdigit((uint8_t)text[*text == '-']) || type == PROTO_INT64 ||
@@ -100,6 +115,14 @@ static const struct doc *decode_repeated(struct task *task, const struct proto_d
     return doc;
 }
 
+static const struct doc *decode_field(struct task *task, const struct proto_decl *field,
+                                      struct dict *by_field)
+{
+    return field->label == PROTO_REPEATED
+               ? decode_repeated(task, field, *items_of(task, by_field, field))
+               : decode_single(task, field, by_field);
+}
+
 const struct doc *proto_decode(struct task *task, const struct proto_decl *message,
                                struct view data)
 {
@@ -109,25 +132,34 @@ const struct doc *proto_decode(struct task *task, const struct proto_decl *messa
     EACH_IN(const struct proto_decl, field, collect(task, message, data, &by_field)) {
         struct vector *items = items_of(task, &by_field, field);
         if (items->count > 0) {
-            doc_set(task, doc, json_name_of(task, field),
-                    field->label == PROTO_REPEATED ? decode_repeated(task, field, *items)
-                                                   : decode_single(task, field, &by_field));
+            doc_set(task, doc, json_name_of(task, field), decode_field(task, field, &by_field));
             vector_truncate(items, 0);
         }
     }
+    const struct proto_decl *sole = proto_sole_field(message);
+    const struct doc *result = sole == NULL           ? proto_fold(task, message, doc)
+                               : doc->items.count > 0 ? doc_get(task, doc, json_name_of(task, sole))
+                                                      : decode_field(task, sole, &by_field);
     task_leave(task);
-    return doc;
+    assert(result != NULL);
+    return result;
 }
 
 /* Encoding ------------------------------------------------------------------------------------ */
+
+static void encode_fields(struct sink *out, const struct proto_decl *message,
+                          const struct doc *value);
 
 static void encode_item(struct sink *out, const struct proto_decl *field, const struct doc *value)
 {
     struct task *task = out->task;
     struct proto_item item = proto_item_of(field);
+    value = is_message(field) ? proto_unfold(task, field->value.target, value)
+            : value->kind == DOC_NULL && has_type(field, PROTO_NULL_VALUE) ? doc_integer(task, 0)
+                                                                           : value;
     if (is_message(field) && value->kind == DOC_OBJECT) {
         struct sink inner = {task};
-        proto_encode(&inner, field->value.target, value);
+        encode_fields(&inner, field->value.target, value);
         item.bytes = sink_view(&inner);
     } else if (proto_is_numeric(field) && value->text != NULL) {
         item.bits = proto_numeric_bits(task, field, value->text, 10);
@@ -162,7 +194,8 @@ static void encode_field(struct sink *out, const struct proto_decl *field, const
     }
 }
 
-void proto_encode(struct sink *out, const struct proto_decl *message, const struct doc *value)
+static void encode_fields(struct sink *out, const struct proto_decl *message,
+                          const struct doc *value)
 {
     struct task *task = out->task;
     struct dict used = {0};
@@ -176,8 +209,8 @@ void proto_encode(struct sink *out, const struct proto_decl *message, const stru
         const char *name =
             doc_get(task, value, field->name) != NULL ? field->name : json_name_of(task, field);
         const struct doc *member = doc_get(task, value, name);
-        bool is_set =
-            member != NULL && dict_add(task, &used, name, member) && member->kind != DOC_NULL;
+        bool is_set = member != NULL && dict_add(task, &used, name, member) &&
+                      (member->kind != DOC_NULL || takes_null(field));
         if (!is_set && field->label == PROTO_REQUIRED) {
             task_reject(task, "The required field '%.200s' is missing", field->full);
         } else if (is_set && field->oneof != NULL &&
@@ -193,4 +226,9 @@ void proto_encode(struct sink *out, const struct proto_decl *message, const stru
         }
     }
     task_leave(task);
+}
+
+void proto_encode(struct sink *out, const struct proto_decl *message, const struct doc *value)
+{
+    encode_fields(out, message, proto_unfold(out->task, message, value));
 }

@@ -1,5 +1,4 @@
-/* Protobuf messages, to and from Protobuf's JSON mapping. Well-known types such as Timestamp are
- * ordinary messages here. */
+/* Protobuf messages, to and from Protobuf's JSON mapping. */
 #ifndef OTTLA_SCHEMA_PROTOBUF_DATA_H
 #define OTTLA_SCHEMA_PROTOBUF_DATA_H
 

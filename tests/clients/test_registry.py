@@ -14,6 +14,8 @@ import subprocess
 import sys
 import sysconfig
 from collections import Counter
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -222,6 +224,90 @@ def test_avro_records_equal_fastavros():
             written.append(prefix + out.getvalue())
         results = convert(broker, "t", [{"value_base64": text_of(one)} for one in written])
         assert results == [(plain(one), one) for one in written]
+
+
+def test_logical_types_equal_fastavros():
+    def logical(base, name, **more):
+        return {"type": base, "logicalType": name, **more}
+
+    schema = record(
+        day=logical("int", "date"),
+        clock=logical("long", "time-micros"),
+        utc=["null", logical("long", "timestamp-millis")],
+        local=logical("long", "local-timestamp-micros"),
+        price=logical("bytes", "decimal", precision=28, scale=3),
+        count=logical("fixed", "decimal", precision=4) | {"name": "F", "size": 3},
+    )
+    source, values, written = random.Random(OPTIONS.seed), [], []
+    for _ in range(OPTIONS.count * 10):
+        at = datetime.min + timedelta(source.randrange(3652059), 0, source.randrange(864 * 10**8))
+        bound = 10 ** source.randrange(28)
+        values.append(
+            {
+                "day": at.date(),
+                "clock": at.time(),
+                "local": at,
+                "utc": at.replace(tzinfo=UTC, microsecond=at.microsecond // 1000 * 1000),
+                "price": Decimal(source.randint(-bound, bound)).scaleb(-3),
+                "count": Decimal(source.randint(-9999, 9999)),
+            }
+        )
+        fastavro.schemaless_writer(out := io.BytesIO(), json.loads(schema), values[-1])
+        written.append({"value_base64": text_of(b"\0\0\0\0\1" + out.getvalue())})
+    with one_node() as (broker, api):
+        api.register("t", schema)
+        for value, (decoded, data) in zip(values, convert(broker, "t", written), strict=True):
+            assert fastavro.schemaless_reader(io.BytesIO(data[5:]), json.loads(schema)) == value
+            for key, one in value.items():
+                assert (
+                    float(one) == decoded[key]
+                    if isinstance(one, Decimal)
+                    else one == one.fromisoformat(decoded[key])
+                ), (one, decoded)
+        for change, status in (
+            ({"price": 19.99, "count": 1e3, "day": 7, "utc": "2024-02-29T01:00:00+02:00"}, 200),
+            ({"price": 0.0005}, 400),
+            ({"count": 10000}, 400),
+            ({"day": "2023-02-29"}, 400),
+            ({"utc": "2024-01-01T00:00:00.0001Z"}, 400),
+        ):
+            body = {"value_subject": "t", "records": [{"value": decoded | {"price": 1} | change}]}
+            assert Api(broker).send("POST", "/topics/t/records", body).status == status, change
+        last = Api(broker).read_all("t", last=1, decode=True)[0]["value_decoded"]["json"]
+        assert all(
+            part in last for part in ("1970-01-08", "02-28T23:00:00Z", ":19.990,", ":1000}")
+        ), last
+
+
+def test_well_known_types_equal_googles():
+    samples = {
+        "Timestamp": ["0001-01-01T00:00:00Z", "1969-12-31T23:59:59.000001Z"],
+        "Duration": ["0s", "-0.500s", "-7.000000001s"],
+        "FieldMask": ["", "a.fooBar,c"],
+        "Struct": [{}, {"a": [1.5, None, {"b": False}, []], "c": None}],
+        "Value": [None, "", 0],
+        "Int64Value": ["0", "-5"],
+        "BoolValue": [False],
+        "BytesValue": ["", "/w=="],
+    }
+    files = ("timestamp", "duration", "field_mask", "struct", "wrappers")
+    text = 'syntax = "proto3";' + "".join(f'import "google/protobuf/{one}.proto";' for one in files)
+    fields = "".join(f"google.protobuf.{one} a{one} = {i};" for i, one in enumerate(samples, 1))
+    text += f"message Known {{ {fields} }}"
+    with one_node() as (broker, api):
+        known = import_proto(broker.own_dir, "known", text).Known
+        api.register("t", text, schemaType="PROTOBUF")
+        values = [
+            json_format.ParseDict({"a" + name: one}, known())
+            for name, forms in samples.items()
+            for one in forms
+        ]
+        stored = [
+            {"value_base64": text_of(b"\0\0\0\0\1\0" + one.SerializeToString())} for one in values
+        ]
+        for value, (decoded, data) in zip(values, convert(broker, "t", stored), strict=True):
+            assert decoded == json_format.MessageToDict(value), decoded
+            assert known.FromString(data[6:]) == value, decoded
 
 
 def fill(message, source, depth=3):

@@ -1,0 +1,19 @@
+/* Avro's logical types in JSON: dates and times are strings, and decimals are numbers. */
+#ifndef OTTLA_SCHEMA_AVRO_LOGICAL_H
+#define OTTLA_SCHEMA_AVRO_LOGICAL_H
+
+#include "schema/avro/avro.h"
+
+/* These give null if the type has no such logical type, or if the value is out of its range. */
+const struct doc *avro_time_of(struct task *task, const struct avro_type *type, int64_t number);
+const struct doc *avro_decimal_of(struct task *task, const struct avro_type *type,
+                                  struct view bytes);
+
+/* The number for a date or time that the type holds exactly; otherwise the value itself. */
+const struct doc *avro_time_number(struct task *task, const struct avro_type *type,
+                                   const struct doc *value);
+
+/* The bytes for a number that the decimal type holds exactly; otherwise the null view. */
+struct view avro_decimal_bytes(struct task *task, const struct avro_type *type, const char *number);
+
+#endif
