@@ -34,6 +34,18 @@ bool payload_split(struct view header, struct view data, struct payload *payload
     return true;
 }
 
+bool payload_integer(struct view data, int64_t *number)
+{
+    if ((data.length != 4 && data.length != 8) || (data.data[0] != 0 && (data.data[0] & data.data[1]) != 0xff)) {
+        return false;
+    }
+    *number = data.data[0] == 0 ? 0 : -1;
+    for (size_t i = 1; i < data.length; i++) {
+        *number = *number * 256 + data.data[i];
+    }
+    return true;
+}
+
 static const struct proto_decl *message_at(struct task *task, const struct proto_decl *scope,
                                            int64_t index)
 {

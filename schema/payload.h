@@ -23,6 +23,10 @@ extern const char *const payload_headers[];
  * null. False if there is none. */
 bool payload_split(struct view header, struct view data, struct payload *payload);
 
+/* The number, if the data looks like a small one from an Integer or Long serializer: it has 4 or 8
+ * bytes, and starts with 00 or ff ff. */
+bool payload_integer(struct view data, int64_t *number);
+
 /* The data as JSON. */
 const struct doc *payload_decode(struct task *task, const struct schema *schema,
                                  struct payload payload);

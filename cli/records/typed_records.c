@@ -131,6 +131,7 @@ static void decode(struct task *task, void *context)
         const char *part = i == 0 ? "key" : "value";
         struct view *data = conversion->data[i];
         struct payload payload;
+        int64_t number;
         if (!typed->decodes[i] || data->data == NULL) {
             continue;
         }
@@ -145,6 +146,8 @@ static void decode(struct task *task, void *context)
             *data = view_text(doc_print(task, payload_decode(task, schema, payload), 0));
         } else if (typed->requires_id) {
             task_reject(task, "The %s has no known schema id", part);
+        } else if (payload_integer(*data, &number)) {
+            *data = view_text(doc_integer(task, number)->text);
         }
     }
 }

@@ -24,7 +24,7 @@ static const struct option_spec options[] = {
     {"verbose|v", NULL, "Print time, topic, partition, offset and key before each value."},
     {"json", NULL, "Print each record as a JSON object on one line."},
     {"decode|d", NULL,
-     "Print keys and values that have a schema id as JSON. --registry implies it."},
+     "Print data with a schema id, and binary integers, as JSON. --registry implies it."},
     OPTION_REGISTRY,
     OPTIONS_PEOPLE,
     {0},

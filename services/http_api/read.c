@@ -265,7 +265,7 @@ static bool scan(struct reading *reading, int32_t index, int64_t share,
             share--;
         }
         if (reading->scanned_bytes - checked_bytes >= CLOCK_EVERY_BYTES ||
-            reading->conversions.subjects[0] != NULL) {
+            reading->conversions.results[0].has_id || reading->conversions.results[1].has_id) {
             checked_bytes = reading->scanned_bytes;
             share = has_time(reading) ? share : 0;
         }

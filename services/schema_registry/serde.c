@@ -3,6 +3,8 @@
 #include "services/schema_registry/serde.h"
 
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 
 #include "base/memory.h"
 #include "io/clock.h"
@@ -39,6 +41,7 @@ struct serde {
     const char *key;
     struct known *known;
     struct view output;
+    char digits[24];
 };
 
 struct serde *serde_new(struct http_api_call *call, bool (*hold)(void *context, size_t bytes),
@@ -249,7 +252,16 @@ struct serde_result serde_decode(struct serde *serde, const char *subject, struc
 {
     serde->encodes = false;
     serde->subject = subject;
-    return payload_split(header, data, &serde->payload) ? run(serde) : (struct serde_result){0};
+    bool has_id = payload_split(header, data, &serde->payload);
+    struct serde_result result = has_id ? run(serde) : (struct serde_result){0};
+    int64_t number;
+    if (result.output.data == NULL && result.error == NULL && payload_integer(data, &number)) {
+        snprintf(serde->digits, sizeof serde->digits, "%" PRId64, number);
+        result = (struct serde_result){view_text(serde->digits),
+                                       data.length == 4 ? "INT32" : "INT64", -1};
+    }
+    result.has_id = has_id;
+    return result;
 }
 
 struct serde_result serde_encode(struct serde *serde, const char *subject, const char *message,

@@ -7,13 +7,14 @@
 
 struct serde;
 
-/* Valid until the next call. All null: the data names no registered schema. */
+/* Valid until the next call. No output and no error: the data is not recognised. */
 struct serde_result {
     struct view output;
-    const char *type; /* of the schema */
+    const char *type; /* of the schema, or INT32 or INT64 */
     int32_t id;       /* -1: not known */
     const char *error;
-    int status; /* of the error, in HTTP */
+    int status;  /* of the error, in HTTP */
+    bool has_id; /* the data has that form, so the call may have taken long */
 };
 
 /* `hold` reserves more memory for the request, or returns false. serde_free accepts null. */

@@ -326,6 +326,9 @@ def test_records_that_do_not_fit_their_schema():
         )
         assert "key_decoded" not in unknown and "key_decoded" not in api.read_all("t")[0]
         api.post(path, records=items)
+        api.post(path, records=[{"key_base64": "/////g==", "value": "\0" * 6 + "\1\0"}])
+        (found,) = api.read_all("t", decode=True, key="-2")
+        assert found["value_decoded"] == {"schema_type": "INT64", "json": "256"}
 
 
 cases.main("smoke", globals())

@@ -57,6 +57,8 @@ def test_schemas_are_managed_and_used():
         assert run("consume t -e -n 1") == "\0\0\0\0\2\4\0\0\n\2\x08\5\n"
         run("schema delete t-value")
         assert run("consume t -e --decode") == '{"a":{"n":5}}\nplain\n\0\0\0\0\2\n'
+        run("produce numbers", stdin="\0\0\1\1\nfour\n")
+        assert run("consume numbers -e -d") == "257\nfour\n"
         assert "not found" in run("schema show t-value", code=1)
         error = run("consume t -e --decode --registry", closed, code=1)
         assert "Cannot use the Schema Registry" in error and "secret" not in error

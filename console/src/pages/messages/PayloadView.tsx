@@ -60,6 +60,8 @@ export function PayloadView({ part, payload: stored, decoded, fileName }: Payloa
   const isStructured = content.isJson && /^\s*[{[]/.test(content.text);
   const format = chosen || (isStructured ? "json" : isText ? "text" : "hex");
   const body = useMemo(() => rendered(content, format), [content, format]);
+  const source =
+    decoded?.schema_id === undefined ? "" : ` with schema id ${String(decoded.schema_id)}`;
   const size = content.bytes.length;
   return (
     <section class="record-part" aria-label={title}>
@@ -92,7 +94,7 @@ export function PayloadView({ part, payload: stored, decoded, fileName }: Payloa
       {decoded && (
         <p class="field-hint">
           {decoded.error === undefined
-            ? `${formatName(decoded.schema_type)} with schema id ${String(decoded.schema_id)}. Hex shows the stored bytes.`
+            ? `${formatName(decoded.schema_type)}${source}. Hex shows the stored bytes.`
             : `Not decoded: ${decoded.error}`}
         </p>
       )}

@@ -6,7 +6,7 @@ import { useKeys } from "../../lib/keys";
 import { href, setQuery, useRoute } from "../../lib/router";
 import { formatName } from "../schemas/registry";
 import { idOf, payloadOf, type StoredRecord } from "./record";
-import { integerOf, previewOf } from "./render";
+import { previewOf } from "./render";
 
 /** The beginning of a key or a value. */
 function Preview({ pair, part }: { pair: StoredRecord; part: "key" | "value" }) {
@@ -19,14 +19,10 @@ function Preview({ pair, part }: { pair: StoredRecord; part: "key" | "value" }) 
       return <span class="muted">{payload === null ? "null" : "empty"}</span>;
     }
     const decoded = pair[`${part}_decoded`];
-    const integer = integerOf(payload);
-    const kind =
-      formatName(decoded?.schema_type) ||
-      (integer ? "Integer" : typeof payload !== "string" && "Binary");
+    const kind = formatName(decoded?.schema_type) || (typeof payload !== "string" && "Binary");
     return (
       <>
-        {kind && <Badge>{kind}</Badge>}{" "}
-        <code>{previewOf(decoded?.json ?? integer ?? payload)}</code>
+        {kind && <Badge>{kind}</Badge>} <code>{previewOf(decoded?.json ?? payload)}</code>
       </>
     );
   }, [pair, part]);

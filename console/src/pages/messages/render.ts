@@ -1,5 +1,5 @@
 // Keys and values as text: previews, indented JSON and hex dumps.
-import { bytesOf, type Payload } from "./record";
+import type { Payload } from "./record";
 
 const PREVIEW_CHARACTERS = 240;
 const PREVIEW_BYTES = 32;
@@ -22,14 +22,6 @@ export function previewOf(payload: NonNullable<Payload>): string {
   return typeof payload === "string"
     ? withVisibleControls(payload.slice(0, PREVIEW_CHARACTERS))
     : hexOf(payload.subarray(0, PREVIEW_BYTES));
-}
-
-/** The number, if the payload looks like a small one from an Integer or Long serializer. */
-export function integerOf(payload: NonNullable<Payload>): string | undefined {
-  const bytes = bytesOf(payload.slice(0, 9));
-  return [4, 8].includes(bytes.length) && bytes[0] === 0
-    ? String(bytes.reduce((sum, byte) => sum * 256n + BigInt(byte), 0n))
-    : undefined;
 }
 
 export function isJson(text: string): boolean {

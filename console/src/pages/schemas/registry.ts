@@ -17,6 +17,9 @@ export const FORMATS = [
 ];
 
 export function formatName(type: string | undefined): string {
+  if (type === "INT32" || type === "INT64") {
+    return "Integer";
+  }
   return FORMATS.find(({ value }) => value === type)?.label ?? "";
 }
 
