@@ -64,7 +64,7 @@ static const char node_commands[] =
     "  ottla mirror                    copies another cluster into this one, at the same offsets\n"
     "      These connect to -b HOST:PORT (localhost:9092), and have --json and --help.\n"
     "\n"
-    "  ottla schema                    lists, shows, checks, registers and deletes schemas\n"
+    "  ottla schema                    lists, compares, checks, registers and deletes schemas\n"
     "  ottla schema-registry [FILE]    runs only the Schema Registry, with Confluent's settings\n"
     "  ottla random-uuid               prints a new cluster id or directory id\n"
     "  ottla container-health          exits with 0 if the container's broker serves clients\n"

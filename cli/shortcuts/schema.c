@@ -1,10 +1,11 @@
-/* Each sub-command is one or two requests to the registry. */
+/* Each sub-command is a few requests to the registry. */
 #include "cli/shortcuts/schema.h"
 
 #include <assert.h>
 #include <string.h>
 
 #include "cli/shortcuts/report.h"
+#include "schema/util/line_diff.h"
 
 static const struct option_spec options[] = {
     {"type", "format",
@@ -85,6 +86,58 @@ static void run_show(struct task *task, void *context)
                        action->argument != NULL ? action->argument : "latest");
     if (unless_json(task, action, version) != NULL) {
         print_lines(action, remote_member(task, version, "schema"));
+    }
+}
+
+static const char *comparable_text(struct task *task, const struct doc *version)
+{
+    static const char *const extras[] = {"references", "metadata", "ruleSet"};
+    const char *text = remote_member(task, version, "schema");
+    if (!same_text(doc_get_text(task, version, "schemaType"), "PROTOBUF")) {
+        text = doc_print(task, doc_parse(task, view_text(text), DOC_COMMENTS), DOC_INDENTED);
+    }
+    for (size_t i = 0; i < sizeof extras / sizeof extras[0]; i++) {
+        const struct doc *extra = doc_get(task, version, extras[i]);
+        if (extra != NULL && extra->items.count > 0) {
+            text = task_format(task, "%s\n%s: %s", text, extras[i],
+                               doc_print(task, extra, DOC_INDENTED | DOC_SORTED));
+        }
+    }
+    return text;
+}
+
+static const char *second_latest(struct task *task, const struct action *action)
+{
+    struct vector numbers = doc_items(
+        remote_call(task, &action->registry, "GET", subject_path(task, action, "/versions"), NULL),
+        DOC_ARRAY);
+    if (numbers.count < 2) {
+        task_reject(task, "The subject %s has only one version.", action->subject);
+    }
+    return doc_print(task, numbers.items[numbers.count - 2], 0);
+}
+
+static void run_diff(struct task *task, void *context)
+{
+    const struct action *action = context;
+    struct strings words = action->command->options->words;
+    struct doc *lines = doc_array(task);
+    const struct doc *before =
+        remote_version(task, &action->registry, action->subject,
+                       words.count > 1 ? words.items[1] : second_latest(task, action));
+    const struct doc *after = remote_version(task, &action->registry, action->subject,
+                                             words.count > 2 ? words.items[2] : "latest");
+    EACH_IN(const char, line,
+            line_diff(task, comparable_text(task, before), comparable_text(task, after))) {
+        doc_push(task, lines, doc_string(task, line));
+    }
+    if (unless_json(task, action, lines) != NULL) {
+        print_lines(action, task_format(task, "--- version %s\n+++ version %s",
+                                        remote_member(task, before, "version"),
+                                        remote_member(task, after, "version")));
+        EACH_IN(const struct doc, line, lines->items) {
+            print_lines(action, line->text);
+        }
     }
 }
 
@@ -181,7 +234,7 @@ static int perform(struct command *command, int min_words, int max_words,
 {
     struct strings words = command->options->words;
     struct task task;
-    assert(max_words <= 2);
+    assert(max_words <= 3);
     if (!people_expect_words(command, min_words, max_words,
                              min_words == 2 ? "subject and a file" : "subject")) {
         return 2;
@@ -213,6 +266,11 @@ static int show(struct command *command)
     return perform(command, 1, 2, run_show);
 }
 
+static int diff(struct command *command)
+{
+    return perform(command, 1, 3, run_diff);
+}
+
 static int check(struct command *command)
 {
     return perform(command, 2, 2, run_check);
@@ -233,6 +291,7 @@ int people_schema_main(int count, char **words)
     static const struct subcommand subcommands[] = {
         {"list", "List the subjects, or the versions of one.", list},
         {"show", "Print a subject's latest schema, or that of a version.", show},
+        {"diff", "Compare two versions of a subject; by default the last two.", diff},
         {"check", "Test whether a file may become a subject's next version.", check},
         {"register", "Register a file under a subject.", register_file},
         {"delete", "Delete a subject, or a version.", delete_versions},
@@ -241,7 +300,7 @@ int people_schema_main(int count, char **words)
     static const struct command_spec spec = {
         "ottla schema", "Manages the schemas of a Schema Registry.",
         options,        NULL,
-        subcommands,    "[subject] [version | file]",
+        subcommands,    "[subject] [version ... | file]",
         true,           2};
     return command_main(&spec, count, words);
 }

@@ -211,7 +211,14 @@ __attribute__((noinline)) static void print_string(struct sink *out, const char 
     sink_byte(out, '"');
 }
 
-static void print_value(struct sink *out, const struct doc *doc, int flags)
+static void break_line(struct sink *out, int flags, int depth)
+{
+    if ((flags & DOC_INDENTED) != 0) {
+        sink_format(out, "\n%*s", 2 * depth, "");
+    }
+}
+
+static void print_value(struct sink *out, const struct doc *doc, int flags, int depth)
 {
     bool is_object = doc->kind == DOC_OBJECT;
     if (doc->kind == DOC_NUMBER && (flags & DOC_JAVA_NUMBERS) != 0) {
@@ -232,12 +239,14 @@ static void print_value(struct sink *out, const struct doc *doc, int flags)
     for (int i = 0; i < items.count; i++) {
         const struct doc_member *member = items.items[i];
         sink_text(out, i > 0 ? "," : "");
+        break_line(out, flags, depth + 1);
         if (is_object) {
             print_string(out, member->name);
-            sink_byte(out, ':');
+            sink_text(out, (flags & DOC_INDENTED) != 0 ? ": " : ":");
         }
-        print_value(out, is_object ? member->value : items.items[i], flags);
+        print_value(out, is_object ? member->value : items.items[i], flags, depth + 1);
     }
+    break_line(out, items.count > 0 ? flags : 0, depth);
     sink_byte(out, is_object ? '}' : ']');
     task_leave(out->task);
 }
@@ -246,6 +255,6 @@ const char *doc_print(struct task *task, const struct doc *doc, int flags)
 {
     struct sink out = {task};
     assert(doc != NULL && (flags & DOC_COMMENTS) == 0);
-    print_value(&out, doc, flags);
+    print_value(&out, doc, flags, 0);
     return sink_string(&out);
 }

@@ -26,12 +26,13 @@ enum doc_flag {
     DOC_COMMENTS = 1,     /* parsing: allows comments as in C */
     DOC_SORTED = 2,       /* printing: members by name */
     DOC_JAVA_NUMBERS = 4, /* printing: fractions as Java prints a double */
+    DOC_INDENTED = 8,     /* printing: one member or item a line */
 };
 
 /* Parses one value, after an optional BOM. The last of two equal keys counts. */
 struct doc *doc_parse(struct task *task, struct view text, int flags);
 
-/* Compact text. Invalid UTF-8 becomes U+FFFD. */
+/* The text, compact by default. Invalid UTF-8 becomes U+FFFD. */
 const char *doc_print(struct task *task, const struct doc *doc, int flags);
 
 /* New values. doc_string of null is null. */

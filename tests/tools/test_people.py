@@ -128,6 +128,8 @@ def test_completion_and_hostile_names():
     assert "\\x1b[2J" in run("group", "list") and "\x1b" not in run("group", "list")
     assert complete("ottla to") == ["topic"]
     assert complete("ottla topic de") == ["describe", "delete"]
+    assert complete("ottla schema d") == ["diff", "delete"]
+    assert complete("ottla schema register --ref") == ["--reference"]
     assert complete("ottla consume --exi") == ["--exit-at-end"]
     assert complete("kafka-topics.sh --topic compl") == ["completed"]
     assert len(complete("ottla group describe x")) == 1

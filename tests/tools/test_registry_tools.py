@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`ottla schema`, typed `produce` and `consume`, and the Avro console tools."""
 
+import json
 import os
 import subprocess
 import sys
@@ -62,6 +63,23 @@ def test_schemas_are_managed_and_used():
         assert "not found" in run("schema show t-value", code=1)
         error = run("consume t -e --decode --registry", closed, code=1)
         assert "Cannot use the Schema Registry" in error and "secret" not in error
+
+
+def test_a_diff_has_both_versions_and_marks_only_the_changes():
+    texts = [record(a="int", b="int", c="int"), record(a="long", b="int", c="long"), record()]
+    with one_node() as (broker, api):
+        run = runner(broker, api.url)
+        api.register("s", texts[0])
+        assert "only one version" in run("schema diff s", code=1)
+        api.register("s", texts[1])
+        api.register("s", texts[2])
+        assert run("schema diff s").startswith("--- version 2\n+++ version 3\n {\n")
+        for pair in ((1, 3), (3, 2), (2, 2), (1, 2)):
+            lines = run("schema diff s", *map(str, pair)).splitlines()[2:]
+            for number, other in zip(pair, "+-", strict=True):
+                kept = "\n".join(line[1:] for line in lines if line[0] != other)
+                assert kept == json.dumps(json.loads(texts[number - 1]), indent=2)
+        assert "".join(line[0] for line in lines).split() == ["-+", "-+"]
 
 
 def test_the_avro_console_tools():
