@@ -38,7 +38,10 @@ executable('fuzz_search', 'fuzz_search.c', '../../services/http_api/exchange.c',
   '../../services/http_api/filter.c', '../../services/http_api/json_scan.c',
   dependencies: [cli_dep, libevent, libevent_extra], c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
-executable('fuzz_schema', 'fuzz_schema.c', dependencies: schema_dep, c_args: '-fsanitize=fuzzer',
-  link_args: '-fsanitize=fuzzer')
+foreach name : ['avro_schema', 'avro_data', 'json_schema', 'json_data', 'proto_text',
+    'proto_descriptor', 'proto_data']
+  executable('fuzz_' + name, 'fuzz_' + name + '.c', 'schema_harness.c', dependencies: schema_dep,
+    c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
+endforeach
 executable('fuzz_registry', 'fuzz_registry.c', dependencies: registry_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')

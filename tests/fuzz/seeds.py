@@ -8,7 +8,7 @@ import hashlib
 import os
 import sys
 
-from schema_seeds import registry_seeds, schema_seeds
+from schema_seeds import SCHEMA_SEEDS
 from store_seeds import stores_seeds
 from takeover_seeds import takeover_seeds
 
@@ -159,7 +159,7 @@ def main():
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
               'stores': stores_seeds, 'takeover': takeover_seeds,
-              'schema': schema_seeds, 'registry': registry_seeds,
+              **SCHEMA_SEEDS,
               'login': login_seeds, 'tokens': tokens_seeds, 'acls': acls_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)
     for seed in makers[sys.argv[1]]():
