@@ -13,6 +13,8 @@ from takeover_load import GROUP, USER, Load, call, configure, produce, produce_f
 
 import acls
 import cases
+import metrics
+import registry
 import sasl
 import wire
 from client import Client, wait_for
@@ -98,6 +100,23 @@ def test_kafka_3_9_on_two_disks():
 
 def test_kafka_3_3():
     compare_kraft("3.3.2", dirs=1)
+
+
+def test_schemas_move_in_and_back():
+    with Kafka() as kafka:
+        with registry.Standalone(kafka.bootstrap) as old:
+            assert [old.api.register(name, f'"{name}"') for name in ("int", "long")] == [1, 2]
+            old.api.delete("/subjects/long")
+            old.api.delete("/subjects/long?permanent=true")
+            before = old.api.dump()
+        kafka.stop()
+        with kafka.successor(metrics.listener()) as ottla:
+            api = registry.of_broker(ottla)
+            assert api.dump() == before and api.register("new", '"float"') == 3
+            assert api.rejects("int", '"string"') == 409
+        kafka.takeover("--undo")
+        with registry.Standalone(kafka.start().bootstrap) as old:
+            assert old.api.dump() == before and old.api.register("again", '"int"') == 1
 
 
 def check_image(kafka, load, view):

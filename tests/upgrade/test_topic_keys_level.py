@@ -1,0 +1,50 @@
+#!/usr/bin/env python3
+"""Topic keys that a release does not know are rejected until every node is upgraded."""
+
+import os
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import releases
+from client import NONE, wait_for
+from cluster import Cluster
+from format_level import FORMAT_LEVEL, level_of
+
+KEYS = ("confluent.value.schema.validation",)
+
+
+def upgrade(cluster, node):
+    cluster.stop(node)
+    cluster[node].binary = None
+    cluster.start(node)
+
+
+def attempts(cluster):
+    with cluster.connect(1) as client:
+        for key in KEYS:
+            setting = {"name": key, "value": "true"}
+            topic = {"name": key, "numPartitions": 1, "replicationFactor": 1, "configs": [setting]}
+            yield client.call("CreateTopics", 7, topics=[topic], timeoutMs=30000)["topics"][0]
+            change = {"resourceType": 2, "resourceName": "t", "configs": [setting]}
+            yield client.call("IncrementalAlterConfigs", 1, resources=[change])["responses"][0]
+
+
+def rolling_upgrade(release):
+    cluster = Cluster(2, voters=1)
+    for node in cluster:
+        cluster[node].binary = release
+    with cluster:
+        cluster.create_on("t", [1])
+        upgrade(cluster, 1)
+        cluster.wait_brokers(2)
+        for result in attempts(cluster):
+            assert "format level 6" in result["errorMessage"], result
+        upgrade(cluster, 2)
+        wait_for("the format level", lambda: level_of(cluster, 1) == FORMAT_LEVEL, 60)
+        assert {result["errorCode"] for result in attempts(cluster)} == {NONE}
+
+
+if __name__ == "__main__":
+    cases.main("upgrade", {**globals(), **releases.for_later(a_rolling_upgrade=rolling_upgrade)})
