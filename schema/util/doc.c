@@ -134,6 +134,15 @@ void doc_set_integer(struct task *task, struct doc *object, const char *name, in
     doc_set(task, object, name, doc_integer(task, number));
 }
 
+struct doc *doc_without(struct task *task, const struct doc *object, const char *name)
+{
+    struct doc *copy = doc_object(task);
+    EACH_IN(const struct doc_member, member, doc_items(object, DOC_OBJECT)) {
+        doc_set(task, copy, member->name, same_text(member->name, name) ? NULL : member->value);
+    }
+    return copy;
+}
+
 void doc_push(struct task *task, struct doc *array, const struct doc *value)
 {
     assert(array->kind == DOC_ARRAY);

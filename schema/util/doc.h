@@ -51,6 +51,9 @@ void doc_set(struct task *task, struct doc *object, const char *name, const stru
 void doc_set_text(struct task *task, struct doc *object, const char *name, const char *text);
 void doc_set_integer(struct task *task, struct doc *object, const char *name, int64_t number);
 
+/* A new object with the other members. `object` may be null or of another kind. */
+struct doc *doc_without(struct task *task, const struct doc *object, const char *name);
+
 /* Appends to an array. */
 void doc_push(struct task *task, struct doc *array, const struct doc *value);
 

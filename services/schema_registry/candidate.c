@@ -7,6 +7,7 @@
 #include "services/schema_registry/contracts.h"
 #include "services/schema_registry/resolve.h"
 #include "services/schema_registry/settings.h"
+#include "services/schema_registry/tagging.h"
 
 /* The work on one stored version. */
 struct probe {
@@ -88,6 +89,23 @@ static struct content latest_content(const struct candidate *candidate)
                           : (struct content){0};
 }
 
+static void apply_tags(struct candidate *candidate)
+{
+    const struct query *query = candidate->query;
+    struct task *task = query->task;
+    const struct version *latest = catalog_version(candidate->subject, VERSION_LATEST, false);
+    bool propagates =
+        latest != NULL && doc_is_true(doc_get(task, query->body, "propagateSchemaTags"));
+    const char *text = tagging_apply(
+        task, candidate->schema,
+        propagates ? resolve_entry(task, query->catalog, latest->entry) : NULL, query->body);
+    if (text != NULL) {
+        candidate->content.text = text;
+        candidate->schema =
+            resolve_content(task, query->catalog, candidate->context, &candidate->content, false);
+    }
+}
+
 bool candidate_has_text(const struct query *query)
 {
     const char *text = content_read(query->task, query->body).text;
@@ -113,6 +131,7 @@ struct candidate candidate_read(const struct query *query)
         query_flag(query, "normalize") || doc_is_true(doc_get(task, candidate.config, "normalize"));
     content->references = pin_references(&candidate);
     candidate.schema = resolve_content(task, query->catalog, candidate.context, content, false);
+    apply_tags(&candidate);
     *content = in_form(task, *content, candidate.schema,
                        candidate.normalizes ? SCHEMA_NORMALIZED : SCHEMA_CANONICAL);
     return candidate;

@@ -93,20 +93,33 @@ const char *contracts_property(struct task *task, const struct content *content,
     return value != NULL ? value->text : NULL;
 }
 
-static struct doc *without(struct task *task, const struct doc *object, const char *name)
+const struct doc *contracts_edit_rules(struct task *task, const struct doc *rule_set,
+                                       const struct doc *merged, const struct doc *removed)
 {
-    struct doc *copy = doc_object(task);
-    EACH_IN(const struct doc_member, member, doc_items(object, DOC_OBJECT)) {
-        doc_set(task, copy, member->name, same_text(member->name, name) ? NULL : member->value);
+    struct doc *result = doc_object(task);
+    struct dict names = {0};
+    EACH_IN(const struct doc, name, doc_items(removed, DOC_ARRAY)) {
+        dict_add(task, &names, name->text != NULL ? name->text : "", name);
     }
-    return copy;
+    EACH_IN(const struct doc_member, member,
+            doc_items(merge(task, rule_set, merged, 2), DOC_OBJECT)) {
+        struct doc *kept = doc_array(task);
+        EACH_IN(const struct doc, rule, doc_items(member->value, DOC_ARRAY)) {
+            if (dict_get(task, &names, key_of(task, rule)) == NULL) {
+                doc_push(task, kept, rule);
+            }
+        }
+        doc_set(task, result, member->name,
+                member->value->kind == DOC_ARRAY ? kept : member->value);
+    }
+    return rule_set != NULL || result->items.count > 0 ? result : NULL;
 }
 
 void contracts_set_version(struct task *task, struct content *content, int32_t version)
 {
-    struct doc *metadata = without(task, content->metadata, "properties");
+    struct doc *metadata = doc_without(task, content->metadata, "properties");
     struct doc *properties =
-        without(task, doc_get(task, content->metadata, "properties"), CONTRACT_VERSION);
+        doc_without(task, doc_get(task, content->metadata, "properties"), CONTRACT_VERSION);
     assert(version >= 0);
     doc_set_text(task, properties, CONTRACT_VERSION,
                  version > 0 ? task_format(task, "%d", version) : NULL);

@@ -14,6 +14,10 @@ void contracts_check_rules(struct task *task, const struct doc *rule_set);
 void contracts_inherit(struct task *task, struct content *content, const struct content *previous,
                        const struct doc *config);
 
+/* The rule set with another merged in, and without the rules of these names. All may be null. */
+const struct doc *contracts_edit_rules(struct task *task, const struct doc *rule_set,
+                                       const struct doc *merged, const struct doc *removed);
+
 /* A property of the metadata, or null. */
 const char *contracts_property(struct task *task, const struct content *content, const char *name);
 

@@ -18,6 +18,7 @@ registry_lib = static_library('schema_registry',
   'settings.c',
   'store.c',
   'subjects.c',
+  'tagging.c',
   'topic.c',
   'validations.c',
   dependencies: registry_needs)

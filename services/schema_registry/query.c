@@ -15,6 +15,17 @@ const char *query_text(const struct query *query, const char *name)
     return NULL;
 }
 
+struct vector query_values(const struct query *query, const char *name)
+{
+    struct vector values = {0};
+    EACH_IN(const struct doc_member, parameter, query->parameters) {
+        if (same_text(parameter->name, name)) {
+            vector_add(query->task, &values, parameter->value->text);
+        }
+    }
+    return values;
+}
+
 bool query_flag(const struct query *query, const char *name)
 {
     const char *text = query_text(query, name);

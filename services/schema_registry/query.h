@@ -58,6 +58,9 @@ struct query {
 /* The first value of a parameter, or null. */
 const char *query_text(const struct query *query, const char *name);
 
+/* All its values. */
+struct vector query_values(const struct query *query, const char *name);
+
 /* Whether the parameter is "true", in any case. */
 bool query_flag(const struct query *query, const char *name);
 

@@ -119,11 +119,6 @@ const struct doc *register_schema(struct query *query)
     int32_t number = member_number(task, query->body, "version", 0);
     settings_check_name(query, false);
     contracts_check_rules(task, doc_get(task, query->body, "ruleSet"));
-    if (doc_items(doc_get(task, query->body, "schemaTagsToAdd"), DOC_ARRAY).count > 0 ||
-        doc_items(doc_get(task, query->body, "schemaTagsToRemove"), DOC_ARRAY).count > 0) {
-        task_reject(task,
-                    "This registry does not edit tags. Put them in the schema or its metadata");
-    }
     struct candidate candidate = candidate_read(query);
     const struct version *latest = catalog_version(candidate.subject, VERSION_LATEST, false);
     int32_t sought = number == VERSION_LATEST && latest != NULL ? latest->number : number;
@@ -155,6 +150,28 @@ const struct doc *register_schema(struct query *query)
         contracts_set_version(task, &candidate.content, number);
     }
     return add_version(query, &candidate, id, number);
+}
+
+/* Registers an existing version again, with changed tags, metadata or rules. */
+const struct doc *register_tags(struct query *query)
+{
+    struct task *task = query->task;
+    const struct doc *given = query->body;
+    const struct content change = content_read(task, given);
+    struct content content = catalog_content(task, query_version(query, false)->entry);
+    struct doc *body = doc_object(task);
+    content.metadata = change.metadata != NULL ? change.metadata : content.metadata;
+    content.rule_set = contracts_edit_rules(
+        task, change.rule_set != NULL ? change.rule_set : content.rule_set,
+        doc_get(task, given, "rulesToMerge"), doc_get(task, given, "rulesToRemove"));
+    contracts_set_version(task, &content, 0);
+    content_write(task, &content, body);
+    doc_set_integer(task, body, "version",
+                    member_number(task, given, "newVersion", VERSION_LATEST));
+    doc_set(task, body, "schemaTagsToAdd", doc_get(task, given, "tagsToAdd"));
+    doc_set(task, body, "schemaTagsToRemove", doc_get(task, given, "tagsToRemove"));
+    query->body = body;
+    return register_schema(query);
 }
 
 static const struct version *look_up(const struct query *query, bool includes_deleted)

@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <strings.h>
 
+#include "services/schema_registry/tagging.h"
+
 struct closure {
     struct task *task;
     const struct catalog *catalog;
@@ -85,6 +87,11 @@ struct doc *render_entry(const struct query *query, const struct entry *entry, s
     }
     doc_set_text(task, object, "guid", guid_text(task, entry->guid));
     content_write(task, &content, object);
+    struct vector tags = query_values(query, "findTags");
+    if (tags.count > 0) {
+        doc_set(task, object, "schemaTags",
+                tagging_find(task, resolve_entry(task, query->catalog, entry), tags));
+    }
     return object;
 }
 

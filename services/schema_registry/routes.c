@@ -62,6 +62,7 @@ static const struct registry_route routes[] = {
     {"GET /subjects/{subject}/versions/{v}/schema", subjects_text, ACL_DESCRIBE, ROUTE_ALIASED},
     {"GET /subjects/{subject}/versions/{v}/referencedby", subjects_referrers, ACL_DESCRIBE,
      ROUTE_ALIASED},
+    {"POST /subjects/{subject}/versions/{v}/tags", register_tags, ACL_WRITE, ROUTE_ALIASED},
     {"POST /compatibility/subjects/{subject}/versions", register_test, ACL_DESCRIBE, ROUTE_ALIASED},
     {"POST /compatibility/subjects/{subject}/versions/{v}", register_test, ACL_DESCRIBE,
      ROUTE_ALIASED},

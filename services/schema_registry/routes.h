@@ -31,7 +31,7 @@ registry_handler subjects_list, subjects_versions, subjects_version, subjects_te
     subjects_referrers, subjects_by_metadata, subjects_delete, subjects_delete_version;
 
 /* register.c */
-registry_handler register_schema, register_lookup, register_test;
+registry_handler register_schema, register_tags, register_lookup, register_test;
 
 /* schemas.c */
 registry_handler schemas_list, schemas_by_id, schemas_text, schemas_subjects, schemas_versions,

@@ -66,22 +66,11 @@ const struct doc *subjects_referrers(struct query *query)
     return query_list(query, ids);
 }
 
-static struct vector values_of(const struct query *query, const char *name)
-{
-    struct vector values = {0};
-    EACH_IN(const struct doc_member, parameter, query->parameters) {
-        if (same_text(parameter->name, name)) {
-            vector_add(query->task, &values, parameter->value->text);
-        }
-    }
-    return values;
-}
-
 const struct doc *subjects_by_metadata(struct query *query)
 {
     struct vector versions = query_subject(query, query_flag(query, "deleted"))->versions;
-    struct vector keys = values_of(query, "key");
-    struct vector values = values_of(query, "value");
+    struct vector keys = query_values(query, "key");
+    struct vector values = query_values(query, "value");
     for (int i = versions.count; i-- > 0;) {
         const struct version *version = versions.items[i];
         const struct content content = catalog_content(query->task, version->entry);

@@ -4,11 +4,12 @@
 #include <assert.h>
 #include <string.h>
 
+#include "schema/tags.h"
 #include "schema/util/binary.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-enum { STEPS = 60000, FROM_JSON = 1, OWN_SCHEMA = 2, WRAPS = 4 };
+enum { STEPS = 60000, FROM_JSON = 1, OWN_SCHEMA = 2, WRAPS = 4, EDITS_TAGS = 128 };
 
 static const char *next_text(struct task *task, struct view *input)
 {
@@ -35,6 +36,13 @@ void fuzz_schemas(struct task *task, enum schema_type type, struct view input)
     if (*other == 0 && form == SCHEMA_CANONICAL && source.is_strict && !schema->is_serialized) {
         assert(strcmp(schema_text(task, again, form), source.text) == 0);
         assert(check.failures == 0 || type == SCHEMA_AVRO); /* its aliases can be ambiguous */
+    }
+    if (choice >= EDITS_TAGS) {
+        EACH_IN(struct schema_entity, entity, schema_entities(task, schema)) {
+            vector_add(task, &entity->tags, "tag");
+            schema_store_tags(task, schema, entity);
+        }
+        schema_text(task, schema, SCHEMA_CANONICAL);
     }
 }
 

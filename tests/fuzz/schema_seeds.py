@@ -80,6 +80,12 @@ POST /subjects/:.c:b/versions?normalize=true {"schema":"[]","references":[%s]}
     )
     for lines in (
         [
+            'POST /subjects/p/versions {"schemaType":"PROTOBUF","schema":"message M{}"}',
+            'POST /subjects/p/versions/1/tags {"rulesToMerge":{"domainRules":[{"name":"r"}]},'
+            '"tagsToAdd":[{"schemaEntity":{"entityPath":"M","entityType":""},"tags":["t"]}]}',
+            'POST /subjects/p/versions?findTags=* {"propagateSchemaTags":true}',
+        ],
+        [
             "DELETE /subjects/:.c:b",
             "DELETE /contexts/c/subjects/b?permanent=true",
             "DELETE /contexts/c",
@@ -101,8 +107,8 @@ POST /subjects/:.c:b/versions?normalize=true {"schema":"[]","references":[%s]}
             "GET /subjects/a/metadata?key=k&value=v",
             "GET /subjects/a/versions/1/referencedby",
             "GET /subjects",
-"GET /schemas?aliases=true&ruleType=&referenceFormat=qualified",
-"DELETE /mode?recursive=true",
+            "GET /schemas?aliases=true&ruleType=&referenceFormat=qualified",
+            "DELETE /mode?recursive=true",
             "GET /contexts",
             "GET /schemas/guids/00",
         ],

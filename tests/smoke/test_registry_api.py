@@ -250,6 +250,34 @@ def test_versions_and_reserved_fields_in_metadata():
         assert uuid.UUID(one["guid"]).bytes == hashlib.md5(f"{V1}\1kvw".encode()).digest()
 
 
+def test_tags_are_written_into_the_text():
+    def tags(path, *names):
+        return [{"schemaEntity": {"entityPath": path, "entityType": "sr_field"}, "tags": [*names]}]
+
+    with one_node() as (_, api):
+        for kind, path, text in (
+            ("AVRO", "p.R.a", record("p.R", a=["null", "R"])),
+            ("JSON", "array.object.a", '{"items": {"properties": {"a": {}}}}'),
+            ("PROTOBUF", "M.a", "package p; message M { map<bool, M> a = 1; }"),
+        ):
+            versions = f"/subjects/{kind}/versions"
+            api.register(kind, text, schemaType=kind, schemaTagsToAdd=tags(path, "PII", 'a"b'))
+            assert api.get(versions + "/1?findTags=other")["schemaTags"] == []
+            change = {
+                "tagsToRemove": tags(path, "PII"),
+                "rulesToMerge": {"domainRules": [{"name": "x"}, {"name": "y"}]},
+                "rulesToRemove": ["x"],
+            }
+            second = api.call("POST", versions + "/1/tags", newVersion=2, **change)
+            assert "PII" not in second["schema"] and "confluent" in second["schema"]
+            assert second["ruleSet"] == {"domainRules": [{"name": "y"}]}
+            assert api.get(versions + "/2?findTags=*")["schemaTags"] == tags(path, 'a"b')
+            assert (
+                api.register(kind, text, schemaType=kind, propagateSchemaTags=True) == second["id"]
+            )
+            assert api.error("POST", versions + "/2/tags", tagsToAdd=tags("no", "PII")) == 42201
+
+
 def test_rarer_parameters():
     with one_node() as (_, api):
         api.register(":.c:r", V1, ruleSet={"domainRules": [{"name": "r", "type": "CEL"}]})
