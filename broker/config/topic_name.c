@@ -5,6 +5,8 @@
 #include <assert.h>
 #include <ctype.h>
 
+#include "protocol/consumption.h"
+
 static bool is_legal(uint8_t byte)
 {
     return byte < 0x80 && (isalnum(byte) || byte == '.' || byte == '_' || byte == '-');
@@ -66,5 +68,5 @@ bool topic_names_collide(struct view a, struct view b)
 bool topic_is_internal(struct view name)
 {
     return view_is(name, TOPIC_CONSUMER_OFFSETS) || view_is(name, TOPIC_TRANSACTION_STATE) ||
-           view_is(name, TOPIC_SHARE_GROUP_STATE);
+           view_is(name, TOPIC_SHARE_GROUP_STATE) || view_is(name, CONSUMPTION_TOPIC);
 }

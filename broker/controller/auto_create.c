@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "broker/config/topic_name.h"
+#include "protocol/consumption.h"
 
 #define CREATABLE create_topics_request_creatable_topic
 #define SETTING create_topics_request_creatable_topic_config
@@ -96,6 +97,21 @@ static enum status wish_internal(const struct command *command,
     return STATUS_OK;
 }
 
+static enum status wish_archive(const struct command *command, struct CREATABLE *topic)
+{
+    int32_t replication =
+        config_int(controller_config(command->controller), CONFIG_OFFSETS_TOPIC_REPLICATION_FACTOR);
+    topic->num_partitions = CONSUMPTION_PARTITIONS;
+    topic->replication_factor = (int16_t)at_most(replication, most_replicas(command));
+    topic->configs = arena_take(command->arena, 1, sizeof *topic->configs);
+    if (topic->configs == NULL) {
+        return STATUS_LIMIT;
+    }
+    topic->configs[topic->configs_count++] =
+        (struct SETTING){VIEW_LITERAL("cleanup.policy"), VIEW_LITERAL("delete")};
+    return STATUS_OK;
+}
+
 static enum status create(struct command *command, struct view name, struct refusal *refusal,
                           int64_t *partitions)
 {
@@ -106,10 +122,11 @@ static enum status create(struct command *command, struct view name, struct refu
     struct topic_wish wish = {.topic = &topic};
     const struct internal_topic *internal = find_internal(name);
     enum status status = STATUS_OK;
-    if (internal != NULL) {
+    if (internal != NULL || view_is(name, CONSUMPTION_TOPIC)) {
         wish.group_cap = (uint32_t)config_int(controller_config(command->controller),
                                               CONFIG_OTTLA_INTERNAL_TOPIC_PARTITION_GROUPS);
-        status = wish_internal(command, internal, &topic);
+        status = internal != NULL ? wish_internal(command, internal, &topic)
+                                  : wish_archive(command, &topic);
     }
     struct topic_plan plan;
     if (status == STATUS_OK) {

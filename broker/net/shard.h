@@ -54,6 +54,7 @@ struct shard {
     struct coordinators *coordinators; /* broker/coordinator/runtime.h */
     struct validator *validator;     /* broker/api/records/validation.h */
     struct fetch_converter *converter; /* broker/api/legacy/fetch_conversion.h; null until used */
+    struct consumption_writer *consumption; /* broker/consumption/writer.h; null until used */
     struct share_shard *share;       /* broker/share/share_shard.h */
     struct acl_cache *acl_cache;     /* broker/authorizer/acl_cache.h */
     struct shard_health health;

@@ -27,6 +27,9 @@ struct shard_counters {
     uint64_t isr_expands;
     uint64_t throttled[QUOTA_TYPES];
     uint64_t throttle_ms[QUOTA_TYPES];
+    uint64_t consumption_events;
+    uint64_t consumption_written;
+    uint64_t consumption_dropped;
     uint64_t transactions_committed; /* as the coordinators here decided */
     uint64_t transactions_aborted;
     uint64_t transactions_timed_out;    /* these are among the aborted */

@@ -13,6 +13,7 @@
 #include "protocol/records.h"
 #include "storage/log_dir.h"
 #include "storage/verify/log_checksums.h"
+#include "protocol/consumption.h"
 
 /* Small, so that what a snapshot replaces leaves the disk. */
 enum { METADATA_SEGMENT_BYTES = 1024 * 1024 };
@@ -28,7 +29,7 @@ static void resolve_compaction(struct group *group, const struct topic_settings 
     logs->min_compaction_lag_ms = settings->min_compaction_lag_ms;
     logs->max_compaction_lag_ms = settings->max_compaction_lag_ms;
     logs->min_cleanable_ratio = settings->min_cleanable_ratio;
-    if (topic_is_internal(group->topic->name)) {
+    if (topic_is_internal(group->topic->name) && !view_is(group->topic->name, CONSUMPTION_TOPIC)) {
         logs->merged_segment_bytes = logs->segment_bytes;
         logs->segment_bytes = logs->segment_bytes < INTERNAL_SEGMENT_BYTES ? logs->segment_bytes
                                                                            : INTERNAL_SEGMENT_BYTES;

@@ -47,6 +47,7 @@
 #include "broker/quorum/history.h"
 #include "broker/server/machine.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/consumption/writer.h"
 #include "broker/quorum/registration.h"
 #include "io/clock.h"
 #include "io/random.h"
@@ -77,6 +78,7 @@ static void begin_stop(struct shard *shard)
     }
     connections_close_all(shard);
     validator_cancel_all(shard);
+    consumption_stop(shard);
     share_shard_stop(shard);
     controller_calls_end(shard);
     if (shard->replicas != NULL) {
@@ -547,6 +549,7 @@ static void close_shards(struct broker *broker)
         if (broker->shards[i].controller_calls != NULL) {
             connections_close_all(&broker->shards[i]); /* requests that wait let go */
             validator_cancel_all(&broker->shards[i]);
+            consumption_stop(&broker->shards[i]);
             share_shard_stop(&broker->shards[i]);
             controller_calls_end(&broker->shards[i]);
         }
@@ -576,6 +579,7 @@ static void close_shards(struct broker *broker)
         share_shard_close(shard);
         producer_ids_free(shard->producer_ids);
         shard_close(shard);
+        consumption_close(shard);
         free(shard->replicas);
         free(shard->sessions);
         free(shard->producer_ids);

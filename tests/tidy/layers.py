@@ -31,6 +31,7 @@ LAYERS = (
     "broker/coordinator/",
     "broker/request/",
     "broker/quorum/",
+    "broker/consumption/",
     "broker/share/",
     "broker/mirror/",
     "broker/api/",

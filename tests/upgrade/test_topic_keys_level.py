@@ -12,7 +12,7 @@ from client import NONE, wait_for
 from cluster import Cluster
 from format_level import FORMAT_LEVEL, level_of
 
-KEYS = ("confluent.value.schema.validation",)
+KEYS = ("confluent.value.schema.validation", "ottla.consumption.archive.enable")
 
 
 def upgrade(cluster, node):

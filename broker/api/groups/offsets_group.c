@@ -5,6 +5,7 @@
 
 #include "broker/api/groups/modern_host.h"
 #include "broker/config/topic_name.h"
+#include "broker/consumption/events.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/replicas.h"
@@ -15,7 +16,6 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
                                         struct view name, struct uuid id,
                                         struct coordinator_topic *found)
 {
-    (void)api;
     struct hosted *owner = context;
     struct coordinator_call *call = token;
     struct replicas *replicas = hosted_shard(owner)->replicas;
@@ -32,7 +32,25 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
     found->name = arena_copy(call->arena, topic->name);
     found->id = topic->id;
     found->partition_count = topic->partition_count;
+    if ((api == API_OFFSET_COMMIT || api == API_TXN_OFFSET_COMMIT) && call->client != NULL &&
+        consumption_is_archived(topic)) {
+        struct buffer client = {0};
+        consumption_describe_client(call->client, &client);
+        found->origin = arena_copy(call->arena, buffer_view(&client));
+        buffer_free(&client);
+    }
     return KAFKA_NONE;
+}
+
+static void host_offset_moved(void *hosted, const struct offset_move *move)
+{
+    struct shard *shard = hosted_shard(hosted);
+    const struct topic_image *topic = replicas_topic(shard->replicas, move->topic);
+    if (consumption_is_archived(topic)) {
+        const struct consumption_source source = {shard, topic, move->partition, move->group,
+                                                  move->origin};
+        consumption_committed(&source, move->previous, move->offset);
+    }
 }
 
 static struct uuid host_new_uuid(void *context)
@@ -66,6 +84,7 @@ static void *create(struct hosted *hosted)
         .new_uuid = host_new_uuid,
         .max_batch_bytes = hosted_max_batch_bytes,
         .modern = &modern_group_host,
+        .offset_moved = host_offset_moved,
     };
     struct coordinator_config config = read_config(hosted_shard(hosted)->broker->config);
     return coordinator_new(&config, &host);

@@ -28,6 +28,7 @@
 #include "messages/produce.h"
 #include "protocol/legacy/message.h"
 #include "protocol/records.h"
+#include "protocol/consumption.h"
 
 enum { ACKS_NONE = 0, ACKS_LEADER = 1, ACKS_ALL = -1 };
 enum { FIRST_BATCH_VERSION = 3, FIRST_ZSTD_VERSION = 7, FIRST_LEADER_VERSION = 10 };
@@ -480,7 +481,8 @@ static void begin_part(struct request *request, struct produce_part *part,
         part->part.error = KAFKA_INVALID_REQUIRED_ACKS;
         return;
     }
-    if (part->topic->is_internal) {
+    if (part->topic->is_internal &&
+        (request->connection != NULL || !view_is(part->topic->name, CONSUMPTION_TOPIC))) {
         part->part.error = KAFKA_INVALID_TOPIC_EXCEPTION;
         return;
     }

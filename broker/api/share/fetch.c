@@ -7,6 +7,7 @@
 #include <assert.h>
 
 #include "broker/api/share/fetch_state.h"
+#include "broker/consumption/events.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
@@ -38,12 +39,28 @@ static bool wants_records(const struct share_part *part)
 
 /* ---- The probe round, on the partition's shard ---------------------------------------------- */
 
+static void archive_acknowledgements(const struct share_part *part)
+{
+    assert(part->is_acknowledged);
+    if (part->acknowledge_error == KAFKA_NONE && part->has_written &&
+        consumption_is_archived(part->topic)) {
+        struct buffer client = {0};
+        consumption_describe_client(part->fetch->request, &client);
+        const struct consumption_source source = {part->shard, part->topic, part->key.partition,
+                                                  part->fetch->group, buffer_view(&client)};
+        consumption_acknowledged(&source, part->start_offset, part->acknowledgements,
+                                 part->acknowledgement_count);
+        buffer_free(&client);
+    }
+}
+
 /* A write that the coordinator accepts also proves that no newer leader has served the group. */
 static void acknowledged(struct share_waiter *waiter, int16_t error)
 {
     struct share_part *part = container_of(waiter, struct share_part, waiter);
     part->acknowledge_error = error;
     part->is_confirmed = error == KAFKA_NONE && part->has_written;
+    archive_acknowledgements(part);
     probe_part(part_shard(&part->part), &part->part);
 }
 
@@ -62,6 +79,7 @@ static bool acknowledge(struct shard *shard, struct share_part *part)
         *error = leader == NULL ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION : KAFKA_INVALID_RECORD_STATE;
         return false;
     }
+    part->start_offset = share_partition_start_offset(&leader->machine);
     uint64_t version = leader->machine.version;
     *error = (int16_t)share_partition_acknowledge(
         &leader->machine, part->fetch->session->holder, part->acknowledgements,

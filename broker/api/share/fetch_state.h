@@ -17,6 +17,7 @@ struct share_part {
 
     const struct SHARE_ACKNOWLEDGEMENT *acknowledgements;
     int32_t acknowledgement_count;
+    int64_t start_offset; /* of the share partition before them */
     int16_t acknowledge_error;
     const char *acknowledge_message;
     bool is_named;        /* by the request */

@@ -68,6 +68,7 @@ struct batch {
     size_t capacity;
     struct coordinator_record *views; /* made when it is emitted */
     struct batch_answer answer;
+    struct view origin; /* see struct coordinator_topic; valid while the answer waits */
     struct static_undo undo;
 };
 

@@ -304,6 +304,7 @@ static enum kafka_error commit_partition(const struct committing *committing,
         .metadata = in->committed_metadata.data == NULL ? VIEW_EMPTY : in->committed_metadata,
     };
     assert(batch != NULL && found->error == KAFKA_NONE);
+    batch->origin = found->topic.origin.data != NULL ? found->topic.origin : batch->origin;
     coordinator_batch_put_offset(batch, committing->group_id, found->topic.name,
                                  in->partition_index, &offset);
     return KAFKA_NONE;

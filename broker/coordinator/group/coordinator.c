@@ -146,6 +146,8 @@ void coordinator_loaded(struct coordinator *coordinator, int64_t now_ms)
     assert(!coordinator->active && coordinator->groups == NULL);
     coordinator->now_ms = now_ms;
     coordinator->active = true;
+    coordinator->store.moved = coordinator->host.offset_moved;
+    coordinator->store.owner = coordinator->host.owner;
     if (coordinator->is_unavailable) {
         return; /* no live group and no timer, so nothing is written */
     }

@@ -57,6 +57,18 @@ struct coordinator_topic {
     struct view name;
     struct uuid id;
     int32_t partition_count;
+    /* Optional, for a commit: comes back in struct offset_move. It lives as long as `name`. */
+    struct view origin;
+};
+
+/* A change of a committed offset. The views live during the call. */
+struct offset_move {
+    struct view group;
+    struct view topic;
+    int32_t partition;
+    int64_t previous; /* -1: none */
+    int64_t offset;
+    struct view origin; /* null if an earlier coordinator took the request */
 };
 
 /* What the machine needs from its surroundings. None of these may call back into the machine. */
@@ -87,6 +99,10 @@ struct coordinator_host {
 
     /* For consumer, share and streams groups (modern/host.h). Null: only classic groups exist. */
     const struct modern_host *modern;
+
+    /* A commit has taken effect while the machine is active: it is durable, and its transaction, if
+     * any, has committed. May be null. */
+    void (*offset_moved)(void *owner, const struct offset_move *move);
 };
 
 /* A follower's machine: it replays and answers nothing. `config` and `host` are copied. */

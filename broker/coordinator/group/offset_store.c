@@ -9,8 +9,10 @@
 
 #include "base/memory.h"
 #include "broker/coordinator/common/texts.h"
+#include "broker/coordinator/group/coordinator.h"
 
 struct open_record {
+    struct view origin; /* owned */
     struct open_record *next;
     uint64_t order;
     struct view key;   /* owned */
@@ -167,8 +169,11 @@ static void set_offset(struct offset_store *store, const struct coordinator_key 
     struct stored_topic *topic = topic_make(group_make(store, key->group), key->topic);
     size_t index = offset_place(topic, key->partition);
     struct stored_offset *offset;
+    struct offset_move move = {key->group, key->topic, key->partition, -1, value->offset,
+                               store->origin};
     if (offset_is_at(topic, index, key->partition)) {
         offset = &topic->offsets[index];
+        move.previous = offset->value.offset;
         coordinator_text_free(&offset->value.metadata);
     } else {
         offset = offset_insert(topic, index, key->partition);
@@ -178,6 +183,9 @@ static void set_offset(struct offset_store *store, const struct coordinator_key 
     offset->value.metadata = coordinator_text_copy(value->metadata);
     assert(order > 0 && order <= store->order);
     offset->order = order;
+    if (store->moved != NULL && move.previous != move.offset) {
+        store->moved(store->owner, &move);
+    }
 }
 
 static void remove_offset(struct offset_store *store, const struct coordinator_key *key)
@@ -260,6 +268,7 @@ static void open_record_free(struct open_record *record)
 {
     coordinator_text_free(&record->key);
     coordinator_text_free(&record->value);
+    coordinator_text_free(&record->origin);
     free(record);
 }
 
@@ -304,6 +313,7 @@ void offset_store_apply_open(struct offset_store *store, int64_t producer_id, st
     record->order = store->order;
     record->key = coordinator_text_copy(key);
     record->value = coordinator_text_copy(value);
+    record->origin = coordinator_text_copy(store->origin);
     record->next = transaction->records;
     transaction->records = record;
     open_hold(store, key);
@@ -317,7 +327,9 @@ static void apply_kept(struct offset_store *store, const struct open_record *rec
     const struct stored_offset *present =
         offset_store_find(offset_store_group(store, name.group), name.topic, name.partition);
     if (present == NULL || present->order < record->order) {
+        store->origin = record->origin;
         apply_offset(store, &name, record->value, record->order);
+        store->origin = VIEW_NULL;
     }
 }
 

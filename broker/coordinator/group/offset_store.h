@@ -35,6 +35,7 @@ struct stored_group {
     struct stored_topic *topics; /* hash by name */
 };
 
+struct offset_move;
 struct open_offset;
 struct open_transaction;
 
@@ -45,6 +46,9 @@ struct offset_store {
     size_t offset_count;
     uint64_t order; /* of the record applied last */
     struct stored_group *next_sampled; /* the cursor of coordinator_next_group */
+    void (*moved)(void *owner, const struct offset_move *move); /* may be null */
+    void *owner;
+    struct view origin; /* of the records that are being applied; borrowed */
 };
 
 /* Releases everything; the store is empty and may be used again. */

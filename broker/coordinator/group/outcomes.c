@@ -19,6 +19,7 @@ enum { GROUP_VALUE_LIMIT_BYTES = 256 * 1024 * 1024 };
 
 static void apply_records(struct coordinator *coordinator, const struct batch *batch)
 {
+    coordinator->store.origin = batch->answer.waiting ? batch->origin : VIEW_NULL;
     for (size_t i = 0; i < batch->count; i++) {
         const struct coordinator_record *record = &batch->views[i];
         if (batch->producer_id >= 0) {
@@ -28,6 +29,7 @@ static void apply_records(struct coordinator *coordinator, const struct batch *b
             offset_store_apply(&coordinator->store, record->key, record->value);
         }
     }
+    coordinator->store.origin = VIEW_NULL;
 }
 
 static void give_answer(struct coordinator *coordinator, struct batch *batch)

@@ -57,6 +57,9 @@ void render_mirrors(struct exposition *out, const struct snapshot *snapshot);
 /* Share groups. */
 void render_share(struct exposition *out, const struct snapshot *snapshot);
 
+/* The consumption archive. */
+void render_consumption(struct exposition *out, const struct snapshot *snapshot);
+
 /* Denials, and dropped audit lines. */
 void render_authorization(struct exposition *out, const struct broker *broker,
                           const struct snapshot *snapshot);
