@@ -60,6 +60,7 @@ static const char node_commands[] =
     "  ottla cluster                   shows brokers, the metadata quorum and reassignments\n"
     "  ottla produce TOPIC [VALUE]...  produces the values, or the lines of stdin\n"
     "  ottla consume TOPIC...          prints records\n"
+    "  ottla trace TOPIC PART OFFSET   shows the groups and clients that consumed a record\n"
     "  ottla replay TOPIC              produces the records of a dead-letter topic again\n"
     "  ottla mirror                    copies another cluster into this one, at the same offsets\n"
     "      These connect to -b HOST:PORT (localhost:9092), and have --json and --help.\n"

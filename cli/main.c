@@ -36,6 +36,7 @@ static const struct {
     const char *name;
     int (*main)(int count, char **words);
 } commands[] = {
+    {"trace", people_trace_main},
     {"--list-tools", list_tools},           {"cluster", people_cluster_main},
     {"consume", people_consume_main},       {"container-health", container_health_main},
     {"container-zookeeper", stand_in_main}, {"group", people_group_main},

@@ -57,6 +57,7 @@ cli_sources = files(
   'shortcuts/report.c',
   'shortcuts/schema.c',
   'shortcuts/topic.c',
+  'shortcuts/trace.c',
   'recover.c',
   'redpanda/broker_keys.c',
   'redpanda/rpk.c',

@@ -28,6 +28,7 @@ int people_group_main(int count, char **words);
 int people_cluster_main(int count, char **words);
 int people_produce_main(int count, char **words);
 int people_consume_main(int count, char **words);
+int people_trace_main(int count, char **words);
 int people_replay_main(int count, char **words);
 int people_mirror_main(int count, char **words);
 

@@ -57,7 +57,7 @@ _ottla() {
     _ottla_offer < <(sed -n '/^Commands:/,/^$/s/^  \([a-zA-Z-]\+\).*/\1/p' <<<"$help")
   elif [[ $previous != -* ]]; then
     case $command in
-      topic | produce | consume | replay) _ottla_offer < <(_ottla_names topic) ;;
+      topic | produce | consume | replay | trace) _ottla_offer < <(_ottla_names topic) ;;
       group) _ottla_offer < <(_ottla_names group) ;;
     esac
   fi

@@ -7,8 +7,8 @@
 /* about.c */
 api_handler api_get_openapi, api_get_session;
 
-/* activity.c and replay.c */
-api_handler api_get_stats, api_list_delayed, api_get_rebalance, api_replay;
+/* activity.c, replay.c and trace.c */
+api_handler api_get_stats, api_list_delayed, api_get_rebalance, api_replay, api_trace;
 
 /* balance.c */
 api_handler api_plan_reassignments, api_cancel_reassignments, api_elect_leaders;

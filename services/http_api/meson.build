@@ -26,5 +26,6 @@ http_api_sources = [openapi_document] + files(
   'security.c',
   'tokens.c',
   'topics.c',
+  'trace.c',
   'transactions.c',
 )

@@ -240,7 +240,9 @@ def read_records() -> Json:
         "limit_": PAGING["limit_"],
         "wait_ms_": about(between(0, 5000), "Wait this long if there is no record."),
         "isolation_": {**one_of("read_committed read_uncommitted"), "default": "read_committed"},
-        "decode_": about({"type": "boolean"}, "Decode and search data that has a schema id."),
+        "decode_": about(
+            {"type": "boolean"}, "Decode and search integers and data with a schema id."
+        ),
         "key_": about(TEXT, "The key is this."),
         "contains_": about(TEXT, "The key, the value or a header's value contains this."),
         "header_": about(TEXT, "A header has this name."),
@@ -257,6 +259,25 @@ def read_records() -> Json:
         "Ottla-Remaining": {"description": "`remaining`, for jsonl and csv.", "schema": INT},
     }
     return described
+
+
+def trace_record() -> Json:
+    """The operation that reads the consumption archive."""
+    event = members(
+        timestamp=INT,
+        action=one_of("committed rewound accepted released rejected"),
+        first_offset=about(nullable(INT), "Null for a group's first commit."),
+        last_offset=INT,
+        sequence=about(INT, "Tells apart equal events of one millisecond."),
+        **dict.fromkeys(("group", "client_id", "user", "address", "member_id"), nullable(TEXT)),
+    )
+    result = members(
+        enabled=about(nullable(FLAG), "Whether the archive is on; null without DescribeConfigs."),
+        items=array(event),
+        next=about(nullable(INT), "`cursor` for the next request; null at the end."),
+    )
+    query = {"partition": between(0), "offset": OFFSET, "cursor_": OFFSET}
+    return operation("Who consumed a record; it searches for a second.", result, query=query)
 
 
 def record_paths() -> Json:
@@ -278,6 +299,7 @@ def record_paths() -> Json:
     message = about(TEXT, "Its Protobuf message, if not the first.")
     before = about(between(-1, INT64_MAX), "An offset, or -1 for all records.")
     return {
+        "/topics/{topic}/trace": {"get": trace_record()},
         "/topics/{topic}/records": {
             "get": read_records(),
             "post": operation(

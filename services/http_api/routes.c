@@ -34,6 +34,7 @@ static const struct route routes[] = {
      {{api_read_records}, {api_produce_records, BODY_WRITE_TOPIC}, {api_truncate_topic}}},
     {"/topics/*/groups", "GET", {{api_list_topic_groups}}},
     {"/topics/*/replay", "POST", {{api_replay, BODY_READ_TOPIC}}},
+    {"/topics/*/trace", "GET", {{api_trace}}},
     {"/delayed", "GET", {{api_list_delayed}}},
     {"/groups", "GET", {{api_list_groups}}},
     {"/groups/*", "GET, DELETE", {{api_get_group}, {api_delete_group}}},

@@ -12,6 +12,7 @@ import { useKeys } from "../../lib/keys";
 import { useLoad } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href, setQuery } from "../../lib/router";
+import { Consumers } from "./Consumers";
 import { CopyRecordDialog } from "./CopyDialogs";
 import { PayloadView } from "./PayloadView";
 import { isEditable, ProduceDialog, TombstoneDialog } from "./ProduceDialog";
@@ -148,6 +149,7 @@ function Details({ topic, record, onChanged }: DetailsProps) {
         <Part topic={topic.name} record={record} part="key" />
         <Part topic={topic.name} record={record} part="value" />
         <Headers headers={record.headers} />
+        <Consumers topic={topic.name} partition={record.partition} offset={record.offset} />
       </div>
     </>
   );
