@@ -36,7 +36,8 @@ bool payload_split(struct view header, struct view data, struct payload *payload
 
 bool payload_integer(struct view data, int64_t *number)
 {
-    if ((data.length != 4 && data.length != 8) || (data.data[0] != 0 && (data.data[0] & data.data[1]) != 0xff)) {
+    if ((data.length != 4 && data.length != 8) ||
+        (data.data[0] != 0 && (data.data[0] & data.data[1]) != 0xff)) {
         return false;
     }
     *number = data.data[0] == 0 ? 0 : -1;
@@ -139,9 +140,11 @@ static bool follows_dash(int byte)
 
 const char *guid_text(struct task *task, struct uuid guid)
 {
+    static const char digits[] = "0123456789abcdef";
     struct sink out = {task};
     for (int i = 0; i < UUID_BYTES; i++) {
-        sink_format(&out, "%s%02x", follows_dash(i) ? "-" : "", guid.bytes[i]);
+        const char part[] = {'-', digits[guid.bytes[i] >> 4], digits[guid.bytes[i] & 15], 0};
+        sink_text(&out, follows_dash(i) ? part : part + 1);
     }
     return sink_string(&out);
 }

@@ -12,6 +12,8 @@
 
 #include "base/utf8.h"
 
+#define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+
 enum { UNINDEXED_MAX = 8, ESCAPED_RUN_BYTES = 1024 };
 
 struct doc *doc_new(struct task *task, enum doc_kind kind, const char *text)
@@ -191,6 +193,10 @@ bool doc_to_integer(const struct doc *doc, int64_t min, int64_t max, int64_t *nu
 
 static void print_run(struct sink *out, const char *text, size_t length)
 {
+    if (length < ESCAPED_RUN_BYTES && strspn(text, PLAIN_CHARACTERS) == length) {
+        sink_bytes(out, text, length);
+        return;
+    }
     char escaped[6 * (ESCAPED_RUN_BYTES + 4) + 2];
     json_t *string = json_stringn_nocheck(text, length);
     size_t size = json_dumpb(string, escaped, sizeof escaped, JSON_ENCODE_ANY);

@@ -12,7 +12,11 @@ struct scanner scanner_start(struct task *task, struct view text, bool has_comme
     const char *start = task_copy(task, text.data, text.length);
     struct scanner scanner = {task, start, start, has_comments};
     task_step(task, text.length / 16);
-    for (size_t i = 0, length; i < text.length; i += length) {
+    size_t ascii = 0;
+    while ((int8_t)start[ascii] > 0) {
+        ascii++;
+    }
+    for (size_t i = ascii, length; i < text.length; i += length) {
         length = text.data[i] < 0x80 ? text.data[i] != 0
                                      : utf8_character_length(text.data + i, text.length - i);
         if (length == 0) {
