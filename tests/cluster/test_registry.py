@@ -301,7 +301,7 @@ def test_it_needs_no_acl_on_its_topic():
         apis,
     ):
         with cluster.connect(1) as client:
-            acls.grant(client, acls.acl("nobody", acls.READ, acls.TOPIC, "_schemas"))
+            acls.grant(client, acls.acl("other", acls.READ, acls.TOPIC, "_schemas"))
         assert [api.register(f"s{node}", '"int"') for node, api in apis.items()] == [1, 1, 1]
         assert Api(cluster[1]).error("GET", "/topics/_schemas/records")[0] == 403
 

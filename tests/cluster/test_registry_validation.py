@@ -142,7 +142,7 @@ def test_a_registry_at_a_url_validates_decodes_and_encodes():
             )
             decoded = [one["value_decoded"]["json"] for one in api.read_all("t", decode=True)]
             assert decoded == ['{"i":{"n":1}}', '{"i":{"n":2}}'] and own.get("/subjects") == []
-            acls.grant(client, acls.acl("nobody", acls.READ, acls.TOPIC, "I"))
+            acls.grant(client, acls.acl("other", acls.READ, acls.TOPIC, "I"))
             assert "Describe" in api.read_all("r", decode=True)[0]["value_decoded"]["error"]
             other.stop()
             assert [send(client, "t", framed(i)) for i in (2, 3)] == [NONE, NOT_ENOUGH_REPLICAS]
