@@ -6,6 +6,7 @@ protocol_lib = static_library('protocol',
   'compress.c', 'compress_gzip.c', 'compress_lz4.c', 'compress_snappy.c', 'compress_zstd.c',
   'control.c', 'crc32c.c', 'record_delay.c', 'record_stream.c', 'records.c',
   'legacy/down_conversion.c', 'legacy/message.c', 'legacy/up_conversion.c',
+  'mqtt/packet.c', 'mqtt/record.c', 'mqtt/topic.c', 'mqtt/websocket.c', 'partitioner.c',
   include_directories: [root, protocol_include],
   dependencies: [base_dep, isal, lz4, zstd, snappy, zlib])
 # Users include "messages/produce.h"; the headers are made before any of them is compiled.

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "client/records/partitioner.h"
+#include "protocol/partitioner.h"
 #include "client/records/producer_state.h"
 #include "io/clock.h"
 #include "io/random.h"

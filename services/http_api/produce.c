@@ -4,7 +4,7 @@
 #include "services/http_api/delivery.h"
 #include "services/http_api/handlers.h"
 #include "services/http_api/schemas.h"
-#include "client/records/partitioner.h"
+#include "protocol/partitioner.h"
 #include "client/records/record_json.h"
 #include "io/clock.h"
 #include "io/random.h"

@@ -1,5 +1,5 @@
 # libFuzzer targets; see run.sh for the build that they need (clang, -Dfuzz=true).
-foreach name : ['message', 'request', 'batch', 'unpack', 'legacy']
+foreach name : ['message', 'request', 'batch', 'unpack', 'legacy', 'mqtt']
   executable('fuzz_' + name, 'fuzz_' + name + '.c', dependencies: protocol_dep,
     c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 endforeach

@@ -1,5 +1,5 @@
 /* MurmurHash2 is part of the protocol in practice: producers must agree on a key's partition. */
-#include "client/records/partitioner.h"
+#include "protocol/partitioner.h"
 
 #include <assert.h>
 

@@ -1,6 +1,6 @@
 /* The partition of a keyed record, as Kafka's Java producer chooses it. */
-#ifndef OTTLA_CLIENT_RECORDS_PARTITIONER_H
-#define OTTLA_CLIENT_RECORDS_PARTITIONER_H
+#ifndef OTTLA_PROTOCOL_PARTITIONER_H
+#define OTTLA_PROTOCOL_PARTITIONER_H
 
 #include "base/view.h"
 
