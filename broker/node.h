@@ -102,6 +102,9 @@ struct broker {
     /* mirror/ */
     struct mirrors *mirrors; /* null in a simulator */
 
+    /* mqtt/ */
+    struct mqtt_node *mqtt;
+
     /* quorum/; all on shard 0 */
     struct metadata_log *metadata;
     struct registration *registration; /* null in single-node mode and on a controller-only node */

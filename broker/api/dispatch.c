@@ -9,6 +9,7 @@
 #include "broker/api/groups/handlers.h"
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/versions.h"
+#include "broker/api/mqtt/handlers.h"
 #include "broker/api/peer/peer_access.h"
 #include "broker/api/security/change_audit.h"
 #include "broker/api/security/sasl_login.h"
@@ -192,6 +193,12 @@ static const struct service services[] = {
     {API_DESCRIBE_MIRRORS, ON_BROKER, CLUSTER(DESCRIBE), describe_mirrors_handle},
     {API_UPDATE_MIRROR, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION), update_mirror_handle,
      access_respond_with_error, update_mirror_check, .changes = true, .is_routine = true},
+    {API_MQTT_STATE, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_coordinator_handle},
+    {API_MQTT_READ, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_read_handle},
+    {API_MQTT_CLOSE, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_close_handle},
+    {API_DESCRIBE_MQTT, ON_BROKER | INSIDE, CLUSTER(DESCRIBE), mqtt_coordinator_handle},
+    {API_DISCONNECT_MQTT, ON_BROKER | INSIDE, CLUSTER(ALTER), mqtt_coordinator_handle,
+     .changes = true},
 };
 
 enum { SERVICE_COUNT = sizeof services / sizeof services[0] };

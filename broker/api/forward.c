@@ -173,6 +173,8 @@ void peer_forward_handle(struct request *request)
                             message->api_key == API_LIST_OFFSETS ||
                             message->api_key == API_ADD_PARTITIONS_TO_TXN ||
                             message->api_key == API_WRITE_TXN_MARKERS ||
+                            (message->api_key >= API_MQTT_STATE &&
+                             message->api_key <= API_DISCONNECT_MQTT) ||
                             (message->api_key >= API_INITIALIZE_SHARE_GROUP_STATE &&
                              message->api_key <= API_READ_SHARE_GROUP_STATE_SUMMARY);
     if (!is_for_partition && !controller_is_here(request->home->broker)) {

@@ -26,6 +26,8 @@ enum security_protocol {
     SECURITY_SASL_SSL = 3
 };
 
+struct shard;
+
 struct listener {
     struct view name;            /* upper case */
     struct view host;            /* to bind; empty for all addresses; no brackets around IPv6 */
@@ -37,6 +39,9 @@ struct listener {
     bool hosts_quorum;           /* the inter-broker listener, without controller.listener.names */
     bool is_inter_broker;        /* where the other brokers come in */
     const struct listener_security *security; /* broker/security/; null for PLAINTEXT */
+    /* Takes over the sockets of another protocol than Kafka's; else null. */
+    void (*accepted)(struct shard *shard, const struct listener *listener, int fd,
+                     const char *address);
 };
 
 struct listeners {

@@ -66,5 +66,5 @@ bool topic_names_collide(struct view a, struct view b)
 bool topic_is_internal(struct view name)
 {
     return view_is(name, TOPIC_CONSUMER_OFFSETS) || view_is(name, TOPIC_TRANSACTION_STATE) ||
-           view_is(name, TOPIC_SHARE_GROUP_STATE);
+           view_is(name, TOPIC_SHARE_GROUP_STATE) || view_is(name, TOPIC_MQTT_STATE);
 }

@@ -13,6 +13,7 @@ enum { TOPIC_NAME_LONGEST = 249 };
 #define TOPIC_CONSUMER_OFFSETS "__consumer_offsets"
 #define TOPIC_TRANSACTION_STATE "__transaction_state"
 #define TOPIC_SHARE_GROUP_STATE "__share_group_state"
+#define TOPIC_MQTT_STATE "__mqtt_state"
 #define TOPIC_CLUSTER_METADATA "__cluster_metadata"
 
 /* STATUS_OK when a topic may have this name: 1 to 249 of a-z A-Z 0-9 . _ -, not "." nor "..".

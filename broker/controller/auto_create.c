@@ -14,7 +14,7 @@ enum { MOST_SETTINGS = 4, LEAST_SEGMENT_BYTES = 1024 * 1024 };
 /* How an internal topic is made. */
 struct internal_topic {
     const char *name;
-    enum config_key partitions;
+    enum config_key partitions; /* CONFIG_KEY_COUNT: one */
     enum config_key replication;
     enum config_key segment_bytes;
     enum config_key min_insync; /* CONFIG_KEY_COUNT: the usual one */
@@ -31,6 +31,8 @@ static const struct internal_topic internal_topics[] = {
      CONFIG_SHARE_COORDINATOR_STATE_TOPIC_REPLICATION_FACTOR,
      CONFIG_SHARE_COORDINATOR_STATE_TOPIC_SEGMENT_BYTES,
      CONFIG_SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR},
+    {TOPIC_MQTT_STATE, CONFIG_KEY_COUNT, CONFIG_OFFSETS_TOPIC_REPLICATION_FACTOR,
+     CONFIG_OTTLA_MQTT_STATE_SEGMENT_BYTES, CONFIG_KEY_COUNT},
 };
 
 static const struct internal_topic *find_internal(struct view name)
@@ -75,7 +77,8 @@ static enum status wish_internal(const struct command *command,
         return STATUS_LIMIT;
     }
     int32_t replication = config_int(config, internal->replication);
-    topic->num_partitions = config_int(config, internal->partitions);
+    topic->num_partitions =
+        internal->partitions != CONFIG_KEY_COUNT ? config_int(config, internal->partitions) : 1;
     topic->replication_factor = (int16_t)at_most(replication, most_replicas(command));
     topic->configs = settings;
     settings[topic->configs_count++] =

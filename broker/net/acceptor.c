@@ -223,6 +223,9 @@ static void arrived(struct shard *shard, struct mail *mail)
         if (!arrival->is_over_limit) {
             acceptor_connection_gone(shard->broker, arrival->address);
         }
+    } else if (arrival->listener->accepted != NULL) {
+        assert(!arrival->is_over_limit);
+        arrival->listener->accepted(shard, arrival->listener, arrival->fd, arrival->address);
     } else {
         struct connection *connection = connection_open(shard, transport_from_socket(arrival->fd),
                                                         arrival->listener, arrival->address);
@@ -313,7 +316,7 @@ static bool takes_nodes(const struct acceptor *acceptor)
         found |= broker->voters[i].node_id == broker->node_id &&
                  broker->voters[i].port == acceptor->listener->port;
     }
-    return found && broker->in_cluster;
+    return found && broker->in_cluster && acceptor->listener->accepted == NULL;
 }
 
 static void log_throttling(struct acceptor *acceptor)

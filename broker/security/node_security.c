@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -175,6 +176,10 @@ static void log_unused_keys(const struct config *config, const struct listeners 
         has_tls |= protocol == SECURITY_SSL || protocol == SECURITY_SASL_SSL;
         has_sasl |= protocol == SECURITY_SASL_PLAINTEXT || protocol == SECURITY_SASL_SSL;
     }
+    const char *mqtt = config_string(config, CONFIG_OTTLA_MQTT_LISTENERS);
+    bool is_named = config_text(config, CONFIG_OTTLA_MQTT_LISTENER_NAME).length > 0;
+    has_tls |= strcasestr(mqtt, "tls:") != NULL || strcasestr(mqtt, "wss:") != NULL;
+    has_sasl |= mqtt[0] != '\0' && is_named;
     if (!has_tls) {
         config_log_unused(config, "ssl.", "No listener uses TLS, so these keys protect no client");
     }
@@ -223,6 +228,23 @@ const struct listener_security *node_security_add_http(struct node_security *sec
                                                        const struct listener *like)
 {
     const struct entry *entry = add_entry(security, like->name, like->protocol, TLS_SIDE_HTTP);
+    return entry->dial.failure == NULL ? &entry->listener : NULL;
+}
+
+const struct listener_security *node_security_add_listener(struct node_security *security,
+                                                           const struct listener *like)
+{
+    const struct entry *entry = NULL;
+    for (int i = 0; i < security->count && entry == NULL; i++) {
+        const struct entry *at = security->entries[i];
+        entry = at->is_server && at->protocol == like->protocol && view_is(like->name, at->name)
+                    ? at
+                    : NULL;
+    }
+    if (entry == NULL) {
+        entry = add_entry(security, like->name, like->protocol, TLS_SIDE_LISTENER);
+    }
+    assert(!entry->listener.requires_certificate); /* HTTP's entry is added later */
     return entry->dial.failure == NULL ? &entry->listener : NULL;
 }
 

@@ -46,6 +46,10 @@ MUST_USE enum status node_security_open(const struct config *config, struct list
 const struct listener_security *node_security_add_http(struct node_security *security,
                                                        const struct listener *like);
 
+/* The same for another listener that is not in `listeners`, with the usual handshake. */
+const struct listener_security *node_security_add_listener(struct node_security *security,
+                                                           const struct listener *like);
+
 /* Null is allowed. No connection may be left. */
 void node_security_free(struct node_security *security);
 

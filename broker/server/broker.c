@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "base/memory_cache.h"
 #include "broker/mirror/mirrors.h"
+#include "broker/mqtt/listener/service.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
 #include "broker/request/parking.h"
@@ -78,6 +79,7 @@ static void begin_stop(struct shard *shard)
     connections_close_all(shard);
     validator_cancel_all(shard);
     share_shard_stop(shard);
+    mqtt_stop(shard);
     controller_calls_end(shard);
     if (shard->replicas != NULL) {
         replicas_checkpoint_all(shard->replicas);
@@ -89,13 +91,14 @@ static void stop_asked(struct shard *shard, struct mail *mail)
 {
     (void)mail;
     shard->stop_asked = true;
+    bool is_drained = mqtt_drain(shard);
     if (shard->broker->in_cluster && shard->replicas != NULL) {
         shard->handing_over = true;
         replicas_hand_over(shard->replicas);
         if (shard->number == 0) {
             departure_begin(shard->broker);
         }
-    } else {
+    } else if (is_drained) {
         begin_stop(shard);
     }
 }
@@ -123,6 +126,13 @@ static void hand_over_tick(struct shard *shard, uint64_t now_ms)
 {
     struct broker *broker = shard->broker;
     bool is_late = now_ms + CHECKPOINTS_MS >= atomic_load(&server_of(broker)->stop_deadline_ms);
+    bool is_drained = mqtt_drain(shard);
+    if (!broker->in_cluster) {
+        if (is_late || is_drained) {
+            begin_stop(shard);
+        }
+        return;
+    }
     if (shard->handing_over && !replicas_may_hand_over(shard->replicas)) {
         shard->handing_over = false;
         atomic_fetch_sub(&broker->handing_over, 1);
@@ -133,7 +143,7 @@ static void hand_over_tick(struct shard *shard, uint64_t now_ms)
         departure_tick(broker);
     }
     bool is_led = atomic_load(&broker->handing_over) == 0;
-    if (is_late || (is_led && send_away(shard, now_ms))) {
+    if (is_late || (is_led && send_away(shard, now_ms) && is_drained)) {
         begin_stop(shard);
     }
 }
@@ -233,7 +243,7 @@ static enum status open_acceptors(struct broker *broker)
         }
         server->acceptor_count++;
     }
-    return STATUS_OK;
+    return mqtt_bind(broker);
 }
 
 static struct cluster_endpoint endpoint_of(const struct listener *listener)
@@ -459,6 +469,7 @@ static void broker_ready(struct broker *broker)
         shard_post(&broker->shards[i], mail);
     }
     start_accepting(broker);
+    mqtt_start(broker);
     for (int i = 0; i < broker->listeners.count; i++) {
         const struct listener *listener = &broker->listeners.items[i];
         if (!listener->is_controller && listener->advertised_host.data == NULL) {
@@ -548,6 +559,7 @@ static void close_shards(struct broker *broker)
             connections_close_all(&broker->shards[i]); /* requests that wait let go */
             validator_cancel_all(&broker->shards[i]);
             share_shard_stop(&broker->shards[i]);
+            mqtt_stop(&broker->shards[i]);
             controller_calls_end(&broker->shards[i]);
         }
     }
@@ -560,6 +572,7 @@ static void close_shards(struct broker *broker)
     cluster_close_links(broker); /* groups that still live would send */
     workers_free(broker->workers);
     drain_shards(broker);
+    mqtt_free(broker);
     for (int i = 0; i < broker->shard_count; i++) {
         struct shard *shard = &broker->shards[i];
         if (shard->base == NULL) {
@@ -701,6 +714,9 @@ enum status broker_configure(struct broker *broker)
     }
     if (status == STATUS_OK) {
         status = open_authorization(broker);
+    }
+    if (status == STATUS_OK) {
+        status = mqtt_configure(broker, server_of(broker)->memory.total_bytes);
     }
     if (status == STATUS_OK) {
         status = connection_quota_configure(

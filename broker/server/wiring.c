@@ -8,6 +8,7 @@
 #include "broker/api/transactions/host.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/mqtt/host.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
@@ -38,8 +39,8 @@ static void each_led(struct shard *shard,
 static const struct peer_listener replica_listener = {node_lost, node_back, each_led};
 
 /* The coordinators of the internal topics. */
-static const struct coordinator_type *const coordinator_types[] = {&group_coordinator_type,
-                                                                   &transaction_coordinator_type};
+static const struct coordinator_type *const coordinator_types[] = {
+    &group_coordinator_type, &transaction_coordinator_type, &mqtt_coordinator_type};
 
 static void prepare_group(struct shard *shard, struct group_start *start)
 {

@@ -24,7 +24,7 @@ ROOMS = {
 }
 PURE_ROOMS = ("protocol", "raft", "schema")
 PURE_COORDINATORS = tuple(f"broker/coordinator/{name}/"
-                          for name in ("common", "group", "transaction", "share"))
+                          for name in ("common", "group", "transaction", "share", "mqtt"))
 IMPURE_HEADERS = re.compile(r"sys/.*|fcntl\.h|unistd\.h|pthread\.h|threads\.h|time\.h|poll\.h|"
                             r"dirent\.h|signal\.h|netinet/.*|arpa/.*|netdb\.h|event2?/.*")
 BANNED_CALLS = {

@@ -54,6 +54,9 @@ void render_delay(struct exposition *out, const struct snapshot *snapshot);
 /* Mirrors. */
 void render_mirrors(struct exposition *out, const struct snapshot *snapshot);
 
+/* MQTT, on a node with a listener or with state of it. */
+void render_mqtt(struct exposition *out, const struct broker *broker);
+
 /* Share groups. */
 void render_share(struct exposition *out, const struct snapshot *snapshot);
 

@@ -80,6 +80,7 @@ static void respond_to_all(struct scraper *scraper)
         render_transactions(&out, scraper->snapshot);
         render_delay(&out, scraper->snapshot);
         render_mirrors(&out, scraper->snapshot);
+        render_mqtt(&out, scraper->broker);
         render_share(&out, scraper->snapshot);
         render_authorization(&out, scraper->broker, scraper->snapshot);
         render_consumers(&out, scraper->snapshot);

@@ -33,6 +33,7 @@ static void conclude(struct sasl_exchange *server, enum sasl_outcome outcome,
     assert(!login->is_valid && (outcome != SASL_DONE || server->user != NULL));
     login->is_valid = outcome == SASL_DONE;
     login->failure = server->failure;
+    login->expires_ms = server->expires_ms;
     free(login->user);
     login->user = server->user;
     server->user = NULL;
@@ -68,9 +69,10 @@ static enum sasl_outcome converse(struct sasl_exchange *client, struct sasl_exch
 static void try_password(const struct sasl_listener *sasl, enum sasl_mechanism mechanism,
                          const struct http_credentials *credentials, struct http_login *login)
 {
-    const struct jaas_option options[] = {{"username", credentials->user},
-                                          {"password", credentials->secret}};
-    const struct jaas_entry entry = {.module = "", .options = options, .option_count = 2};
+    const struct jaas_option options[] = {
+        {"username", credentials->user}, {"password", credentials->secret}, {"tokenauth", "true"}};
+    const struct jaas_entry entry = {
+        .module = "", .options = options, .option_count = credentials->is_delegated ? 3 : 2};
     const struct sasl_settings settings = {no_setting, &entry, "the Authorization header"};
     struct sasl_provider *provider = sasl_client_open(mechanism, &settings, &login->failure);
     if (provider != NULL) {
@@ -105,11 +107,13 @@ void http_credentials_verify(const struct sasl_listener *sasl,
     *login = (struct http_login){0};
     security_fail(&login->failure, "sasl.enabled.mechanisms has no mechanism for this scheme");
     if (credentials->user == NULL && http_takes_bearer(sasl)) {
+        login->mechanism = SASL_OAUTHBEARER;
         try_token(sasl, credentials->secret, login);
     }
     struct security_failure reasons = {0};
     for (int i = 0; i < PASSWORD_MECHANISMS && credentials->user != NULL && !login->is_valid; i++) {
         if (sasl->servers[password_mechanisms[i]] != NULL) {
+            login->mechanism = password_mechanisms[i];
             try_password(sasl, password_mechanisms[i], credentials, login);
             security_fail(&reasons, "%s%s%s: %s", reasons.text, reasons.text[0] != '\0' ? "; " : "",
                           sasl_mechanism_name(password_mechanisms[i]), login->failure.text);

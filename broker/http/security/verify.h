@@ -10,6 +10,8 @@ struct http_login {
     bool is_valid;
     char *user;                      /* owned; only claimed unless is_valid; null: not known */
     struct security_failure failure; /* for the log, never for the client */
+    enum sasl_mechanism mechanism;   /* the last one tried */
+    int64_t expires_ms;              /* the wall-clock end of the credential; 0: none */
 };
 
 /* Whether the listener has a mechanism for passwords, or for tokens. */

@@ -1,0 +1,23 @@
+/* Iteration over the elements of an intrusive list. */
+#ifndef OTTLA_BASE_LIST_EACH_H
+#define OTTLA_BASE_LIST_EACH_H
+
+#include "base/list.h"
+
+/* The element of a link, or null for the list's head. */
+static inline void *list_element(const struct list *list, struct list_link *link, size_t offset)
+{
+    return link == &list->head ? NULL : (char *)link - offset;
+}
+
+/* The body may remove or free the current element, but no other. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are a type and names */
+#define LIST_EACH(type, item, list, member)                                                   \
+    for (type *item = list_element(list, (list)->head.next, offsetof(type, member)),          \
+              *item##_next = NULL;                                                            \
+         item != NULL &&                                                                      \
+         (item##_next = list_element(list, item->member.next, offsetof(type, member)), true); \
+         item = item##_next)
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+#endif

@@ -1,0 +1,313 @@
+/* One MQTT connection and its session, private to this folder.
+ *
+ * Events only change fields and wake the client. Its task then handles packets, delivers, saves and
+ * writes, and only that task frees it. A packet handler that returns false is called again with the
+ * same packet after the next wake-up. */
+#ifndef OTTLA_BROKER_MQTT_LISTENER_CLIENT_H
+#define OTTLA_BROKER_MQTT_LISTENER_CLIENT_H
+
+#include <uthash.h>
+
+#include "base/list_each.h"
+#include "broker/mqtt/listener/endpoint.h"
+#include "broker/mqtt/listener/hub.h"
+#include "broker/quota/quota.h"
+#include "protocol/mqtt/record.h"
+
+enum { CLIENT_RECEIVE_MAXIMUM = 256, CLIENT_MAX_ALIASES = 16 };
+
+enum mqtt_client_state {
+    CLIENT_NEW,
+    CLIENT_LOGGING_IN,
+    CLIENT_ATTACHING, /* asks the coordinator for the session */
+    CLIENT_RESUMING,  /* waits for the feeds of its subscriptions */
+    CLIENT_ACTIVE,    /* has its CONNACK */
+    CLIENT_CLOSED,
+};
+
+struct mqtt_socket {
+    struct transport *transport; /* null: closed */
+    struct websocket *websocket; /* after the upgrade */
+    struct buffer input;
+    struct buffer output;    /* packets that are not released yet */
+    struct evbuffer *unsent; /* null: none */
+    size_t added_while_stalled;
+    uint64_t partial_ms; /* since when a large packet is arriving */
+    uint64_t stalled_ms; /* since when `unsent` has not moved; 0: it is empty */
+    bool is_reading;
+    bool has_ended; /* no more input will come */
+    bool is_broken; /* output is discarded */
+};
+
+struct mqtt_client_session {
+    struct mqtt_operation operation;
+    struct arena arena;   /* of that operation */
+    size_t covered_bytes; /* the output that it releases */
+    uint64_t save_ms;     /* when the next save is due; UINT64_MAX: never */
+    uint64_t saved_ms;
+    uint32_t expiry_seconds;
+    bool must_save; /* before more output is released */
+    bool holds_output;
+    bool is_awaited; /* a packet waits for the saves to end, so no new one is caused */
+    bool has_new_subscriptions;
+    bool has_shared; /* has had a shared subscription, so even a clean session is stored */
+    bool is_attached;
+    bool is_resumed;
+    bool must_detach;
+    bool discards_will;
+};
+
+/* Messages from the client. */
+struct mqtt_inbound {
+    struct list writes; /* in the order of arrival */
+    uint32_t write_count;
+    uint32_t unacknowledged; /* the writes of QoS 1 and 2 */
+    uint32_t inherited;      /* the ids that an earlier connection received */
+    struct buffer received;  /* unreleased QoS 2 packet ids */
+    struct mqtt_progress_intent intent;
+    char **aliases;
+    uint8_t path; /* of the writes */
+};
+
+/* Messages to the client. */
+struct mqtt_outbound {
+    struct buffer deliveries; /* struct mqtt_progress_delivery, oldest first */
+    uint32_t sent;            /* the first so many were sent on this connection */
+    uint32_t window;
+    uint32_t max_packet_bytes;
+    uint16_t last_packet_id;
+    uint16_t max_aliases;
+    bool awaits_window;
+    char **aliases;
+    struct list cursors; /* of the feeds whose head it has not reached */
+    struct mqtt_waiter waiter;
+    struct retained_scan *scan;
+    uint32_t pending_scans; /* subscriptions that still need their retained messages */
+};
+
+struct mqtt_subscription {
+    struct filter_entry entry;
+    struct list_link link;
+    struct mqtt_client *client;
+    struct mqtt_subscription *next_match;
+    struct mqtt_subscriptions_item item; /* owns its starts */
+    struct view pattern;
+    uint64_t topics;
+    struct mqtt_share *share; /* null: not shared */
+    uint8_t filter[];
+};
+
+struct mqtt_client {
+    UT_hash_handle hh;
+    int64_t connection;
+    struct mqtt_hub *hub;
+    const struct mqtt_endpoint *endpoint;
+    enum mqtt_client_state state;
+    enum mqtt_reason eviction; /* it closes with this after the input that has arrived */
+    uint8_t version;
+    bool is_blocked; /* a whole packet waits */
+    uint16_t keep_alive_s;
+    unsigned callbacks; /* outstanding ones, beside writes and the session's operation */
+    struct view id, user, address;
+    char *names[3];       /* their bytes, as C strings */
+    uint64_t active_ms;   /* of the last packet, or of the close */
+    uint64_t deadline_ms; /* of the login or eviction; UINT64_MAX: none */
+    uint64_t input_resume_ms, output_resume_ms;
+    size_t charged[POOL_COUNT];
+    size_t alias_bytes;
+    struct shard_task task;
+    struct list_link polling;
+    struct mqtt_handshake *handshake; /* until the CONNACK */
+    struct mqtt_login *login;         /* during an authentication */
+    const char *auth_method;          /* null: no enhanced authentication */
+    struct mqtt_socket socket;
+    struct mqtt_client_session session;
+    struct mqtt_inbound in;
+    struct mqtt_outbound out;
+
+    struct list subscriptions;
+    uint32_t subscription_count, share_count, last_serial;
+    size_t subscription_bytes;
+    uint64_t held_topics;
+    uint64_t own_topics; /* of the subscriptions that are not shared */
+    uint64_t barrier;
+    struct mqtt_subscription *matches;
+    struct mqtt_client *next_matched;
+};
+
+/* client.c. Takes over an accepted socket. */
+void mqtt_client_open(struct mqtt_hub *hub, const struct mqtt_endpoint *endpoint, int fd,
+                      const char *address);
+
+/* These run its task: in this turn of the loop, in the next one, or after a few milliseconds. */
+void mqtt_client_wake(struct mqtt_client *client);
+void mqtt_client_yield(struct mqtt_client *client);
+void mqtt_client_poll(struct mqtt_client *client);
+
+/* Sets its id, user or address to a copy of the text, once. */
+void mqtt_client_set_name(struct mqtt_client *client, struct view *name, struct view text);
+
+/* Checks its deadlines. */
+void mqtt_client_tick(struct mqtt_client *client, uint64_t now_ms);
+
+/* Ends the connection, and sends an error if the protocol has a packet for it. */
+void mqtt_client_close(struct mqtt_client *client, enum mqtt_reason reason);
+
+/* The same after the packets that have arrived, which may be acknowledgements and a DISCONNECT. */
+void mqtt_client_evict(struct mqtt_client *client, enum mqtt_reason reason);
+
+/* Updates its part of the hub's pools. */
+void mqtt_client_account(struct mqtt_client *client);
+
+/* Charges a client quota, and pauses the input or the deliveries if it is exceeded. */
+void mqtt_client_charge(struct mqtt_client *client, enum quota_type type, double amount);
+
+/* socket.c: the life cycle of the byte stream. Ending it leaves time to read the last packet. */
+void mqtt_socket_open(struct mqtt_client *client, int fd);
+void mqtt_socket_read(struct mqtt_client *client);
+void mqtt_socket_end(struct mqtt_client *client);
+void mqtt_socket_close(struct mqtt_client *client);
+
+/* Removes handled input, and turns reading on or off. */
+void mqtt_socket_consume(struct mqtt_client *client, size_t bytes);
+
+/* Sends the first bytes of the output. */
+void mqtt_socket_release(struct mqtt_client *client, size_t bytes);
+
+/* The output that the kernel does not have yet. */
+size_t mqtt_socket_buffered(const struct mqtt_client *client);
+
+/* connect.c: from CONNECT to CONNACK. */
+void mqtt_handle_connect(struct mqtt_client *client, struct view bytes);
+void mqtt_connect_logged_in(struct mqtt_client *client, struct view auth_properties);
+void mqtt_connect_continue(struct mqtt_client *client);
+void mqtt_connect_free(struct mqtt_client *client);
+
+/* login.c: authentication, which ends in mqtt_connect_logged_in or a close. */
+void mqtt_login_start(struct mqtt_client *client, const struct mqtt_packet *connect);
+bool mqtt_handle_auth(struct mqtt_client *client, const struct mqtt_packet *packet);
+bool mqtt_login_awaits_client(const struct mqtt_client *client);
+void mqtt_login_cancel(struct mqtt_client *client);
+
+/* session.c. Notes a change that must be stored before further output, or within some time. */
+void mqtt_session_changed(struct mqtt_client *client);
+void mqtt_session_save_within(struct mqtt_client *client, uint64_t wait_ms);
+
+/* Whether output waits for a save. */
+bool mqtt_session_holds_output(const struct mqtt_client *client);
+
+/* The opposite, for a packet that waits until it is true. */
+bool mqtt_session_await(struct mqtt_client *client);
+
+/* Releases the output, or starts the save that it waits for. */
+void mqtt_session_flush(struct mqtt_client *client);
+
+/* Starts a save that is due. */
+void mqtt_session_tick(struct mqtt_client *client, uint64_t now_ms);
+
+/* Takes over the stored MqttProgress. False while this node's metadata is older than it. */
+bool mqtt_session_restore(struct mqtt_client *client, struct view stored);
+
+/* Gives up the session of a closed client. True once that is done. */
+bool mqtt_session_detach(struct mqtt_client *client);
+
+/* publish.c. The message of a PUBLISH or will; its properties are in the hub's scratch buffer. */
+struct mqtt_message mqtt_message_of(struct mqtt_client *client, const struct mqtt_packet *packet,
+                                    struct view properties);
+
+/* The handlers of PUBLISH and PUBREL. */
+bool mqtt_handle_publish(struct mqtt_client *client, struct mqtt_packet *packet);
+bool mqtt_handle_release(struct mqtt_client *client, const struct mqtt_packet *packet);
+
+/* subscribe.c. The handlers of SUBSCRIBE and UNSUBSCRIBE. */
+bool mqtt_handle_subscribe(struct mqtt_client *client, const struct mqtt_packet *packet);
+bool mqtt_handle_unsubscribe(struct mqtt_client *client, const struct mqtt_packet *packet);
+
+/* The subscriptions as MqttSubscriptions. */
+void mqtt_subscriptions_restore(struct mqtt_client *client, struct view stored);
+struct view mqtt_subscriptions_encode(struct mqtt_client *client, struct arena *arena);
+void mqtt_subscriptions_free(struct mqtt_client *client);
+
+/* The offset from which the subscription matches the records of the message's partition. */
+int64_t mqtt_subscription_start(const struct mqtt_subscription *subscription,
+                                const struct mqtt_message *message);
+
+/* Whether its start and No Local allow a message that its filter matches. */
+bool mqtt_subscription_wants(const struct mqtt_subscription *subscription,
+                             const struct mqtt_message *message);
+
+/* The client's subscriptions that match and are not shared, linked by next_match. */
+struct mqtt_subscription *mqtt_subscriptions_match(struct mqtt_client *client,
+                                                   const struct mqtt_message *message);
+
+/* Whether the client may use the filter, or read the topic. */
+bool mqtt_may_read(const struct mqtt_client *client, struct view name, bool is_shared,
+                   const char *action);
+
+/* delivery.c. Whether the client is connected, reading and within its quota. */
+bool mqtt_delivery_is_open(const struct mqtt_client *client);
+
+/* Whether a message of this size fits now. If not, the client will be woken. */
+bool mqtt_delivery_has_room(struct mqtt_client *client, size_t bytes);
+
+/* How many more deliveries the window allows. */
+uint32_t mqtt_delivery_credit(const struct mqtt_client *client);
+
+enum mqtt_origin { FROM_LOG, FROM_OFFLINE_LOG, FROM_RETAINED };
+
+/* Sends one copy for the matching subscriptions, or skips it. False if there is no room. */
+bool mqtt_deliver(struct mqtt_client *client, const struct mqtt_message *message,
+                  const struct mqtt_subscription *matches, enum mqtt_origin origin);
+
+/* Sends the stored and the assigned deliveries. True if none is left. */
+bool mqtt_deliver_queued(struct mqtt_client *client);
+
+/* The handler of PUBACK, PUBREC and PUBCOMP. */
+void mqtt_handle_ack(struct mqtt_client *client, const struct mqtt_packet *packet);
+
+/* backlog.c. The callback of the feeds. */
+void mqtt_dispatch(struct mqtt_feed *feed, const struct mqtt_message *message);
+
+/* The offset of the next record that the client has to look at. */
+int64_t mqtt_backlog_position(const struct mqtt_client *client, const struct mqtt_feed *feed);
+
+/* Sets the cursors from the stored positions, and the reverse. */
+void mqtt_backlog_restore(struct mqtt_client *client, const struct mqtt_progress *progress);
+void mqtt_backlog_store(const struct mqtt_client *client, struct arena *arena,
+                        struct mqtt_progress *progress);
+
+/* Delivers from the cursors. */
+void mqtt_backlog_run(struct mqtt_client *client);
+
+/* Drops the cursors that no subscription needs. */
+void mqtt_backlog_prune(struct mqtt_client *client);
+
+/* retained_scan.c. Delivers the retained messages of new subscriptions. True if none is left. */
+bool mqtt_scan_run(struct mqtt_client *client);
+
+/* The last topic that the scan has handled. Setting the null view ends the scan. */
+struct view mqtt_scan_position(const struct mqtt_client *client);
+void mqtt_scan_set_position(struct mqtt_client *client, struct view topic);
+
+/* Whether a lookup is in flight. Subscriptions must not change meanwhile. */
+bool mqtt_scan_is_waiting(const struct mqtt_client *client);
+
+/* Sets whether the subscription needs its retained messages. */
+void mqtt_scan_mark(struct mqtt_subscription *subscription, bool is_needed);
+
+/* share.c: a member of a shared subscription. */
+struct mqtt_share *mqtt_share_new(void);
+void mqtt_share_free(struct mqtt_share *share);
+
+/* The group may have new messages. */
+void mqtt_share_notify(struct mqtt_subscription *subscription);
+
+/* Whether a save would advance a shared subscription. */
+bool mqtt_shares_are_due(struct mqtt_client *client);
+
+/* Adds the members' offers to a save, and takes their messages from its result. */
+void mqtt_shares_offer(struct mqtt_client *client, struct arena *arena,
+                       struct mqtt_state_request_operation *save);
+void mqtt_shares_take(struct mqtt_client *client, const struct mqtt_state_response_result *result);
+
+#endif

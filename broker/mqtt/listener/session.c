@@ -1,0 +1,183 @@
+/* Saves a client's session to the coordinator. A packet that depends on a change, such as a PUBLISH
+ * with a new packet id, is held until that change has committed. Changes whose loss only repeats a
+ * packet are saved a little later. */
+#include <assert.h>
+
+#include "broker/metadata/topic_image.h"
+#include "broker/mqtt/listener/client.h"
+#include "broker/replica/replicas.h"
+#include "io/clock.h"
+
+enum { CHECKPOINT_MS = 30000, SHARE_POLL_MS = 400 };
+
+static bool is_stored(const struct mqtt_client *client)
+{
+    return client->session.expiry_seconds > 0 || client->session.has_shared;
+}
+
+void mqtt_session_changed(struct mqtt_client *client)
+{
+    client->session.must_save |= is_stored(client);
+}
+
+void mqtt_session_save_within(struct mqtt_client *client, uint64_t wait_ms)
+{
+    if (wait_ms == 0) {
+        client->session.save_ms = 0;
+    } else if (is_stored(client) && client->session.save_ms == UINT64_MAX) {
+        client->session.save_ms = clock_monotonic_ms() + wait_ms;
+    }
+}
+
+bool mqtt_session_holds_output(const struct mqtt_client *client)
+{
+    return client->session.must_save || client->session.holds_output;
+}
+
+bool mqtt_session_await(struct mqtt_client *client)
+{
+    client->session.is_awaited = mqtt_session_holds_output(client);
+    return !client->session.is_awaited;
+}
+
+bool mqtt_session_restore(struct mqtt_client *client, struct view stored)
+{
+    struct mqtt_progress progress;
+    struct arena arena;
+    bool is_current = true;
+    assert(!client->session.is_resumed);
+    arena_init(&arena, SIZE_MAX);
+    mqtt_data_decode(&mqtt_progress_type, stored, &arena, &progress);
+    for (int32_t i = 0; i < progress.positions_count; i++) {
+        const struct topic_image *topic =
+            replicas_topic_by_id(client->hub->shard->replicas, progress.positions[i].topic_id);
+        is_current &= topic == NULL || topic_image_has(topic, progress.positions[i].partition);
+    }
+    if (is_current) {
+        mqtt_backlog_restore(client, &progress);
+        buffer_append(&client->out.deliveries, progress.deliveries,
+                      (size_t)progress.deliveries_count * sizeof *progress.deliveries);
+        for (int32_t i = 0; i < progress.deliveries_count; i++) {
+            uint32_t serial = progress.deliveries[i].subscription;
+            client->last_serial = serial > client->last_serial ? serial : client->last_serial;
+        }
+        client->in.inherited = (uint32_t)progress.received.length / 2;
+        buffer_append(&client->in.received, progress.received.data,
+                      (size_t)client->in.inherited * 2);
+        client->in.intent = progress.intent;
+        client->out.last_packet_id = progress.last_packet_id;
+        if (client->out.pending_scans > 0) {
+            mqtt_scan_set_position(client, progress.retained_after);
+        }
+        client->session.is_resumed = true;
+        client->session.saved_ms = clock_monotonic_ms();
+    }
+    arena_free(&arena);
+    return is_current;
+}
+
+static struct view encode_progress(struct mqtt_client *client, struct arena *arena)
+{
+    assert(client->session.is_resumed);
+    struct mqtt_progress progress = {
+        .deliveries = (void *)client->out.deliveries.data,
+        .deliveries_count = (int32_t)(client->out.deliveries.length / sizeof *progress.deliveries),
+        .received = buffer_view(&client->in.received),
+        .retained_after = mqtt_scan_position(client),
+        .last_packet_id = client->out.last_packet_id,
+        .intent = client->in.intent};
+    mqtt_backlog_store(client, arena, &progress);
+    return arena_copy(arena,
+                      mqtt_data_encode(&mqtt_progress_type, &progress, &client->hub->scratch));
+}
+
+static void saved(struct mqtt_operation *operation, const struct mqtt_state_response_result *result)
+{
+    struct mqtt_client *client = container_of(operation, struct mqtt_client, session.operation);
+    struct mqtt_client_session *session = &client->session;
+    arena_free(&session->arena);
+    mqtt_client_wake(client);
+    if (operation->request.kind == MQTT_DETACH || result->reason == MQTT_TAKEN_OVER) {
+        client->hub->attached -= session->is_attached;
+        mqtt_count(client->hub->shard, MQTT_METRIC_CLIENTS, -session->is_attached);
+        session->is_attached = false;
+        session->must_detach = false;
+    }
+    if (result->reason != MQTT_OK) {
+        session->is_resumed = false; /* the stored state stays as it is */
+        mqtt_client_close(client, client->eviction != MQTT_OK
+                                      ? client->eviction
+                                      : (uint8_t)result->reason | MQTT_ERROR);
+    }
+    if (client->state == CLIENT_ACTIVE) {
+        mqtt_socket_release(client, session->covered_bytes);
+        session->holds_output = false;
+        mqtt_shares_take(client, result);
+        session->is_awaited = false;
+    }
+}
+
+static void save(struct mqtt_client *client, enum mqtt_operation_kind kind)
+{
+    struct mqtt_client_session *session = &client->session;
+    struct mqtt_state_request_operation *request = &session->operation.request;
+    assert(!mqtt_operation_is_pending(&session->operation));
+    *request = (struct mqtt_state_request_operation){
+        .kind = (int8_t)kind,
+        .flags = session->discards_will ? MQTT_DISCARD_WILL : 0,
+        .expiry_seconds = session->expiry_seconds,
+        .connection = client->connection,
+        .name = client->id};
+    if (session->is_resumed && is_stored(client)) {
+        request->body = encode_progress(client, &session->arena);
+        mqtt_shares_offer(client, &session->arena, request);
+    }
+    if (session->is_resumed && session->has_new_subscriptions &&
+        (kind == MQTT_SAVE || is_stored(client))) {
+        request->subscriptions = mqtt_subscriptions_encode(client, &session->arena);
+    }
+    session->covered_bytes = client->socket.output.length;
+    session->holds_output = session->must_save;
+    session->must_save = session->has_new_subscriptions = false;
+    session->save_ms = UINT64_MAX;
+    session->saved_ms = clock_monotonic_ms();
+    session->operation.done = saved;
+    mqtt_channel_add(&client->hub->sessions, &session->operation);
+}
+
+void mqtt_session_flush(struct mqtt_client *client)
+{
+    struct mqtt_client_session *session = &client->session;
+    if (!mqtt_session_holds_output(client)) {
+        mqtt_socket_release(client, client->socket.output.length);
+    }
+    if (client->state == CLIENT_ACTIVE && !mqtt_operation_is_pending(&session->operation) &&
+        (session->must_save || session->save_ms == 0 || mqtt_shares_are_due(client))) {
+        save(client, MQTT_SAVE);
+    }
+}
+
+/* An idle session saves its positions too, or it would scan a long backlog after a crash. Members
+ * poll for the messages of a member that has left. */
+void mqtt_session_tick(struct mqtt_client *client, uint64_t now_ms)
+{
+    struct mqtt_client_session *session = &client->session;
+    assert(client->state == CLIENT_ACTIVE);
+    uint64_t period_ms =
+        client->share_count > 0 || session->has_new_subscriptions ? SHARE_POLL_MS : CHECKPOINT_MS;
+    bool has_news =
+        session->has_new_subscriptions || (is_stored(client) && client->subscription_count > 0);
+    if (now_ms >= session->save_ms || (has_news && now_ms >= session->saved_ms + period_ms)) {
+        session->save_ms = 0;
+        mqtt_client_wake(client);
+    }
+}
+
+bool mqtt_session_detach(struct mqtt_client *client)
+{
+    assert(client->state == CLIENT_CLOSED && client->in.write_count == 0);
+    if (client->session.must_detach && !mqtt_operation_is_pending(&client->session.operation)) {
+        save(client, MQTT_DETACH);
+    }
+    return !client->session.must_detach;
+}

@@ -1,0 +1,277 @@
+/* A client's subscriptions. A new one starts at the heads of the feeds, once those have reached the
+ * end of the log, so it gets exactly the messages that commit from then on. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "broker/mqtt/listener/client.h"
+#include "protocol/mqtt/topic.h"
+
+enum { MAX_SHARES = 32, MAX_STORED_BYTES = 1024 * 1024 };
+
+bool mqtt_may_read(const struct mqtt_client *client, struct view name, bool is_shared,
+                   const char *action)
+{
+    const struct mqtt_question question = {client->user, client->id, MQTT_READ, name, is_shared};
+    return mqtt_may(client->hub->shard, &question, client->address, action);
+}
+
+static size_t size_of(const struct mqtt_subscriptions_item *item)
+{
+    return sizeof(struct mqtt_subscription) + item->filter.length +
+           (size_t)item->starts_count * sizeof *item->starts;
+}
+
+static struct mqtt_subscription *add(struct mqtt_client *client,
+                                     const struct mqtt_subscriptions_item *item)
+{
+    struct mqtt_subscription *added = memory_new_zero(1, sizeof *added + item->filter.length);
+    size_t starts_bytes = (size_t)item->starts_count * sizeof *item->starts;
+    added->client = client;
+    added->item = *item;
+    added->item.filter.data = memcpy(added->filter, item->filter.data, item->filter.length);
+    added->item.starts =
+        starts_bytes > 0 ? memcpy(memory_new(starts_bytes), item->starts, starts_bytes) : NULL;
+    added->pattern = mqtt_filter_pattern(added->item.filter);
+    assert(added->pattern.length > 0);
+    added->topics = mqtt_rules_topics(client->hub->rules, added->pattern);
+    if (mqtt_filter_is_shared(item->filter)) {
+        added->share = mqtt_share_new();
+        client->share_count++;
+        client->session.has_shared = true;
+    }
+    filter_tree_add(&client->hub->tree, added->pattern, &added->entry);
+    list_push_back(&client->subscriptions, &added->link);
+    client->subscription_count++;
+    client->subscription_bytes += size_of(item);
+    client->out.pending_scans += item->needs_retained;
+    client->last_serial = item->serial > client->last_serial ? item->serial : client->last_serial;
+    mqtt_count(client->hub->shard, MQTT_METRIC_SUBSCRIPTIONS, 1);
+    mqtt_client_account(client);
+    return added;
+}
+
+static void drop(struct mqtt_client *client, struct mqtt_subscription *subscription)
+{
+    assert(client->subscription_count > 0 && subscription->client == client);
+    mqtt_scan_mark(subscription, false);
+    filter_tree_remove(&client->hub->tree, &subscription->entry);
+    list_remove(&subscription->link);
+    client->subscription_count--;
+    client->subscription_bytes -= size_of(&subscription->item);
+    client->share_count -= subscription->share != NULL;
+    mqtt_count(client->hub->shard, MQTT_METRIC_SUBSCRIPTIONS, -1);
+    mqtt_share_free(subscription->share);
+    free(subscription->item.starts);
+    free(subscription);
+}
+
+static void hold_topics(struct mqtt_client *client)
+{
+    uint64_t topics = 0;
+    client->own_topics = 0;
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): drop unlinks an item before it frees it */
+    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+        topics |= at->topics;
+        client->own_topics |= at->share == NULL ? at->topics : 0;
+    }
+    mqtt_backlog_prune(client);
+    mqtt_feeds_hold(&client->hub->feeds, &client->held_topics, topics);
+}
+
+static struct mqtt_subscription *find(const struct mqtt_client *client, struct view filter)
+{
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): drop unlinks an item before it frees it */
+    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+        if (view_equal(at->item.filter, filter)) {
+            return at;
+        }
+    }
+    return NULL;
+}
+
+/* Null at a limit. Starts are needed where the client is behind, and for a new group. */
+static struct mqtt_subscription *add_new(struct mqtt_client *client, struct view filter)
+{
+    struct mqtt_hub *hub = client->hub;
+    bool is_shared = mqtt_filter_is_shared(filter);
+    uint64_t topics = mqtt_rules_topics(hub->rules, mqtt_filter_pattern(filter));
+    struct mqtt_subscriptions_item item = {.filter = filter, .serial = client->last_serial + 1};
+    if (client->subscription_count >=
+            (uint32_t)config_int(hub->shard->broker->config, CONFIG_OTTLA_MQTT_MAX_SUBSCRIPTIONS) ||
+        client->subscription_bytes >= MAX_STORED_BYTES ||
+        (is_shared && client->share_count >= MAX_SHARES) || mqtt_pool_is_full(hub, POOL_SESSIONS)) {
+        return NULL;
+    }
+    hub->scratch.length = 0;
+    for (struct mqtt_feed *feed = NULL;
+         (feed = mqtt_feeds_next(&hub->feeds, topics, feed)) != NULL;) {
+        const struct mqtt_subscriptions_start start = {
+            .topic_id = feed->topic_id, .partition = feed->partition, .offset = feed->head};
+        assert(feed->head >= 0);
+        if (is_shared || mqtt_backlog_position(client, feed) < feed->head) {
+            buffer_append(&hub->scratch, &start, sizeof start);
+            item.starts_count++;
+        }
+    }
+    item.starts = (void *)hub->scratch.data;
+    return add(client, &item);
+}
+
+/* The granted QoS, or an error. */
+static uint8_t subscribe(struct mqtt_client *client, struct view filter, uint8_t options,
+                         uint32_t identifier)
+{
+    if (!mqtt_may_read(client, mqtt_filter_pattern(filter), mqtt_filter_is_shared(filter),
+                       "MqttSubscribe")) {
+        return MQTT_NOT_AUTHORIZED;
+    }
+    struct mqtt_subscription *subscription = find(client, filter);
+    bool gets_retained = !(options & MQTT_RETAINED_NEVER) &&
+                         (subscription == NULL || !(options & MQTT_RETAINED_IF_NEW));
+    subscription = subscription != NULL ? subscription : add_new(client, filter);
+    if (subscription == NULL) {
+        return MQTT_QUOTA_EXCEEDED;
+    }
+    subscription->item.options = (int8_t)options;
+    subscription->item.identifier = identifier;
+    if (gets_retained && subscription->share == NULL) {
+        mqtt_scan_mark(subscription, true);
+    }
+    return options & MQTT_QOS_MASK;
+}
+
+static void respond(struct mqtt_client *client, enum mqtt_type type, uint16_t id,
+                    struct buffer *reasons)
+{
+    size_t before = client->socket.output.length;
+    assert(reasons->length > 0);
+    hold_topics(client);
+    client->session.has_new_subscriptions = true;
+    mqtt_session_changed(client);
+    mqtt_put_suback(&client->socket.output, client->version, type, id, buffer_view(reasons));
+    buffer_free(reasons);
+    if (client->socket.output.length - before > client->out.max_packet_bytes) {
+        client->socket.output.length = before;
+        mqtt_client_close(client, MQTT_TOO_LARGE);
+    }
+}
+
+bool mqtt_handle_subscribe(struct mqtt_client *client, const struct mqtt_packet *packet)
+{
+    struct mqtt_hub *hub = client->hub;
+    uint64_t topics = 0;
+    uint8_t options;
+    for (struct view rest = packet->payload; rest.length > 0;) {
+        struct view pattern = mqtt_filter_pattern(mqtt_next_filter(&rest, &options));
+        topics |= mqtt_may_read(client, pattern, false, NULL)
+                      ? mqtt_rules_topics(hub->rules, pattern)
+                      : 0;
+    }
+    mqtt_feeds_hold(&hub->feeds, &client->held_topics, client->held_topics | topics);
+    if (!mqtt_feeds_sync(&hub->feeds, topics, &client->barrier, &client->out.waiter)) {
+        return false;
+    }
+    struct buffer reasons = {0};
+    uint32_t identifier =
+        (uint32_t)mqtt_property_number(packet->properties, MQTT_SUBSCRIPTION_ID, 0);
+    for (struct view rest = packet->payload; rest.length > 0;) {
+        struct view filter = mqtt_next_filter(&rest, &options);
+        *buffer_extend(&reasons, 1) = subscribe(client, filter, options, identifier);
+    }
+    respond(client, MQTT_SUBACK, packet->id, &reasons);
+    mqtt_scan_run(client); /* before the client's next packet can change a retained message */
+    return true;
+}
+
+bool mqtt_handle_unsubscribe(struct mqtt_client *client, const struct mqtt_packet *packet)
+{
+    struct buffer reasons = {0};
+    assert(!mqtt_scan_is_waiting(client));
+    if (client->share_count > 0 && !mqtt_session_await(client)) {
+        return false; /* the group must first learn which entries this member has taken */
+    }
+    for (struct view rest = packet->payload; rest.length > 0;) {
+        struct mqtt_subscription *subscription = find(client, mqtt_next_filter(&rest, NULL));
+        *buffer_extend(&reasons, 1) = subscription != NULL ? MQTT_OK : MQTT_NO_SUBSCRIPTION;
+        if (subscription != NULL) {
+            drop(client, subscription);
+        }
+    }
+    respond(client, MQTT_UNSUBACK, packet->id, &reasons);
+    return true;
+}
+
+void mqtt_subscriptions_restore(struct mqtt_client *client, struct view stored)
+{
+    struct mqtt_subscriptions all;
+    struct arena arena;
+    assert(client->subscription_count == 0);
+    arena_init(&arena, SIZE_MAX);
+    mqtt_data_decode(&mqtt_subscriptions_type, stored, &arena, &all);
+    for (int32_t i = 0; i < all.items_count; i++) {
+        if (mqtt_filter_is_valid(all.items[i].filter)) {
+            add(client, &all.items[i]);
+        }
+    }
+    arena_free(&arena);
+    hold_topics(client);
+}
+
+struct view mqtt_subscriptions_encode(struct mqtt_client *client, struct arena *arena)
+{
+    struct mqtt_subscriptions all = {
+        .items = arena_take(arena, client->subscription_count + 1, sizeof *all.items)};
+    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+        all.items[all.items_count++] = at->item;
+    }
+    assert((uint32_t)all.items_count == client->subscription_count);
+    return arena_copy(arena,
+                      mqtt_data_encode(&mqtt_subscriptions_type, &all, &client->hub->scratch));
+}
+
+void mqtt_subscriptions_free(struct mqtt_client *client)
+{
+    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+        drop(client, at);
+    }
+    hold_topics(client);
+    assert(client->subscription_bytes == 0 && list_is_empty(&client->out.cursors));
+}
+
+int64_t mqtt_subscription_start(const struct mqtt_subscription *subscription,
+                                const struct mqtt_message *message)
+{
+    for (int32_t i = 0; i < subscription->item.starts_count; i++) {
+        const struct mqtt_subscriptions_start *start = &subscription->item.starts[i];
+        if (start->partition == message->partition &&
+            uuid_equal(start->topic_id, message->topic_id)) {
+            return start->offset;
+        }
+    }
+    return 0;
+}
+
+bool mqtt_subscription_wants(const struct mqtt_subscription *subscription,
+                             const struct mqtt_message *message)
+{
+    assert(subscription->share == NULL);
+    return message->offset >= mqtt_subscription_start(subscription, message) &&
+           !((subscription->item.options & MQTT_NO_LOCAL) &&
+             view_equal(message->client_id, subscription->client->id));
+}
+
+struct mqtt_subscription *mqtt_subscriptions_match(struct mqtt_client *client,
+                                                   const struct mqtt_message *message)
+{
+    struct mqtt_subscription *matches = NULL;
+    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+        if (at->share == NULL && mqtt_filter_covers(at->pattern, message->topic) &&
+            mqtt_subscription_wants(at, message)) {
+            at->next_match = matches;
+            matches = at;
+        }
+    }
+    return matches;
+}
