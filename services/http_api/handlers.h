@@ -43,6 +43,10 @@ api_handler api_list_users, api_put_user, api_delete_user, api_list_acls, api_cr
 api_handler api_list_mirrors, api_get_mirror, api_create_mirror, api_alter_mirror, api_pause_mirror,
     api_resume_mirror, api_promote_mirror, api_delete_mirror;
 
+/* mqtt.c */
+api_handler api_list_mqtt_clients, api_list_mqtt_sessions, api_list_mqtt_retained,
+    api_disconnect_mqtt_client, api_delete_mqtt_session;
+
 /* about.c: asks first, so that an optional figure leaves no denial in the audit log. */
 bool api_may_describe_cluster(struct exchange *exchange);
 

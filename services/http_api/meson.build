@@ -18,6 +18,7 @@ http_api_sources = [openapi_document] + files(
   'json_scan.c',
   'log_figures.c',
   'mirrors.c',
+  'mqtt.c',
   'produce.c',
   'read.c',
   'replay.c',

@@ -414,6 +414,37 @@ def transaction_paths() -> Json:
     }
 
 
+def mqtt_paths() -> Json:
+    """MQTT clients, sessions and retained messages."""
+    expiry = about(nullable(INT), "Counted from the disconnect or the publication; null: never.")
+    session = members(
+        client_id=TEXT,
+        user=TEXT,
+        address=TEXT,
+        node=about(nullable(INT), "The broker of its connection; null while it is offline."),
+        version=one_of("3.1 3.1.1 5"),
+        has_will=FLAG,
+        since_ms=about(INT, "When it connected or disconnected."),
+        expiry_seconds=expiry,
+        subscription_count=INT,
+        subscriptions=about(array(TEXT), "The first 20 filters."),
+    )
+    retained = members(
+        topic=TEXT, user=TEXT, qos=INT, size_bytes=INT, timestamp_ms=INT, expiry_seconds=expiry
+    )
+    return {
+        "/mqtt/clients": {"get": operation("The MQTT clients.", page(session), query=PAGING)},
+        "/mqtt/clients/{client}": {"delete": operation("Starts to disconnect an MQTT client.")},
+        "/mqtt/sessions": {
+            "get": operation("The persistent MQTT sessions.", page(session), query=PAGING)
+        },
+        "/mqtt/sessions/{client}": {"delete": operation("Ends an MQTT session.")},
+        "/mqtt/retained": {
+            "get": operation("The retained MQTT messages.", page(retained), query=PAGING)
+        },
+    }
+
+
 def mirror_paths() -> Json:
     """Mirrors of other clusters."""
     states = "running paused draining promoting deleting promoted"
@@ -528,6 +559,7 @@ def document(version: str) -> Json:
         group_paths,
         transaction_paths,
         mirror_paths,
+        mqtt_paths,
         security_paths,
     ):
         for path, operations in part().items():

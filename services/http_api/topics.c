@@ -66,7 +66,7 @@ json_t *api_list_topics(struct exchange *exchange)
 bool api_check_not_internal(struct exchange *exchange, const char *topic, const char *change)
 {
     static const char *const names[] = {"__consumer_offsets", "__transaction_state",
-                                        "__share_group_state"};
+                                        "__share_group_state", "__mqtt_state"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (strcmp(topic, names[i]) == 0) {
             api_fail(exchange, KAFKA_INVALID_TOPIC_EXCEPTION,

@@ -10,6 +10,7 @@ const PATHS = {
   transactions: "M2 5h11.5L11 2.5M14 11H2.5L5 13.5",
   security: "M8 1.5l5.5 2V8c0 3-2.5 5.5-5.5 6.5C5 13.5 2.5 11 2.5 8V3.5zM5.8 8l1.6 1.6 3-3.2",
   cluster: "M2 2.5h12V7H2zM2 9h12v4.5H2zM4.5 4.75h.1M4.5 11.25h.1",
+  mqtt: "M3 13h.1M3 8a5 5 0 0 1 5 5M3 3a10 10 0 0 1 10 10",
   search: `${ring(7, 7, 4.5)}M10.5 10.5L14 14`,
   filter: "M2 4h12M4.5 8h7M6.5 12h3",
   plus: "M8 3v10M3 8h10",

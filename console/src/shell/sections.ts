@@ -4,6 +4,7 @@ import type { IconName } from "../components/Icon";
 import { ClusterSection } from "../pages/cluster/ClusterSection";
 import { GroupsSection } from "../pages/groups/GroupsSection";
 import { MirrorsSection } from "../pages/mirrors/MirrorsSection";
+import { MqttSection } from "../pages/mqtt/MqttSection";
 import { OverviewPage } from "../pages/overview/OverviewPage";
 import { SchemasSection } from "../pages/schemas/SchemasSection";
 import { SecuritySection } from "../pages/security/SecuritySection";
@@ -34,6 +35,7 @@ export const sections: Section[] = [
     key: "x",
     Page: TransactionsSection,
   },
+  { id: "mqtt", label: "MQTT", icon: "mqtt", key: "q", Page: MqttSection },
   { id: "mirrors", label: "Mirrors", icon: "copy", key: "m", Page: MirrorsSection },
   { id: "security", label: "Security", icon: "security", key: "s", Page: SecuritySection },
   { id: "cluster", label: "Cluster", icon: "cluster", key: "c", Page: ClusterSection },
