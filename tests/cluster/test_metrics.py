@@ -38,6 +38,7 @@ def commit(client, group, offsets):
 
 def used_broker_scrape():
     settings = {**SMALL, **listener(), **AUTHORIZER, "super.users": "User:ANONYMOUS"}
+    settings["ottla.mqtt.listeners"] = "tcp://127.0.0.1:0"
     with Broker(settings) as broker, Client(broker.port) as client:
         client.create_topic("t", 2, ottla_delayed_delivery_enable="true")
         client.produce("t", 0, batch([b"x"]))

@@ -8,6 +8,7 @@ import hashlib
 import os
 import sys
 
+from mqtt_seeds import mqtt_seeds
 from schema_seeds import registry_seeds, schema_seeds
 from store_seeds import stores_seeds
 from takeover_seeds import takeover_seeds
@@ -154,7 +155,7 @@ def delay_seeds():
 
 def main():
     makers = {'http': http_seeds, 'search': search_seeds, 'delay': delay_seeds,
-              'legacy': legacy_seeds, 'mirror': batch_seeds,
+              'legacy': legacy_seeds, 'mirror': batch_seeds, 'mqtt': mqtt_seeds,
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,

@@ -72,17 +72,18 @@ def crc32c(data, tail=None):
 
 
 # ---- record batches
-def record(delta, value, tail_bytes=0):
-    """A record without key; its last tail_bytes are left to a Tail (value's end, header count)."""
+def record(delta, value, tail_bytes=0, key=None):
+    """A record; its last tail_bytes are left to a Tail (value's end, header count)."""
     length = len(value) + max(tail_bytes - 1, 0)
-    body = b"\0\0" + wire.zigzag(delta) + b"\x01" + wire.zigzag(length) + value
+    keyed = b"\x01" if key is None else wire.zigzag(len(key)) + key
+    body = b"\0\0" + wire.zigzag(delta) + keyed + wire.zigzag(length) + value
     if tail_bytes == 0:
         body += b"\0"
     return wire.zigzag(len(body) + tail_bytes) + body
 
 
 def batch(values, producer=(-1, -1), sequence=-1, tail=None, timestamp_ms=None, codec="none",
-          records=None):
+          records=None, key=None):
     """One record batch. tail: a Tail after the last value, whose final byte is 0.
 
     records: the records' bytes as they are (compressed), instead of encoding the values.
@@ -90,7 +91,7 @@ def batch(values, producer=(-1, -1), sequence=-1, tail=None, timestamp_ms=None, 
     now = int(time.time() * 1000) if timestamp_ms is None else timestamp_ms
     if records is None:
         last = len(values) - 1
-        records = b"".join(record(i, v, len(tail.data) if tail and i == last else 0)
+        records = b"".join(record(i, v, len(tail.data) if tail and i == last else 0, key)
                            for i, v in enumerate(values))
     body = struct.pack(">hiqqqhii", CODECS[codec], len(values) - 1, now, now, *producer, sequence,
                        len(values)) + records

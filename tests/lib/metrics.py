@@ -1,9 +1,7 @@
 """The broker's HTTP listener, for tests: requests, a strict reader of /metrics, and promtool."""
 
 import http.client
-import os
 import re
-import subprocess
 
 import toolchains
 from ottla import free_port
@@ -72,16 +70,4 @@ class Scrape:
 
 
 def promtool():
-    """Debian's promtool, unpacked into the cache: installing its package would start a server."""
-    with toolchains.cached("promtool", []) as (folder, new):
-        if new:
-            download = ["apt-get", "-qq", "download", "prometheus"]
-            if subprocess.run(download, cwd=folder, capture_output=True, check=False).returncode:
-                # The system has no package lists; private ones need no root.
-                os.makedirs(f"{folder}/lists/partial")
-                private = ["-o", f"Dir::State::lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
-                toolchains.run(["apt-get", "-qq", "update", *private])
-                toolchains.run(download + private, cwd=folder)
-            unpack = "dpkg-deb --fsys-tarfile *.deb | tar x ./usr/bin/promtool"
-            toolchains.run(["sh", "-c", unpack + " && rm -rf *.deb lists"], cwd=folder)
-    return f"{folder}/usr/bin/promtool"
+    return toolchains.debian_program("prometheus", "usr/bin/promtool")

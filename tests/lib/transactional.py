@@ -29,11 +29,11 @@ class TransactionalProducer:
         (result,) = response["resultsByTopicV3AndBelow"][0]["resultsByPartition"]
         return result["partitionErrorCode"]
 
-    def write(self, topic, partition, values):
+    def write(self, topic, partition, values, key=None):
         """Produces without adding the partition; returns the base offset."""
         sequence = self.sequences.get((topic, partition), 0)
         self.sequences[topic, partition] = sequence + len(values)
-        data = batch(values, (self.id, self.epoch), sequence)
+        data = batch(values, (self.id, self.epoch), sequence, key=key)
         body = struct.pack(">h", TRANSACTIONAL) + data[23:]
         records = data[:17] + struct.pack(">I", crc32c(body)) + body
         response = self.client.call(
@@ -44,10 +44,10 @@ class TransactionalProducer:
         assert result["errorCode"] == NONE, result
         return result["baseOffset"]
 
-    def send(self, topic, partition, values):
+    def send(self, topic, partition, values, key=None):
         wait_for(f"{topic}-{partition} in the transaction",
                  lambda: self.add(topic, partition) == NONE)
-        return self.write(topic, partition, values)
+        return self.write(topic, partition, values, key)
 
     def state(self):
         response = self.client.call("DescribeTransactions", 0, transactionalIds=[self.name])

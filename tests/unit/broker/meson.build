@@ -1,6 +1,6 @@
 # The folders mirror broker/; one executable for each source file under test.
 foreach part : ['config', 'controller', 'metadata', 'coordinator/group',
-    'coordinator/transaction', 'coordinator/share']
+    'coordinator/transaction', 'coordinator/share', 'coordinator/mqtt']
   subdir(part)
 endforeach
 
