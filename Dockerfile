@@ -15,7 +15,7 @@ RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends busybox ca-certificates curl libcurl4 \
     libevent-core-2.1-7 libevent-extra-2.1-7 libevent-pthreads-2.1-7 libgssapi-krb5-2 libisal2 \
     libjansson4 liblz4-1 libpcre2-8-0 libsnappy1v5 libssl3 libyaml-0-2 libzstd1 \
-    netcat-openbsd zlib1g \
+    libexpat1 netcat-openbsd zlib1g \
  && rm -rf /var/lib/apt/lists/*
 COPY --from=build /build/ottla /usr/bin/ottla
 COPY packaging/image /usr/share/ottla/image

@@ -95,6 +95,7 @@ struct broker {
     /* replica/ */
     struct admission *admission;
     struct throttle *throttle;
+    struct remote_node *remote; /* null without a remote store */
 
     /* request/ */
     const struct request_dispatcher *dispatcher;

@@ -61,6 +61,8 @@ static const char node_commands[] =
     "  ottla produce TOPIC [VALUE]...  produces the values, or the lines of stdin\n"
     "  ottla consume TOPIC...          prints records\n"
     "  ottla replay TOPIC              produces the records of a dead-letter topic again\n"
+    "  ottla backup                    creates, lists, verifies and deletes backups\n"
+    "  ottla restore                   brings a topic back from a backup\n"
     "  ottla mirror                    copies another cluster into this one, at the same offsets\n"
     "      These connect to -b HOST:PORT (localhost:9092), and have --json and --help.\n"
     "\n"

@@ -48,6 +48,7 @@ cli_sources = files(
   'container/zookeeper/stand_in.c',
   'main.c',
   'node_command.c',
+  'shortcuts/backup.c',
   'shortcuts/cluster.c',
   'shortcuts/consume.c',
   'shortcuts/group.c',

@@ -15,7 +15,7 @@
 /* clang-format off */
 #define CURL_FUNCTIONS(F) \
     F(easy_cleanup) F(easy_getinfo) F(easy_init) F(easy_perform) F(easy_setopt) F(easy_strerror) \
-    F(global_init)
+    F(easy_reset) F(global_init) F(slist_append) F(slist_free_all)
 /* clang-format on */
 #define CURL_FIELD(name) __typeof__(curl_##name) *(name);
 

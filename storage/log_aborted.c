@@ -48,6 +48,7 @@ struct lookup {
     int64_t to;
     void (*each)(void *context, int64_t producer_id, int64_t first_offset);
     void *context;
+    struct buffer *entries; /* gets whole entries in place of `each`, unless it is null */
     bool is_complete;
     char path[FILE_PATH_MAX];
 };
@@ -84,7 +85,9 @@ static enum status visit_entries(struct lookup *lookup, const uint8_t *bytes, si
         if (!aborted_txn_decode(bytes + i * LOG_ABORTED_ENTRY_BYTES, &txn)) {
             return STATUS_CORRUPT;
         }
-        if (txn.first_offset < lookup->to) {
+        if (txn.first_offset < lookup->to && lookup->entries != NULL) {
+            aborted_txn_encode(&txn, lookup->entries);
+        } else if (txn.first_offset < lookup->to) {
             lookup->each(lookup->context, txn.producer_id, txn.first_offset);
         }
         lookup->is_complete = txn.last_stable_offset >= lookup->to;
@@ -112,10 +115,9 @@ static enum status visit_segment(struct lookup *lookup, struct log_segment *segm
     return status;
 }
 
-enum status partition_log_aborted(struct partition_log *log, int64_t from, int64_t to,
-                                  void (*each)(void *context, int64_t producer_id,
-                                               int64_t first_offset),
-                                  void *context)
+static enum status look_up(struct partition_log *log, int64_t from, int64_t to,
+                           void (*each)(void *context, int64_t producer_id, int64_t first_offset),
+                           void *context, struct buffer *entries)
 {
     const struct log_content *content = log->content;
     if (content == NULL || from >= to) {
@@ -127,6 +129,7 @@ enum status partition_log_aborted(struct partition_log *log, int64_t from, int64
     lookup.to = to;
     lookup.each = each;
     lookup.context = context;
+    lookup.entries = entries;
     lookup.is_complete = false;
     enum status status = STATUS_OK;
     for (size_t i = log_segment_at(content, from);
@@ -137,6 +140,21 @@ enum status partition_log_aborted(struct partition_log *log, int64_t from, int64
         }
     }
     return status == STATUS_NOT_FOUND ? STATUS_CORRUPT : status;
+}
+
+enum status partition_log_aborted(struct partition_log *log, int64_t from, int64_t to,
+                                  void (*each)(void *context, int64_t producer_id,
+                                               int64_t first_offset),
+                                  void *context)
+{
+    return look_up(log, from, to, each, context, NULL);
+}
+
+enum status log_aborted_copy(struct partition_log *log, int64_t from, int64_t to,
+                             struct buffer *entries)
+{
+    assert(entries != NULL);
+    return look_up(log, from, to, NULL, NULL, entries);
 }
 
 /* Recovery ---------------------------------------------------------------------------------- */

@@ -31,6 +31,10 @@ bool aborted_txn_decode(const uint8_t *bytes, struct aborted_txn *txn);
 /* Appends an entry to the segment's index, in memory. */
 void log_aborted_add(struct log_segment *segment, const struct aborted_txn *txn);
 
+/* As partition_log_aborted, but appends the whole entries. */
+MUST_USE enum status log_aborted_copy(struct partition_log *log, int64_t from, int64_t to,
+                                      struct buffer *entries);
+
 /* Recovery, for a segment that is not replayed and has the file: reads its length. */
 MUST_USE enum status log_aborted_trust(struct partition_log *log, struct log_segment *segment);
 

@@ -250,7 +250,7 @@ int64_t partition_log_retention_offset(const struct partition_log *log, int64_t 
                                                : content->segments[deletable]->base_offset;
 }
 
-int64_t partition_log_retention(struct partition_log *log, int64_t now_ms)
+static int64_t clean_up(struct partition_log *log, int64_t now_ms, bool raises_start)
 {
     struct log_content *content = log->content;
     if (log->producers != NULL) {
@@ -263,7 +263,7 @@ int64_t partition_log_retention(struct partition_log *log, int64_t now_ms)
     if (content == NULL || content->segment_count == 0 || log->status != STATUS_OK) {
         return log->start_offset;
     }
-    if (log->settings->delete_old) {
+    if (raises_start) {
         size_t deletable = count_deletable(log, now_ms);
         if (deletable == content->segment_count) {
             roll(log, now_ms);
@@ -277,6 +277,16 @@ int64_t partition_log_retention(struct partition_log *log, int64_t now_ms)
     }
     log_drop_below_start(log, now_ms);
     return log->start_offset;
+}
+
+int64_t partition_log_retention(struct partition_log *log, int64_t now_ms)
+{
+    return clean_up(log, now_ms, log->settings->delete_old);
+}
+
+void partition_log_clean_up(struct partition_log *log, int64_t now_ms)
+{
+    clean_up(log, now_ms, false);
 }
 
 /* Starting anew ----------------------------------------------------------------------------- */

@@ -564,9 +564,17 @@ uint64_t partition_log_bytes_above(const struct partition_log *log, int64_t offs
     return bytes;
 }
 
-bool partition_log_has_subdirectories(const struct partition_log *log)
+bool partition_log_has_subdirectory(const struct partition_log *log, const char *name)
 {
-    return log->has_subdirectories;
+    char path[FILE_PATH_MAX];
+    struct log_identity nested = log->identity;
+    assert(name != NULL && nested.subdirectory == NULL);
+    if (!log->has_subdirectories) {
+        return false;
+    }
+    nested.subdirectory = name;
+    log_directory_path(&nested, path);
+    return file_exists(path);
 }
 
 uint64_t partition_log_position(const struct partition_log *log)

@@ -130,8 +130,8 @@ void log_deletion_begin_batch(struct log_deletion *const *deletions, size_t coun
 /* Removes the files of a log in a subdirectory. It must not be open. Blocks. */
 MUST_USE enum status log_subdirectory_remove(const struct log_identity *identity);
 
-/* Whether the log's directory had subdirectories when it was opened. */
-bool partition_log_has_subdirectories(const struct partition_log *log);
+/* Whether the log's directory had subdirectories when it was opened, and has this one. */
+bool partition_log_has_subdirectory(const struct partition_log *log, const char *name);
 
 /* Takes other settings from now on. */
 void partition_log_configure(struct partition_log *log, const struct log_settings *settings);
@@ -287,6 +287,9 @@ MUST_USE enum status partition_log_delete_records(struct partition_log *log, int
 /* Rolls and removes segments by age and size, expires producers. Call it every
  * log.retention.check.interval.ms. Returns the start offset. */
 int64_t partition_log_retention(struct partition_log *log, int64_t now_ms);
+
+/* The same without raising the start offset, for the local log of a tiered partition. */
+void partition_log_clean_up(struct partition_log *log, int64_t now_ms);
 
 /* The offset below which retention.ms and retention.bytes would delete, even without delete_old. */
 int64_t partition_log_retention_offset(const struct partition_log *log, int64_t now_ms);

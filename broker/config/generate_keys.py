@@ -262,7 +262,7 @@ ignored or unknown.
 |---|---|
 | supported | It has the effect described below. |
 | ignored | It is validated and shown by DescribeConfigs, but has no effect. One log line lists the ignored keys that are set: at startup, and when they are set dynamically or for a topic or group. |
-| rejected | It asks for protection or a feature that this version lacks. A broker key stops the start unless its value is empty or the default, also in the form `listener.name.NAME.key`. Setting a rejected key through the admin API fails, except `remote.storage.enable=false`. |
+| rejected | It asks for protection or a feature that this version lacks. A broker key stops the start unless its value is empty or the default, also in the form `listener.name.NAME.key`. Setting a rejected key through the admin API fails. |
 
 Names that are not on this page are listed in the log as unknown.
 

@@ -10,6 +10,7 @@
 #include "broker/config/group_keys.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/process_settings.h"
+#include "broker/config/remote/remote_keys.h"
 #include "broker/config/value.h"
 
 enum { NAME_SHOWN_BYTES = 200 };
@@ -165,6 +166,7 @@ static bool is_used(const struct config *config, struct view name)
     }
     enum config_key key = CONFIG_KEY_COUNT;
     return starts_with(name, "config.providers.") || has_used_property(config, name) ||
+           remote_key_is_used(config, name) ||
            (is_listener_key(name, &key) && listener_key_is_used(key));
 }
 

@@ -9,7 +9,7 @@ config_keys_c = custom_target('config_keys_c', output: 'keys.c',
   command: [python, generate_keys, 'source', '@INPUT@', '@OUTPUT@'])
 config_lib = static_library('config', config_keys_h, config_keys_c,
   'address_limit.c', 'config.c', 'cordon.c', 'describe.c', 'duration.c', 'endpoint.c', 'group_keys.c',
-  'environment.c', 'key_status.c', 'listener_keys.c', 'listeners.c',
+  'environment.c', 'key_status.c', 'listener_keys.c', 'listeners.c', 'remote/remote_keys.c',
   'settings.c', 'store_keys.c', 'topic_config.c', 'topic_name.c', 'value.c', 'variable_text.c',
   c_args: cc.get_supported_arguments('-Wno-string-conversion'), # clang, on assert(!"text")
   include_directories: root, dependencies: [base_dep, io_pure_dep, protocol_dep, security_dep])

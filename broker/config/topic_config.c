@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "broker/config/remote/remote_keys.h"
 #include "broker/config/value.h"
 
 const struct topic_override *topic_override_find(const struct topic_override *overrides,
@@ -260,6 +261,31 @@ static void store_cleaner(const struct config *config, struct topic_settings *se
                                     : 0;
 }
 
+static int64_t number_or(const struct resolver *from, enum config_key key, int64_t inherits,
+                         int64_t inherited)
+{
+    int64_t number = number_of(from, key);
+    return number == inherits ? inherited : number;
+}
+
+static void store_tiers(const struct resolver *from, struct topic_settings *settings)
+{
+    settings->local_retention_ms =
+        number_or(from, TOPIC_CONFIG_LOCAL_RETENTION_MS, -2, settings->retention_ms);
+    settings->local_retention_bytes =
+        number_or(from, TOPIC_CONFIG_LOCAL_RETENTION_BYTES, -2, settings->retention_bytes);
+    settings->copy_lag_ms =
+        number_or(from, TOPIC_CONFIG_REMOTE_COPY_LAG_MS, -1, settings->local_retention_ms);
+    settings->copy_lag_bytes =
+        number_or(from, TOPIC_CONFIG_REMOTE_COPY_LAG_BYTES, -1, settings->local_retention_bytes);
+    settings->is_tiered = view_is(text_of(from, TOPIC_CONFIG_REMOTE_STORAGE_ENABLE), "true");
+    settings->is_copy_disabled =
+        view_is(text_of(from, TOPIC_CONFIG_REMOTE_LOG_COPY_DISABLE), "true");
+    settings->deletes_on_disable =
+        view_is(text_of(from, TOPIC_CONFIG_REMOTE_LOG_DELETE_ON_DISABLE), "true");
+    settings->is_restoring = text_of(from, TOPIC_CONFIG_OTTLA_RESTORE_SOURCE).data != NULL;
+}
+
 bool topic_key_is_for_schemas(enum config_key key)
 {
     return key == TOPIC_CONFIG_CONFLUENT_KEY_SCHEMA_VALIDATION ||
@@ -289,6 +315,7 @@ void topic_settings_resolve(const struct config *config, const struct topic_over
         store(&from, &targets[i], settings);
     }
     store_internal(&from, settings);
+    store_tiers(&from, settings);
     store_cleaner(config, settings);
     struct view policy = text_of(&from, TOPIC_CONFIG_CLEANUP_POLICY);
     settings->compacts = policy_has(policy, "compact");
@@ -340,11 +367,6 @@ enum status topic_overrides_check(const struct config *config,
                             settings.min_compaction_lag_ms, settings.max_compaction_lag_ms);
         return STATUS_INVALID;
     }
-    const struct topic_override *remote =
-        topic_override_find(overrides, count, TOPIC_CONFIG_REMOTE_STORAGE_ENABLE);
-    if (remote != NULL && view_is(remote->value, "true")) {
-        *why = VIEW_LITERAL("remote.storage.enable must be false: tiered storage is not offered");
-        return STATUS_INVALID;
-    }
-    return STATUS_OK;
+    *why = view_text(remote_topic_fault(config, &settings));
+    return why->data == NULL ? STATUS_OK : STATUS_INVALID;
 }

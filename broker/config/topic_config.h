@@ -47,6 +47,10 @@ struct topic_settings {
     int64_t flush_messages;
     int64_t flush_ms;
     int64_t file_delete_delay_ms;
+    int64_t local_retention_ms;       /* these four are resolved, and -1 is no limit */
+    int64_t local_retention_bytes;
+    int64_t copy_lag_ms;
+    int64_t copy_lag_bytes;
     double min_cleanable_ratio;
     double cleaner_load_factor;       /* the log.cleaner keys are the same for all topics */
     double cleaner_bytes_per_second;
@@ -70,6 +74,10 @@ struct topic_settings {
     bool compacts;                    /* cleanup.policy has compact */
     bool deletes;                     /* cleanup.policy has delete */
     bool preallocates;
+    bool is_tiered;                   /* remote.storage.enable */
+    bool is_copy_disabled;
+    bool deletes_on_disable;
+    bool is_restoring;                /* it has ottla.restore.source */
     bool delays_delivery;             /* ottla.delayed.delivery.enable */
     uint8_t subject_strategies[2];    /* enum subject_strategy, of keys and of values */
 };

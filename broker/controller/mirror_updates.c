@@ -2,6 +2,7 @@
  * and its MirrorTopicRecord are written together, so the topic is never writable. */
 #include <assert.h>
 
+#include "broker/config/remote/remote_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "broker/controller/mirrors.h"
@@ -23,7 +24,7 @@ static bool is_local_config(enum config_key key)
 {
     struct view name = view_text(config_keys[key].name);
     return view_is(name, "min.insync.replicas") || view_is(name, "ottla.topic.partition.groups") ||
-           config_keys[key].check == CONFIG_CHECK_THROTTLED;
+           config_keys[key].check == CONFIG_CHECK_THROTTLED || remote_key_is_for_topics(key);
 }
 
 bool mirror_follows_config(enum config_key key)

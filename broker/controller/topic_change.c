@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "broker/config/remote/remote_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "broker/controller/mirrors.h"
@@ -231,8 +232,12 @@ enum status topic_change(struct command *command, struct view topic_name,
     if (status != STATUS_OK || refusal->error != KAFKA_NONE) {
         return status;
     }
-    struct view why = VIEW_NULL;
-    if (topic_overrides_check(controller_config(command->controller), changer.overrides,
+    struct view why = view_text(remote_change_fault(
+        controller_config(command->controller), topic_image_settings(changer.topic),
+        changer.overrides, changer.count,
+        image_format_level(command->controller->image) >= FORMAT_LEVEL_REMOTE));
+    if (why.data != NULL ||
+        topic_overrides_check(controller_config(command->controller), changer.overrides,
                               changer.count, command->arena, &why) != STATUS_OK) {
         *refusal = refuse(KAFKA_INVALID_CONFIG, why);
         return STATUS_OK;

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "broker/config/remote/remote_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/format_level.h"
 #include "io/random.h"
@@ -85,8 +86,11 @@ static enum status plan_overrides(struct command *command, const struct CREATABL
     enum status status =
         topic_overrides_check(controller_config(command->controller), plan->overrides,
                               plan->override_count, command->arena, &why);
-    if (status != STATUS_OK) {
-        *refusal = (struct refusal){KAFKA_INVALID_CONFIG, why};
+    const char *fault = remote_change_fault(
+        controller_config(command->controller), NULL, plan->overrides, plan->override_count,
+        image_format_level(command->controller->image) >= FORMAT_LEVEL_REMOTE);
+    if (status != STATUS_OK || fault != NULL) {
+        *refusal = (struct refusal){KAFKA_INVALID_CONFIG, fault != NULL ? view_text(fault) : why};
     }
     return STATUS_OK;
 }

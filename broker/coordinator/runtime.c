@@ -207,6 +207,9 @@ static void start_all(struct group *group)
 {
     struct hosting_group *hosting = group->machine_state;
     assert(group->leads);
+    if (group->is_restoring) {
+        return;
+    }
     if (hosting->count < group->partition_count) {
         hosting->partitions = memory_resize(hosting->partitions, (size_t)group->partition_count,
                                             sizeof(struct hosted *));

@@ -12,6 +12,7 @@ enum {
     FORMAT_LEVEL_SECURITY = 3,       /* ACLs, SCRAM credentials, delegation tokens and quotas */
     FORMAT_LEVEL_PLACED_BATCHES = 4, /* the journal refers to large batches in partition logs */
     FORMAT_LEVEL_QUEUES = 5,         /* the new group types, group configs, delayed delivery */
+    FORMAT_LEVEL_REMOTE = 6,         /* tier logs, backups and restores */
     FORMAT_LEVEL_SCHEMAS = 6,        /* the topic keys of schema validation */
     FORMAT_LEVEL_RUNS = 6,           /* runs of whole placed batches */
     FORMAT_LEVEL_DATA_DIRS = 6,      /* replicas in several data directories of a node */

@@ -5,6 +5,7 @@
  * for what was in it is told. Nothing here can fail: a group that cannot be opened is there,
  * offline. A round is shared by all shards and freed on shard 0. */
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/tiering/remote_node.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 
@@ -109,6 +110,9 @@ static void deliver(struct metadata_log *log, int64_t offset)
 {
     assert(offset >= atomic_load(&log->delivered));
     atomic_store_explicit(&log->delivered, offset, memory_order_release);
+    if (log->broker->remote != NULL) {
+        log->broker->remote->min_metadata_offset = offset;
+    }
     end_waits(log, KAFKA_NONE, is_below, offset);
 }
 
@@ -237,6 +241,9 @@ void metadata_rounds_take(struct metadata_log *log)
         }
     }
     log->rounds_end = log->reader.offset;
+    if (log->broker->remote != NULL) {
+        log->broker->remote->max_metadata_offset = log->rounds_end;
+    }
     if (update != NULL) {
         update->brokers_changed |= changes->brokers_changed;
         update->offset = log->rounds_end;

@@ -40,6 +40,8 @@
 #include "broker/replica/repair/repair.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/space/full_disk.h"
+#include "broker/replica/tiering/restore_source.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/peer/peers.h"
@@ -354,6 +356,9 @@ static void open_partition(struct group *group, int32_t number,
         partition->next_offset = partition_log_end(partition->log);
         status = delay_store_recover(partition, checkpoint, comes_again);
         if (status == STATUS_OK) {
+            status = tier_log_recover(partition, checkpoint, comes_again);
+        }
+        if (status == STATUS_OK) {
             return;
         }
     } else if (status == STATUS_OK) {
@@ -419,6 +424,7 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
             group->raft = raft_create(&config);
         }
     }
+    raft_restore_vote(group->raft, restore_source_first_term(group->topic), RAFT_NO_NODE);
 }
 
 /* STATUS_CORRUPT or STATUS_NOT_FOUND: there is none to be used. With other errors the group is
@@ -471,7 +477,8 @@ static void begin(struct group *group)
     struct raft *raft = group->raft;
     struct replicas *replicas = replicas_of(group);
     struct raft_message message;
-    bool is_new = raft_last_index(raft) == 0 && raft_term(raft) == 0;
+    bool is_new = raft_last_index(raft) == 0 &&
+                  raft_term(raft) == restore_source_first_term(group->topic);
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_START});
     if (is_new) {
         group_campaign_first(group);
@@ -624,6 +631,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
 
 void group_update_topic(struct group *group, struct topic_image *topic)
 {
+    bool was_restoring = group->is_restoring;
     topic_log_adopt(group, topic);
     group_move_note(group);
     in_sync_replicas_changed(group);
@@ -632,12 +640,15 @@ void group_update_topic(struct group *group, struct topic_image *topic)
             partition_log_configure(group->partitions[i]->log, &group->log_settings);
         }
         delay_store_configure(group->partitions[i]);
+        if (was_restoring && group->partitions[i]->delay != NULL) {
+            delay_leader_wake(group->partitions[i]->delay);
+        }
     }
     struct checkpoint none = {.group = group->id};
     int32_t before = group->partition_count;
     open_partitions(group, &none, NULL, false);
     bool grown = group->partition_count > before;
-    if (grown && group->machine != NULL && group->machine->grown != NULL) {
+    if ((grown || was_restoring) && group->machine != NULL && group->machine->grown != NULL) {
         group->machine->grown(group);
     }
     if (grown && raft_commit_index(group->raft) > group->applied_index) {

@@ -62,7 +62,7 @@ struct group_machine {
     void (*marked)(struct partition *partition, int64_t producer_id, bool commit);
     /* This node became or ceased to be the leader; as leader, everything before is applied. */
     void (*led)(struct group *group, bool leads);
-    /* The group has got partitions that it had not. May be null. */
+    /* The group has got partitions that it had not, or its restore has ended. May be null. */
     void (*grown)(struct group *group);
     /* The partition's log begins anew, empty: what was made from it before does not count. May be
      * null. */
@@ -143,6 +143,8 @@ struct group {
     bool is_draining;                 /* rejects producers, before it changes its directory */
     bool is_paused;                   /* its Raft state and files must not change (dir_move.h) */
     uint8_t cleanings;                /* running compactions of its logs */
+    bool is_restoring;                /* serves no client (tiering/restore_source.h) */
+    struct remote_leader *remote;     /* tiering/remote_leader.h; null as a rule */
     struct full_members *full;        /* space/full_disk.h; null: none */
     bool starting;                    /* counted in the shard's groups_starting */
     bool closed;                      /* deleted; freed when io_pending is 0 */

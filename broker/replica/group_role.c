@@ -20,6 +20,7 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/tiering/remote_shard.h"
 #include "broker/replica/transactions/gate.h"
 #include "broker/peer/peers.h"
 
@@ -145,6 +146,7 @@ void group_stop_leading(struct group *group)
     atomic_fetch_sub(&group->shard->health.led_groups, group->topic != NULL ? 1 : 0);
     log_leader_change(group);
     in_sync_end(group);
+    remote_shard_stop_leading(group);
     for (int32_t i = 0; i < group->partition_count; i++) {
         struct partition *partition = group->partitions[i];
         for (struct partition *at = partition; at != NULL && !planted(PLANT_PROPOSED_KEPT);

@@ -20,6 +20,8 @@
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/space/full_disk.h"
+#include "broker/replica/tiering/group_restore.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/transactions/gate.h"
 #include "broker/peer/peers.h"
@@ -83,6 +85,7 @@ void partition_free(struct partition *partition)
     if (partition->log != NULL) {
         partition_log_close(partition->log);
     }
+    tier_log_free(partition);
     delay_store_free(partition);
     refused_free(&partition->refused);
     free(partition);
@@ -108,7 +111,11 @@ int16_t partition_epoch_error(const struct partition *partition, int32_t epoch)
 struct log_epoch_end partition_epoch_end(const struct partition *partition, int32_t epoch)
 {
     const struct partition_log *log = partition->log;
+    struct log_epoch_end remote;
     assert(log != NULL);
+    if (partition_remote_epoch_end(partition, epoch, &remote)) {
+        return remote;
+    }
     int32_t current = partition_epoch(partition);
     int32_t latest = partition_log_latest_epoch(log);
     int64_t end_offset = partition_log_end(log);
@@ -125,14 +132,15 @@ int16_t partition_error(const struct partition *partition)
         return partition->group->closed ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION
                                         : KAFKA_KAFKA_STORAGE_ERROR;
     }
-    return group_error(partition->group);
+    return partition->group->is_restoring ? KAFKA_NOT_LEADER_OR_FOLLOWER
+                                          : group_error(partition->group);
 }
 
 int16_t partition_follower_error(const struct partition *partition)
 {
     int16_t error = partition_error(partition);
     const struct group *group = partition->group;
-    if (error != KAFKA_NOT_LEADER_OR_FOLLOWER || group->closed) {
+    if (error != KAFKA_NOT_LEADER_OR_FOLLOWER || group->closed || group->is_restoring) {
         return error;
     }
     const struct broker *broker = group->shard->broker;
@@ -464,6 +472,9 @@ int16_t partition_delete_records(struct partition *partition, int64_t offset,
     if (offset < 0 || offset > end) {
         return KAFKA_OFFSET_OUT_OF_RANGE;
     }
+    if (partition->tiers != NULL) {
+        return error_of_result(tier_log_propose(partition, TIER_START, offset, NULL, proposal));
+    }
     struct block *block = block_new(GROUP_PAYLOAD_PREFIX + sizeof(uint64_t));
     store_be32(block->bytes, (uint32_t)partition->number | (uint32_t)PAYLOAD_LOG_START << 24);
     store_be64(block->bytes + GROUP_PAYLOAD_PREFIX, (uint64_t)offset);
@@ -497,6 +508,9 @@ static enum status append_to_log(struct partition *partition, struct slice batch
     if (status != STATUS_OK) {
         return status;
     }
+    if (log_role_of(partition->number) == LOG_TIERS) {
+        return tier_log_appended(partition->tiers, slice_view(batch));
+    }
     if (planted(PLANT_PRODUCERS_NOT_FOLLOWED) && !group->leads) {
         producer_state_forget_from(partition_log_producers(partition->log), end);
     }
@@ -524,6 +538,9 @@ enum status partition_restart(struct partition *partition, int64_t offset)
     const struct group_machine *machine = partition->group->machine;
     assert(offset > partition_log_end(partition->log));
     enum status status = partition_log_reset(partition->log, offset);
+    if (status == STATUS_OK && log_role_of(partition->number) == LOG_TIERS) {
+        segment_list_free(&partition->tiers->list);
+    }
     if (status == STATUS_OK && machine != NULL && machine->restarted != NULL &&
         log_role_of(partition->number) == LOG_RECORDS) {
         machine->restarted(partition->group, partition);
@@ -568,6 +585,10 @@ enum status partition_apply(struct partition *partition, enum payload_kind kind,
         return apply_batch(partition, body, kind == PAYLOAD_GAP_BATCH, now_ms);
     case PAYLOAD_MULTI:
         return multi_entry_apply(partition, body, now_ms);
+    case PAYLOAD_TIER:
+        return tier_log_apply(partition, body, now_ms);
+    case PAYLOAD_RESTORE:
+        return group_restore_apply(partition, body, now_ms);
     case PAYLOAD_LOG_START: {
         if (body.length != sizeof(uint64_t)) {
             return STATUS_CORRUPT;

@@ -33,7 +33,8 @@ struct partition {
     struct refused *refused;  /* what producers are to send again; null as a rule */
     struct gated_producer *gate; /* transactions/gate.h; null as a rule */
     struct delay_store *delay;   /* delay/delay_store.h; null as a rule */
-    struct partition *next_log;  /* the next log of the delay store, or null */
+    struct tier_log *tiers;      /* tiering/tier_log.h; null as a rule */
+    struct partition *next_log;  /* the next log of the delay store, the tier log, or null */
     size_t run_bytes;            /* while its queued batches are being placed */
     bool damaged;
 };
@@ -68,6 +69,8 @@ enum payload_kind {
     PAYLOAD_LOG_START = 1,
     PAYLOAD_MULTI = 2,
     PAYLOAD_GAP_BATCH = 3, /* an imported batch that starts beyond the log end offset */
+    PAYLOAD_TIER = 4,      /* a batch of the tier log */
+    PAYLOAD_RESTORE = 5,   /* batches of a backup */
 };
 
 /* Makes room for the partition; its log is opened by group_open. */

@@ -24,6 +24,8 @@
 #include "broker/replica/group_journal.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/tiering/remote_shard.h"
+#include "broker/replica/tiering/tier_retention.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/repair/repair.h"
@@ -158,6 +160,7 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
         raft_actions_init(&replicas->actions[i]);
     }
     open_dirs(replicas, parts);
+    remote_shard_open(replicas);
     replicas->listener->open(shard);
     replicas->next_retention_ms =
         clock_monotonic_ms() + (uint64_t)config_long(config, CONFIG_LOG_INITIAL_TASK_DELAY_MS);
@@ -181,6 +184,7 @@ void replicas_close_groups(struct replicas *replicas)
         group_close(group, false);
     }
     delay_queue_end(&replicas->delay_queue);
+    remote_shard_stop(replicas);
     drain_dirs(replicas);
 }
 
@@ -195,6 +199,7 @@ void replicas_close(struct replicas *replicas)
     topic_index_free(&replicas->topics_by_id);
     cluster_image_unref(replicas->cluster);
     drain_dirs(replicas);
+    remote_shard_close(replicas);
     dir_move_free(replicas);
     for (int i = 0; i < replicas->dir_count; i++) {
         log_shard_free(replicas->dirs[i].logs);
@@ -374,6 +379,7 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
         }
     }
     replicas->listener->topic_deleted(replicas->shard, topic);
+    remote_shard_topic_deleted(replicas);
     topic_traffic_drop(replicas, topic->id);
 }
 
@@ -481,7 +487,7 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
         bool may_delete = group->storage == STATUS_OK && !group->is_paused;
         for (int32_t i = 0; i < group->partition_count && may_delete; i++) {
             for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
-                partition_log_retention(at->log, wall_ms);
+                tier_retention_run(at, wall_ms);
             }
         }
     }
@@ -563,6 +569,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     }
     run_retention(replicas, now_ms);
     cleaner_tick(replicas, now_ms);
+    remote_shard_tick(replicas, now_ms);
     unread_tick(replicas, now_ms, replicas_open_group);
     repair_end_finished(replicas);
     repair_tick(replicas, now_ms);

@@ -43,6 +43,7 @@ enum replicas_log {
     REPLICAS_LOG_START,
     REPLICAS_LOG_UNREAD,
     REPLICAS_LOG_DELAY,
+    REPLICAS_LOG_REMOTE,
     REPLICAS_LOGS
 };
 
@@ -96,6 +97,7 @@ struct replicas {
     struct admissions admissions;
     struct cleaner cleaner;
     struct delay_queue delay_queue;
+    struct remote_shard *remote;      /* tiering/remote_shard.h; null without a remote store */
     uint64_t window_bytes;            /* of entries that all groups keep for peers */
     uint64_t window_max_bytes;        /* their share of the memory budget */
     uint64_t lag_ms;                  /* replica.lag.time.max.ms (in_sync.h) */

@@ -10,6 +10,7 @@
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/bypass/placed_boot.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "protocol/records.h"
 #include "storage/log_dir.h"
 #include "storage/verify/log_checksums.h"
@@ -64,8 +65,8 @@ static void resolve_settings(struct group *group)
     logs->flush_messages = settings->flush_messages;
     logs->flush_ms = settings->flush_ms;
     logs->delete_old = settings->deletes;
-    logs->compact = settings->compacts;
-    if (settings->compacts) {
+    logs->compact = settings->compacts && !settings->is_tiered; /* the default may have changed */
+    if (logs->compact) {
         resolve_compaction(group, settings);
     }
 }
@@ -110,6 +111,7 @@ void topic_log_adopt(struct group *group, struct topic_image *topic)
         group->topic_name = topic == NULL ? memory_copy_text(TOPIC_CLUSTER_METADATA)
                                           : view_copy_text(topic->name);
     }
+    group->is_restoring = topic != NULL && topic_image_settings(topic)->is_restoring;
     resolve_settings(group);
     set_flush_rule(group);
 }
@@ -173,7 +175,9 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     struct log_shard *logs = group->dir->logs;
     bool is_nested = identity.subdirectory != NULL;
     const struct log_settings *settings =
-        is_nested ? &partition->delay->settings : &group->log_settings;
+        !is_nested                 ? &group->log_settings
+        : partition->tiers != NULL ? &partition->tiers->settings
+                                   : &partition->delay->settings;
     enum status status =
         partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);
     if (status == STATUS_INVALID && known != NULL) {
@@ -192,11 +196,21 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
                                                     &partition->log, damage);
 }
 
+bool topic_log_exists(const struct partition *owner, int role, const struct checkpoint *checkpoint)
+{
+    int32_t number = owner->number | role << 24;
+    assert(owner->log != NULL && role != LOG_RECORDS);
+    return owner->group->topic != NULL &&
+           (checkpoint_find(checkpoint, topic_log_id(owner->group), number) != NULL ||
+            partition_log_has_subdirectory(owner->log, delay_log_name(number)));
+}
+
 size_t topic_log_count(const struct group *group)
 {
     size_t count = 0;
     for (int32_t i = 0; i < group->partition_count; i++) {
         count += group->partitions[i]->delay != NULL ? LOG_ROLES : 1;
+        count += group->partitions[i]->tiers != NULL ? 1 : 0;
     }
     return count;
 }

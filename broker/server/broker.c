@@ -17,9 +17,11 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/memory_cache.h"
+#include "broker/backup/backups.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
+#include "broker/replica/tiering/remote_node.h"
 #include "broker/request/parking.h"
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/records/fetch_session.h"
@@ -200,6 +202,7 @@ static void shard_tick(struct shard *shard)
     peers_tick(shard, now_ms);
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);
+        backups_tick(shard->broker, now_ms);
         update_connection_quota(shard->broker);
         mirrors_tick(shard->broker->mirrors, &shard->replicas->cluster->mirrors);
         node_security_tick(shard->broker->security, now_ms);
@@ -451,6 +454,9 @@ static void serve_parked(struct shard *shard, struct mail *mail)
 static void broker_ready(struct broker *broker)
 {
     assert(!atomic_load(&broker->serving));
+    if (backups_defer_ready(broker)) {
+        return;
+    }
     atomic_store(&broker->serving, true);
     credentials_end_bootstrap(node_security_credentials(broker->security), broker->data_path);
     for (int i = 0; i < broker->shard_count && broker->in_cluster; i++) {
@@ -587,8 +593,12 @@ static void close_shards(struct broker *broker)
 void broker_free(struct broker *broker)
 {
     close_acceptors(broker);
+    backups_stop(broker);
+    remote_node_stop(broker->remote);
     data_dirs_stop(broker);
     close_shards(broker);
+    backups_free(broker);
+    remote_node_free(broker->remote);
     metadata_log_free(broker->metadata);
     registration_free(broker->registration);
     departure_free(broker->departure);
@@ -701,6 +711,10 @@ enum status broker_configure(struct broker *broker)
     }
     if (status == STATUS_OK) {
         status = open_authorization(broker);
+    }
+    if (status == STATUS_OK) {
+        status = remote_node_open(broker, server_of(broker)->memory.total_bytes);
+        backups_open(broker);
     }
     if (status == STATUS_OK) {
         status = connection_quota_configure(

@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/replica/tiering/remote_read.h"
 #include "broker/share/leader.h"
 #include "broker/share/shard_state.h"
 #include "broker/metadata/group_config.h"
@@ -42,6 +43,7 @@ struct dead_letters {
     struct controller_call create;
     struct buffer create_body;
     struct log_prefetch prefetch;
+    struct watch remote_watch;
     struct shard_timer retry;
 };
 
@@ -50,6 +52,9 @@ static void job_free(struct dead_letters *job)
     assert(!job->is_calling);
     shard_timer_stop(&job->retry);
     log_prefetch_cancel(&job->prefetch);
+    if (list_contains(&job->remote_watch.link)) {
+        list_remove(&job->remote_watch.link);
+    }
     buffer_free(&job->ranges);
     buffer_free(&job->create_body);
     free(job);
@@ -190,10 +195,14 @@ struct originals {
 
 static void range_loaded(struct log_prefetch *prefetch);
 
+/* `log` is null for a remote read. */
 static enum status copy_read(struct originals *originals, struct partition_log *log,
                              const struct log_read *read)
 {
-    enum status status = log_read_copy(log, read, &originals->bytes);
+    for (size_t i = 0; log == NULL && i < read->part_count; i++) {
+        buffer_append(&originals->bytes, read->parts[i].slice.data, read->parts[i].length_bytes);
+    }
+    enum status status = log != NULL ? log_read_copy(log, read, &originals->bytes) : STATUS_OK;
     if (status != STATUS_OK) {
         return status;
     }
@@ -207,13 +216,37 @@ static enum status copy_read(struct originals *originals, struct partition_log *
     return rest.length == 0 ? STATUS_OK : STATUS_CORRUPT;
 }
 
-/* STATUS_BUSY: the read has missed the page cache. */
+static void downloaded(struct watch *watch)
+{
+    range_loaded(&container_of(watch, struct dead_letters, remote_watch)->prefetch);
+}
+
+static enum status read_remote(struct dead_letters *job, struct originals *originals,
+                               struct partition *partition, int64_t from)
+{
+    const struct remote_read request = {from, INT64_MAX, BATCH_MAX_BYTES, true};
+    struct log_read read;
+    if (remote_read(partition, &request, &read) != STATUS_OK) {
+        job->remote_watch.wake = downloaded;
+        remote_read_watch(partition, &job->remote_watch);
+        return STATUS_BUSY;
+    }
+    enum status status = copy_read(originals, NULL, &read);
+    log_read_release(&read);
+    return status;
+}
+
+/* STATUS_BUSY: the read has missed the page cache, or waits for the remote store. */
 static enum status read_originals(struct dead_letters *job, struct originals *originals,
-                                  const struct partition *partition, int64_t from)
+                                  struct partition *partition, int64_t from)
 {
     struct partition_log *log = partition->log;
+    if (remote_read_is_needed(partition, &from)) {
+        return read_remote(job, originals, partition, from);
+    }
     if (from < partition_log_start(log) || from >= partition_log_end(log)) {
-        originals->below = from < partition_log_start(log) ? partition_log_start(log) : INT64_MAX;
+        originals->below =
+            from < partition_log_start(log) ? partition_start_offset(partition) : INT64_MAX;
         return STATUS_OK;
     }
     struct log_read read;

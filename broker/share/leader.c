@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "broker/replica/tiering/remote_read.h"
 #include "broker/share/dead_letters.h"
 #include "broker/share/shard_state.h"
 #include "broker/share/state_messages.h"
@@ -49,6 +50,9 @@ static void close_leader(struct share_leader *leader, int16_t error)
         shard_timer_stop(&leader->timer);
         log_prefetch_cancel(&leader->prefetch);
         dead_letters_cancel(leader);
+        if (list_contains(&leader->remote_watch.link)) {
+            list_remove(&leader->remote_watch.link);
+        }
         if (list_contains(&leader->watch.link)) {
             list_remove(&leader->watch.link);
         }
@@ -252,6 +256,20 @@ static void range_loaded(struct log_prefetch *prefetch)
     share_leader_changed(leader);
 }
 
+static void downloaded(struct watch *watch)
+{
+    share_leader_changed(container_of(watch, struct share_leader, remote_watch));
+}
+
+void share_leader_await_remote(struct share_leader *leader, struct partition *partition)
+{
+    assert(leader->state != SHARE_LEADER_CLOSED);
+    if (!list_contains(&leader->remote_watch.link)) {
+        leader->remote_watch.wake = downloaded;
+        remote_read_watch(partition, &leader->remote_watch);
+    }
+}
+
 static void seek(struct share_leader *leader, struct partition *partition)
 {
     assert(leader->state == SHARE_LEADER_SEEKING && !leader->is_prefetching);
@@ -259,12 +277,18 @@ static void seek(struct share_leader *leader, struct partition *partition)
     struct log_time_offset found = {.offset = -1};
     int64_t duration_ms;
     if (view_is(reset, "earliest")) {
-        found.offset = partition_log_start(partition->log);
+        found.offset = partition_start_offset(partition);
     } else if (config_by_duration_parse(reset, &duration_ms)) {
         int64_t now_ms = clock_wall_ms();
+        int64_t time_ms = duration_ms < now_ms ? now_ms - duration_ms : 0;
+        enum status status = remote_read_find_time(partition, time_ms, &found);
+        if (status == STATUS_BUSY || status == STATUS_IO) {
+            share_leader_await_remote(leader, partition);
+            return;
+        }
         log_prefetch_begin(&leader->prefetch, partition->group->dir->logs, range_loaded);
-        enum status status = partition_log_find_time(
-            partition->log, duration_ms < now_ms ? now_ms - duration_ms : 0, &found);
+        status =
+            status == STATUS_OK ? status : partition_log_find_time(partition->log, time_ms, &found);
         leader->is_prefetching = log_prefetch_submit(&leader->prefetch);
         if (leader->is_prefetching) {
             return;
@@ -291,7 +315,7 @@ int64_t share_leader_next(struct share_leader *leader, const struct partition *p
 {
     assert(leader->state == SHARE_LEADER_ACTIVE);
     struct share_partition *machine = &leader->machine;
-    int64_t log_start = partition_log_start(partition->log);
+    int64_t log_start = partition_start_offset(partition);
     if (share_partition_start_offset(machine) < log_start) {
         uint64_t version = machine->version;
         share_partition_skip(machine, 0, log_start);
@@ -301,7 +325,7 @@ int64_t share_leader_next(struct share_leader *leader, const struct partition *p
     }
     int64_t end = share_leader_end(leader, partition);
     int64_t first = share_partition_next(machine, max_records, below);
-    if (first < 0 || first >= end) {
+    if (first < 0 || first >= end || list_contains(&leader->remote_watch.link)) {
         return -1;
     }
     *below = *below < end ? *below : end;

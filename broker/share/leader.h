@@ -54,6 +54,7 @@ struct share_leader {
     struct list writers; /* in the order of their versions */
     struct log_prefetch prefetch;
     bool is_prefetching;
+    struct watch remote_watch; /* no record is offered while it waits for a download */
 
     /* The call to the coordinator; there is one at a time. Each successful one also shows that the
      * state was current when it began. */
@@ -108,5 +109,8 @@ void share_leaders_release(struct shard *here, uint64_t holder);
 
 /* Closes all share partitions of the shard. */
 void share_leaders_close(struct shard *shard);
+
+/* A remote read has not succeeded: pauses the share partition until another one may. */
+void share_leader_await_remote(struct share_leader *leader, struct partition *partition);
 
 #endif

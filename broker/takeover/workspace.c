@@ -46,10 +46,11 @@ static bool note_entry(void *context, const char *name, bool is_directory)
 {
     struct contents *contents = context;
     int64_t offset;
-    contents->has_log_file = is_directory ? text_starts_with(name, "delay-")
-                                          : segment_parse_name(name, NULL, &offset) ||
-                                                text_starts_with(name, "partition.metadata") ||
-                                                text_starts_with(name, "leader-epoch-checkpoint");
+    contents->has_log_file =
+        is_directory ? text_starts_with(name, "delay-") || text_starts_with(name, "remote-segments")
+                     : segment_parse_name(name, NULL, &offset) ||
+                           text_starts_with(name, "partition.metadata") ||
+                           text_starts_with(name, "leader-epoch-checkpoint");
     contents->has_other |= !contents->has_log_file;
     return !contents->has_log_file;
 }

@@ -28,6 +28,8 @@ int people_group_main(int count, char **words);
 int people_cluster_main(int count, char **words);
 int people_produce_main(int count, char **words);
 int people_consume_main(int count, char **words);
+int people_backup_main(int count, char **words);
+int people_restore_main(int count, char **words);
 int people_replay_main(int count, char **words);
 int people_mirror_main(int count, char **words);
 

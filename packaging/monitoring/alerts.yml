@@ -96,6 +96,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} delivers delayed records more than 5 s late. Look for long transactions, or add partitions."
+      - alert: OttlaRemoteStoreUnavailable
+        expr: ottla_remote_available == 0 or rate(ottla_remote_read_errors_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read the remote store. Its log has the reason."
+      - alert: OttlaUploadBacklogGrowing
+        expr: ottla_remote_backlog_bytes > 0 and ottla_remote_backlog_bytes >= ottla_remote_backlog_bytes offset 15m
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Uploads of {{ $labels.topic }} fall behind, so the disks fill up. Check the remote store and the copy rate limit."
+      - alert: OttlaBackupOverdue
+        expr: >-
+          max by (job) (ottla_backup_interval_seconds) > 0
+          unless time() - max by (job) (ottla_backup_last_timestamp_seconds)
+          < 2 * max by (job) (ottla_backup_interval_seconds)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest backup is older than two intervals. Run ottla backup status."
       - alert: OttlaMirrorFailing
         expr: max by (job, mirror) (ottla_mirror_problems + ottla_mirror_stopped_topics) > 0
         for: 5m

@@ -10,7 +10,7 @@ CONSOLE=${OTTLA_CONSOLE:-true}
 # What it takes to build the broker.
 BUILD_PACKAGES=(gcc libc6-dev meson ninja-build pkg-config python3 libevent-dev libjansson-dev
   liblz4-dev libzstd-dev libsnappy-dev zlib1g-dev libisal-dev libssl-dev libpcre2-dev uthash-dev
-  libxxhash-dev libcurl4-openssl-dev libkrb5-dev libyaml-dev libseccomp2 check)
+  libxxhash-dev libcurl4-openssl-dev libkrb5-dev libyaml-dev libexpat1-dev libseccomp2 check)
 
 say() { echo "== $*" >&2; }
 die() { echo "$(basename "$0"): $*" >&2; exit 1; }

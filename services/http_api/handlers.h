@@ -39,6 +39,9 @@ api_handler api_list_users, api_put_user, api_delete_user, api_list_acls, api_cr
     api_delete_acl, api_list_quotas, api_change_quota, api_list_tokens, api_create_token,
     api_expire_token;
 
+/* backups.c */
+api_handler api_list_backups, api_create_backup, api_get_backup_status;
+
 /* mirrors.c */
 api_handler api_list_mirrors, api_get_mirror, api_create_mirror, api_alter_mirror, api_pause_mirror,
     api_resume_mirror, api_promote_mirror, api_delete_mirror;

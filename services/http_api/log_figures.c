@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "client/admin/log_dirs.h"
+#include "messages/backups.h"
 #include "services/http_api/handlers.h"
 
 /* The partitions that a broker leads; with -1, those that have any leader. */
@@ -41,6 +42,32 @@ static void add_sizes(struct exchange *exchange, struct topic_infos topics, int3
     }
 }
 
+/* Only then is DescribeRemoteLogs sent, which a broker of release 0.2.0 does not know. */
+static bool has_remote_data(struct exchange *exchange, struct topic_partitions led)
+{
+    struct partition_offsets tiered;
+    bool is_found = false;
+    if (admin_list_offsets(exchange->client, exchange->arena, led, ADMIN_LATEST_TIERED, &tiered)) {
+        EACH(each, tiered) {
+            is_found |= each->failure.code == KAFKA_NONE && each->offset >= 0;
+        }
+    }
+    return is_found;
+}
+
+static void add_remote_sizes(struct exchange *exchange, int32_t broker,
+                             struct partition_offsets *sizes)
+{
+    struct describe_remote_logs_response response;
+    if (client_request(exchange->client, TO_NODE(broker), API_DESCRIBE_REMOTE_LOGS,
+                       &describe_remote_logs_request_default, exchange->arena, &response)) {
+        EACH_FIELD(log, response.logs) {
+            *ARRAY_PUSH(exchange->arena, *sizes) = (struct partition_offset){
+                {text_of(exchange->arena, log->topic), log->partition}, log->size_bytes};
+        }
+    }
+}
+
 struct log_figures log_figures_read(struct exchange *exchange, struct topic_infos topics)
 {
     struct topic_partitions led = led_by(exchange->arena, topics, -1);
@@ -58,6 +85,12 @@ struct log_figures log_figures_read(struct exchange *exchange, struct topic_info
             add_sizes(exchange, topics, node->id, &figures.sizes);
         }
         ARRAY_SORT(figures.sizes, admin_compare_partitions);
+        if (has_remote_data(exchange, led)) {
+            EACH(node, cluster.nodes) {
+                add_remote_sizes(exchange, node->id, &figures.remote_sizes);
+            }
+            ARRAY_SORT(figures.remote_sizes, admin_compare_partitions);
+        }
     }
     return figures;
 }
@@ -73,5 +106,6 @@ struct log_figure log_figure(const struct log_figures *figures, const char *topi
 {
     const struct topic_partition key = {topic, partition};
     return (struct log_figure){number_in(figures->starts, key), number_in(figures->ends, key),
-                               number_in(figures->sizes, key)};
+                               number_in(figures->sizes, key),
+                               number_in(figures->remote_sizes, key)};
 }

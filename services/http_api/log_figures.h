@@ -9,13 +9,15 @@ struct log_figures {
     struct partition_offsets starts;
     struct partition_offsets ends;
     struct partition_offsets sizes;
+    struct partition_offsets remote_sizes;
 };
 
 /* -1: unknown. */
 struct log_figure {
     int64_t start;
     int64_t end;
-    int64_t size_bytes; /* of the leader's replica; it needs Describe on the cluster */
+    int64_t size_bytes;        /* of the leader's replica; it needs Describe on the cluster */
+    int64_t remote_size_bytes; /* likewise; -1 also without remote segments */
 };
 
 /* Asks for the partitions of the sorted topics. It limits the time of later calls too. */

@@ -6,6 +6,7 @@ http_api_sources = [openapi_document] + files(
   'about.c',
   'activity.c',
   'api.c',
+  'backups.c',
   'balance.c',
   'body.c',
   'cluster.c',

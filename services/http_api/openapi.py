@@ -164,6 +164,7 @@ def topic_paths() -> Json:
         "offline": INT,
         "records_": about(KNOWN_INT, "End offsets minus start offsets."),
         "size_bytes_": about(KNOWN_INT, "Of one replica of each partition."),
+        "remote_size_bytes_": about(INT, "Of a tiered topic's remote segments."),
     }
     partition = members(
         partition=INT,
@@ -173,6 +174,7 @@ def topic_paths() -> Json:
         start_offset=KNOWN_INT,
         end_offset=KNOWN_INT,
         size_bytes=KNOWN_INT,
+        remote_size_bytes_=INT,
     )
     new_topic = body(
         name=TEXT,
@@ -414,6 +416,33 @@ def transaction_paths() -> Json:
     }
 
 
+def backup_paths() -> Json:
+    """Backups in the remote store."""
+    backup = members(
+        name=TEXT,
+        time_ms=INT,
+        topics=INT,
+        size_bytes=INT,
+        uploaded_bytes=about(INT, "The part that the store did not have yet."),
+        scheduled=FLAG,
+        this_cluster=FLAG,
+        folder=TEXT,
+    )
+    progress = {"backup": nullable(TEXT), "done_bytes": INT, "error": nullable(TEXT)}
+    kind, state = one_of("create verify delete restore"), one_of("running done failed")
+    status = members(
+        operations=array(members(operation=kind, state=state, **progress)),
+        restores=array(members(topic=TEXT, size_bytes=INT, **progress)),
+    )
+    return {
+        "/backups": {
+            "get": operation("The complete backups.", page(backup), query=PAGING),
+            "post": operation("Starts a backup."),
+        },
+        "/backups/status": {"get": operation("Recent operations and running restores.", status)},
+    }
+
+
 def mirror_paths() -> Json:
     """Mirrors of other clusters."""
     states = "running paused draining promoting deleting promoted"
@@ -527,6 +556,7 @@ def document(version: str) -> Json:
         queue_paths,
         group_paths,
         transaction_paths,
+        backup_paths,
         mirror_paths,
         security_paths,
     ):

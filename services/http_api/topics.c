@@ -20,19 +20,29 @@ static json_t *summary_of(const struct topic_info *topic)
                      "under_replicated", counts.under_replicated, "offline", counts.offline);
 }
 
+static void add_remote_size(json_t *item, int64_t bytes)
+{
+    if (bytes > 0) {
+        json_object_set_new(item, "remote_size_bytes", json_integer(bytes));
+    }
+}
+
 static void add_totals(json_t *item, const struct topic_info *topic, const struct log_figures *all)
 {
     int64_t records = 0;
     int64_t bytes = 0;
+    int64_t remote_bytes = 0;
     EACH(partition, topic->partitions) {
         struct log_figure log = log_figure(all, topic->name, partition->index);
         records = records >= 0 && log.start >= 0 && log.end >= log.start
                       ? records + log.end - log.start
                       : -1;
         bytes = bytes >= 0 && log.size_bytes >= 0 ? bytes + log.size_bytes : -1;
+        remote_bytes += log.remote_size_bytes > 0 ? log.remote_size_bytes : 0;
     }
     json_object_set_new(item, "records", json_of_number(records));
     json_object_set_new(item, "size_bytes", json_of_number(bytes));
+    add_remote_size(item, remote_bytes);
 }
 
 json_t *api_list_topics(struct exchange *exchange)
@@ -153,6 +163,8 @@ json_t *api_get_topic(struct exchange *exchange)
                       json_of_ints(partition->replicas), "isr", json_of_ints(partition->isr),
                       "start_offset", json_of_number(log.start), "end_offset",
                       json_of_number(log.end), "size_bytes", json_of_number(log.size_bytes)));
+        add_remote_size(json_array_get(partitions, json_array_size(partitions) - 1),
+                        log.remote_size_bytes);
     }
     json_t *out = summary_of(&topic);
     add_totals(out, &topic, &figures);

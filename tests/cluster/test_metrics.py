@@ -13,6 +13,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import tiering
 import toolchains
 import yaml
 from acls import AUTHORIZER
@@ -38,8 +39,14 @@ def commit(client, group, offsets):
 
 def used_broker_scrape():
     settings = {**SMALL, **listener(), **AUTHORIZER, "super.users": "User:ANONYMOUS"}
-    with Broker(settings) as broker, Client(broker.port) as client:
-        client.create_topic("t", 2, ottla_delayed_delivery_enable="true")
+    settings["remote.log.storage.system.enable"] = "true"
+    with (
+        tiering.directory() as store,
+        Broker(settings | store.settings) as broker,
+        Client(broker.port) as client,
+    ):
+        client.create_topic("t", 2, ottla_delayed_delivery_enable="true", **tiering.TIERED)
+        tiering.ottla(broker, "backup", "create")
         client.produce("t", 0, batch([b"x"]))
         client.fetch("t", 0, 0)
         commit(client, "g", {("t", 0): 1})

@@ -6,7 +6,7 @@ set -eu
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 build=${1:-$tree/build-fuzz}
 seconds=${2:-60}
-[ $# -gt 2 ] && shift 2 || set -- message request batch unpack legacy mirror storage takeover config cli container security stores login tokens http acls delay search schema registry
+[ $# -gt 2 ] && shift 2 || set -- message request batch unpack legacy mirror storage remote takeover config cli container security stores login tokens http acls delay search schema registry
 [ -d "$build" ] || CC=clang meson setup "$build" "$tree" -Dfuzz=true -Dtests=true \
     -Db_sanitize=address,undefined -Db_lundef=false -Doptimization=1 -Dconsole=false \
     -Dc_args='-fsanitize=fuzzer-no-link -fno-sanitize-recover=undefined' >/dev/null

@@ -140,6 +140,17 @@ def http_seeds():
     yield from (b'Basic YWxpY2U6cDp3', b' bearer\ta.b.c ', b'alice:secret')
 
 
+def remote_seeds():
+    segment = struct.pack('>qqqqQIii', 0, 10, 5, 5, 1, 100, 1, 1)
+    yield b'\0' + (struct.pack('>qqiI', 0, 10, 1, 1) + segment) * 3
+    yield b'\0' + struct.pack('>QIqqIIIhqqqq', 0, 1, 10, 5, 0, 100, 0, 0, 1, 2, 3, 4)
+    yield b'\1' + struct.pack('>BBBqq', 70, 1, 1, 0, 0) + segment
+    yield b'\2<Error><Code>NoSuchKey</Code></Error>'
+    yield b'\2[default]\naws_access_key_id = a\naws_session_token=b'
+    yield b'\2' + b'20260101T000000.000Z-1.json'
+    yield b'\2' + b'%020d.%010d.%016x.log' % (1, 2, 3)
+
+
 def delay_seeds():
     def sized(data):  # a zig-zag varint of one byte
         return bytes([2 * len(data)]) + data
@@ -154,7 +165,7 @@ def delay_seeds():
 
 def main():
     makers = {'http': http_seeds, 'search': search_seeds, 'delay': delay_seeds,
-              'legacy': legacy_seeds, 'mirror': batch_seeds,
+              'legacy': legacy_seeds, 'mirror': batch_seeds, 'remote': remote_seeds,
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,

@@ -14,6 +14,7 @@ Violation = tuple[str, int, str]
 # the layer of its parent unless it is listed.
 LAYERS = (
     "broker/config/",
+    "broker/store/",
     "broker/metadata/",
     "broker/security/",
     "broker/authorizer/",
@@ -31,6 +32,7 @@ LAYERS = (
     "broker/coordinator/",
     "broker/request/",
     "broker/quorum/",
+    "broker/backup/",
     "broker/share/",
     "broker/mirror/",
     "broker/api/",

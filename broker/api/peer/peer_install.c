@@ -61,7 +61,7 @@ static bool fill_order(struct install_state *state)
             return false;
         }
         partitions[i] = (struct install_partition){
-            from->partition_index, from->log_start_offset, from->end_offset};
+            from->partition_index, from->log_start_offset, from->end_offset, from->producers};
     }
     state->order = (struct install_order){
         .leader = liveness_id(request->connection->peer),

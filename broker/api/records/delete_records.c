@@ -2,6 +2,7 @@
  * it survives a restart and holds on every replica. */
 #include <assert.h>
 
+#include "broker/replica/tiering/tier_log.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
@@ -36,7 +37,7 @@ static void proposal_done(struct proposal *proposal, enum status status)
                            : status == STATUS_TIMEOUT ? KAFKA_REQUEST_TIMED_OUT
                                                       : KAFKA_KAFKA_STORAGE_ERROR;
     } else {
-        part->out->low_watermark = partition_log_start(partition->log);
+        part->out->low_watermark = partition_start_offset(partition);
     }
     part_done(part->shard, &part->part);
 }

@@ -7,6 +7,7 @@
  *
  * A partition whose data is not in the page cache waits for a reader thread. The request's later
  * partitions on that shard queue behind it, so no more is loaded than fits the response.
+ * One whose data is in the remote store delays no other: it is empty until a download wakes it.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -18,6 +19,8 @@
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/legacy/versions.h"
 #include "broker/node.h"
+#include "broker/replica/tiering/remote_node.h"
+#include "broker/replica/tiering/remote_read.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
 #include "broker/config/topic_name.h"
@@ -36,6 +39,7 @@ static void release_read(struct fetch_part *part)
         log_read_release(&part->read);
         part->has_read = false;
     }
+    part->awaits_remote = false;
     buffer_free(&part->aborted);
 }
 
@@ -49,7 +53,7 @@ static int16_t look_for_divergence(struct fetch_part *part, const struct partiti
         return KAFKA_NONE;
     }
     struct log_epoch_end end = partition_epoch_end(partition, last_epoch);
-    if (end.epoch < 0 || offset < partition_log_start(partition->log)) {
+    if (end.epoch < 0 || offset < partition_start_offset(partition)) {
         return KAFKA_OFFSET_OUT_OF_RANGE;
     }
     if (end.epoch < last_epoch || end.end_offset < offset) {
@@ -60,7 +64,7 @@ static int16_t look_for_divergence(struct fetch_part *part, const struct partiti
 
 static bool is_in_log(int64_t offset, const struct partition *partition)
 {
-    return offset >= partition_log_start(partition->log) &&
+    return offset >= partition_start_offset(partition) &&
            offset <= partition_log_end(partition->log);
 }
 
@@ -83,23 +87,45 @@ static int by_first_offset(const void *left, const void *right)
     return (a->first_offset > b->first_offset) - (a->first_offset < b->first_offset);
 }
 
+static void sort_aborted(struct fetch_part *part)
+{
+    size_t size = sizeof(struct fetch_response_aborted_transaction);
+    if (part->aborted.length > size) {
+        qsort(part->aborted.data, part->aborted.length / size, size, by_first_offset);
+    }
+}
+
+/* Remote segments lie below the last stable offset. */
+static int16_t read_remote(struct fetch_part *part, const struct partition *partition,
+                           size_t max_bytes, bool whole_first)
+{
+    const struct remote_read request = {part->asked.fetch_offset, INT64_MAX, max_bytes, whole_first,
+                                        part->fetch->reads_committed ? add_aborted : NULL,
+                                        &part->aborted};
+    assert(!part->has_read);
+    enum status status = remote_read(partition, &request, &part->read);
+    sort_aborted(part);
+    part->has_read = status == STATUS_OK;
+    part->awaits_remote = !part->has_read;
+    part->seen_generation = remote_read_generation(partition);
+    return status == STATUS_IO ? KAFKA_KAFKA_STORAGE_ERROR : KAFKA_NONE;
+}
+
 /* Reads below the last stable offset, with the aborted transactions that the client has to skip. */
 static enum status read_committed(struct fetch_part *part, struct partition_log *log,
-                                  size_t max_bytes, bool whole_first)
+                                  int64_t offset, size_t max_bytes, bool whole_first)
 {
-    int64_t offset = part->asked.fetch_offset;
     enum status status = partition_log_read_below(log, offset, partition_log_last_stable(log),
                                                   max_bytes, whole_first, &part->read);
     if (status != STATUS_OK || part->read.total_bytes == 0) {
         return status;
     }
-    size_t size = sizeof(struct fetch_response_aborted_transaction);
     status = partition_log_aborted(log, offset, part->read.next_offset, add_aborted,
                                    &part->aborted);
     if (status != STATUS_OK) {
         log_read_release(&part->read);
-    } else if (part->aborted.length > size) {
-        qsort(part->aborted.data, part->aborted.length / size, size, by_first_offset);
+    } else {
+        sort_aborted(part);
     }
     return status;
 }
@@ -122,10 +148,14 @@ static int16_t read_log(struct fetch_part *part, struct partition *partition,
                    : fetch_replica_out_of_range(part, partition);
     }
     limit = limit < left ? limit : left;
+    int64_t offset = part->asked.fetch_offset;
+    if (partition->tiers != NULL && remote_read_is_needed(partition, &offset)) {
+        return read_remote(part, partition, limit, whole_first);
+    }
     enum status status = part->fetch->reads_committed
-                             ? read_committed(part, partition->log, limit, whole_first)
-                             : partition_log_read(partition->log, part->asked.fetch_offset, limit,
-                                                  whole_first, &part->read);
+                             ? read_committed(part, partition->log, offset, limit, whole_first)
+                             : partition_log_read(partition->log, offset, limit, whole_first,
+                                                  &part->read);
     switch (status) {
     case STATUS_OK:
         part->has_read = true;
@@ -239,7 +269,7 @@ static void read_now(struct shard *shard, struct fetch_leg *leg, struct fetch_pa
         part->high_watermark = planted(PLANT_END_BEYOND_COMMIT) ? partition->next_offset
                                                                 : part->seen_end;
         part->last_stable = partition_log_last_stable(partition->log);
-        part->log_start = partition_log_start(partition->log);
+        part->log_start = partition_start_offset(partition);
     }
     part_done(shard, base);
 }
@@ -327,8 +357,11 @@ static void watch_part(struct shard *shard, struct part *base)
     assert(!part->has_read || part->read.total_bytes < INT32_MAX);
     part->watch.wake = partition_moved;
     if (partition == NULL || fetch_replica_error(part->fetch, partition) != KAFKA_NONE ||
-        partition_log_end(partition->log) != part->seen_end) {
+        (part->awaits_remote ? remote_read_generation(partition) != part->seen_generation
+                             : partition_log_end(partition->log) != part->seen_end)) {
         partition_moved(&part->watch);
+    } else if (part->awaits_remote) {
+        remote_read_watch(partition, &part->watch);
     } else {
         list_push_back(&partition->watches, &part->watch.link);
     }
@@ -400,17 +433,22 @@ static size_t countable_bytes(const struct fetch_part *part)
 }
 
 /* As in Kafka, a fetch from an old segment never waits: that segment cannot grow. */
-static bool is_satisfied(const struct fetch *fetch)
+static bool is_satisfied(const struct fetch *fetch, bool *awaits_remote)
 {
     const struct fetch_request *message = fetch->request->message;
     size_t bytes = 0;
     for (int32_t i = 0; i < fetch->part_count; i++) {
         const struct fetch_part *part = &fetch->parts[i];
-        if (part->part.error != KAFKA_NONE || part->diverging.epoch >= 0 ||
+        *awaits_remote |= part->awaits_remote;
+        if ((part->part.error != KAFKA_NONE && !part->awaits_remote) ||
+            part->diverging.epoch >= 0 ||
             part->preferred_replica >= 0 || (part->has_read && part->read.is_in_old_segment)) {
             return true;
         }
         bytes += part->has_read ? countable_bytes(part) : 0;
+    }
+    if (*awaits_remote && bytes == 0) {
+        return false;
     }
     return fetch->part_count == 0 || message->max_wait_ms <= 0 ||
            bytes >= bytes_of(message->min_bytes) || bytes >= fetch->max_bytes;
@@ -437,7 +475,8 @@ static void converted(struct fetch *fetch, bool reads_again)
 static void read_done(struct request *request)
 {
     struct fetch *fetch = fetch_of(request);
-    if (is_satisfied(fetch) || fetch->timed_out || request->connection->closed) {
+    bool awaits_remote = false;
+    if (is_satisfied(fetch, &awaits_remote) || fetch->timed_out || request->connection->closed) {
         if (fetch->conversion != NULL) {
             fetch_conversion_start(fetch);
         } else {
@@ -447,8 +486,11 @@ static void read_done(struct request *request)
     }
     if (fetch->timer.run == NULL) {
         const struct fetch_request *message = request->message;
+        const struct remote_node *remote = request->home->broker->remote;
+        int64_t wait_ms = awaits_remote && remote != NULL ? remote->fetch_wait_ms : 0;
+        wait_ms = wait_ms > message->max_wait_ms ? wait_ms : message->max_wait_ms;
         fetch->timer.run = deadline_passed;
-        shard_timer_set(request->home, &fetch->timer, (uint64_t)message->max_wait_ms);
+        shard_timer_set(request->home, &fetch->timer, (uint64_t)wait_ms);
     }
     watch_round(fetch);
 }

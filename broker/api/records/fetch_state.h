@@ -45,6 +45,8 @@ struct fetch_part {
     struct log_read read;
     struct buffer aborted; /* of `read`: struct fetch_response_aborted_transaction */
     bool has_read;         /* `read` holds references */
+    bool awaits_remote;    /* its data is being downloaded; an error is sent only after the wait */
+    uint64_t seen_generation; /* remote_read_generation at that read */
 };
 
 /* What one shard does for a fetch. Its fields are touched by that shard only, but for `posted`. */

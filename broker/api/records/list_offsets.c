@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/replica/tiering/remote_node.h"
+#include "broker/replica/tiering/remote_read.h"
 #include "broker/request/authorize.h"
 #include "broker/request/confirmed_part.h"
 #include "broker/request/fan_out.h"
@@ -37,6 +39,8 @@ struct list_part {
     bool is_repeated;
     bool needs_search;
     struct log_prefetch prefetch;
+    struct watch watch;   /* for remote data */
+    uint64_t deadline_ms; /* of that wait; 0 before it */
     struct buffer old_style_offsets; /* version 0: int64_t */
 };
 
@@ -74,10 +78,12 @@ static void look_up(struct confirmed_part *confirmed, struct partition *partitio
     switch (part->asked->timestamp) {
     case TIME_EARLIEST:
     case TIME_EARLIEST_LOCAL:
-        part->out->offset = partition_log_start(log);
+        part->out->offset = part->asked->timestamp == TIME_EARLIEST
+                                ? partition_start_offset(partition)
+                                : partition_log_start(log);
         part->out->leader_epoch = part->out->offset == partition_log_end(log)
                                       ? partition_epoch(partition)
-                                      : partition_log_epoch_at(log, part->out->offset);
+                                      : partition_epoch_at(partition, part->out->offset);
         break;
     case TIME_LATEST:
         part->out->offset = end_for(part, log);
@@ -85,7 +91,12 @@ static void look_up(struct confirmed_part *confirmed, struct partition *partitio
         break;
     case TIME_LATEST_TIERED:
     case TIME_EARLIEST_PENDING_UPLOAD:
-        break; /* there is no second tier: -1 */
+        if (partition_remote_end(partition) > 0) {
+            bool is_tiered = part->asked->timestamp == TIME_LATEST_TIERED;
+            part->out->offset = partition_remote_end(partition) - (is_tiered ? 1 : 0);
+            part->out->leader_epoch = partition_epoch_at(partition, part->out->offset);
+        }
+        break;
     default:
         part->needs_search = true;
         break;
@@ -113,7 +124,7 @@ static void look_up_boundaries(struct confirmed_part *confirmed, struct partitio
     int64_t timestamp = part->asked->timestamp;
     int64_t start = partition_log_start(log);
     if (timestamp == TIME_EARLIEST) {
-        add_old_style(part, start);
+        add_old_style(part, partition_start_offset(partition));
         return;
     }
     int64_t previous = partition_log_end(log);
@@ -138,6 +149,41 @@ static void range_loaded(struct log_prefetch *prefetch)
     search(part_shard(base), base);
 }
 
+static void downloaded(struct watch *watch)
+{
+    struct part *base = &container_of(watch, struct list_part, watch)->confirmed.part;
+    search(part_shard(base), base);
+}
+
+/* False if the local log has the result. */
+static bool search_remote(struct shard *shard, struct list_part *part, struct partition *partition)
+{
+    const struct list_offsets_request *message = part_request(&part->confirmed.part)->message;
+    struct log_time_offset found;
+    uint64_t now_ms = clock_monotonic_ms();
+    enum status status = remote_read_find_time(partition, part->asked->timestamp, &found);
+    if (status == STATUS_NOT_FOUND) {
+        return false;
+    }
+    log_prefetch_cancel(&part->prefetch);
+    if (status == STATUS_BUSY && part->deadline_ms == 0) {
+        int64_t usual_ms = shard->broker->remote->search_timeout_ms;
+        part->deadline_ms =
+            now_ms + (uint64_t)(message->timeout_ms > 0 ? message->timeout_ms : usual_ms);
+    }
+    if (status != STATUS_BUSY) {
+        set_time(part, status, &found);
+    } else if (now_ms >= part->deadline_ms) {
+        part->confirmed.part.error = KAFKA_REQUEST_TIMED_OUT;
+    } else {
+        part->watch.wake = downloaded;
+        remote_read_watch(partition, &part->watch);
+        return true;
+    }
+    part_done(shard, &part->confirmed.part);
+    return true;
+}
+
 static void search(struct shard *shard, struct part *base)
 {
     struct list_part *part = container_of(base, struct list_part, confirmed.part);
@@ -149,6 +195,9 @@ static void search(struct shard *shard, struct part *base)
     if (base->error != KAFKA_NONE) {
         log_prefetch_cancel(&part->prefetch);
         part_done(shard, base);
+        return;
+    }
+    if (search_remote(shard, part, partition)) {
         return;
     }
     struct log_time_offset found;

@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "broker/node.h"
 #include "broker/replica/metrics/topic_traffic.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
@@ -139,7 +140,7 @@ static void append_done(struct append *append)
     struct shard *shard = append->partition->group->shard;
     part->part.error = append->error;
     if (append->error == KAFKA_NONE) {
-        part->log_start_offset = partition_log_start(append->partition->log);
+        part->log_start_offset = partition_start_offset(append->partition);
     }
     part_done(shard, &part->part);
 }

@@ -6,6 +6,7 @@
 #include "broker/api/share/fetch_state.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/tiering/remote_read.h"
 #include "io/clock.h"
 #include "protocol/records.h"
 
@@ -157,7 +158,7 @@ static enum status take(struct share_part *part, struct share_leader *leader, st
 static enum status read_log(struct share_part *part, const struct share_leader *leader,
                             struct partition *partition, int64_t from, int64_t below)
 {
-    assert(from < below && from >= partition_log_start(partition->log));
+    assert(from >= partition_log_start(partition->log));
     size_t max_bytes = part->fetch->max_bytes - part->fetch->byte_count;
     struct log_read *read = &part->read;
     enum status status =
@@ -191,10 +192,22 @@ static enum status attempt(struct share_part *part, struct share_leader *leader,
         return STATUS_NOT_FOUND;
     }
     struct scan scan = {0};
+    struct remote_read remote = {from,
+                                 below,
+                                 fetch->max_bytes - fetch->byte_count,
+                                 true,
+                                 leader->reads_committed ? add_aborted : NULL,
+                                 &scan.aborted};
+    bool is_remote = remote_read_is_needed(partition, &remote.offset);
+    if (is_remote && remote_read(partition, &remote, &part->read) != STATUS_OK) {
+        share_leader_await_remote(leader, partition);
+        return STATUS_NOT_FOUND;
+    }
     log_prefetch_begin(&part->prefetch, partition->group->dir->logs, range_loaded);
-    enum status status = read_log(part, leader, partition, from, below);
+    enum status status =
+        is_remote ? STATUS_OK : read_log(part, leader, partition, remote.offset, below);
     bool has_read = status == STATUS_OK;
-    if (has_read && leader->reads_committed && part->read.total_bytes > 0) {
+    if (has_read && !is_remote && leader->reads_committed && part->read.total_bytes > 0) {
         status = partition_log_aborted(partition->log, from, part->read.next_offset, add_aborted,
                                        &scan.aborted);
     }

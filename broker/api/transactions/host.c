@@ -13,6 +13,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/tiering/group_backup.h"
 
 struct host {
     struct hosted *hosted;
@@ -130,6 +131,11 @@ static void request(void *machine, struct coordinator_call *call)
 {
     struct transaction_request *asked = &container_of(call, struct transaction_call, call)->request;
     assert(call->request == asked);
+    if (asked->operation == TRANSACTION_END &&
+        group_backup_holds_transactions(replicas_group(call->shard->replicas, call->group_id))) {
+        call->type->reject(call, KAFKA_COORDINATOR_LOAD_IN_PROGRESS);
+        return;
+    }
     asked->arena = call->arena;
     transaction_coordinator_request(coordinator_of(machine), asked, call->context.now_ms);
 }

@@ -204,3 +204,13 @@ struct transaction_counts transaction_coordinator_count(const struct transaction
     assert(ids >= of->idle_count);
     return (struct transaction_counts){.ids = ids, .open = ids - of->idle_count};
 }
+
+bool transaction_coordinator_is_settled(const struct transaction_coordinator *coordinator)
+{
+    const struct transaction *each = coordinator->transactions;
+    assert(coordinator->is_loaded);
+    while (each != NULL && !transaction_is_preparing(each) && list_is_empty(&each->parked)) {
+        each = each->hh.next;
+    }
+    return each == NULL && list_is_empty(&coordinator->lacking_id);
+}

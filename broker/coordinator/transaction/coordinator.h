@@ -183,6 +183,9 @@ struct transaction_counts {
 /* Sizes for metrics. */
 struct transaction_counts transaction_coordinator_count(const struct transaction_coordinator *of);
 
+/* Whether no transaction is between its EndTxn and its last marker. */
+bool transaction_coordinator_is_settled(const struct transaction_coordinator *coordinator);
+
 /* Orders two int64_t, for sorting the producer ids of a filter. */
 int transaction_compare_producer_ids(const void *left, const void *right);
 

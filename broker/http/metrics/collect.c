@@ -21,6 +21,8 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/repair/repair.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/tiering/remote_leader.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "storage/producer_state.h"
 
 enum {
@@ -117,13 +119,18 @@ static void sample_partition(const struct shard *shard, struct topic_sample *top
         (struct partition_sample){.has_log = true,
                                   .has_end = group->is_led,
                                   .segments = (int32_t)partition_log_segment_count(partition->log),
-                                  .start_offset = partition_log_start(partition->log),
+                                  .start_offset = partition_start_offset(partition),
                                   .log_end_offset = partition_log_end(partition->log),
                                   .size_bytes = (int64_t)partition_log_size_bytes(partition->log),
                                   .end_offset = partition_log_end(partition->log)};
     topic->partitions[number].last_stable_offset = partition_log_last_stable(partition->log);
     topic->partitions[number].open_transactions =
         (int32_t)producer_state_open_count(partition_log_producers(partition->log));
+    if (partition->tiers != NULL && partition->group->leads) {
+        topic->partitions[number].remote_bytes = (int64_t)partition->tiers->list.size_bytes;
+        topic->partitions[number].upload_backlog_bytes =
+            (int64_t)tier_upload_backlog_bytes(partition);
+    }
     if (partition->delay != NULL) {
         topic->partitions[number].delayed_records = delay_leader_waiting(partition->delay);
     }

@@ -51,6 +51,9 @@ void render_transactions(struct exposition *out, const struct snapshot *snapshot
 /* Delayed delivery. */
 void render_delay(struct exposition *out, const struct snapshot *snapshot);
 
+/* The remote store, tiered topics and backups. */
+void render_remote(struct exposition *out, const struct snapshot *snapshot);
+
 /* Mirrors. */
 void render_mirrors(struct exposition *out, const struct snapshot *snapshot);
 

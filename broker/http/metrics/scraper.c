@@ -79,6 +79,7 @@ static void respond_to_all(struct scraper *scraper)
         render_topics(&out, scraper->snapshot);
         render_transactions(&out, scraper->snapshot);
         render_delay(&out, scraper->snapshot);
+        render_remote(&out, scraper->snapshot);
         render_mirrors(&out, scraper->snapshot);
         render_share(&out, scraper->snapshot);
         render_authorization(&out, scraper->broker, scraper->snapshot);

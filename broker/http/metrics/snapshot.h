@@ -47,6 +47,8 @@ struct partition_sample {
     int64_t size_bytes;
     int64_t end_offset;
     int64_t delayed_records; /* that wait; only on the leader */
+    int64_t remote_bytes;    /* only on the leader, like the next */
+    int64_t upload_backlog_bytes;
 };
 
 struct topic_sample {

@@ -11,6 +11,7 @@
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/tiering/group_backup.h"
 #include "broker/replica/topic_logs.h"
 #include "io/clock.h"
 #include "storage/delay/schedule.h"
@@ -39,6 +40,9 @@ static void enqueue(struct delay_store *store)
     struct delay_leader *leader = &store->leader;
     assert(leader->is_active && leader->pending_bytes == 0 && !leader->is_reading);
     shard_timer_stop(&leader->timer);
+    if (group_of(store)->is_restoring) {
+        return;
+    }
     if (!list_contains(&leader->link)) {
         list_push_back(&queue_of(store)->ready, &leader->link);
     }
@@ -150,10 +154,10 @@ static void report_failure(struct delay_store *store, enum status status)
     unread_log(group, status); /* another replica may have a good copy */
 }
 
-/* A catch-up that reads the logs would have to start again if their start passed it. */
+/* A catch-up or backup that reads the logs would have to start again if their start passed it. */
 static bool may_trim(const struct delay_store *store)
 {
-    return list_is_empty(&group_of(store)->installs);
+    return list_is_empty(&group_of(store)->installs) && !group_backup_is_running(group_of(store));
 }
 
 /* The new start of the intake log, or 0. */

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/topic_logs.h"
 
 /* Disk space is freed a segment at a time, and these logs turn over quickly. */
@@ -15,8 +16,8 @@ enum { SEGMENT_MAX_BYTES = 16 * 1024 * 1024, SEGMENT_MAX_MS = 60 * 60 * 1000 };
 
 const char *delay_log_name(int32_t number)
 {
-    static const char *const names[LOG_ROLES] = {NULL, "delay-intake", "delay-schedule"};
-    assert(log_role_of(number) < LOG_ROLES);
+    static const char *const names[] = {NULL, "delay-intake", "delay-schedule", TIER_LOG_NAME};
+    assert(log_role_of(number) <= LOG_TIERS);
     return names[log_role_of(number)];
 }
 
@@ -53,13 +54,13 @@ void delay_store_free(struct partition *partition)
         return;
     }
     assert(store->logs[LOG_RECORDS] == partition && !store->leader.is_active);
+    partition->next_log = store->logs[LOG_SCHEDULE]->next_log;
     for (int role = LOG_INTAKE; role < LOG_ROLES; role++) {
         store->logs[role]->delay = NULL;
         partition_free(store->logs[role]);
     }
     free(store);
     partition->delay = NULL;
-    partition->next_log = NULL;
 }
 
 static enum status open_log(struct partition *log, const struct checkpoint *checkpoint,
@@ -93,6 +94,7 @@ static enum status open_store(struct partition *partition, const struct checkpoi
         log->number |= role << 24;
         log->delay = store;
         store->logs[role] = log;
+        log->next_log = store->logs[role - 1]->next_log;
         store->logs[role - 1]->next_log = log;
         status = status == STATUS_OK ? open_log(log, checkpoint, comes_again) : status;
     }
@@ -108,12 +110,8 @@ enum status delay_store_recover(struct partition *partition, const struct checkp
                                 bool comes_again)
 {
     assert(partition->log != NULL);
-    struct uuid topic_id = topic_log_id(partition->group);
-    bool exists = partition_log_has_subdirectories(partition->log);
-    for (int role = LOG_INTAKE; role < LOG_ROLES && !exists; role++) {
-        exists = checkpoint_find(checkpoint, topic_id, partition->number | role << 24) != NULL;
-    }
-    return exists && partition->group->topic != NULL
+    return topic_log_exists(partition, LOG_INTAKE, checkpoint) ||
+                   topic_log_exists(partition, LOG_SCHEDULE, checkpoint)
                ? open_store(partition, checkpoint, comes_again)
                : STATUS_OK;
 }
@@ -132,12 +130,16 @@ enum status delay_store_create(struct partition *partition)
 
 struct partition *group_log(struct group *group, int32_t number, bool creates)
 {
-    if (number < 0 || log_role_of(number) >= LOG_ROLES) {
+    if (number < 0 || log_role_of(number) > LOG_TIERS) {
         return NULL;
     }
     struct partition *owner = group_partition(group, log_owner_of(number));
     if (owner == NULL || log_role_of(number) == LOG_RECORDS) {
         return owner;
+    }
+    if (log_role_of(number) == LOG_TIERS) {
+        bool has_log = creates ? tier_log_create(owner) == STATUS_OK : owner->tiers != NULL;
+        return has_log ? owner->tiers->records : NULL;
     }
     bool exists = creates ? delay_store_create(owner) == STATUS_OK : owner->delay != NULL;
     return exists ? owner->delay->logs[log_role_of(number)] : NULL;

@@ -11,8 +11,9 @@
 #include "broker/replica/delay/delay_leader.h"
 #include "broker/replica/partition.h"
 
-/* The top byte of a log's number; the lower three are the number of its owner. */
-enum log_role { LOG_RECORDS, LOG_INTAKE, LOG_SCHEDULE, LOG_ROLES };
+/* The top byte of a log's number; the lower three are the number of its owner. A delay store has
+ * the first LOG_ROLES, and LOG_TIERS is the tier log (tiering/tier_log.h). */
+enum log_role { LOG_RECORDS, LOG_INTAKE, LOG_SCHEDULE, LOG_ROLES, LOG_TIERS = LOG_ROLES };
 
 struct delay_store {
     struct partition *logs[LOG_ROLES];

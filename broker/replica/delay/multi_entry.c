@@ -139,6 +139,9 @@ struct view payload_batch(struct view payload, enum log_role role)
     }
     struct view body =
         view_slice(payload, GROUP_PAYLOAD_PREFIX, payload.length - GROUP_PAYLOAD_PREFIX);
+    if (payload.data[0] == PAYLOAD_TIER) {
+        return role == LOG_TIERS ? body : VIEW_EMPTY;
+    }
     if (payload.data[0] != PAYLOAD_MULTI) {
         bool is_batch = payload.data[0] == PAYLOAD_BATCH || payload.data[0] == PAYLOAD_GAP_BATCH;
         return is_batch && role == LOG_RECORDS ? body : VIEW_EMPTY;

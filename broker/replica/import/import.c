@@ -9,6 +9,7 @@
 #include "broker/replica/batch_limit.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "protocol/control.h"
@@ -206,10 +207,10 @@ static void step(struct shard_task *task)
     if (partition != NULL && run->next < payload_count(import)) {
         propose_batches(run, partition);
     } else if (partition != NULL && run->log_start.done == NULL &&
-               import->log_start > partition_log_start(partition->log)) {
+               import->log_start > partition_start_offset(partition)) {
         propose_log_start(run, partition);
     } else {
-        import->start_offset = partition != NULL ? partition_log_start(partition->log) : -1;
+        import->start_offset = partition != NULL ? partition_start_offset(partition) : -1;
         import->end_offset = partition != NULL ? run->end_offset : -1;
         free(run);
         import->done(import);

@@ -9,7 +9,8 @@
  * read again.
  *
  * The producers' state follows from the batches that are read: producers whose batches are all
- * below the leader's log start are not known to the replica afterwards.
+ * below the leader's log start are not known to the replica afterwards, unless the partition is
+ * tiered: then the order has a producer snapshot.
  */
 #ifndef OTTLA_BROKER_REPLICA_REASSIGNMENT_INSTALL_H
 #define OTTLA_BROKER_REPLICA_REASSIGNMENT_INSTALL_H
@@ -26,6 +27,7 @@ struct install_partition {
     int32_t number;
     int64_t log_start;
     int64_t end_offset;
+    struct view producers; /* of a tiered partition: a snapshot as of end_offset; else empty */
 };
 
 /* What a leader asks for. Memory is the asker's until `done`. */

@@ -28,6 +28,7 @@ enum {
     SENDINGS_MAX = 16,           /* of a shard, at a time */
     ANSWER_BYTES = 4096,         /* of structs, when the answer is decoded */
     SENDING_MS = 10 * 60 * 1000, /* the replica itself notices when it gets nothing more */
+    PRODUCER_BYTES_MAX = 64 * 1024 * 1024, /* of the snapshots in one request */
 };
 
 struct install_sending {
@@ -100,8 +101,29 @@ static void fill_members(const struct group *group, struct arena *arena,
     }
 }
 
-static void encode(const struct group *group, struct buffer *body)
+/* The local part of a tiered log does not yield all its producers. */
+static struct view producers_of(const struct partition *partition, struct arena *arena,
+                                size_t *room)
 {
+    struct buffer snapshot = {0};
+    struct view copy = VIEW_LITERAL("");
+    if (partition->tiers == NULL) {
+        return copy;
+    }
+    producer_state_save(partition_log_producers(partition->log), INT64_MAX, &snapshot);
+    if (snapshot.length <= *room) {
+        copy.data = memcpy(arena_take(arena, snapshot.length, 1), snapshot.data, snapshot.length);
+        copy.length = snapshot.length;
+        *room -= snapshot.length;
+    }
+    buffer_free(&snapshot);
+    return copy;
+}
+
+/* Returns the version of the request. */
+static int16_t encode(const struct group *group, struct buffer *body)
+{
+    size_t room = PRODUCER_BYTES_MAX;
     struct arena arena;
     struct peer_install_request request = {
         .group = (int64_t)group->id,
@@ -121,13 +143,16 @@ static void encode(const struct group *group, struct buffer *body)
                     .partition_index = at->number,
                     .log_start_offset = partition_log_start(at->log),
                     .end_offset = planted(PLANT_INSTALL_SHORT) && end > 0 ? end - 1 : end,
+                    .producers = producers_of(at, &arena, &room),
                 };
         }
     }
-    enum status status = message_encode_to(&peer_install_request_type, 0, &request, body);
+    int16_t version = room < PRODUCER_BYTES_MAX ? 1 : 0;
+    enum status status = message_encode_to(&peer_install_request_type, version, &request, body);
     assert(status == STATUS_OK);
     (void)status;
     arena_free(&arena);
+    return version;
 }
 
 static bool is_under_way(const struct group *group, int32_t node)
@@ -160,7 +185,7 @@ void install_send(struct group *group, int32_t node)
         .node = node, .api_key = API_PEER_INSTALL, .timeout_ms = SENDING_MS, .done = answered};
     list_push_back(&group->installs, &sending->link);
     replicas->installs_sent++;
-    encode(group, &body);
+    sending->call.api_version = encode(group, &body);
     sending->call.is_metadata = group->id == METADATA_GROUP_ID;
     peers_call(group->shard, &sending->call, buffer_view(&body));
     buffer_free(&body);

@@ -30,6 +30,7 @@
 #include "protocol/records.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_dir.h"
+#include "storage/remote/adopted_producers.h"
 
 enum {
     READ_BYTES = 1024 * 1024,
@@ -46,6 +47,7 @@ struct install {
     struct group *group;
     struct install_order *order;
     struct checkpoint checkpoint;
+    struct adopted_producers producers;
     const char *groups_path;
     size_t at;                   /* the partition under way */
     size_t unwritten_bytes;
@@ -62,6 +64,7 @@ static void end(struct install *install, int16_t error)
     assert(group->installing && install->flushes == 0);
     group->installing = false;
     checkpoint_free(&install->checkpoint);
+    adopted_producers_free(&install->producers);
     free(install);
     if (error != KAFKA_NONE) {
         log_info("replica", "The catch-up of %s from node %d failed: %s. The leader retries it.",
@@ -103,7 +106,9 @@ static void restored(struct install *install)
 static enum status write_checkpoint(struct log_job *job)
 {
     struct install *install = container_of(job, struct install, job);
-    return checkpoint_write(install->groups_path, &install->checkpoint);
+    enum status status = adopted_producers_write(&install->producers);
+    return status == STATUS_OK ? checkpoint_write(install->groups_path, &install->checkpoint)
+                               : status;
 }
 
 static void checkpoint_written(struct log_job *job, enum status status)
@@ -147,6 +152,21 @@ static void fill_checkpoint(struct install *install)
         topic_log_checkpoint_partitions(group, &checkpoint->partitions);
 }
 
+/* False if a snapshot is corrupt. */
+static bool adopt_producers(struct install *install)
+{
+    for (size_t i = 0; i < install->order->partition_count; i++) {
+        const struct install_partition *wanted = &install->order->partitions[i];
+        struct partition *partition = group_log(install->group, wanted->number, false);
+        if (wanted->producers.length > 0 && partition != NULL &&
+            partition_log_end(partition->log) == wanted->end_offset &&
+            !adopted_producers_add(&install->producers, partition->log, wanted->producers)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void all_flushed(struct install *install)
 {
     struct group *group = install->group;
@@ -156,6 +176,10 @@ static void all_flushed(struct install *install)
     }
     if (group->checkpointing) {
         end(install, KAFKA_OPERATION_NOT_ATTEMPTED); /* its index would replace this one's */
+        return;
+    }
+    if (!adopt_producers(install)) {
+        end(install, KAFKA_CORRUPT_MESSAGE);
         return;
     }
     for (int32_t i = 0; i < group->partition_count; i++) {

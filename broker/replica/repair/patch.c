@@ -54,7 +54,7 @@ static bool find_next_range(struct patch *patch, struct group *group)
             return true;
         }
         patch->range.next_offset = 0;
-        patch->role = (patch->role + 1) % LOG_ROLES;
+        patch->role = (patch->role + 1) % (LOG_TIERS + 1);
         patch->partition += patch->role == LOG_RECORDS ? 1 : 0;
     }
     return false;

@@ -164,7 +164,8 @@ static bool deletes_records_after(const struct group *group, uint64_t index)
     index = index > raft_start_index(group->raft) ? index : raft_start_index(group->raft);
     for (index++; index <= last; index++) {
         const struct raft_entry *entry = raft_entry_at(group->raft, index);
-        if (entry->kind == RAFT_ENTRY_DATA && entry->payload.data[0] == PAYLOAD_LOG_START) {
+        if (entry->kind == RAFT_ENTRY_DATA && (entry->payload.data[0] == PAYLOAD_LOG_START ||
+                                               entry->payload.data[0] == PAYLOAD_TIER)) {
             return true;
         }
     }

@@ -54,6 +54,7 @@ export interface TopicSummary {
   /** Only in a list with details=true. */
   records?: number | null;
   size_bytes?: number | null;
+  remote_size_bytes?: number;
 }
 
 export interface Partition {
@@ -64,6 +65,7 @@ export interface Partition {
   start_offset: number | null;
   end_offset: number | null;
   size_bytes: number | null;
+  remote_size_bytes?: number;
 }
 
 export interface Topic extends TopicSummary {

@@ -99,3 +99,8 @@ export function formatWords(name: string): string {
 export function classes(...names: (string | false | undefined)[]): string {
   return names.filter(Boolean).join(" ");
 }
+
+/** A log's size, with both tiers if it has remote data. */
+export function formatSizes(local: Maybe, remote: Maybe): string {
+  return remote ? `${formatBytes(local)} local, ${formatBytes(remote)} remote` : formatBytes(local);
+}

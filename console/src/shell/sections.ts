@@ -1,6 +1,7 @@
 // The route table: each section owns the URLs under its first path segment.
 import type { ComponentType } from "preact";
 import type { IconName } from "../components/Icon";
+import { BackupsPage } from "../pages/backups/BackupsPage";
 import { ClusterSection } from "../pages/cluster/ClusterSection";
 import { GroupsSection } from "../pages/groups/GroupsSection";
 import { MirrorsSection } from "../pages/mirrors/MirrorsSection";
@@ -35,6 +36,7 @@ export const sections: Section[] = [
     Page: TransactionsSection,
   },
   { id: "mirrors", label: "Mirrors", icon: "copy", key: "m", Page: MirrorsSection },
+  { id: "backups", label: "Backups", icon: "download", key: "b", Page: BackupsPage },
   { id: "security", label: "Security", icon: "security", key: "s", Page: SecuritySection },
   { id: "cluster", label: "Cluster", icon: "cluster", key: "c", Page: ClusterSection },
 ];

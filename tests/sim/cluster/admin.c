@@ -8,6 +8,7 @@
 #include "messages/delete_topics.h"
 #include "messages/errors.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/world.h"
 
 enum { CREATE_VERSION = 5, DELETE_VERSION = 5, TIMEOUT_MS = 2000, TOPICS = 6, PACE_MS = 900,
@@ -104,6 +105,7 @@ static void create(struct client *client)
     topic.name = topic_name(client, name);
     topic.num_partitions = client->topic < 0 ? MODEL_PARTITIONS : 2;
     topic.replication_factor = (int16_t)client->replicas;
+    sim_store_tier(&topic);
     struct create_topics_request request = create_topics_request_default;
     request.topics = &topic;
     request.topics_count = 1;

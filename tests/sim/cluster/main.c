@@ -1,7 +1,7 @@
 /* Whole clusters in one process: brokers as they are, on simulated disks, clocks and networks, with
  * clients that write, read, commit offsets and change topics while everything goes wrong.
  *
- *   sim_cluster [--jobs N] [--plant BUG] [SEED [COUNT [tell]]]
+ *   sim_cluster [--jobs N] [--tiers] [--plant BUG] [SEED [COUNT [tell]]]
  *   sim_cluster --list
  *
  * Each seed is a cluster of three to seven nodes. For some virtual time faults happen; then they
@@ -12,6 +12,7 @@
  * processors, unless there are few seeds. About every second cluster changes who votes on metadata:
  * the first node begins alone, others come and go, and nodes move. Every fourth of the other ones
  * has a single voter. Even seeds also run exactly-once pipelines (transactions/ledger.h).
+ * With --tiers, topics are tiered and backed up to a faulty store (remote/sim_store.h).
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -29,6 +30,7 @@
 #include "tests/sim/cluster/delay/delay_writer.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/workers.h"
 #include "tests/sim/cluster/world.h"
@@ -105,6 +107,12 @@ static void tell_delayed(void)
     check_is_whole(true);
 }
 
+static void tell_remote(void)
+{
+    check_remote_is_settled();
+    check_is_whole(true);
+}
+
 static struct sim_node *away;
 
 static bool is_fenced(void)
@@ -134,6 +142,7 @@ static void fence_one(void)
 static void finish(void)
 {
     faults_stop();
+    sim_store_heal();
     world_say("the faults stop");
     run_for(AFTER_MS);
     clients_stop();
@@ -145,6 +154,7 @@ static void finish(void)
     delay_model_pass_time();
     require_soon(delay_model_is_settled, tell_delayed, "a delayed record is lost");
     require_soon(check_compaction_is_purged, tell_whole, "expired tombstones are not purged");
+    require_soon(check_remote_is_settled, tell_remote, "no backup succeeds, or a stray stays");
     require_soon(is_whole, tell_whole, "the cluster does not become whole");
     if (world_chance(4)) {
         fence_one();
@@ -175,6 +185,7 @@ static struct outcome run(uint64_t seed, bool tell)
 {
     world_start(seed, tell);
     check_start();
+    sim_store_start();
     network_start(node_accept);
     int nodes = draw_nodes();
     bool changes_voters = world_chance(2);
@@ -207,6 +218,7 @@ static struct outcome run(uint64_t seed, bool tell)
     struct outcome outcome = {world.trace, model_acked_count(), world.now_ns, world.events_run};
     clients_end();
     cluster_end();
+    sim_store_end();
     network_end();
     world_end();
     check_end();
@@ -264,6 +276,11 @@ static int take_options(int count, char **arguments)
         if (strcmp(option, "--list") == 0) {
             list_bugs();
             exit(0);
+        }
+        if (strcmp(option, "--tiers") == 0) {
+            sim_store.is_enabled = true;
+            taken++;
+            continue;
         }
         if (value != NULL && strcmp(option, "--plant") == 0) {
             plant(value);

@@ -8,6 +8,7 @@ sim_cluster = executable('sim_cluster',
   'transport.c', 'voters.c', 'witness.c', 'workers.c', 'world.c',
   'checks/check_compaction.c', 'compaction/keyed_writer.c', '../log_oracle.c',
   'delay/delay_model.c', 'delay/delay_writer.c',
+  'remote/check_remote.c', 'remote/sim_store.c',
   '../sim_clock.c', '../sim_disk.c', '../sim_file.c', '../sim_image.c',
   'transactions/auditor.c', 'transactions/ledger.c', 'transactions/processor.c',
   link_args: ['-Wl,--wrap=partition_log_append', '-Wl,--wrap=journal_submit_all',
@@ -20,10 +21,14 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=group_loss_lets_pass', '-Wl,--wrap=group_loss_is_over',
     '-Wl,--wrap=group_loss_none', '-Wl,--wrap=group_move_note',
     '-Wl,--wrap=replicas_change', '-Wl,--wrap=block_unref',
+    '-Wl,--wrap=store_url_open', '-Wl,--wrap=log_read_pool_submit', '-Wl,--wrap=log_read_pool_stop',
+    '-Wl,--wrap=tier_log_appended', '-Wl,--wrap=local_tier_trim',
     '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append'],
   dependencies: [broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
 test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'], timeout: 900)
+test('sim_cluster_tiers', sim_cluster, args: ['--tiers', '1', '150'], suite: ['sim', 'cluster'],
+  timeout: 900)
 if get_option('planted')
   test('planted', python, args: [files('planted.py'), sim_cluster], suite: ['sim', 'planted'],
     protocol: 'tap', timeout: 900)

@@ -14,6 +14,7 @@
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/world.h"
 
 #define CLUSTER_ID "c2ltdWxhdGVkQ2x1c3Rlcg"
@@ -89,7 +90,7 @@ void settings_move(struct sim_node *node)
 void settings_make(struct sim_node *node)
 {
     char own[OWN][LINE];
-    const char *overrides[FIXED + OWN];
+    const char *overrides[FIXED + OWN + SIM_STORE_SETTINGS];
     config_free(node->config);
     write_quorum(own[0]);
     write_listeners(own[1], node);
@@ -118,6 +119,7 @@ void settings_make(struct sim_node *node)
         overrides[FIXED + i] = own[i];
     }
     struct config_sources sources = {.overrides = overrides, .override_count = FIXED + OWN};
+    sources.override_count += sim_store_settings(overrides + FIXED + OWN);
     char why[CONFIG_WHY_BYTES];
     node->config = NULL;
     enum status status = config_load(&sources, &node->config, why);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/sim_clock.h"
 
 /* The turns are a heap. All turns below one lie in one cache line, and are always four. */
@@ -243,7 +244,8 @@ void world_fail(const char *format, ...)
     fprintf(stderr, "sim_cluster: seed %" PRIu64 " fails at %.3f s: ", world.seed,
             (double)world.now_ns / 1e9);
     vfprintf(stderr, format, arguments);
-    fprintf(stderr, "\n  again, with a story: sim_cluster %" PRIu64 " 1 tell\n", world.seed);
+    fprintf(stderr, "\n  again, with a story: sim_cluster %s%" PRIu64 " 1 tell\n",
+            sim_store.is_enabled ? "--tiers " : "", world.seed);
     va_end(arguments);
     abort();
 }

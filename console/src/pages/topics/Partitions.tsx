@@ -2,7 +2,7 @@ import type { Partition, Topic } from "../../api/types";
 import { Badge } from "../../components/Badge";
 import { Card } from "../../components/Layout";
 import { LongTable } from "../../components/Pager";
-import { formatBytes, formatNumber } from "../../lib/format";
+import { formatSizes, formatNumber } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 
@@ -57,7 +57,11 @@ export function Partitions({ topic }: { topic: Topic }) {
           { title: "Start offset", kind: "number", cell: (one) => formatNumber(one.start_offset) },
           { title: "End offset", kind: "number", cell: (one) => formatNumber(one.end_offset) },
           { title: "Records", kind: "number", cell: (one) => formatNumber(recordsOf(one)) },
-          { title: "Size", kind: "number", cell: (one) => formatBytes(one.size_bytes) },
+          {
+            title: "Size",
+            kind: "number",
+            cell: (one) => formatSizes(one.size_bytes, one.remote_size_bytes),
+          },
         ]}
       />
     </Card>

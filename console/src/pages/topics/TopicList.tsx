@@ -6,7 +6,7 @@ import { Name, PageHeader } from "../../components/Layout";
 import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { formatBytes, formatNumber } from "../../lib/format";
+import { formatSizes, formatNumber } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href, setQuery, useRoute } from "../../lib/router";
 import { CreateTopicDialog } from "./CreateTopicDialog";
@@ -28,7 +28,11 @@ const COLUMNS: Column<TopicSummary>[] = [
   { title: "Partitions", kind: "number", cell: (topic) => formatNumber(topic.partition_count) },
   { title: "Replicas", kind: "number", cell: (topic) => topic.replication_factor },
   { title: "Records", kind: "number", cell: (topic) => formatNumber(topic.records) },
-  { title: "Size", kind: "number", cell: (topic) => formatBytes(topic.size_bytes) },
+  {
+    title: "Size",
+    kind: "number",
+    cell: (topic) => formatSizes(topic.size_bytes, topic.remote_size_bytes),
+  },
   { title: "State", cell: (topic) => <TopicHealth topic={topic} /> },
 ];
 

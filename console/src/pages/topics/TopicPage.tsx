@@ -6,7 +6,7 @@ import { PageHeader, Tabs } from "../../components/Layout";
 import { NotFound } from "../../components/NotFound";
 import { Settings } from "../../components/Settings";
 import { Loaded } from "../../components/States";
-import { formatBytes, formatCount, sumOf } from "../../lib/format";
+import { formatSizes, formatCount, sumOf } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
@@ -36,11 +36,12 @@ const ACTIONS = [
 function summaryOf({ partitions, replication_factor }: Topic): string {
   const records = sumOf(partitions.map(recordsOf));
   const bytes = sumOf(partitions.map((partition) => partition.size_bytes));
+  const remoteBytes = sumOf(partitions.map((partition) => partition.remote_size_bytes ?? 0));
   return [
     formatCount(partitions.length, "partition"),
     `replication factor ${replication_factor}`,
     records !== null && formatCount(records, "record"),
-    bytes !== null && formatBytes(bytes),
+    bytes !== null && formatSizes(bytes, remoteBytes),
   ]
     .filter(Boolean)
     .join(" · ");

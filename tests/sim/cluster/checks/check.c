@@ -20,6 +20,7 @@
 #include "broker/peer/lag.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/topic_logs.h"
 #include "protocol/crc32c.h"
 #include "protocol/records.h"
@@ -425,7 +426,8 @@ static void note_batch(const struct partition *partition, struct view batch)
     size_t place = batch_place(history, header.base_offset);
     bool is_new = place == history->count ||
                   history->batches[place].base_offset != header.base_offset;
-    bool is_work = strcmp(topic_log_name(partition->group), WORK_TOPIC) == 0;
+    bool is_tier_log = log_role_of(partition->number) == LOG_TIERS;
+    bool is_work = strcmp(topic_log_name(partition->group), WORK_TOPIC) == 0 && !is_tier_log;
     if (is_work && is_new && header.producer_id >= 0) {
         note_sequence(&header, partition->number);
     }
@@ -434,7 +436,7 @@ static void note_batch(const struct partition *partition, struct view batch)
         int64_t here = batch_last_offset(&header) + 1;
         *end = here > *end ? here : *end;
     }
-    if (is_new && strcmp(topic_log_name(partition->group), DELAY_TOPIC) == 0) {
+    if (is_new && !is_tier_log && strcmp(topic_log_name(partition->group), DELAY_TOPIC) == 0) {
         delay_model_committed(partition, batch);
     }
     uint32_t crc = crc32c(batch);
@@ -688,8 +690,14 @@ static void compare_logs(const struct partition *a, const struct partition *b)
     int64_t end = partition_log_end(a->log);
     world_require(end == partition_log_end(b->log), "%s-%d ends at %" PRId64 " and %" PRId64,
                   topic_log_name(a->group), a->number, end, partition_log_end(b->log));
-    if (a->next_log != NULL && b->next_log != NULL) {
+    if (a->next_log != NULL && b->next_log != NULL && a->next_log->number == b->next_log->number) {
         compare_logs(a->next_log, b->next_log);
+    }
+    if (a->tiers != NULL && b->tiers != NULL) {
+        world_require(a->tiers->list.start_offset == b->tiers->list.start_offset &&
+                          a->tiers->list.size_bytes == b->tiers->list.size_bytes,
+                      "%s-%d: the remote segments differ", topic_log_name(a->group), a->number);
+        return; /* each replica applies the local retention by itself */
     }
     if (strcmp(topic_log_name(a->group), DELAY_TOPIC) == 0 && delay_model_trims() &&
         log_role_of(a->number) == LOG_RECORDS) {

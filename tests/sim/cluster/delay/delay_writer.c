@@ -16,6 +16,7 @@
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/world.h"
 
@@ -81,6 +82,7 @@ static void create(struct writer *writer)
     topic.replication_factor = REPLICAS_MOST;
     topic.configs = configs;
     topic.configs_count = sizeof configs / sizeof *configs;
+    sim_store_tier(&topic);
     struct create_topics_request request = {
         .topics = &topic, .topics_count = 1, .timeout_ms = TIMEOUT_MS};
     caller_ask(&writer->caller, client_any_node(), API_CREATE_TOPICS, 5, &request, created);

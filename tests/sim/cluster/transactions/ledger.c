@@ -11,6 +11,7 @@
 #include "messages/offset_fetch.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/world.h"
 
 enum { CREATE_VERSION = 5, ALTER_VERSION = 1, FETCH_VERSION = 7, TIMEOUT_MS = 1000 };
@@ -86,6 +87,7 @@ static void create(void)
     topic.replication_factor = REPLICAS_MOST;
     topic.configs = configs;
     topic.configs_count = sizeof configs / sizeof *configs;
+    sim_store_tier(&topic);
     struct create_topics_request request = create_topics_request_default;
     request.topics = &topic;
     request.topics_count = 1;

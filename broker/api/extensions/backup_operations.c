@@ -1,0 +1,55 @@
+/* StartBackupOperation and DescribeBackupOperations, on shard 0 of the active controller. */
+#include <assert.h>
+
+#include "broker/api/access.h"
+#include "broker/api/extensions/handlers.h"
+#include "broker/api/forward.h"
+#include "broker/backup/backups.h"
+#include "broker/replica/replicas.h"
+#include "messages/api_keys.h"
+#include "messages/errors.h"
+
+static void try_next_controller(struct shard *shard, struct mail *mail)
+{
+    struct request *request = request_of_mail(mail);
+    assert(shard == request->home);
+    if (shard->broker->closing || !forward_after_all(request)) {
+        access_respond_with_error(request, KAFKA_NOT_CONTROLLER);
+    }
+}
+
+static void serve(struct shard *shard, struct mail *mail)
+{
+    struct request *request = request_of_mail(mail);
+    assert(shard->number == 0);
+    if (!backups_is_controller(shard->broker)) {
+        request_send(request, request->home, try_next_controller);
+    } else if (request->api_key == API_START_BACKUP_OPERATION) {
+        const char *fault = backups_start(shard->broker, request->message);
+        request_answer(request, shard,
+                       &(struct start_backup_operation_response){
+                           .error_code = fault != NULL ? KAFKA_INVALID_REQUEST : KAFKA_NONE,
+                           .error_message = view_text(fault)});
+    } else {
+        struct describe_backup_operations_response response = {0};
+        struct arena arena;
+        arena_init(&arena, SIZE_MAX / 2);
+        backups_describe(shard->broker, &arena, &response);
+        request_answer(request, shard, &response);
+        arena_free(&arena);
+    }
+}
+
+bool backup_operations_check(struct request *request)
+{
+    bool is_supported = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_REMOTE;
+    if (!is_supported) {
+        access_respond_with_error(request, KAFKA_UNSUPPORTED_VERSION);
+    }
+    return is_supported;
+}
+
+void backup_operations_handle(struct request *request)
+{
+    request_send(request, &request->home->broker->shards[0], serve);
+}

@@ -1,0 +1,111 @@
+/* BackupStep: takes the partition groups that this broker leads through a phase of a backup. */
+#include <assert.h>
+
+#include "broker/api/extensions/handlers.h"
+#include "broker/api/transactions/host.h"
+#include "broker/config/topic_name.h"
+#include "broker/quorum/metadata_log.h"
+#include "broker/replica/replicas.h"
+#include "broker/replica/tiering/group_backup.h"
+#include "broker/request/fan_out.h"
+#include "io/clock.h"
+#include "messages/backups.h"
+
+enum { RECENT_MS = 10000 };
+
+struct step_part {
+    struct part part;
+    struct backup_name name;
+    struct buffer reports; /* struct backup_step_response_group */
+    struct store_error problem;
+};
+
+/* Whether every transaction that the group's coordinators have ended has all its markers. */
+static bool has_settled(const struct group *group)
+{
+    bool is_settled = true;
+    for (int32_t i = 0; i < group->partition_count && is_settled; i++) {
+        const struct transaction_coordinator *coordinator =
+            transaction_coordinator_at(group->shard, group->id, group->partitions[i]->number);
+        is_settled = coordinator != NULL && transaction_coordinator_is_settled(coordinator);
+    }
+    return is_settled;
+}
+
+static void step(struct shard *shard, struct part *base)
+{
+    struct step_part *part = container_of(base, struct step_part, part);
+    const struct backup_step_request *message = part_request(base)->message;
+    const struct remote_shard *remote = shard->replicas->remote;
+    enum backup_phase phase = (enum backup_phase)message->phase;
+    assert(remote != NULL);
+    for (struct group *group = shard->replicas->groups; group != NULL; group = group->by_id.next) {
+        if (group->topic == NULL || !group->leads ||
+            group->is_restoring != (phase == BACKUP_RESTORE)) {
+            continue;
+        }
+        struct backup_progress progress =
+            group_backup_step(group, &part->name, phase, message->is_full);
+        if (phase == BACKUP_HOLD && progress.state == BACKUP_DONE &&
+            view_is(group->topic->name, TOPIC_TRANSACTION_STATE) && !has_settled(group)) {
+            progress.state = BACKUP_PENDING;
+        }
+        const struct backup_step_response_group report = {.group_id = (int64_t)group->id,
+                                                          .epoch = (int32_t)raft_term(group->raft),
+                                                          .state = (int8_t)progress.state,
+                                                          .done_bytes = progress.bytes,
+                                                          .uploaded_bytes =
+                                                              progress.uploaded_bytes};
+        buffer_append(&part->reports, &report, sizeof report);
+    }
+    if (phase == BACKUP_COPY && !shard->broker->remote->is_verified) {
+        store_fail(&part->problem, STATUS_IO, "it has not found the cluster's folder in the store");
+    } else if (clock_monotonic_ms() < remote->error_ms + RECENT_MS) {
+        part->problem = remote->error;
+    }
+    part_done(shard, base);
+}
+
+static void respond(struct request *request)
+{
+    struct step_part *parts = request->state;
+    struct backup_step_response response = {.problem = VIEW_EMPTY};
+    struct buffer all = {0};
+    for (int i = 0; i < request->home->broker->shard_count; i++) {
+        buffer_append(&all, buffer_view(&parts[i].reports).data, parts[i].reports.length);
+        buffer_free(&parts[i].reports);
+        response.problem =
+            parts[i].problem.text[0] != '\0' ? view_text(parts[i].problem.text) : response.problem;
+    }
+    assert(all.length % sizeof *response.groups == 0);
+    response.groups = (void *)all.data;
+    response.groups_count = (int32_t)(all.length / sizeof *response.groups);
+    request_answer(request, request->home, &response);
+    buffer_free(&all);
+}
+
+void backup_step_handle(struct request *request)
+{
+    const struct backup_step_request *message = request->message;
+    const struct broker *broker = request->home->broker;
+    struct backup_name name;
+    bool is_valid = (backup_name_parse(message->backup, &name) || message->phase > BACKUP_END) &&
+                    message->phase >= 0 && message->phase < BACKUP_PHASES;
+    if (!is_valid || broker->remote == NULL ||
+        metadata_delivered(broker) < message->metadata_offset) {
+        request_answer(
+            request, request->home,
+            &(struct backup_step_response){
+                .error_code = is_valid ? KAFKA_NONE : KAFKA_INVALID_REQUEST,
+                .problem = view_text(broker->remote == NULL ? "it has no ottla.remote.url" : "")});
+        return;
+    }
+    struct step_part *parts = request_take(request, (size_t)broker->shard_count, sizeof *parts);
+    struct fan_out *fan = fan_out_begin(request, step, respond);
+    request->state = parts;
+    for (int i = 0; i < broker->shard_count; i++) {
+        parts[i].name = name;
+        fan_out_add_shard(fan, &parts[i].part, i);
+    }
+    fan_out_go(fan);
+}

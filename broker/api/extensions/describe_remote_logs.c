@@ -1,0 +1,76 @@
+/* DescribeRemoteLogs: the remote sizes of the partitions that this broker leads. Like
+ * DescribeLogDirs, it names all topics to a client that may describe the cluster. */
+#include <assert.h>
+
+#include "broker/api/extensions/handlers.h"
+#include "broker/replica/replicas.h"
+#include "broker/replica/tiering/tier_log.h"
+#include "broker/request/fan_out.h"
+#include "messages/backups.h"
+
+struct remote_size {
+    struct uuid topic_id;
+    int32_t partition;
+    uint64_t bytes;
+};
+
+struct sizes_part {
+    struct part part;
+    struct buffer sizes; /* struct remote_size */
+};
+
+static void sample(struct shard *shard, struct part *base)
+{
+    struct group *group = shard->broker->remote != NULL ? shard->replicas->groups : NULL;
+    for (; group != NULL; group = group->by_id.next) {
+        for (int32_t i = 0; i < group->partition_count && group->leads; i++) {
+            uint64_t bytes = partition_remote_segments(group->partitions[i])->size_bytes;
+            if (bytes > 0) {
+                assert(group->topic != NULL);
+                const struct remote_size size = {group->topic->id, group->partitions[i]->number,
+                                                 bytes};
+                buffer_append(&container_of(base, struct sizes_part, part)->sizes, &size,
+                              sizeof size);
+            }
+        }
+    }
+    part_done(shard, base);
+}
+
+static void respond(struct request *request)
+{
+    struct sizes_part *parts = request->state;
+    struct describe_remote_logs_response response = {0};
+    struct buffer logs = {0};
+    for (int s = 0; s < request->home->broker->shard_count; s++) {
+        const struct remote_size *sizes = (const void *)parts[s].sizes.data;
+        for (size_t i = 0; i < parts[s].sizes.length / sizeof *sizes; i++) {
+            const struct topic_image *topic =
+                replicas_topic_by_id(request->home->replicas, sizes[i].topic_id);
+            if (topic != NULL) {
+                const struct describe_remote_logs_response_log log = {
+                    .topic = topic->name,
+                    .partition = sizes[i].partition,
+                    .size_bytes = (int64_t)sizes[i].bytes};
+                buffer_append(&logs, &log, sizeof log);
+                response.logs_count++;
+            }
+        }
+        buffer_free(&parts[s].sizes);
+    }
+    response.logs = (void *)logs.data;
+    request_answer(request, request->home, &response);
+    buffer_free(&logs);
+}
+
+void describe_remote_logs_handle(struct request *request)
+{
+    int count = request->home->broker->shard_count;
+    struct sizes_part *parts = request_take(request, (size_t)count, sizeof *parts);
+    struct fan_out *fan = fan_out_begin(request, sample, respond);
+    request->state = parts;
+    for (int i = 0; i < count; i++) {
+        fan_out_add_shard(fan, &parts[i].part, i);
+    }
+    fan_out_go(fan);
+}

@@ -1,0 +1,73 @@
+/* ListBackups: any broker lists the store. Only a few such requests may wait for it at a time. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "broker/api/extensions/handlers.h"
+#include "broker/backup/backups.h"
+#include "broker/replica/tiering/remote_node.h"
+#include "broker/request/request.h"
+#include "messages/errors.h"
+
+enum { MAX_LISTINGS = 4 };
+
+struct listing {
+    struct remote_job job;
+    struct request *request;
+    struct backup_summaries found;
+};
+
+static enum status run_listing(struct remote_job *job)
+{
+    return catalog_list(job->node->store, backups_catalog(job->shard->broker),
+                        &container_of(job, struct listing, job)->found, &job->error);
+}
+
+static void respond(struct remote_job *job, enum status status)
+{
+    struct listing *listing = container_of(job, struct listing, job);
+    struct request *request = listing->request;
+    struct remote_node *node = request->home->broker->remote;
+    struct list_backups_response response = {.url = view_text(node->url)};
+    struct arena arena;
+    assert(node->listings > 0);
+    node->listings--;
+    arena_init(&arena, SIZE_MAX / 2);
+    response.backups = arena_take(&arena, listing->found.count + 1, sizeof *response.backups);
+    for (size_t i = 0; i < listing->found.count && status == STATUS_OK; i++) {
+        const struct backup_summary *summary = &listing->found.items[i];
+        struct view folder = arena_copy(&arena, view_text(layout_cluster(summary->store_id).text));
+        response.backups[response.backups_count++] = (struct list_backups_response_backup){
+            .name = arena_copy(&arena, view_text(summary->name.text)),
+            .folder = folder,
+            .is_own = node->has_folder && view_is(folder, node->folder.text),
+            .is_scheduled = summary->is_scheduled,
+            .time_ms = summary->time_ms,
+            .topic_count = summary->topic_count,
+            .size_bytes = summary->size_bytes,
+            .uploaded_bytes = summary->uploaded_bytes};
+    }
+    if (status != STATUS_OK) {
+        response.error_code = KAFKA_KAFKA_STORAGE_ERROR;
+        response.error_message = view_text(job->error.text);
+    }
+    free(listing->found.items);
+    request_answer(request, request->home, &response);
+    arena_free(&arena);
+}
+
+void list_backups_handle(struct request *request)
+{
+    struct remote_node *node = request->home->broker->remote;
+    if (node == NULL || node->store == NULL) {
+        request_answer(request, request->home, &list_backups_response_default);
+        return;
+    }
+    struct listing *listing = request_take(request, 1, sizeof *listing);
+    *listing = (struct listing){{REMOTE_CONTROL, run_listing, respond}, request};
+    if (++node->listings > MAX_LISTINGS) {
+        respond(&listing->job, store_fail(&listing->job.error, STATUS_BUSY,
+                                          "earlier requests still wait for the store"));
+    } else {
+        remote_job_submit(request->home, &listing->job);
+    }
+}

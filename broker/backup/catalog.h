@@ -1,0 +1,64 @@
+/* The backups in a store. A backup exists once its summary, NAME.json, does; that is written last
+ * and removed first. All functions block. */
+#ifndef OTTLA_BROKER_BACKUP_CATALOG_H
+#define OTTLA_BROKER_BACKUP_CATALOG_H
+
+#include <pthread.h>
+
+#include "base/arena.h"
+#include "messages/backups.h"
+#include "storage/remote/layout.h"
+
+struct backup_summary {
+    struct backup_name name;
+    struct uuid store_id; /* of its cluster */
+    struct uuid lineage;  /* the same for a cluster and those restored from it */
+    bool is_scheduled;
+    int64_t time_ms;
+    int64_t topic_count;
+    int64_t size_bytes;
+    int64_t uploaded_bytes;
+};
+
+/* Oldest first. Free `items`. */
+struct backup_summaries {
+    struct backup_summary *items;
+    size_t count;
+    size_t unreadable; /* summaries that are corrupt or of a later version, and left out */
+};
+
+/* Summaries never change, so each is read once. */
+struct catalog_cache {
+    pthread_mutex_t lock;
+    struct backup_summaries known;
+};
+
+/* The backups of all clusters in the store. */
+MUST_USE enum status catalog_list(struct object_store *store, struct catalog_cache *cache,
+                                  struct backup_summaries *found, struct store_error *error);
+
+/* Reads all fields but the name and the store id. */
+bool backup_summary_parse(struct view json, struct backup_summary *summary);
+
+/* Stores the summary, which completes the backup. */
+MUST_USE enum status catalog_add(struct object_store *store, const struct backup_summary *summary,
+                                 struct store_error *error);
+
+/* Removes the summary and the metadata. A cleanup removes the rest. */
+MUST_USE enum status catalog_remove(struct object_store *store,
+                                    const struct backup_summary *summary,
+                                    struct store_error *error);
+
+/* Stores a backup's metadata. */
+MUST_USE enum status catalog_write_metadata(struct object_store *store,
+                                            const struct backup_summary *summary,
+                                            const struct backup_metadata *metadata,
+                                            struct store_error *error);
+
+/* Reads it into the arena. */
+MUST_USE enum status catalog_read_metadata(struct object_store *store,
+                                           const struct backup_summary *summary,
+                                           struct arena *arena, struct backup_metadata *metadata,
+                                           struct store_error *error);
+
+#endif

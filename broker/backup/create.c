@@ -1,0 +1,211 @@
+/* Creates a backup: takes the leaders through the phases, then stores the metadata and the summary.
+ * After a leader change it starts again under a new name, and the other leaders reuse their
+ * uploads. */
+#include <assert.h>
+#include <inttypes.h>
+
+#include "base/log.h"
+#include "broker/backup/metadata_copy.h"
+#include "broker/backup/state.h"
+#include "broker/quorum/metadata_state.h"
+#include "io/clock.h"
+
+enum {
+    MAX_ATTEMPTS = 10,
+    ATTEMPT_PAUSE_MS = 500,
+    CUT_MS = 3000,
+    CUT_POLL_MS = 2,
+    COPY_POLL_MS = 100
+};
+enum { TIMEOUTS_TO_STALL = 4 };
+
+static void evaluate(struct operation *operation);
+
+static void send_phase(struct operation *operation)
+{
+    operation_round(operation, evaluate);
+}
+
+static void enter(struct operation *operation, enum backup_phase phase)
+{
+    assert(phase <= BACKUP_COPY);
+    operation->progress_ms = clock_monotonic_ms();
+    round_enter(&operation->round, phase);
+    send_phase(operation);
+}
+
+void backup_create(struct operation *operation)
+{
+    const struct image *image = backups_image(operation->backups);
+    if (operation->is_restoring || uuid_is_zero(operation->summary.store_id)) {
+        store_fail(&operation->error, STATUS_BUSY, "%s",
+                   operation->is_restoring
+                       ? "a restore is running"
+                       : "the remote store is not available; see the controller's log");
+        operation_end(operation);
+        return;
+    }
+    operation->summary.time_ms = clock_wall_ms();
+    operation->summary.name = backup_name_new(operation->summary.time_ms, operation->epoch);
+    operation->summary.is_scheduled = uuid_is_zero(operation->id);
+    operation->backup = operation->summary.name;
+    operation->next_group_id = image_next_group_id(image);
+    operation->partition_count = image_partition_count(image);
+    round_select(&operation->round, image, false);
+    operation->round.request.metadata_offset = operation->backups->broker->metadata->rounds_end;
+    enter(operation, BACKUP_PREPARE);
+}
+
+static void pause_attempts(struct operation *operation)
+{
+    operation_wait(operation, (uint64_t)operation->attempts * ATTEMPT_PAUSE_MS, backup_create);
+}
+
+/* Ends the attempt on the leaders. With an error, the operation ends too. */
+static void abandon(struct operation *operation, const char *reason, bool may_retry)
+{
+    if (may_retry && ++operation->attempts < MAX_ATTEMPTS) {
+        log_info("backup", "Starting the backup again: %s.", reason);
+    } else {
+        store_fail(&operation->error, STATUS_IO, "%s", reason);
+    }
+    round_enter(&operation->round, BACKUP_END);
+    operation_round(operation, pause_attempts);
+}
+
+static enum status write_metadata(struct remote_job *job)
+{
+    struct operation *operation = container_of(job, struct operation, job);
+    return catalog_write_metadata(job->node->store, &operation->summary, &operation->metadata,
+                                  &job->error);
+}
+
+static enum status write_summary(struct remote_job *job)
+{
+    const struct backup_summary *summary = &container_of(job, struct operation, job)->summary;
+    enum status status = catalog_add(job->node->store, summary, &job->error);
+    if (status == STATUS_OK) {
+        log_info("backup",
+                 "Created backup %s with %" PRId64 " topics and %" PRId64
+                 " bytes, of which %" PRId64 " are new.",
+                 summary->name.text, summary->topic_count, summary->size_bytes,
+                 summary->uploaded_bytes);
+        job->node->last_backup_ms = summary->time_ms;
+        job->node->needs_cleanup = true;
+    }
+    return status;
+}
+
+static void confirmed(struct operation *operation)
+{
+    operation->backups->needs_full_cleanup |= operation->attempts > 0;
+    operation_job(operation, write_summary, operation_end);
+}
+
+/* After this ReadIndex, every later controller's cleanup sees the metadata and spares the
+ * backup. */
+static void metadata_written(struct operation *operation)
+{
+    operation_command(operation, NULL, confirmed);
+}
+
+static void leaders_released(struct operation *operation)
+{
+    operation_job(operation, write_metadata, metadata_written);
+}
+
+static void complete(struct operation *operation)
+{
+    struct round *round = &operation->round;
+    struct backup_metadata *metadata = &operation->metadata;
+    assert(metadata->topics_count == 0);
+    metadata->topics =
+        arena_take(&operation->arena, round->topic_count + 1, sizeof *metadata->topics);
+    for (size_t i = 0; i < round->topic_count; i++) {
+        const struct round_topic *topic = &round->topics[i];
+        if (topic->pending == 0 && topic->image->partition_count > 0 &&
+            !view_is(topic->image->name, TOPIC_TRANSACTION_STATE)) {
+            metadata->topics[metadata->topics_count++] =
+                metadata_copy_topic(topic->image, topic->bytes, &operation->arena);
+            operation->summary.size_bytes += topic->bytes;
+            operation->summary.topic_count += !topic->image->is_internal;
+        }
+    }
+    for (size_t i = 0; i < round->group_count; i++) {
+        metadata->epoch =
+            round->groups[i].epoch > metadata->epoch ? round->groups[i].epoch : metadata->epoch;
+        operation->summary.uploaded_bytes += round->groups[i].progress.uploaded_bytes;
+    }
+    round_enter(round, BACKUP_END);
+    operation_round(operation, leaders_released);
+}
+
+static void end_phase(struct operation *operation)
+{
+    const struct image *image = backups_image(operation->backups);
+    enum backup_phase phase = (enum backup_phase)operation->round.request.phase;
+    if (phase == BACKUP_COPY) {
+        complete(operation);
+    } else if (image_next_group_id(image) != operation->next_group_id ||
+               image_partition_count(image) != operation->partition_count) {
+        abandon(operation, "topics were created or deleted during the cut", true);
+    } else {
+        if (phase == BACKUP_RELEASE) {
+            operation->metadata = metadata_copy_cluster(image, &operation->arena);
+        }
+        enter(operation, phase + 1);
+    }
+}
+
+/* A partition group that is lost, else one that is pending, else null. Deleted topics are left
+ * out. */
+static const struct round_group *find_unfinished(struct operation *operation)
+{
+    const struct round *round = &operation->round;
+    const struct round_group *found = NULL;
+    int64_t bytes = 0;
+    int64_t done = 0;
+    for (size_t i = 0; i < round->group_count; i++) {
+        const struct round_group *group = &round->groups[i];
+        bytes += group->progress.bytes;
+        done += group->progress.state == BACKUP_DONE;
+        if (group->progress.state != BACKUP_DONE &&
+            (found == NULL || group->progress.state == BACKUP_LOST) &&
+            image_topic_by_id(backups_image(operation->backups), group->topic->image->id) != NULL) {
+            found = group;
+        }
+    }
+    operation->done_bytes = bytes;
+    if (bytes + done != operation->progress) {
+        operation->progress = bytes + done;
+        operation->progress_ms = clock_monotonic_ms();
+    }
+    return found;
+}
+
+static void evaluate(struct operation *operation)
+{
+    const struct round *round = &operation->round;
+    const struct round_group *group = find_unfinished(operation);
+    bool is_cutting = round->request.phase != BACKUP_PREPARE && round->request.phase != BACKUP_COPY;
+    uint64_t timeout_ms =
+        (uint64_t)config_int(operation->backups->broker->config, CONFIG_OTTLA_REMOTE_TIMEOUT_MS);
+    uint64_t waited_ms = clock_monotonic_ms() - operation->progress_ms;
+    struct store_error reason;
+    assert(round->request.phase <= BACKUP_COPY);
+    if (group == NULL) {
+        end_phase(operation);
+    } else if (group->progress.state == BACKUP_LOST || (is_cutting && waited_ms > CUT_MS)) {
+        store_fail(&reason, STATUS_IO, "the leader of %s has changed or was too slow",
+                   partition_label(group->topic->image, group->id).text);
+        abandon(operation, reason.text, true);
+    } else if (waited_ms > timeout_ms * TIMEOUTS_TO_STALL) {
+        store_fail(&reason, STATUS_IO, "%s makes no progress: %s",
+                   partition_label(group->topic->image, group->id).text,
+                   round->problem.text[0] != '\0' ? round->problem.text
+                                                  : "its leader or the store does not respond");
+        abandon(operation, reason.text, false);
+    } else {
+        operation_wait(operation, is_cutting ? CUT_POLL_MS : COPY_POLL_MS, send_phase);
+    }
+}

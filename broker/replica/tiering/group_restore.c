@@ -1,0 +1,330 @@
+/* One entry of about a chunk is in flight at a time. Each log ends with abort markers for the
+ * transactions that were open at the cut. */
+#include "broker/replica/tiering/group_restore.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/bytes.h"
+#include "base/memory.h"
+#include "broker/replica/batch_limit.h"
+#include "broker/replica/delay/delay_store.h"
+#include "broker/replica/space/full_disk.h"
+#include "broker/replica/tiering/restore_source.h"
+#include "io/clock.h"
+#include "protocol/control.h"
+#include "protocol/records.h"
+#include "storage/remote/partition_manifest.h"
+
+/* A topic that joins a running cluster must not have the state of that cluster's producers. */
+#define RETIRED_PRODUCER ((int64_t)1 << 62)
+
+enum { HEAD_BYTES = 9, ENTRY_HEAD_BYTES = GROUP_PAYLOAD_PREFIX + HEAD_BYTES };
+
+struct group_restore {
+    struct remote_leader *leader;
+    struct restore_source source;
+    int32_t restored_count; /* of the group's partitions */
+    int64_t bytes;
+    bool has_manifest;
+    int role;
+    size_t segment; /* the next one of that log */
+    struct object_name folder;
+    struct partition_manifest manifest;
+    struct buffer batches;
+    struct view rest; /* of those */
+    struct remote_job job;
+    struct proposal proposal;
+    struct shard_task step;
+    enum status status; /* of the proposal */
+};
+
+struct aborts {
+    struct buffer *entry;
+    int64_t cut_end;
+    int64_t offset;
+    int32_t epoch;
+};
+
+static struct object_store *store_of(const struct group_restore *restore)
+{
+    const struct remote_node *node = restore->job.node;
+    return node->store == NULL || (restore->source.is_cluster && node->source != NULL)
+               ? node->source
+               : node->store;
+}
+
+static struct partition *log_of(const struct group_restore *restore)
+{
+    struct group *group = restore->leader->group;
+    assert(restore->restored_count < group->partition_count && restore->role < MANIFEST_LOGS);
+    return group_log(
+        group, group->partitions[restore->restored_count]->number | restore->role << 24, true);
+}
+
+static void finish(struct group_restore *restore, enum status status)
+{
+    buffer_free(&restore->batches);
+    restore->rest = VIEW_NULL;
+    remote_leader_done(restore->leader, status, &restore->job.error);
+}
+
+static void committed(struct proposal *proposal, enum status status)
+{
+    struct group_restore *restore = container_of(proposal, struct group_restore, proposal);
+    restore->status = status;
+    shard_defer(restore->leader->remote->shard, &restore->step);
+}
+
+/* Takes the entry, which has room for its head. */
+static void propose(struct group_restore *restore, struct buffer *entry)
+{
+    struct group *group = restore->leader->group;
+    struct store_error *error = &restore->job.error;
+    enum status status = STATUS_OK;
+    assert(entry->length > ENTRY_HEAD_BYTES);
+    store_be32(entry->data,
+               (uint32_t)log_owner_of(log_of(restore)->number) | (uint32_t)PAYLOAD_RESTORE << 24);
+    entry->data[GROUP_PAYLOAD_PREFIX] = (uint8_t)restore->role;
+    store_be64(entry->data + GROUP_PAYLOAD_PREFIX + 1,
+               (uint64_t)restore->manifest.logs[restore->role].start_offset);
+    struct slice payload = slice_of(block_copy(buffer_view(entry)), 0, entry->length);
+    buffer_free(entry);
+    restore->proposal = (struct proposal){.done = committed};
+    if (payload.length > batch_limit_of_group_bytes(group)) {
+        status = store_fail(error, STATUS_LIMIT,
+                            "a batch does not fit the journal; raise journal.size.bytes");
+    } else if (full_disk_rejects_produce(group, 1)) {
+        status = store_fail(error, STATUS_NO_SPACE, "a disk is full");
+    } else if (group_propose(group, payload, &restore->proposal) != RAFT_OK) {
+        status = STATUS_BUSY;
+    }
+    block_unref(payload.block);
+    if (status != STATUS_OK) {
+        finish(restore, status);
+    }
+}
+
+static void append_next(struct shard_task *task)
+{
+    struct group_restore *restore = container_of(task, struct group_restore, step);
+    if (restore->status != STATUS_OK || !remote_leader_is_active(restore->leader)) {
+        finish(restore, STATUS_CLOSED);
+        return;
+    }
+    const struct manifest_log *wanted = &restore->manifest.logs[restore->role];
+    int64_t from = partition_log_end(log_of(restore)->log);
+    size_t max_bytes = batch_limit_of_group_bytes(restore->leader->group);
+    struct buffer entry = {0};
+    struct view batch;
+    struct batch_header header;
+    max_bytes = max_bytes < CHUNK_BYTES ? max_bytes : CHUNK_BYTES;
+    buffer_extend(&entry, ENTRY_HEAD_BYTES);
+    for (struct view rest = restore->rest;
+         rest.length > 0 && batch_next(&rest, &batch, &header) == STATUS_OK &&
+         (entry.length == ENTRY_HEAD_BYTES || entry.length + batch.length <= max_bytes);
+         restore->rest = rest) {
+        if (header.base_offset >= from && header.base_offset < wanted->end_offset &&
+            batch_last_offset(&header) >= wanted->start_offset) {
+            buffer_append(&entry, batch.data, batch.length);
+        }
+    }
+    if (entry.length > ENTRY_HEAD_BYTES) {
+        propose(restore, &entry);
+        return;
+    }
+    assert(restore->rest.length == 0);
+    restore->segment += restore->batches.length > 0;
+    restore->bytes += (int64_t)restore->batches.length;
+    buffer_free(&entry);
+    finish(restore, STATUS_OK);
+}
+
+static enum status download(struct remote_job *job)
+{
+    struct group_restore *restore = container_of(job, struct group_restore, job);
+    const struct remote_segment *segment =
+        manifest_log_at(&restore->manifest.logs[restore->role], restore->segment);
+    struct buffer *batches = &restore->batches;
+    enum status status = remote_segment_download(store_of(restore), restore->folder.text, segment,
+                                                 batches, &job->error);
+    struct view rest = buffer_view(batches);
+    struct view batch;
+    struct batch_header header;
+    while (status == STATUS_OK && batch_next(&rest, &batch, &header) == STATUS_OK) {
+        if (batch_validate(batch, &header) != STATUS_OK) {
+            status = store_fail(&job->error, STATUS_CORRUPT, "a batch in %s is corrupt",
+                                restore->folder.text);
+        } else if (!restore->source.is_cluster && header.producer_id >= 0) {
+            header.producer_id |= RETIRED_PRODUCER;
+            batch_seal(batches->data + (batch.data - batches->data), batch.length, &header);
+        }
+    }
+    job->node->bytes[REMOTE_READ] += status == STATUS_OK ? batches->length : 0;
+    return status;
+}
+
+static void downloaded(struct remote_job *job, enum status status)
+{
+    struct group_restore *restore = container_of(job, struct group_restore, job);
+    restore->status = status;
+    restore->rest = buffer_view(&restore->batches);
+    append_next(&restore->step);
+}
+
+/* A leader with stale metadata may get here after clients have written: it leaves theirs alone. */
+static void add_abort(void *context, const struct producer_info *producer)
+{
+    struct aborts *aborts = context;
+    size_t position = aborts->entry->length;
+    if (producer->transaction_first_offset >= 0 &&
+        producer->transaction_first_offset < aborts->cut_end && position < CHUNK_BYTES / 16) {
+        batch_write_marker(aborts->entry, producer->producer_id, producer->epoch,
+                           producer->coordinator_epoch, false, clock_wall_ms());
+        batch_set_offset_and_epoch(aborts->entry->data + position, aborts->offset++, aborts->epoch);
+    }
+}
+
+/* False if the current log is complete. */
+static bool start_log(struct group_restore *restore, struct partition *log)
+{
+    const struct manifest_log *wanted = &restore->manifest.logs[restore->role];
+    int64_t end = partition_log_end(log->log);
+    for (; restore->segment < manifest_log_count(wanted); restore->segment++) {
+        const struct remote_segment *segment = manifest_log_at(wanted, restore->segment);
+        if (segment->end_offset > end && end < wanted->end_offset) {
+            restore->job = (struct remote_job){REMOTE_COPY, download, downloaded};
+            remote_job_submit(log->group->shard, &restore->job);
+            return true;
+        }
+        restore->bytes += segment->size_bytes;
+    }
+    struct buffer entry = {0};
+    buffer_extend(&entry, ENTRY_HEAD_BYTES);
+    if (end < wanted->end_offset) { /* a batch without records moves the log end offset */
+        uint8_t *batch = buffer_extend(&entry, BATCH_HEADER_BYTES);
+        batch_write_empty(batch, wanted->end_offset - 1);
+        batch_set_offset_and_epoch(batch, wanted->end_offset - 1,
+                                   wanted->last_epoch >= 0 ? wanted->last_epoch
+                                                           : partition_epoch(log));
+    } else {
+        struct aborts aborts = {&entry, wanted->end_offset, end, partition_epoch(log)};
+        producer_state_each(partition_log_producers(log->log), add_abort, &aborts);
+    }
+    if (entry.length == ENTRY_HEAD_BYTES) {
+        buffer_free(&entry);
+        return false;
+    }
+    propose(restore, &entry);
+    return true;
+}
+
+static enum status read_manifest(struct remote_job *job)
+{
+    struct group_restore *restore = container_of(job, struct group_restore, job);
+    partition_manifest_free(&restore->manifest);
+    return partition_manifest_read(store_of(restore), restore->folder.text,
+                                   restore->source.backup.text, &restore->manifest, &job->error);
+}
+
+static void manifest_read(struct remote_job *job, enum status status)
+{
+    struct group_restore *restore = container_of(job, struct group_restore, job);
+    assert(!restore->has_manifest && restore->segment == 0);
+    restore->has_manifest = status == STATUS_OK;
+    restore->role = LOG_RECORDS;
+    finish(restore, status);
+}
+
+/* Partitions that were added to the topic meanwhile stay empty. */
+static bool is_complete(const struct group_restore *restore)
+{
+    const struct group *group = restore->leader->group;
+    return restore->restored_count == group->partition_count ||
+           group->partitions[restore->restored_count]->number >= restore->source.partition_count;
+}
+
+bool group_restore_start(struct remote_leader *leader)
+{
+    struct group *group = leader->group;
+    struct restore_source source;
+    if (!restore_source_of(group->topic, &source)) {
+        group_restore_free(leader->restore);
+        leader->restore = NULL;
+        return false;
+    }
+    if (leader->restore == NULL) {
+        leader->restore = memory_new(sizeof *leader->restore);
+        *leader->restore = (struct group_restore){leader, source, .step.run = append_next};
+    }
+    struct group_restore *restore = leader->restore;
+    for (; restore->has_manifest && restore->role < MANIFEST_LOGS;
+         restore->role++, restore->segment = 0) {
+        if (restore->manifest.logs[restore->role].end_offset == 0) {
+            continue;
+        }
+        struct partition *log = log_of(restore);
+        if (log == NULL || log_shard_is_behind(group->dir->logs)) {
+            return false; /* the controller's next request wakes it */
+        }
+        if (start_log(restore, log)) {
+            return true;
+        }
+    }
+    restore->restored_count += restore->has_manifest;
+    restore->has_manifest = false;
+    if (is_complete(restore)) {
+        return false;
+    }
+    restore->folder = object_name("%s%d/", source.folder.text,
+                                  group->partitions[restore->restored_count]->number);
+    restore->job = (struct remote_job){REMOTE_COPY, read_manifest, manifest_read};
+    remote_job_submit(group->shard, &restore->job);
+    return true;
+}
+
+struct backup_progress group_restore_progress(const struct remote_leader *leader)
+{
+    const struct group_restore *restore = leader->restore;
+    assert(leader->group != NULL);
+    return restore == NULL
+               ? (struct backup_progress){BACKUP_PENDING}
+               : (struct backup_progress){is_complete(restore) ? BACKUP_DONE : BACKUP_PENDING,
+                                          restore->bytes};
+}
+
+enum status group_restore_apply(struct partition *partition, struct slice body, int64_t now_ms)
+{
+    if (body.length < HEAD_BYTES || body.data[0] >= LOG_ROLES) {
+        return STATUS_CORRUPT;
+    }
+    struct partition *log =
+        group_log(partition->group, partition->number | body.data[0] << 24, true);
+    struct view rest = view_slice(slice_view(body), HEAD_BYTES, body.length - HEAD_BYTES);
+    enum status status = log != NULL ? STATUS_OK : STATUS_IO;
+    while (status == STATUS_OK && rest.length > 0) {
+        struct view batch;
+        struct batch_header header;
+        status =
+            batch_next(&rest, &batch, &header) != STATUS_OK
+                ? STATUS_CORRUPT
+                : partition_apply(log, PAYLOAD_GAP_BATCH,
+                                  (struct slice){body.block, batch.data, batch.length}, now_ms);
+    }
+    if (status != STATUS_OK) {
+        return status;
+    }
+    int64_t start = (int64_t)load_be64(body.data + 1);
+    int64_t end = partition_log_end(log->log);
+    log->next_offset = end > log->next_offset ? end : log->next_offset;
+    return partition_log_delete_records(log->log, start < end ? start : end);
+}
+
+void group_restore_free(struct group_restore *restore)
+{
+    if (restore != NULL) {
+        assert(restore->batches.data == NULL);
+        partition_manifest_free(&restore->manifest);
+        free(restore);
+    }
+}

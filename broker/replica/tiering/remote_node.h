@@ -1,0 +1,93 @@
+/* A node's access to the remote store: the threads that call it, the cluster's folder in it, rate
+ * limits and counters. It exists only if a store is configured, and all shards share it. */
+#ifndef OTTLA_BROKER_REPLICA_TIERING_REMOTE_NODE_H
+#define OTTLA_BROKER_REPLICA_TIERING_REMOTE_NODE_H
+
+#include "broker/net/shard.h"
+#include "storage/log_writer.h"
+#include "storage/remote/object_store.h"
+
+/* Each has its own threads, so that none waits behind another. */
+enum remote_lane { REMOTE_READ, REMOTE_COPY, REMOTE_CONTROL, REMOTE_LANES };
+
+struct remote_rate {
+    _Atomic int64_t bytes_per_second;
+    _Atomic uint64_t free_ns; /* when the bytes so far are paid for */
+};
+
+struct remote_node {
+    struct object_store *store;  /* null with only ottla.restore.url */
+    struct object_store *source; /* of ottla.restore.url, or null */
+    const char *url;
+    struct log_read_pool *pools[REMOTE_LANES];
+    int max_copy_threads; /* by the memory budget */
+    size_t object_bytes;
+    size_t cache_bytes;
+    struct backups *backups;   /* broker/backup/ */
+    atomic_bool needs_cleanup; /* a topic was deleted, or a backup created */
+    atomic_int listings;       /* pending ListBackups requests */
+
+    struct object_name folder; /* of this cluster; constant once has_folder is set */
+    atomic_bool has_folder;
+    /* The folder's marker was read, so this node has the same store as the others. Without that it
+     * uploads nothing and deletes no local data. */
+    atomic_bool is_verified;
+    atomic_bool is_available; /* the last read of the marker succeeded */
+
+    /* Bounds on the metadata offset of every shard's topic images. */
+    _Atomic int64_t min_metadata_offset;
+    _Atomic int64_t max_metadata_offset;
+
+    /* Dynamic settings. */
+    atomic_int threads[REMOTE_LANES];
+    struct remote_rate rates[REMOTE_CONTROL];
+    _Atomic int64_t fetch_wait_ms;
+    _Atomic int64_t search_timeout_ms;
+
+    _Atomic uint64_t bytes[REMOTE_CONTROL];
+    _Atomic uint64_t errors[REMOTE_LANES];
+    _Atomic uint64_t next_log_ms[REMOTE_LANES];
+    _Atomic uint64_t removed_objects;
+    _Atomic int64_t cached_bytes;
+    _Atomic int64_t last_backup_ms; /* on the active controller; 0: none */
+    _Atomic uint64_t failed_backups;
+};
+
+/* Blocking work on the store. Its owner embeds it and sets the upper part. */
+struct remote_job {
+    enum remote_lane lane;
+    /* On a thread of the lane. It sets `error` if it fails, which is then counted and logged. */
+    enum status (*run)(struct remote_job *job);
+    /* Later, on the shard. STATUS_CLOSED: the node shuts down. */
+    void (*done)(struct remote_job *job, enum status status);
+    bool is_quiet; /* `done` reports the failure */
+
+    struct remote_node *node;
+    struct store_error error;
+    struct shard *shard;
+    struct log_job work;
+    struct mail mail;
+};
+
+/* Sets broker->remote if the configuration has a store. A failure is logged. */
+MUST_USE enum status remote_node_open(struct broker *broker, uint64_t memory_bytes);
+
+/* Takes over the dynamic settings. */
+void remote_node_configure(struct remote_node *node, const struct config *config);
+
+/* Cancels all jobs and ends the threads; the shards must drain afterwards. Null is allowed. */
+void remote_node_stop(struct remote_node *node);
+
+/* Null is allowed. */
+void remote_node_free(struct remote_node *node);
+
+/* Queues the job. */
+void remote_job_submit(struct shard *shard, struct remote_job *job);
+
+/* Whether the rate limit allows another transfer now. */
+bool remote_rate_admits(const struct remote_rate *rate);
+
+/* Charges a transfer that starts. */
+void remote_rate_charge(struct remote_rate *rate, size_t bytes);
+
+#endif

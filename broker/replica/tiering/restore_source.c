@@ -1,0 +1,57 @@
+/* The value is the fields in order, each followed by a colon. */
+#include "broker/replica/tiering/restore_source.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "broker/config/value.h"
+
+struct view restore_source_format(const struct restore_source *source, struct arena *arena)
+{
+    assert(source->epoch >= 0 && source->partition_count > 0);
+    return arena_format(arena,
+                        "%s:%d:%d:%" PRId64 ":%s:%s:", source->is_cluster ? "cluster" : "topic",
+                        source->epoch, source->partition_count, source->size_bytes,
+                        source->backup.text, source->folder.text);
+}
+
+static struct view next_field(struct view *text)
+{
+    const uint8_t *colon = memchr(text->data, ':', text->length);
+    if (colon == NULL) {
+        return VIEW_EMPTY;
+    }
+    struct view field = {text->data, (size_t)(colon - text->data)};
+    *text = view_slice(*text, field.length + 1, text->length - field.length - 1);
+    return field;
+}
+
+bool restore_source_of(const struct topic_image *topic, struct restore_source *source)
+{
+    if (topic == NULL || !topic_image_settings(topic)->is_restoring) {
+        return false;
+    }
+    const struct topic_override *override = topic_override_find(
+        topic->overrides, topic->override_count, TOPIC_CONFIG_OTTLA_RESTORE_SOURCE);
+    assert(override != NULL);
+    struct view text = override->value;
+    int64_t epoch = 0;
+    int64_t count = 0;
+    source->is_cluster = view_is(next_field(&text), "cluster");
+    bool is_valid = config_number_parse(next_field(&text), &epoch) &&
+                    config_number_parse(next_field(&text), &count) &&
+                    config_number_parse(next_field(&text), &source->size_bytes) &&
+                    backup_name_parse(next_field(&text), &source->backup);
+    struct view folder = next_field(&text);
+    source->epoch = (int32_t)epoch;
+    source->partition_count = (int32_t)count;
+    source->folder = object_name("%.*s", VIEW_PRINT(folder));
+    return is_valid && source->epoch >= 0;
+}
+
+uint64_t restore_source_first_term(const struct topic_image *topic)
+{
+    struct restore_source source;
+    return restore_source_of(topic, &source) ? (uint64_t)source.epoch : 0;
+}

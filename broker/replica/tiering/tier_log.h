@@ -1,0 +1,66 @@
+/* The tier log of a partition: one more log in its partition group, whose records list the remote
+ * segments and hold the log start offset. It is the last in the chain of `next_log`, so
+ * checkpoints, catch-up, repair and directory moves treat it like any other log. */
+#ifndef OTTLA_BROKER_REPLICA_TIERING_TIER_LOG_H
+#define OTTLA_BROKER_REPLICA_TIERING_TIER_LOG_H
+
+#include "broker/replica/partition.h"
+#include "storage/remote/segment_list.h"
+
+#define TIER_LOG_NAME "remote-segments"
+
+enum sweep_need { SWEEP_NONE, SWEEP_EXPIRED, SWEEP_ALL };
+
+struct tier_log {
+    struct partition *owner;
+    struct partition *records;
+    struct log_settings settings;
+    struct segment_list list;
+    enum sweep_need sweep; /* a hint for the leader */
+    int64_t expiry_end;    /* the offset after the last record that took segments off the list */
+    int64_t gap_end;       /* the local log has no batch between the remote end and this offset */
+};
+
+/* At startup: opens and replays the tier log, if there is one. As delay_store_recover. */
+MUST_USE enum status tier_log_recover(struct partition *partition,
+                                      const struct checkpoint *checkpoint, bool comes_again);
+
+/* Gives the partition an empty tier log, unless it has one. */
+MUST_USE enum status tier_log_create(struct partition *partition);
+
+/* Releases the partition's tier log, if it has one. */
+void tier_log_free(struct partition *partition);
+
+/* Proposes a record, as group_propose. `segment` is that of TIER_ADD. */
+MUST_USE enum raft_result tier_log_propose(struct partition *partition, enum tier_record_type type,
+                                           int64_t start_offset,
+                                           const struct remote_segment *segment,
+                                           struct proposal *proposal);
+
+/* On the leader: whether no record is proposed and not yet applied. */
+bool tier_log_is_settled(const struct partition *partition);
+
+/* Applies a committed PAYLOAD_TIER. */
+MUST_USE enum status tier_log_apply(struct partition *partition, struct slice batch,
+                                    int64_t now_ms);
+
+/* A batch was appended to the tier log. */
+MUST_USE enum status tier_log_appended(struct tier_log *tiers, struct view batch);
+
+/* The remote segments; never null. */
+const struct segment_list *partition_remote_segments(const struct partition *partition);
+
+/* The log start offset over both tiers. partition_log_start is the local one. */
+int64_t partition_start_offset(const struct partition *partition);
+
+/* The end offset of the remote segments; 0 without any. */
+int64_t partition_remote_end(const struct partition *partition);
+
+/* The leader epoch of the batch at this offset, in either tier; -1 if it is unknown. */
+int32_t partition_epoch_at(const struct partition *partition, int64_t offset);
+
+/* Where an epoch ends, if that is at or before the end of the remote segments. */
+bool partition_remote_epoch_end(const struct partition *partition, int32_t epoch,
+                                struct log_epoch_end *end);
+
+#endif

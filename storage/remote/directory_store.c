@@ -1,0 +1,110 @@
+/* The object store of a file: URL. An object is a file, which gets its name after it is synced. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/list.h"
+#include "base/memory.h"
+#include "io/file.h"
+#include "io/file_whole.h"
+#include "storage/remote/object_store.h"
+
+struct directory_store {
+    struct object_store base;
+    char *path;
+};
+
+struct listing {
+    struct buffer *names;
+    const char *before;
+};
+
+static void path_of(struct object_store *store, const char *name, char path[FILE_PATH_MAX])
+{
+    int length = snprintf(path, FILE_PATH_MAX, "%s/%s",
+                          container_of(store, struct directory_store, base)->path, name);
+    assert(length > 0 && length < FILE_PATH_MAX);
+}
+
+static enum status result(enum status status, struct store_error *error)
+{
+    return status == STATUS_OK ? status : store_fail(error, status, "%s", status_text(status));
+}
+
+static enum status put(struct object_store *store, const char *name, struct view bytes,
+                       struct store_error *error)
+{
+    char path[FILE_PATH_MAX];
+    path_of(store, name, path);
+    char *slash = strrchr(path, '/');
+    assert(slash != NULL);
+    *slash = '\0';
+    enum status status = file_exists(path) ? STATUS_OK : file_make_path(path);
+    *slash = '/';
+    return result(status == STATUS_OK ? file_replace(path, bytes, true) : status, error);
+}
+
+static enum status get(struct object_store *store, const char *name, struct object_range range,
+                       struct buffer *out, struct store_error *error)
+{
+    char path[FILE_PATH_MAX];
+    struct file *file;
+    path_of(store, name, path);
+    if (range.is_whole) {
+        return result(file_read_whole(path, range.length, out), error);
+    }
+    enum status status = file_open(path, FILE_READ, &file);
+    if (status == STATUS_OK) {
+        size_t got = 0;
+        status =
+            file_read(file, range.position, buffer_extend(out, range.length), range.length, &got);
+        out->length = got;
+        file_unref(file);
+    }
+    return result(status, error);
+}
+
+static bool add_entry(void *context, const char *name, bool is_directory)
+{
+    struct listing *listing = context;
+    object_listing_add(listing->names, object_name("%s%s", name, is_directory ? "/" : "").text,
+                       listing->before);
+    return listing->names->length <= OBJECT_LISTING_MAX_BYTES;
+}
+
+static enum status list(struct object_store *store, const char *folder, const char *before,
+                        struct buffer *names, struct store_error *error)
+{
+    char path[FILE_PATH_MAX];
+    path_of(store, folder, path);
+    enum status status = file_list(path, add_entry, &(struct listing){names, before});
+    return result(status == STATUS_NOT_FOUND ? STATUS_OK : status, error);
+}
+
+/* The sync keeps removals in order: a manifest must not return after its objects are gone. */
+static enum status remove_entry(struct object_store *store, const char *name,
+                                struct store_error *error)
+{
+    char path[FILE_PATH_MAX];
+    path_of(store, name, path);
+    enum status status = file_remove(path);
+    bool is_folder = path[strlen(path) - 1] == '/';
+    return result(status == STATUS_OK && !is_folder ? file_sync_parent(path) : status, error);
+}
+
+static void close_store(struct object_store *base)
+{
+    struct directory_store *store = container_of(base, struct directory_store, base);
+    free(store->path);
+    free(store);
+}
+
+struct object_store *directory_store_new(const char *path)
+{
+    assert(path[0] != '\0' && strlen(path) < FILE_PATH_MAX / 2);
+    struct directory_store *store = memory_new(sizeof *store);
+    *store = (struct directory_store){{put, get, list, remove_entry, close_store},
+                                      memory_copy_text(path)};
+    return &store->base;
+}
