@@ -62,6 +62,8 @@ static const char node_commands[] =
     "  ottla consume TOPIC...          prints records\n"
     "  ottla trace TOPIC PART OFFSET   shows the groups and clients that consumed a record\n"
     "  ottla replay TOPIC              produces the records of a dead-letter topic again\n"
+    "  ottla backup                    creates, lists, verifies and deletes backups\n"
+    "  ottla restore                   brings a topic back from a backup\n"
     "  ottla mirror                    copies another cluster into this one, at the same offsets\n"
     "      These connect to -b HOST:PORT (localhost:9092), and have --json and --help.\n"
     "\n"

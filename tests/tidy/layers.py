@@ -14,6 +14,7 @@ Violation = tuple[str, int, str]
 # the layer of its parent unless it is listed.
 LAYERS = (
     "broker/config/",
+    "broker/store/",
     "broker/metadata/",
     "broker/security/",
     "broker/authorizer/",
@@ -33,6 +34,7 @@ LAYERS = (
     "broker/request/",
     "broker/quorum/",
     "broker/consumption/",
+    "broker/backup/",
     "broker/share/",
     "broker/mirror/",
     "broker/mqtt/",
