@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "client/admin/offsets.h"
 #include "services/http_api/export.h"
-#include "services/http_api/filter.h"
+#include "services/http_api/search/filter.h"
 #include "services/http_api/handlers.h"
 #include "services/http_api/schemas.h"
 #include "client/records/record_json.h"

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "services/http_api/filter.h"
+#include "services/http_api/search/filter.h"
 #include "client/util/text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

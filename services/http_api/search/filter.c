@@ -1,5 +1,5 @@
 /* Matches records against a search. */
-#include "services/http_api/filter.h"
+#include "services/http_api/search/filter.h"
 
 #include <assert.h>
 #include <string.h>

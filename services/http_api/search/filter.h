@@ -1,10 +1,10 @@
 /* The search conditions of a read. */
-#ifndef OTTLA_SERVICES_HTTP_API_FILTER_H
-#define OTTLA_SERVICES_HTTP_API_FILTER_H
+#ifndef OTTLA_SERVICES_HTTP_API_SEARCH_FILTER_H
+#define OTTLA_SERVICES_HTTP_API_SEARCH_FILTER_H
 
 #include "services/http_api/exchange.h"
 #include "client/records/fetcher.h"
-#include "services/http_api/json_scan.h"
+#include "services/http_api/search/json_scan.h"
 
 /* A record must meet all conditions that are not null. */
 struct filter {

@@ -1,5 +1,5 @@
 /* A validating recursive descent over RFC 8259, and a count of tokens. */
-#include "services/http_api/json_scan.h"
+#include "services/http_api/search/json_scan.h"
 
 #include <assert.h>
 #include <ctype.h>
