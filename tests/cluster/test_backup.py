@@ -12,6 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import acls
 import cases
 import delayed
+import mqtt
 import share
 import wire
 from client import NOT_LEADER, batch
@@ -160,6 +161,20 @@ def test_a_new_cluster_gets_all_that_a_client_could_see():
             new.restart(1)
             wait_log(new[1], "ottla.restore.url is ignored")
             assert log.read() == numbered(0, 90)
+
+
+def test_mqtt_sessions_and_retained_messages_are_restored():
+    with directory() as store:
+        with mqtt.mqtt_broker(store.settings) as old:
+            mqtt.subscriber(old, "a/#", "device", **mqtt.STORED).disconnect()
+            mqtt.connect(old).publish("a/1", "queued")
+            mqtt.connect(old).publish("b", "kept", retain=True)
+            create(old)
+        with mqtt.mqtt_broker({"ottla.restore.url": store.url}) as new:
+            wait_log(new, "The restore is complete")
+            mqtt.connect(new).publish("a/1", "new")
+            assert mqtt.connect(new, "device", **mqtt.STORED).payloads(2) == ["queued", "new"]
+            assert mqtt.subscriber(new, "b").payloads(1) == ["kept"]
 
 
 def test_backups_share_objects_and_outlive_their_topics():

@@ -57,18 +57,19 @@ void group_backup_expire(struct remote_shard *remote, uint64_t now_ms)
     }
 }
 
-/* __transaction_state is not backed up: a restore aborts every open transaction. */
+/* __transaction_state is not backed up: a restore aborts every open transaction. All other
+ * internal topics hold offsets of records. */
 static bool is_cut_in(const struct group *group, enum backup_phase phase)
 {
     struct view name = group->topic->name;
-    if (view_is(name, TOPIC_CONSUMER_OFFSETS) || view_is(name, TOPIC_SHARE_GROUP_STATE)) {
-        return phase == BACKUP_CUT_OFFSETS;
+    if (topic_is_internal(name)) {
+        return phase == BACKUP_CUT_OFFSETS && !view_is(name, TOPIC_TRANSACTION_STATE);
     }
     if (view_equal(name,
                    config_text(group->shard->broker->config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC))) {
         return phase == BACKUP_CUT_SCHEMAS;
     }
-    return phase == BACKUP_CUT_RECORDS && !view_is(name, TOPIC_TRANSACTION_STATE);
+    return phase == BACKUP_CUT_RECORDS;
 }
 
 static void cut(struct group_backup *backup, const struct group *group)
