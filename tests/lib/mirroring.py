@@ -67,7 +67,7 @@ def split(records, shift=0):
     while at + 61 <= len(records):
         offset, length = struct.unpack_from(">qi", records, at)
         one = records[at : at + 12 + length]
-        if len(one) < 12 + length:
+        if length == 0 or len(one) < 12 + length:  # a live segment may have a hole before a run
             break
         delta, producer = struct.unpack_from(">i16xq", one, 23)
         producer += shift if producer >= 0 else 0
