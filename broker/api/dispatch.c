@@ -193,12 +193,6 @@ static const struct service services[] = {
     {API_DESCRIBE_MIRRORS, ON_BROKER, CLUSTER(DESCRIBE), describe_mirrors_handle},
     {API_UPDATE_MIRROR, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION), update_mirror_handle,
      access_respond_with_error, update_mirror_check, .changes = true, .is_routine = true},
-    {API_MQTT_STATE, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_coordinator_handle},
-    {API_MQTT_READ, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_read_handle},
-    {API_MQTT_CLOSE, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_close_handle},
-    {API_DESCRIBE_MQTT, ON_BROKER | INSIDE, CLUSTER(DESCRIBE), mqtt_coordinator_handle},
-    {API_DISCONNECT_MQTT, ON_BROKER | INSIDE, CLUSTER(ALTER), mqtt_coordinator_handle,
-     .changes = true},
     {API_START_BACKUP_OPERATION, ON_BROKER | INSIDE, CLUSTER(ALTER), backup_operations_handle,
      access_respond_with_error, backup_operations_check, .changes = true},
     {API_DESCRIBE_BACKUP_OPERATIONS, ON_BROKER | INSIDE, CLUSTER(DESCRIBE),
@@ -206,6 +200,12 @@ static const struct service services[] = {
     {API_LIST_BACKUPS, ON_BROKER, CLUSTER(DESCRIBE), list_backups_handle},
     {API_DESCRIBE_REMOTE_LOGS, ON_BROKER, CLUSTER(DESCRIBE), describe_remote_logs_handle},
     {API_BACKUP_STEP, INSIDE, CLUSTER(CLUSTER_ACTION), backup_step_handle},
+    {API_MQTT_STATE, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_coordinator_handle},
+    {API_MQTT_READ, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_read_handle},
+    {API_MQTT_CLOSE, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_close_handle},
+    {API_DESCRIBE_MQTT, ON_BROKER | INSIDE, CLUSTER(DESCRIBE), mqtt_coordinator_handle},
+    {API_DISCONNECT_MQTT, ON_BROKER | INSIDE, CLUSTER(ALTER), mqtt_coordinator_handle,
+     .changes = true},
 };
 
 enum { SERVICE_COUNT = sizeof services / sizeof services[0] };
