@@ -21,10 +21,17 @@ OTHER_FIELDS = {
     "TOPIC_CONFIG_CONFLUENT_VALUE_SCHEMA_VALIDATION": "subject_strategies",
     "TOPIC_CONFIG_CONFLUENT_VALUE_SUBJECT_NAME_STRATEGY": "subject_strategies",
     "TOPIC_CONFIG_INTERNAL_SEGMENT_BYTES": "segment_bytes",
+    "TOPIC_CONFIG_LOCAL_RETENTION_BYTES": "local_retention_bytes",
+    "TOPIC_CONFIG_LOCAL_RETENTION_MS": "local_retention_ms",
     "TOPIC_CONFIG_MESSAGE_TIMESTAMP_TYPE": "uses_append_time",
     "TOPIC_CONFIG_MIN_CLEANABLE_DIRTY_RATIO": "min_cleanable_ratio",
     "TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE": "delays_delivery",
     "TOPIC_CONFIG_PREALLOCATE": "preallocates",
+    "TOPIC_CONFIG_REMOTE_COPY_LAG_BYTES": "copy_lag_bytes",
+    "TOPIC_CONFIG_REMOTE_COPY_LAG_MS": "copy_lag_ms",
+    "TOPIC_CONFIG_REMOTE_LOG_COPY_DISABLE": "is_copy_disabled",
+    "TOPIC_CONFIG_REMOTE_LOG_DELETE_ON_DISABLE": "deletes_on_disable",
+    "TOPIC_CONFIG_REMOTE_STORAGE_ENABLE": "is_tiered",
 }
 PREFIXES = {"broker": "", "topic": "TOPIC_", "group": "GROUP_", "client": "CLIENT_METRICS_"}
 
