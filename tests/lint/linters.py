@@ -21,7 +21,9 @@ from ottla import TOP
 
 SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell"}
 TIMEOUT_S = 600
-ANALYZER_STEPS = 10000  # for a function; clang's default is 225,000
+# The static analyzer takes most of the layer's time. Its own limit for a function is 225,000.
+SHORT_ANALYSIS = [f"--extra-arg={word}" for word in
+                  ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")]
 NPM_SCRIPTS = {"eslint": "lint", "tsc": "typecheck"}
 
 
@@ -60,19 +62,13 @@ def compiler_arguments(path, build):
             "-I", os.path.join(build, "protocol")]
 
 
-def analyzer_arguments():
-    """The static analyzer takes most of the layer's time; only the full tier has its full depth."""
-    words = ["-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={ANALYZER_STEPS}"]
-    return [] if tiers.tier() == "full" else [f"--extra-arg={word}" for word in words]
-
-
 def command(linter, path, build):
     if linter == "clang-format":
         return ["clang-format-14", f"--style=file:{TOP}/.clang-format", "--dry-run", "--Werror",
                 path]
     if linter == "clang-tidy":
         return ["clang-tidy-14", f"--config-file={TOP}/.clang-tidy", "--quiet", path,
-                *analyzer_arguments(), *compiler_arguments(path, build)]
+                *compiler_arguments(path, build)]
     if linter == "ruff":
         return [python_tool("ruff"), "check", f"--config={TOP}/ruff.toml", "--no-cache", "--quiet",
                 "--output-format=concise", path]
@@ -84,8 +80,17 @@ def command(linter, path, build):
 
 def check(linter, path, build):
     """The linter's report; empty if the file passes. Raises Missing without the linter."""
+    program, *words = command(linter, path, build)
+    # A short analysis sees some functions without their callers, so the full one judges a finding.
+    if linter == "clang-tidy" and tiers.tier() != "full":
+        if not report_of(linter, [program, *SHORT_ANALYSIS, *words]):
+            return ""
+    return report_of(linter, [program, *words])
+
+
+def report_of(linter, words):
     try:
-        done = subprocess.run(command(linter, path, build), cwd=TOP, stdin=subprocess.DEVNULL,
+        done = subprocess.run(words, cwd=TOP, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               errors="replace", timeout=TIMEOUT_S)
     except FileNotFoundError as error:
