@@ -6,6 +6,7 @@ Each target's input begins with bytes that choose what is fuzzed; see the target
 import gzip
 import hashlib
 import os
+import struct
 import sys
 
 from mqtt_seeds import mqtt_seeds
