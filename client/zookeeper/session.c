@@ -17,7 +17,6 @@
 enum {
     DEFAULT_PORT = 2181,
     SESSION_MS = 18000,
-    CALL_MS = 4000,
     CLOSE_MS = 100,
     PERMIT_READ = 1,
     PERMIT_ALL = 31,
@@ -172,7 +171,7 @@ static bool check_error(struct zookeeper *session, int32_t error)
 /* Sends the request in the session's frame; the reader is then at the response's body. */
 static bool call(struct zookeeper *session, struct wire_reader *reader, int32_t *error)
 {
-    uint64_t deadline = clock_monotonic_ms() + CALL_MS;
+    uint64_t deadline = clock_monotonic_ms() + ZOOKEEPER_CALL_MS;
     if (!send_frame(session, deadline)) {
         return false;
     }
@@ -181,7 +180,7 @@ static bool call(struct zookeeper *session, struct wire_reader *reader, int32_t 
         wire_take(reader, sizeof(int64_t));
         *error = wire_take_int(reader);
         if (reader->is_short || (xid != session->xid && xid != WIRE_XID_EVENT) ||
-            clock_monotonic_ms() > deadline + CALL_MS) {
+            clock_monotonic_ms() > deadline + ZOOKEEPER_CALL_MS) {
             return fail_malformed(session);
         }
         if (xid == session->xid) {
@@ -236,7 +235,7 @@ static bool connect_server(struct zookeeper *session)
     struct arena arena;
     struct addresses order = {0};
     int32_t chosen = 0;
-    uint64_t deadline = clock_monotonic_ms() + CALL_MS;
+    uint64_t deadline = clock_monotonic_ms() + ZOOKEEPER_CALL_MS;
     array_arena_init(&arena);
     for (int32_t i = 0; i < session->servers.count; i++) {
         *ARRAY_PUSH(&arena, order) =

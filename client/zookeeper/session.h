@@ -6,7 +6,10 @@
 #include "base/buffer.h"
 #include "client/socket.h"
 
-enum { ZOOKEEPER_NO_VERSION = -1 }; /* of a node that does not exist */
+enum {
+    ZOOKEEPER_NO_VERSION = -1, /* of a node that does not exist */
+    ZOOKEEPER_CALL_MS = 4000,  /* the timeout of a connection and of each request */
+};
 
 struct zookeeper {
     struct addresses servers;

@@ -7,6 +7,7 @@ import functools
 import json
 import os
 import random
+import signal
 import socket
 import subprocess
 import sys
@@ -174,6 +175,25 @@ def test_zookeeper_starts_late_and_loses_its_data():
         server.start()
         assert one_cluster(nodes, [1, 2, 3]) == cluster_id
         wait_for("the roster", lambda: members(server, server.address) == [1, 2, 3])
+
+
+def test_a_new_broker_outwaits_a_member_whose_connection_hangs():
+    """As with a starting ZooKeeper, which accepts connections and never serves them."""
+    with Stack() as stack:
+        port = free_port()
+        env = {"KAFKA_ZOOKEEPER_CONNECTION_TIMEOUT_MS": 0}
+        nodes = [broker(stack, f"127.0.0.1:{port}", i, **env) for i in (1, 2)]
+        cluster_id = nodes[0].start().ready().view()[0]
+        nodes[1].start().wait_for_line("Waiting for ZooKeeper")
+        nodes[1].process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, nodes[1].process.pid, os.WSTOPPED)
+        with socket.create_server(("127.0.0.1", port)) as listener:
+            listener.settimeout(WAIT_S)
+            hanging = listener.accept()[0]
+        with hanging:
+            stack.add(("container-zookeeper", "127.0.0.1", str(port))).start()
+            nodes[1].process.send_signal(signal.SIGCONT)
+            assert one_cluster(nodes, [1, 2]) == cluster_id
 
 
 def waits(node):

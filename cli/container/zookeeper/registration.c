@@ -12,6 +12,7 @@
 enum {
     RETRY_MS = 200,
     GRACE_MS = 1000, /* in which running members restore a lost roster (presence.c) */
+    STARTUP_GRACE_MS = ZOOKEEPER_CALL_MS + 2 * GRACE_MS,
     UNRESOLVED_MS = 5000,
     FIRST_REPORT_MS = 3000,
     REPORT_MS = 30000,
@@ -26,6 +27,7 @@ struct attempt {
     uint64_t registered_ms; /* 0: it has no entry yet */
     uint64_t next_report_ms;
     const char *wait_reason; /* why it never starts without ZooKeeper; null if it may */
+    bool has_failed;         /* ZooKeeper did not serve at first */
     bool is_duplicate;
 };
 
@@ -101,6 +103,13 @@ static void report_members(const struct member *member, struct arena *arena,
              roster->cluster_id, ints_join(arena, ids, ", "), member->session.path);
 }
 
+/* A starting ZooKeeper accepts connections that it never serves, so running members may reach it
+ * one timeout later than this broker. */
+static uint64_t grace_ms(const struct attempt *attempt)
+{
+    return attempt->has_failed && attempt->member->sign != NULL ? STARTUP_GRACE_MS : GRACE_MS;
+}
+
 /* Returns whether the roster names the broker as a member. */
 static bool step(struct attempt *attempt, struct arena *arena, struct roster *roster)
 {
@@ -122,7 +131,7 @@ static bool step(struct attempt *attempt, struct arena *arena, struct roster *ro
     }
     bool is_first = roster_members(roster, -1) == 0;
     if (is_first || (own->state == ROSTER_WAITING && succeeds_lone_broker(attempt, roster))) {
-        if (clock_monotonic_ms() - attempt->registered_ms < GRACE_MS) {
+        if (clock_monotonic_ms() - attempt->registered_ms < grace_ms(attempt)) {
             return false;
         }
         attempt->created_ms = clock_wall_ms();
@@ -192,6 +201,7 @@ static bool starts_alone(struct attempt *attempt, struct arena *arena, struct ro
 {
     struct member *member = attempt->member;
     const char *cause = member->session.failure.message;
+    attempt->has_failed = true;
     if (attempt->wait_reason == NULL) {
         attempt->wait_reason = find_wait_reason(member, arena);
     }
