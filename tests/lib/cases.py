@@ -39,6 +39,12 @@ def skip_all(layer, why):
     sys.exit(0)
 
 
+def place_of(error):
+    """The case's line and the next two calls, as a CI run may keep nothing but the row."""
+    frames = traceback.extract_tb(error.__traceback__)[1:4]
+    return " ".join("%s:%d" % (os.path.basename(one.filename), one.lineno) for one in frames)
+
+
 def run_case(layer, name, case, seed):
     start = time.monotonic()
     try:
@@ -49,7 +55,7 @@ def run_case(layer, name, case, seed):
     except Exception as error:  # a case's failure of any kind is a row, the others still run
         traceback.print_exc()
         verdict = "FAIL"
-        note = "seed %d: %s: %s" % (seed, type(error).__name__, error)
+        note = "seed %d: %s: %s: %s" % (seed, place_of(error), type(error).__name__, error)
     add_row(layer, name, verdict, time.monotonic() - start, note or "")
     return verdict != "FAIL"
 

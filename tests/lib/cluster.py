@@ -111,6 +111,8 @@ class Cluster:
             broker.wait_ready()
         if wait:
             self.wait_brokers(len(self.nodes))
+            for broker in self.nodes.values():
+                broker.wait_joined()
         return self
 
     def start(self, node, wait=True):
