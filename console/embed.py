@@ -7,9 +7,11 @@ import gzip
 import hashlib
 import json
 import re
+import shutil
 import sys
 from pathlib import Path
 
+import libraries
 import workspace
 
 CONTENT_TYPES = {
@@ -20,19 +22,25 @@ CONTENT_TYPES = {
     ".txt": "text/plain; charset=utf-8",
 }
 BYTES_PER_LINE = 24
+ESBUILD = (
+    "esbuild",
+    "app=src/main.tsx",
+    "--outdir=dist",
+    "--bundle",
+    "--minify",
+    "--target=chrome111,firefox121,safari16.4",
+    "--log-level=warning",
+)
 
 
 def licenses(work: Path) -> str:
-    """The license texts of the bundled libraries: every installed package but the bundler."""
+    """The license texts of the bundled libraries."""
     text = "Ottla's web console includes these libraries.\n"
-    for folder, package in json.loads((work / "package-lock.json").read_text())["packages"].items():
-        name = folder.rpartition("node_modules/")[2]
-        if not name or package.get("dev") or name.split("/")[0] in ("esbuild", "@esbuild"):
-            continue
-        found = sorted((work / folder).glob("[Ll][Ii][Cc][Ee][Nn]*"))
+    for name, version, _, folder in libraries.locked(work):
+        found = sorted(folder.glob("[Ll][Ii][Cc][Ee][Nn]*"))
         if not found:
             raise workspace.Failure(f"The package {name} has no license file.")
-        text += f"\n== {name} {package['version']}\n\n{found[0].read_text('utf-8').strip()}\n"
+        text += f"\n== {name} {version}\n\n{found[0].read_text('utf-8').strip()}\n"
     return text
 
 
@@ -58,9 +66,11 @@ def c_source(files: list[Path]) -> str:
 
 def main(work: Path, output: Path, notices: Path, depfile: Path) -> None:
     bundle = work.resolve() / "dist"
-    workspace.prepare(work, with_checkers=False)
-    bundle.mkdir()
-    workspace.run(work, "node", "build.mjs", str(bundle))
+    workspace.copy_sources(work)
+    libraries.fetch(work)
+    sys.stderr.write(workspace.run(work, *ESBUILD))
+    for name in ("index.html", "icon.svg"):
+        shutil.copyfile(work / "src" / name, bundle / name)
     text = licenses(work)
     (bundle / "licenses.txt").write_text(text, "utf-8")
     notices.write_text(text, "utf-8")

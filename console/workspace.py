@@ -14,7 +14,7 @@ NOT_SOURCES = {"node_modules", "__pycache__", "dist"}
 
 
 class Failure(Exception):
-    """Node.js or npm is missing, or one of their commands failed."""
+    """A tool is missing, or a command or download failed."""
 
 
 def sources() -> list[Path]:
@@ -29,10 +29,10 @@ def sources() -> list[Path]:
     return found
 
 
-def run(workspace: Path, *command: str) -> None:
-    """Runs a command, and shows its output only in a Failure."""
+def run(workspace: Path, *command: str) -> str:
+    """Runs a command and returns its output."""
     if shutil.which(command[0]) is None:
-        raise Failure(f"{command[0]} is not on PATH. Install Node.js 18 or later, and npm.")
+        raise Failure(f"{command[0]} is not on PATH.")
     done = subprocess.run(
         command,
         cwd=workspace,
@@ -44,6 +44,7 @@ def run(workspace: Path, *command: str) -> None:
     )
     if done.returncode != 0:
         raise Failure(f"`{' '.join(command)}` failed:\n{done.stdout.strip()}")
+    return done.stdout
 
 
 def copy_sources(workspace: Path) -> None:
@@ -61,14 +62,13 @@ def copy_sources(workspace: Path) -> None:
             shutil.copyfile(path, copy)
 
 
-def prepare(workspace: Path, *, with_checkers: bool) -> None:
+def install_checkers(workspace: Path) -> None:
     """Refreshes the copy, and installs the packages if the lockfile has changed."""
     copy_sources(workspace)
-    kinds = "--include=dev" if with_checkers else "--omit=dev"
-    wanted = kinds.encode() + (workspace / "package-lock.json").read_bytes()
+    wanted = (workspace / "package-lock.json").read_bytes()
     stamp = workspace / "node_modules" / ".installed"
     if not stamp.exists() or stamp.read_bytes() != wanted:
         stamp.unlink(missing_ok=True)
         quiet = ["--no-audit", "--no-fund", "--no-update-notifier"]
-        run(workspace, "npm", "ci", kinds, "--ignore-scripts", "--prefer-offline", *quiet)
+        run(workspace, "npm", "ci", "--include=dev", "--ignore-scripts", "--prefer-offline", *quiet)
         stamp.write_bytes(wanted)

@@ -8,7 +8,7 @@ from kcat import kcat
 from ottla import TOP
 
 IMAGE = "localhost/ottla:source"
-# npm may reach its registry through a mirror whose certificate only this machine trusts.
+# The build may reach npm's registry through a mirror that only this machine trusts.
 LOCAL_CAS = "/usr/local/share/ca-certificates"
 
 

@@ -35,11 +35,12 @@ def prepare():
     run("git", "clone", "--quiet", "file://" + TOP, clone)
     own = {"cwd": clone, "timeout_s": 800, "env": {**os.environ, "OTTLA_BUILD": clone + "/build"}}
     run("scripts/package", WORK + "/context", **own)
-    run("meson", "configure", "build-package", "--prefix", PREFIX, "--sysconfdir", "etc", **own)
-    run("meson", "install", "-C", "build-package", **own)
+    run("meson", "configure", "build", "--prefix", PREFIX, "--sysconfdir", "etc", **own)
+    run("ninja", "-C", "build", "ottla", **own)
+    run("meson", "install", "-C", "build", "--no-rebuild", **own)
     with open(PREFIX + "/etc/ottla/server.properties", "a") as file:
         file.write(f"log.dirs={WORK}/data\n")
-    run("meson", "install", "-C", "build-package", **own)
+    run("meson", "install", "-C", "build", "--no-rebuild", **own)
     shutil.rmtree(clone)
     engine.write(WORK + "/context/Dockerfile", DOCKERFILE)
     engine.build(IMAGE, WORK + "/context")

@@ -105,7 +105,7 @@ def check_console(linter, build, added=None):
     """Like check(), for a copy of console/. added: {path: text} of more files for the copy."""
     copy = Path(build, "console-lint")
     try:
-        workspace.prepare(copy, with_checkers=True)
+        workspace.install_checkers(copy)
         for name, text in (added or {}).items():
             (copy / name).write_text(text)
         workspace.run(copy, "npm", "run", "--silent", NPM_SCRIPTS[linter])

@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import metrics
-from ottla import TOP, Broker
+from ottla import TOP, Broker, free_port
 
 PROJECT = "project('copy')\npython = find_program('python3')\nsubdir('console')\n"
 
@@ -31,11 +31,19 @@ def succeed(*words, **options):
     return output
 
 
-def failing_node(home):
-    """An environment in which node and npm fail."""
-    for name in ("node", "npm"):
-        Path(home, name).symlink_to(shutil.which("false"))
+def failing_bundler(home):
+    """An environment in which esbuild fails."""
+    Path(home, "esbuild").symlink_to(shutil.which("false"))
     return {**os.environ, "PATH": home + os.pathsep + os.environ["PATH"]}
+
+
+def embed(home, programs, **env):
+    """Runs the build step with only these programs on the PATH."""
+    Path(home, "bin").mkdir(exist_ok=True)
+    for name in programs:
+        Path(home, "bin", name).symlink_to(shutil.which(name))
+    words = (sys.executable, "-B", Path(TOP, "console", "embed.py"), "work", "c", "licenses", "d")
+    return run(*words, cwd=home, env={**env, "PATH": home + "/bin"})
 
 
 def test_a_build_follows_the_sources():
@@ -56,40 +64,48 @@ def test_a_build_follows_the_sources():
         first = rebuild()
         assert not (source / "node_modules").exists()
         (packages,) = build.glob("console/*/node_modules")
-        (packages / "marker").touch()
+        marker = packages / "preact" / "marker"
+        marker.touch()
 
         # An unused file reaches the copy, and the same bundle gives the same bytes.
         (source / "src" / "added.txt").write_text("added")
         assert rebuild() == first and (packages.parent / "src" / "added.txt").exists()
-        with open(source / "build.mjs", "a") as script:
-            script.write("(await import('fs')).cpSync('src/added.txt', 'dist/added.txt');\n")
-        assert "/console/added.txt" in rebuild()
+        with open(source / "src" / "main.tsx", "a") as script:
+            script.write('import added from "./added.txt";\ndocument.title = added;\n')
+        assert rebuild() != first
         (source / "src" / "added.txt").unlink()
         status, output = run("ninja", "-C", build)
         assert status != 0 and "added.txt" in output, output
-        shutil.copy(Path(TOP, "console", "build.mjs"), source)
+        shutil.copy(Path(TOP, "console", "src", "main.tsx"), source / "src")
         assert rebuild() == first
 
-        assert (packages / "marker").exists(), "npm ci ran for an unchanged lockfile"
-        with open(source / "package-lock.json", "a") as lockfile:
-            lockfile.write("\n")
-        assert rebuild() == first and not (packages / "marker").exists()
+        assert marker.exists(), "a library was downloaded again"
+        lockfile = source / "package-lock.json"
+        lockfile.write_text(lockfile.read_text().replace('"sha512-', '"sha512-0'))
+        status, output = run("ninja", "-C", build)
+        assert status != 0 and "does not have the checksum" in output, output
 
 
-def test_a_missing_npm_names_the_option():
+def test_the_console_builds_without_node():
     with tempfile.TemporaryDirectory() as home:
-        script = Path(TOP, "console", "embed.py")
-        words = (sys.executable, "-B", script, "work", "files.c", "licenses", "files.d")
-        status, output = run(*words, cwd=home, env={"PATH": home})
-        assert status == 1 and "npm is not on PATH" in output and "-Dconsole=false" in output, (
-            output
-        )
+        programs = ("esbuild", "apt-get", "dpkg", "dpkg-deb", "tar")
+        status, output = embed(home, programs, **os.environ)
+        assert (status, output) == (0, ""), output
+        assert "/console/app.js" in Path(home, "c").read_text()
+
+
+def test_a_failed_download_names_the_option():
+    closed = {"NPM_CONFIG_REGISTRY": f"http://127.0.0.1:{free_port()}"}
+    for env, cause in (({}, "Set NPM_CONFIG_REGISTRY"), (closed, "Cannot download")):
+        with tempfile.TemporaryDirectory() as home:
+            status, output = embed(home, (), **env)
+        assert status == 1 and cause in output and "-Dconsole=false" in output, output
         assert "Traceback" not in output
 
 
-def test_a_build_without_the_console_needs_no_node():
+def test_a_build_without_the_console_needs_no_bundler():
     with tempfile.TemporaryDirectory() as home:
-        env = failing_node(home) | {"OTTLA_BUILD": home + "/build", "OTTLA_CONSOLE": "false"}
+        env = failing_bundler(home) | {"OTTLA_BUILD": home + "/build", "OTTLA_CONSOLE": "false"}
         succeed("meson", "setup", "--buildtype=debug", home + "/build", TOP, env=env)
         succeed(Path(TOP, "scripts", "run"), "--build-only", env=env)
         broker = Broker(metrics.listener())
