@@ -11,13 +11,14 @@ static void order_election(struct raft *raft, const struct raft_peer *peer)
     raft_emit_message(raft, RAFT_TIMEOUT_NOW, peer->id);
 }
 
-/* The active voter that has most, or null. */
-static struct raft_peer *nearest(const struct raft *raft)
+/* The voter with the longest log of those that responded since the last quorum check, or in the
+ * period before it; null if there is none. */
+static struct raft_peer *nearest(const struct raft *raft, bool before_check)
 {
     struct raft_peer *best = NULL;
     for (uint32_t i = 0; i < raft->peer_count; i++) {
         struct raft_peer *peer = &raft->peers[i];
-        if ((peer->flags & RAFT_VOTER) != 0 && peer->active &&
+        if ((peer->flags & RAFT_VOTER) != 0 && (before_check ? peer->was_active : peer->active) &&
             (best == NULL || peer->match > best->match)) {
             best = peer;
         }
@@ -33,7 +34,11 @@ enum raft_result raft_transfer(struct raft *raft, int32_t node)
     if (node == raft->id) {
         return RAFT_OK;
     }
-    struct raft_peer *peer = node == RAFT_NO_NODE ? nearest(raft) : raft_find_peer(raft, node);
+    struct raft_peer *peer =
+        node == RAFT_NO_NODE ? nearest(raft, false) : raft_find_peer(raft, node);
+    if (peer == NULL && node == RAFT_NO_NODE) {
+        peer = nearest(raft, true);
+    }
     if (peer == NULL || (peer->flags & RAFT_VOTER) == 0) {
         raft_reason(raft, "no such voter");
         return RAFT_INVALID;

@@ -306,6 +306,20 @@ START_TEST(follower_at_rest_is_small)
 }
 END_TEST
 
+START_TEST(a_transfer_finds_a_voter_right_after_the_quorum_check)
+{
+    struct node node;
+    open_leader(&node, NULL);
+    for (uint32_t i = 0; i < raft_default_limits.election_ticks; i++) {
+        node_propose(&node, "a");
+        node_tick(&node);
+    }
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE});
+    ck_assert_int_eq(node.result, RAFT_OK);
+    node_close(&node);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("replication");
@@ -324,6 +338,7 @@ int main(void)
     tcase_add_test(tests, a_leader_knows_who_may_not_vote);
     tcase_add_test(tests, eager_commit_tells_idle_peers_at_once);
     tcase_add_test(tests, follower_at_rest_is_small);
+    tcase_add_test(tests, a_transfer_finds_a_voter_right_after_the_quorum_check);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
