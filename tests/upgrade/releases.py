@@ -66,11 +66,20 @@ class Release(str):
     """The path of a release's binary."""
 
     is_first = False  # 0.1.0, which has format level 1 and none of the later features
+    commit = ""
+
+    @staticmethod
+    def git(*words):
+        done = subprocess.run(["git", "-C", TOP, *words], capture_output=True, text=True)
+        if done.returncode != 0:
+            raise toolchains.missing(f"the release's sources are needed: {done.stderr.strip()}")
+        return done.stdout
 
 
 def run_case(scenario, commit):
     try:
         release = Release(binary(commit))
+        release.commit = commit
         release.is_first = commit == commits()[0]
         return scenario(release)
     except toolchains.Unavailable as why:

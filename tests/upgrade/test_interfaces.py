@@ -1,0 +1,189 @@
+#!/usr/bin/env python3
+"""A release's keys, flags, APIs, routes, metrics and scripts are all still there."""
+
+import csv
+import fnmatch
+import io
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import releases
+
+import cases
+import metrics
+from client import Client
+from kcat import kcat
+from ottla import TOP, Broker
+
+CURRENT = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
+KEYS = "broker/config/keys.tsv"
+STATUSES = ("rejected", "ignored", "supported")
+# Corrections that CHANGELOG.md lists: values that never worked, and updates that had no effect.
+CORRECTED = {
+    "valid": ("*num.partitions", "offset.metadata.max.bytes", "max.connections.per.ip.overrides"),
+    "update": (
+        "listener*",
+        "principal.builder.class",
+        "sasl.*",
+        "ssl.[cep]*",
+        "ssl.*manager.algorithm",
+        "ssl.secure.random.implementation",
+    ),
+}
+FLAG = re.compile(r"(?<![\w-])(?:--[a-z][\w.-]*\w|-[a-zA-Z](?=,))")
+PROSE = ("description", "summary", "title", "example", "examples", "tags")
+LIMITS = ("maximum", "maxLength", "maxItems", "minimum", "minLength", "minItems", "enum", "pattern")
+
+
+def key_table(text):
+    rows = csv.DictReader(io.StringIO(text), delimiter="\t", quoting=csv.QUOTE_NONE)
+    return {(row["scope"], row["name"]): row for row in rows}
+
+
+def key_changes(old, new):
+    for column in ("type", "default", "valid", "update", "broker_synonyms"):
+        is_corrected = any(fnmatch.fnmatch(old["name"], one) for one in CORRECTED.get(column, ()))
+        if old[column] != new[column] and not is_corrected:
+            yield f"{old['name']}: {column} {old[column]} is now {new[column]}"
+    if STATUSES.index(new["status"]) < STATUSES.index(old.get("status", "rejected")):
+        yield f"{old['name']} is now {new['status']}"
+
+
+def keys(release):
+    old = key_table(release.git("show", f"{release.commit}:{KEYS}"))
+    new = key_table(Path(TOP, KEYS).read_text())
+    assert len(old) > 400 and not old.keys() - new.keys(), old.keys() - new.keys()
+    changes = [change for key in old for change in key_changes(old[key], new[key])]
+    assert not changes, changes
+    return f"{len(old)} keys"
+
+
+def output(binary, *words):
+    done = subprocess.run([binary, *words], capture_output=True, text=True, timeout=60)
+    return done.stdout + done.stderr
+
+
+def flags(release):
+    names = re.findall(r"^  (?:ottla |(?=kafka-))([a-z][a-z-]+)", output(release, "--help"), re.M)
+    overview = output(CURRENT, "--help")
+    assert "server" in names and not [name for name in names if name not in overview]
+    count = 0
+    for name in {*names} - {"container-health", "kafka-server-stop"}:
+        old, new = ({*FLAG.findall(output(one, name, "--help"))} for one in (release, CURRENT))
+        assert old <= new, (name, old - new)
+        count += len(old)
+    assert count >= (10 if release.is_first else 300), count
+    return f"{count} flags"
+
+
+def scripts(release):
+    listed = release.git("ls-tree", release.commit, "scripts/", "bench/", ".ci/").splitlines()
+    paths = [line.split("\t")[1] for line in listed if line.startswith("100755")]
+    assert "scripts/run" in paths
+    for path in paths:
+        assert os.access(Path(TOP, path), os.X_OK), path
+        if path.startswith("scripts/"):
+            usage = release.git("show", f"{release.commit}:{path}").partition("\nset -")[0]
+            text = Path(TOP, path).read_text()
+            words = re.findall(r"--[a-z-]+|OTTLA_\w+", usage)
+            assert not [word for word in words if word not in text], path
+
+
+def ask_both(release, ask):
+    """What `ask` finds at a broker of the release, and at one of this build."""
+    for binary in (release, CURRENT):
+        broker = Broker(metrics.listener())
+        broker.binary = binary
+        with broker:
+            found = ask(broker)
+        yield found
+
+
+def api_versions(release):
+    def ask(broker):
+        with Client(broker.port) as client:
+            apis = client.call("ApiVersions", 0)["apiKeys"]
+        return {(a["apiKey"], v) for a in apis for v in range(a["minVersion"], a["maxVersion"] + 1)}
+
+    old, new = ask_both(release, ask)
+    assert len(old) > 100 and old <= new, old - new
+
+
+def metric_names(release):
+    def ask(broker):
+        kcat(broker.bootstrap, "-P", "-t", "t", lines=["one"])
+        return set(re.findall(r"^# TYPE (.*)$", metrics.Scrape(broker).text, re.M))
+
+    old, new = ask_both(release, ask)
+    assert len(old) > 40 and old <= new, old - new
+    return f"{len(old)} metrics"
+
+
+def resolved(node, document):
+    """The node with its references replaced, and its parameters by name."""
+    if isinstance(node, list):
+        items = [resolved(one, document) for one in node]
+        are_parameters = all(isinstance(one, dict) and "in" in one for one in items)
+        return {one["name"]: one for one in items} if items and are_parameters else items
+    if not isinstance(node, dict):
+        return node
+    if "$ref" in node:
+        _, _, kind, name = node["$ref"].split("/")
+        return resolved(document["components"][kind][name], document)
+    return {key: resolved(value, document) for key, value in node.items() if value != []}
+
+
+def is_compatible(key, old, new, is_request):
+    """For a keyword of a schema. A request may allow more, and a response may promise more."""
+    if key == "required" and isinstance(old, list):
+        return {*new} <= {*old} if is_request else {*old} <= {*new}
+    if key == "enum":
+        return {*old} <= {*new}
+    if key in LIMITS and is_request and key != "pattern":
+        return new >= old if key.startswith("max") else new <= old
+    return old == new
+
+
+def breaks(old, new, path):
+    is_request = "responses" not in path
+    if isinstance(old, list) and isinstance(new, list) and isinstance(old[0], dict):
+        old, new = dict(enumerate(old)), dict(enumerate(new))
+    if not isinstance(old, dict) or not isinstance(new, dict):
+        if not is_compatible(path[-1], old, new, is_request):
+            yield f"{path}: {old} is now {new}"
+        return
+    has_names = path[-1] in ("properties", "parameters")
+    for key in old.keys() - (() if has_names else PROSE):
+        if key in new:
+            yield from breaks(old[key], new[key], (*path, key))
+        elif has_names or not (is_request and key in ("required", *LIMITS)):
+            yield f"{path}: {key} is gone"
+    for key in new.keys() - old.keys() if is_request else ():
+        if new[key].get("required") is True if has_names else key in ("required", *LIMITS):
+            yield f"{path}: {key} is a new requirement"
+
+
+def routes(release):
+    def ask(broker):
+        document = json.loads(metrics.get(broker, "/api/v1/openapi.json")[1])
+        return resolved(document["paths"], document)
+
+    old, new = ask_both(release, ask)
+    found = list(breaks(old, new, ("paths",)))
+    assert len(old) > 20 and not found, "\n".join(found)
+    assert list(breaks(new, old, ("paths",))) or old == new, "the comparison sees no difference"
+    return f"{len(old)} paths"
+
+
+if __name__ == "__main__":
+    cases.main(
+        "upgrade",
+        releases.for_each(keys=keys, flags=flags, scripts=scripts, api_versions=api_versions)
+        | releases.for_later(metrics=metric_names, routes=routes),
+    )
