@@ -24,8 +24,8 @@ def main(build, seconds):
     script = os.path.join(TOP, "tests", "fuzz", "run.sh")
     # The first one builds what the others share.
     run_jobs("fuzz", [Job(name, [script, build, *(tiers.arguments("fuzz", name) or [seconds]),
-                                 name], timeout_s=900)
-                      for name in targets() if tiers.includes("fuzz", name)], parallel=1)
+                                 name], timeout_s=1800)
+                      for name in targets() if tiers.includes("fuzz", name)], parallel=tiers.jobs())
 
 
 if __name__ == "__main__":

@@ -7,12 +7,18 @@ tree=$(cd "$(dirname "$0")/../.." && pwd)
 build=${1:-$tree/build-fuzz}
 seconds=${2:-60}
 [ $# -gt 2 ] && shift 2 || set -- message request batch unpack legacy mqtt mirror storage remote takeover config cli container security stores login tokens http acls delay search avro_schema avro_data json_schema json_data proto_text proto_descriptor proto_data registry
-[ -d "$build" ] || CC=clang meson setup "$build" "$tree" -Dfuzz=true -Dtests=true \
+# Several runs may share the build.
+mkdir -p "$build"
+exec 9>"$build/run.lock"
+flock 9
+[ -e "$build/build.ninja" ] || CC=clang meson setup "$build" "$tree" -Dfuzz=true -Dtests=true \
     -Db_sanitize=address,undefined -Db_lundef=false -Doptimization=1 -Dconsole=false \
     -Dc_args='-fsanitize=fuzzer-no-link -fno-sanitize-recover=undefined' >/dev/null
 mkdir -p "$build/crashes"
 for target; do
+    flock 9
     ninja --quiet -C "$build" "tests/fuzz/fuzz_$target"
+    flock -u 9
     python3 "$tree/tests/fuzz/seeds.py" "$target" "$build/corpus/$target"
     "$build/tests/fuzz/fuzz_$target" -max_total_time="$seconds" -max_len=16384 -rss_limit_mb=1024 \
         -print_final_stats=1 -artifact_prefix="$build/crashes/$target-" "$build/corpus/$target"
