@@ -13,7 +13,7 @@ static void order_election(struct raft *raft, const struct raft_peer *peer)
 
 /* The voter with the longest log of those that responded since the last quorum check, or in the
  * period before it; null if there is none. */
-static struct raft_peer *nearest(const struct raft *raft, bool before_check)
+static struct raft_peer *most_complete(const struct raft *raft, bool before_check)
 {
     struct raft_peer *best = NULL;
     for (uint32_t i = 0; i < raft->peer_count; i++) {
@@ -26,6 +26,12 @@ static struct raft_peer *nearest(const struct raft *raft, bool before_check)
     return best;
 }
 
+static struct raft_peer *nearest(const struct raft *raft)
+{
+    struct raft_peer *best = most_complete(raft, false);
+    return best != NULL ? best : most_complete(raft, true);
+}
+
 enum raft_result raft_transfer(struct raft *raft, int32_t node)
 {
     if (raft->role != RAFT_LEADER) {
@@ -34,11 +40,7 @@ enum raft_result raft_transfer(struct raft *raft, int32_t node)
     if (node == raft->id) {
         return RAFT_OK;
     }
-    struct raft_peer *peer =
-        node == RAFT_NO_NODE ? nearest(raft, false) : raft_find_peer(raft, node);
-    if (peer == NULL && node == RAFT_NO_NODE) {
-        peer = nearest(raft, true);
-    }
+    struct raft_peer *peer = node == RAFT_NO_NODE ? nearest(raft) : raft_find_peer(raft, node);
     if (peer == NULL || (peer->flags & RAFT_VOTER) == 0) {
         raft_reason(raft, "no such voter");
         return RAFT_INVALID;

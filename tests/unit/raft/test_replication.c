@@ -310,7 +310,7 @@ START_TEST(a_transfer_finds_a_voter_right_after_the_quorum_check)
 {
     struct node node;
     open_leader(&node, NULL);
-    for (uint32_t i = 0; i < raft_default_limits.election_ticks; i++) {
+    for (uint32_t i = 0; i < raft_limits_default.election_ticks; i++) {
         node_propose(&node, "a");
         node_tick(&node);
     }
