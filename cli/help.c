@@ -45,7 +45,7 @@ static const char node_commands[] =
     "  ottla recover --cluster-id NEW [--accept-loss] [server.properties] [--override K=V]...\n"
     "      Recovers from the permanent loss of a quorum: this stopped node becomes the only voter\n"
     "      and replica of a new cluster, with its local data. Committed records can be lost.\n"
-    "      Without --accept-loss it is a dry run. See docs/operations.md.\n"
+    "      Without --accept-loss it is a dry run. See docs/failures.md.\n"
     "\n"
     "  ottla takeover [--dry-run] [--undo | --finish] [server.properties] [--override K=V]...\n"
     "      Takes over the data directories of a single stopped Kafka broker, as ottla server\n"

@@ -141,7 +141,7 @@ static void tell_lost_disks(struct metadata_log *log, uint64_t now_ms)
         log->is_loss_told = true;
         log_error("cluster", "%d of %d controller quorum voters have empty data directories, so no "
                   "active controller can be elected. Restore one of their disks. If the disks are "
-                  "lost for good, run ottla recover on this node (docs/operations.md, When most "
+                  "lost for good, run ottla recover on this node (docs/failures.md, When most "
                   "disks are lost).", others, answers.voters);
     }
 }

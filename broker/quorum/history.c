@@ -42,7 +42,7 @@ enum status history_check(const struct broker *broker)
                   "nodes lack. To make it the first node of a cluster, set "
                   "controller.quorum.bootstrap.servers, and not controller.quorum.voters, on all "
                   "nodes, run ottla format --standalone --cluster-id %s with this node's "
-                  "properties, and start the others with empty directories (docs/operations.md, "
+                  "properties, and start the others with empty directories (docs/quorum.md, "
                   "From one broker to a cluster).", path, broker->cluster_id);
     }
     return was_alone ? STATUS_INVALID : STATUS_OK;

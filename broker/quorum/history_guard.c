@@ -232,7 +232,7 @@ void history_guard_tick(struct history_guard *guard, struct group *group, uint64
             "quorum (node %d), under the same cluster id. The controllers have probably lost "
             "their data directories, or were restored from a backup. Nothing was deleted. "
             "Restore the controllers' latest directories, or move this one aside to join "
-            "without its data (docs/operations.md, When the controllers start over).",
+            "without its data (docs/failures.md, When the controllers start over).",
             log_dir_path(guard->broker->log_dir), witness);
         atomic_store(&guard->must_stop, true);
     }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/operations.md, run as it is written: its sh blocks, in order, in one bash, with Kafka's own
+"""The sh blocks of PAGES, run as written and in the order of CHECKS, in one bash, with Kafka's own
 tools; after each section, what it promised is looked at.
 
 Nothing is put between the blocks, and nothing is changed but what is in REPLACED: ports that are
@@ -25,6 +25,7 @@ from client import Client, batch, wait_for  # noqa: E402
 from leash import on_leash  # noqa: E402
 from ottla import TOP, free_ports  # noqa: E402
 
+PAGES = ("operations.md", "upgrading.md", "quorum.md", "failures.md")
 BLOCK_S = 120
 OFFSETS = "__consumer_offsets"
 TOOLS = {
@@ -54,9 +55,11 @@ REPLACED = {
 
 
 def sections():
-    """[(heading, [sh block])] of the document, those that have blocks."""
-    with open(os.path.join(TOP, "docs", "operations.md")) as text:
-        parts = re.split(r"^## ", text.read(), flags=re.M)[1:]
+    """[(heading, [sh block])] of the pages, those that have blocks."""
+    parts = []
+    for page in PAGES:
+        with open(os.path.join(TOP, "docs", page)) as text:
+            parts += re.split(r"^## ", text.read(), flags=re.M)[1:]
     found = [(part.split("\n", 1)[0], re.findall(r"^```sh\n(.*?)^```$", part, re.M | re.S))
              for part in parts]
     return [(heading, [replaced(block) for block in blocks]) for heading, blocks in found if blocks]
@@ -289,8 +292,8 @@ CHECKS = {
     "Take a broker away": check_taken_away,
     "Replace a dead broker": check_replaced,
     "Rolling restart and upgrade": check_restarted,
-    "Change who votes on the metadata": check_voters,
-    "From fixed voters to changing ones": check_changing,
+    "Run a dynamic quorum": check_voters,
+    "Convert a static quorum": check_changing,
     "From one broker to a cluster": check_grown_from_one,
     "When most disks are lost": check_recovered,
 }
@@ -298,7 +301,8 @@ CHECKS = {
 
 def test_the_document_is_run():
     found = sections()
-    assert [heading for heading, _ in found] == list(CHECKS), "a check for each section"
+    assert sorted(heading for heading, _ in found) == sorted(CHECKS), "a check for each section"
+    found.sort(key=lambda section: list(CHECKS).index(section[0]))
     place, failed = Place(), True
     try:
         first = Shell(place.home, place.env)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every fragment in the table of log messages in docs/operations.md is in the product's source."""
+"""Every fragment in the tables of docs/log-messages.md is in the product's source."""
 
 import os
 import re
@@ -23,8 +23,8 @@ def string_literals():
 
 
 def test_quoted_fragments_are_in_the_source():
-    section = (TOP / "docs/operations.md").read_text().split("## Log messages and their")[1]
-    cells = [row.split("|")[1] for row in section.splitlines() if row.startswith("| `")]
+    page = (TOP / "docs/log-messages.md").read_text()
+    cells = [row.split("|")[1] for row in page.splitlines() if row.startswith("| `")]
     fragments = [fragment for cell in cells for fragment in re.findall("`([^`]+)`", cell)]
     assert len(fragments) > 20, fragments
     source = "\n".join(string_literals())
