@@ -210,8 +210,8 @@ def check_set(place, said):
 
 def check_grown(place, said):
     assert brokers(place) == [1, 2, 3, 4]
-    assert "still in progress" not in said.rsplit("is completed", 1)[-1], said
     for topic in ("orders", OFFSETS):
+        assert all(len(one["replicaNodes"]) == 3 for one in partitions(topic)), "still reassigning"
         assert any(4 in one["replicaNodes"] for one in partitions(topic)), topic
     for one in partitions():
         assert one["leaderId"] == one["replicaNodes"][0], one
