@@ -37,6 +37,10 @@ KNOWN = [
            "DeleteTopics it responds as Kafka does; see deleted_topic.",
            ("Metadata.topics[[]].errorCode", "3", "0", "v[0-3] metadata_*.name = 'unknown'")),
 
+    *group("After DeleteRecords up to the log end, Ottla frees the active segment at once. "
+           "mutated_requests compares the size of a log with records.",
+           ("DescribeLogDirs.*.partitionSize", "*", "0", "")),
+
     # ---- Settings
     *group("Keys that only Ottla has.", *[
         ("*.configs." + key, "'ABSENT'") for key in (

@@ -194,7 +194,7 @@ def list_reassignments(world):
 
 
 def describe_log_dirs(world):
-    return "DescribeLogDirs", {"topics": [{"topic": "empty", "partitions": [0]}]}
+    return "DescribeLogDirs", {"topics": [{"topic": filled_topic(world), "partitions": [0]}]}
 
 
 def describe_cluster(world):
@@ -384,7 +384,9 @@ def play(world, request, version, mutation):
         path, operation, value = mutation
         mutate(values, path, operation, world.fresh(value) if value == UNKNOWN_NAME else value)
     world.pair.note = f"v{version} {note}"
-    world.pair.call(api, version, conn="mutated", once=True, keep=keep_producer_id, **values)
+    # Kafka applies a change after its response, so reads may settle. Metadata creates topics.
+    once = api == "Metadata"
+    world.pair.call(api, version, conn="mutated", once=once, keep=keep_producer_id, **values)
 
 
 def mutated_requests(world, requests=REQUESTS):

@@ -93,7 +93,7 @@ def short(value, most):
 
 def play(scene, world, rounds, seed):
     """One row: PASS when nothing differed that is not known."""
-    pair, started, told = world.pair, time.monotonic(), 0
+    pair, started, told = world.pair, time.monotonic(), []
     world.rng = random.Random("%s %s" % (seed, scene.__name__))
     for _ in range(rounds):
         pair.note, pair.as_maps = "", False
@@ -102,13 +102,13 @@ def play(scene, world, rounds, seed):
         except (AssertionError, OSError) as error:  # a broker has ended, or a wait timed out
             pair.differences.append(("the scene", "", error, pair.asked["main"], pair.note))
         for where, kafka, ottla, (_, version, values), note in pair.differences:
-            told += 1
+            told.append("%s (%s): %s, %s" % (where, note, short(kafka, 40), short(ottla, 40)))
             print("%s\n  kafka  %s\n  ottla  %s\n  asked  v%d %s\n  note   %s" % (
                 where, short(kafka, 500), short(ottla, 500), version, short(values, 1200),
                 note))
         pair.differences = []
     add_row(LAYER, scene.__name__, "FAIL" if told else "PASS", time.monotonic() - started,
-            "%d differences, seed %s" % (told, seed) if told else "")
+            "%d differences, seed %s: %s" % (len(told), seed, "; ".join(told)) if told else "")
 
 
 def main():

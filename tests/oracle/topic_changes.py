@@ -125,7 +125,7 @@ def grow(world, topic, partitions):
 
 def delete(world, topic):
     world.pair.call("DeleteTopics", 5, topicNames=[topic], timeoutMs=10000)
-    world.pair.settle()
+    wait_for("the deletion", lambda: not any(has_topic(one, topic) for one in world.pair.sides))
 
 
 def life_of_a_topic(world, topic):
@@ -289,7 +289,6 @@ def streams_shared_topics(world):
     for member in group.members:
         wait_for("the changelog's return", lambda m=member: m.beat() or has_topic(m.side, other))
     group.compare("a deleted changelog", 3)
-    world.pair.settle()
     group.leave()
 
 

@@ -140,9 +140,10 @@ def setting_effects(world):
         # No key comes twice, so that it does not matter when a broker compacts.
         wire.seal(wire.record(0, b"old", b"a", 0, ()) + wire.record(1, b"old", b"z", 1000, ()),
                   [1000, 2000], 2),
+        # First in its segment, so that it does not matter when retention runs.
+        wire.batch([b"ahead"], times=[now + 900_000], key=b"c"),
         wire.batch([b"recent"], times=[now - 60_000], key=b"b", codec=compression.GZIP),
         wire.batch([b"no key"], times=[now - 50_000]),
-        wire.batch([b"ahead"], times=[now + 900_000], key=b"c"),
     ]
     for topic, pair.note in notes.items():
         for batch in workload:
