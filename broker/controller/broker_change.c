@@ -65,8 +65,8 @@ static struct refusal check_key(struct arena *arena, struct view broker, struct 
     }
     if (broker.length > 0 && !setting_is_for_one(*key)) {
         return refuse(KAFKA_INVALID_CONFIG,
-                      arena_format(arena, "%.*s cannot be set for one broker, as it is to hold "
-                                          "whichever leads: set it for all, or for topics",
+                      arena_format(arena, "%.*s cannot be set for one broker, as it must not "
+                                          "depend on the leader. Set it for all, or for topics",
                                    VIEW_PRINT(name)));
     }
     return REFUSAL_NONE;

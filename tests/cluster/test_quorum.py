@@ -622,7 +622,7 @@ def test_changes_of_voters_that_are_refused():
         assert answer["errorCode"] == TIMED_OUT and "the node runs with" in \
             answer["errorMessage"], answer
         answer = add_voter(cluster, 2, 3)
-        assert answer["errorCode"] == TIMED_OUT and "was not heard" in answer["errorMessage"], \
+        assert answer["errorCode"] == TIMED_OUT and "not connected" in answer["errorMessage"], \
             answer
         assert members(cluster, 1) == ([1], [2]), "nothing is left of it"
         answer = add_voter(cluster, 2, 1)

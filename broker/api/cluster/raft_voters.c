@@ -118,8 +118,8 @@ static struct refusal add_if_heard(const struct controller *controller, struct r
         controller, message, controller_listener(broker), &request->arena, records);
     if (refusal.error == KAFKA_NONE && is_unheard(broker, message->voter_id)) {
         refusal = (struct refusal){KAFKA_REQUEST_TIMED_OUT,
-                                   arena_format(&request->arena, "Node %d was not heard yet: start "
-                                                "it before it is to vote", message->voter_id)};
+                                   arena_format(&request->arena, "Node %d has not connected: start "
+                                                "it before you add it", message->voter_id)};
     } else if (refusal.error == KAFKA_NONE && !uuid_is_zero(directory) &&
                !uuid_equal(directory, message->voter_directory_id)) {
         refusal = controller_refuse_directory(message, directory, &request->arena);

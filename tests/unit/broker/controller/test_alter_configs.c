@@ -259,8 +259,8 @@ START_TEST(what_cannot_be_set_for_brokers)
 {
     world_add_brokers(&world, 1);
     refused_of_broker("1", "min.insync.replicas", "1", KAFKA_INVALID_CONFIG,
-                      "min.insync.replicas cannot be set for one broker, as it is to hold "
-                      "whichever leads: set it for all, or for topics");
+                      "min.insync.replicas cannot be set for one broker, as it must not "
+                      "depend on the leader. Set it for all, or for topics");
     refused_of_broker("", "cordoned.log.dirs", "*", KAFKA_INVALID_REQUEST,
                       "Cannot update these configs at default cluster level, broker id must be "
                       "specified: [cordoned.log.dirs]");
