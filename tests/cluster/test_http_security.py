@@ -20,6 +20,7 @@ import cases
 import metrics
 from certificates import Authority
 from client import Client, wait_for
+from cluster import Cluster
 from ottla import Broker
 from sasl import alter_users, password_of, plain_users, sasl_broker, upsertion
 
@@ -140,6 +141,16 @@ def test_basic_takes_the_plain_and_scram_users():
         assert get(broker, "bASIC  " + basic("bob")[6:], path="/").status == 200
         alter_users(client, deletions=[{"name": "dave", "mechanism": 2}])
         assert get(broker, basic("dave", "other")).status == 401
+
+
+def test_a_node_without_its_users_yet_asks_for_a_retry():
+    login = {"listener.name.sasl_plaintext.sasl.enabled.mechanisms": "SCRAM-SHA-256"}
+    with closing(Cluster(3, metrics.listener() | {NAME: "sasl_plaintext"} | login)) as cluster:
+        broker = cluster.start(1, wait=False)
+        wait_for("the listener", lambda: get(broker, path="/health/live"))
+        for path in ("/registry/subjects", "/api/v1/topics"):
+            response = get(broker, basic("dave"), path=path)
+            assert response.status == 503, response.text
 
 
 def test_failed_logins_look_alike_and_are_audited():

@@ -195,6 +195,9 @@ void http_gate_check(struct http_gate *gate, struct evhttp_request *request)
     } else if (gate->security.requires_certificate && !has_certificate) {
         report(origin.address, "SSL", VIEW_NULL, "the client sent no certificate");
         http_respond_error(request, HTTP_FORBIDDEN, "This path needs a client certificate.");
+    } else if (http_is_for_api(request) && !atomic_load(&gate->broker->serving)) {
+        /* The SCRAM users are not loaded yet, and clients do not retry after 401. */
+        http_respond_error(request, HTTP_SERVUNAVAIL, "The node is starting or stopping.");
     } else if ((http_is_for_api(request) ? gate->api.sasl : gate->security.sasl) != NULL) {
         log_in_by_header(gate, request, origin.address);
     } else if (has_certificate) {
