@@ -169,7 +169,7 @@ def row(key):
 
 
 def cell(text):
-    return text.replace("|", "\\|")
+    return text.replace("|", "\\|").replace("](", "]\\(")
 
 
 def supported_table(keys):
