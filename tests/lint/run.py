@@ -14,6 +14,7 @@ sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "tidy"
 
 import exemptions
 import linters
+import passed
 import tiers
 import toolchains
 from ottla import TOP
@@ -33,6 +34,11 @@ def generate_headers(build):
 
 def lint(linter, name, build):
     test, start = f"{linter}:{name}", time.monotonic()
+    may_be_known = linter == "clang-tidy" and tiers.tier() != "full"
+    stamp = passed.stamp(os.path.join(TOP, name), build) if may_be_known else None
+    if stamp is not None and stamp.exists():
+        add_row(LAYER, test, "PASS", 0, "unchanged since it passed")
+        return
     try:
         if linter in linters.NPM_SCRIPTS:
             report = linters.check_console(linter, build)
@@ -42,6 +48,8 @@ def lint(linter, name, build):
         add_unavailable(LAYER, test, why)
         return
     sys.stdout.write(report)
+    if stamp is not None and not report:
+        stamp.touch()
     if report and linter == "clang-format":
         report = f"run clang-format-14 -i {name}"
     add_row(LAYER, test, "FAIL" if report else "PASS", time.monotonic() - start, report)

@@ -3,12 +3,14 @@
 import os
 import sys
 import tempfile
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
 import exemptions
 import linters
+import passed
 from ottla import TOP
 
 BUILD = os.path.abspath(os.environ.get("OTTLA_BUILD") or os.path.join(TOP, "build"))
@@ -87,6 +89,20 @@ def test_exemptions_follow_moves_and_never_grow():
     assert not accepted("a.c\nnew.c\n", "a.c", "new.c"), "a replaced line"
     assert not accepted("a.c\nb.c -> new.c\n", "a.c", "b.c", "new.c"), "a copy"
     assert not accepted("a.c\nb.c -> x.c\nb.c -> y.c\n", "a.c", "x.c", "y.c"), "a split"
+
+
+def test_a_changed_header_voids_an_earlier_pass():
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "a.c").write_text('#include "b.h"\n')
+        Path(folder, "b.h").write_text('#include "c.h"\n')
+
+        def stamp(text):
+            Path(folder, "c.h").write_text(text)
+            passed.scan.cache_clear()
+            return passed.stamp(Path(folder, "a.c"), folder)
+
+        assert stamp("int x;") == stamp("int x;") != stamp("int y;")
+        assert stamp('#include "missing.h"') is None
 
 
 if __name__ == "__main__":
