@@ -1,3 +1,5 @@
+# For programs with hundreds of cases, where a leak check after each fork takes most of the time.
+one_leak_check = get_option('b_sanitize') == 'none' ? [] : ['CK_FORK=no']
 fs = import('fs')
 subdir('unit')
 foreach part : ['sim', 'tidy', 'golden', 'scripts']

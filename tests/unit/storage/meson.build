@@ -14,7 +14,8 @@ foreach name : ['delay_schedule', 'journal', 'journal_scripts', 'journal_sizes',
   test(name, executable('test_' + name, 'test_' + name + '.c', '../../sim/sim_disk.c',
     '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
     dependencies: [storage_dep, check]),
-    suite: ['unit', 'storage'], protocol: 'tap')
+    suite: ['unit', 'storage'], protocol: 'tap', timeout: 120,
+    env: name in ['log_crash', 'log_transactions'] ? one_leak_check : [])
 endforeach
 test('log_direct', executable('test_log_direct', 'test_log_direct.c', '../../sim/sim_disk.c',
   '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
