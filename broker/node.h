@@ -100,6 +100,9 @@ struct broker {
     /* request/ */
     const struct request_dispatcher *dispatcher;
 
+    /* balance/; on shard 0 */
+    struct balancer *balancer; /* null until it is first needed */
+
     /* mirror/ */
     struct mirrors *mirrors; /* null in a simulator */
 

@@ -48,6 +48,7 @@ cli_sources = files(
   'main.c',
   'node_command.c',
   'shortcuts/backup.c',
+  'shortcuts/balance.c',
   'shortcuts/cluster.c',
   'shortcuts/consume.c',
   'shortcuts/group.c',

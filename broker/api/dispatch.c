@@ -206,6 +206,11 @@ static const struct service services[] = {
     {API_DESCRIBE_MQTT, ON_BROKER | INSIDE, CLUSTER(DESCRIBE), mqtt_coordinator_handle},
     {API_DISCONNECT_MQTT, ON_BROKER | INSIDE, CLUSTER(ALTER), mqtt_coordinator_handle,
      .changes = true},
+    {API_ALTER_BALANCE, ON_BROKER | INSIDE, CLUSTER(ALTER), balance_handle,
+     access_respond_with_error, balance_check, .changes = true},
+    {API_DESCRIBE_BALANCE, ON_BROKER | INSIDE, CLUSTER(DESCRIBE), balance_handle,
+     access_respond_with_error, balance_check},
+    {API_SAMPLE_REPLICAS, INSIDE, CLUSTER(CLUSTER_ACTION), sample_replicas_handle},
 };
 
 enum { SERVICE_COUNT = sizeof services / sizeof services[0] };

@@ -22,6 +22,9 @@ int64_t setting_least(enum config_key key)
 bool setting_is_for_one(enum config_key key)
 {
     assert(setting_is_key(key));
+    if (strncmp(config_keys[key].name, "ottla.balance.", strlen("ottla.balance.")) == 0) {
+        return key == CONFIG_OTTLA_BALANCE_MAX_BYTES_PER_SECOND;
+    }
     return key != CONFIG_MIN_INSYNC_REPLICAS;
 }
 

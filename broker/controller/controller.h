@@ -122,6 +122,12 @@ MUST_USE enum status controller_alter_reassignments(
 void controller_end_move(const struct controller *controller, struct uuid topic_id, uint64_t group,
                          int32_t move, struct record_list *records);
 
+/* Records a reassignment of the balancer, to a valid target. STATUS_LIMIT: the arena is full. */
+MUST_USE enum status controller_balance_move(const struct topic_image *topic,
+                                             const struct partition_group *group,
+                                             const int32_t *target, int32_t target_count,
+                                             struct arena *arena, struct record_list *records);
+
 /* A block of PRODUCER_ID_BLOCK ids that nobody else gets: *first and those after it. */
 void controller_allocate_producer_ids(const struct controller *controller, int32_t broker_id,
                                       struct record_list *records, int64_t *first);

@@ -25,6 +25,7 @@ struct mover {
     const struct topic_image *topic;
     const struct WISH **taken;    /* for each group: the wish that it follows already */
     bool may_resize;              /* the number of replicas may change */
+    bool is_balancer;
 };
 
 static bool is_registered(const struct command *command, int32_t id)
@@ -160,7 +161,8 @@ static enum status record_move(const struct mover *mover, const struct partition
         after.target_count = (int16_t)target_count;
         after.original_count = (int16_t)original_count;
         memcpy(numbers + after.replica_count, original, (size_t)original_count * sizeof *numbers);
-        numbers[after.replica_count + original_count] = 1 + (int32_t)random_below(INT32_MAX - 1);
+        int32_t id = 1 + (int32_t)random_below(INT32_MAX - 1);
+        numbers[after.replica_count + original_count] = mover->is_balancer ? -id : id;
     }
     assert(partition_group_numbers(&after) <= most);
     move_record_add(mover->command->records, mover->topic->id, &after);
@@ -246,6 +248,16 @@ enum status controller_alter_reassignments(
                             &response->responses[response->responses_count++]);
     }
     return status;
+}
+
+enum status controller_balance_move(const struct topic_image *topic,
+                                    const struct partition_group *group, const int32_t *target,
+                                    int32_t target_count, struct arena *arena,
+                                    struct record_list *records)
+{
+    struct command command = {.arena = arena, .records = records};
+    const struct mover mover = {.command = &command, .topic = topic, .is_balancer = true};
+    return record_move(&mover, group, target, target_count);
 }
 
 void controller_end_move(const struct controller *controller, struct uuid topic_id, uint64_t group,

@@ -195,6 +195,7 @@ static void set_settings(struct cluster_image *image, const struct image *metada
         struct view id = id_text(image, brokers[i].id);
         brokers[i].leader_rate = rate_of(image, id, CONFIG_LEADER_REPLICATION_THROTTLED_RATE);
         brokers[i].follower_rate = rate_of(image, id, CONFIG_FOLLOWER_REPLICATION_THROTTLED_RATE);
+        brokers[i].balance_rate = rate_of(image, id, CONFIG_OTTLA_BALANCE_MAX_BYTES_PER_SECOND);
         brokers[i].dir_move_rate =
             rate_of(image, id, CONFIG_REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND);
     }

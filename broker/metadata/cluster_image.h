@@ -47,6 +47,7 @@ struct cluster_broker {
                                   * (replica/reassignment/throttle.h); 0: */
     int64_t follower_rate;       /* without limit */
     int64_t dir_move_rate;
+    int64_t balance_rate;        /* the dynamic ottla.balance.max.bytes.per.second; 0: none */
     const struct cluster_endpoint *endpoints;
     int32_t endpoint_count;
 };

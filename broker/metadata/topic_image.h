@@ -145,6 +145,12 @@ static inline int32_t partition_group_move(const struct partition_group *group)
     return group->replicas[group->replica_count + group->original_count];
 }
 
+/* Whether the group is in a reassignment that the balancer started: those have negative ids. */
+static inline bool partition_group_is_balancing(const struct partition_group *group)
+{
+    return partition_group_moves(group) && partition_group_move(group) < 0;
+}
+
 /* Whether the broker held it before the move. */
 static inline bool partition_group_was_on(const struct partition_group *group, int32_t broker)
 {

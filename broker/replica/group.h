@@ -117,6 +117,7 @@ struct group {
     uint64_t start_deadline_ms;       /* counts as started then, whatever happens */
     uint64_t applied_index;
     uint64_t applied_term;
+    uint64_t written_bytes;           /* appended to its logs since it was opened */
     uint64_t marked_index;            /* of the last checkpoint */
     uint64_t lead_index;              /* leader: applied up to here means that all is there */
     uint64_t dirty_since_ms;

@@ -505,6 +505,7 @@ static enum status append_to_log(struct partition *partition, struct slice batch
     partition_log_expect_readers(partition->log, raft_role(group->raft) == RAFT_LEADER ||
                                                      group->machine != NULL);
     enum status status = partition_log_append(partition->log, batch, now_ms);
+    partition->group->written_bytes += batch.length;
     if (status != STATUS_OK) {
         return status;
     }

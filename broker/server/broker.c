@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "base/memory_cache.h"
 #include "broker/backup/backups.h"
+#include "broker/balance/balancer.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/mqtt/listener/service.h"
 #include "broker/quorum/controller_call.h"
@@ -215,6 +216,7 @@ static void shard_tick(struct shard *shard)
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);
         backups_tick(shard->broker, now_ms);
+        balancer_tick(shard->broker, now_ms);
         update_connection_quota(shard->broker);
         mirrors_tick(shard->broker->mirrors, &shard->replicas->cluster->mirrors);
         node_security_tick(shard->broker->security, now_ms);
@@ -615,6 +617,7 @@ void broker_free(struct broker *broker)
     data_dirs_stop(broker);
     close_shards(broker);
     backups_free(broker);
+    balancer_free(broker);
     remote_node_free(broker->remote);
     metadata_log_free(broker->metadata);
     registration_free(broker->registration);

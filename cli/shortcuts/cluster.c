@@ -7,12 +7,15 @@
 #include "client/admin/log_dirs.h"
 #include "client/admin/replicas.h"
 #include "client/admin/partition_counts.h"
+#include "cli/shortcuts/balance.h"
 #include "cli/shortcuts/report.h"
 
 enum { WAIT_INTERVAL_MS = 500 };
 
 static const struct option_spec options[] = {
     {"wait", NULL, "Show the progress until all are complete.", 0, "reassignments"},
+    {"dry-run", NULL, "Show the plan, and change nothing.", 0, "drain|rebalance"},
+    {"no-wait", NULL, "Return once the cluster has accepted the request.", 0, "drain|rebalance"},
     OPTION_JSON,
     OPTIONS_PEOPLE,
     {0},
@@ -251,15 +254,14 @@ int people_cluster_main(int count, char **words)
         {"quorum", "Show the metadata quorum.", quorum},
         {"elect", "Return each partition to its preferred leader.", elect},
         {"reassignments", "Show the partition reassignments in progress.", reassignments},
+        {"drain", "Cordon the named brokers, and move all replicas off them.", people_drain},
+        {"uncordon", "Let the named brokers take replicas again.", people_uncordon},
+        {"rebalance", "Even out the brokers' data and load.", people_rebalance},
+        {"balance", "Show the balancer's plan; or pause, resume or cancel it.", people_balance},
         {0},
     };
-    static const struct command_spec spec = {"ottla cluster",
-                                             "Shows the state of the cluster.",
-                                             options,
-                                             NULL,
-                                             subcommands,
-                                             NULL,
-                                             true,
-                                             2};
+    static const struct command_spec spec = {
+        "ottla cluster", "Shows the state of the cluster, and balances it.", options, NULL,
+        subcommands,     "[broker id ... | pause | resume | cancel]",        true,    2};
     return command_main(&spec, count, words);
 }

@@ -9,13 +9,15 @@
 #include "client/admin/offsets.h"
 #include "client/admin/topics.h"
 #include "client/admin/partition_counts.h"
+#include "cli/shortcuts/balance.h"
 #include "cli/shortcuts/position.h"
 #include "cli/shortcuts/report.h"
 #include "io/clock.h"
 
 static const struct option_spec options[] = {
     {"partitions|p", "count", "The number of partitions.", OPTION_INT32, "create|alter"},
-    {"replication-factor|r", "count", "The number of replicas.", OPTION_INT32, "create"},
+    {"replication-factor|r", "count", "The number of replicas.", OPTION_INT32, "create|alter"},
+    {"no-wait", NULL, "Do not wait for the new replication factor.", 0, "alter"},
     {"config|c", "key=value", "A topic setting.", OPTION_REPEATS, "create|alter"},
     {"unset", "key", "Return a setting to its default.", OPTION_REPEATS, "alter"},
     {"if-not-exists", NULL, "A topic that exists is no error.", 0, "create"},
@@ -212,8 +214,9 @@ static int alter(struct command *command)
 {
     const struct options *given = command->options;
     struct props settings = {0};
-    if (options_count(given, "partitions|config|unset") == 0) {
-        return command_usage_error(command, "Give --partitions, --config or --unset.");
+    if (options_count(given, "partitions|replication-factor|config|unset") == 0) {
+        return command_usage_error(command,
+                                   "Give --partitions, --replication-factor, --config or --unset.");
     }
     int code = read_changes(command, &settings) ? begin(command, 1) : 2;
     if (code != 0) {
@@ -229,6 +232,11 @@ static int alter(struct command *command)
         !admin_create_partitions(command->client, command->arena, name,
                                  (int32_t)options_number(given, "partitions", 0), NULL)) {
         return people_error(command, "add partitions to topic %s", name);
+    }
+    if (options_has(given, "replication-factor") &&
+        people_replicate(command, name, (int32_t)options_number(given, "replication-factor", 0)) !=
+            0) {
+        return 1;
     }
     return report_names(command, "altered", given->words);
 }
@@ -316,7 +324,7 @@ int people_topic_main(int count, char **words)
         {"list", "List the topics.", list},
         {"describe", "Show a topic's partitions, offsets and settings.", describe},
         {"create", "Create topics.", create},
-        {"alter", "Add partitions to a topic, or change its settings.", alter},
+        {"alter", "Change a topic's partition count, replication factor or settings.", alter},
         {"truncate", "Delete the oldest records of a topic, or all.", truncate_topic},
         {"delete", "Delete topics.", delete_topics},
         {0},

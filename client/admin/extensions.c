@@ -1,4 +1,4 @@
-/* DescribeLoad, ListDelayed, DescribeRebalance and DescribePlacement. */
+/* DescribeLoad, ListDelayed and DescribeRebalance. */
 #include "client/admin/extensions.h"
 
 #include <assert.h>
@@ -101,39 +101,4 @@ bool admin_describe_rebalance(struct client *client, struct arena *arena, const 
         }
     } while (client_backoff(client, &retry));
     return false;
-}
-
-static int compare_topics(const void *a, const void *b)
-{
-    return view_compare(((const struct describe_placement_response_topic *)a)->name,
-                        ((const struct describe_placement_response_topic *)b)->name);
-}
-
-bool admin_describe_placement(struct client *client, struct arena *arena,
-                              struct cluster_placement *placement)
-{
-    struct describe_placement_response response;
-    const struct call call = {
-        TO_ANY, {API_DESCRIBE_PLACEMENT, &describe_placement_request_default}, &response, arena};
-    *placement = (struct cluster_placement){0};
-    if (!client_call_once(client, &call, client_retry_start(client).deadline) ||
-        !client_check(client, response.error_code, VIEW_NULL)) {
-        return false;
-    }
-    EACH_FIELD(broker, response.brokers) {
-        *ARRAY_PUSH(arena, placement->brokers) =
-            (struct placed_broker){broker->broker_id, text_or_null(arena, broker->rack),
-                                   broker->is_fenced, broker->is_cordoned};
-    }
-    array_sort(response.topics, response.topics_count, sizeof *response.topics, compare_topics);
-    EACH_FIELD(topic, response.topics) {
-        const char *name = text_of(arena, topic->name);
-        EACH_FIELD(group, topic->groups) {
-            if (group->partitions_count > 0 && group->replicas_count > 0) {
-                *ARRAY_PUSH(arena, placement->groups) = (struct placed_group){
-                    name, INTS_OF(group->partitions), INTS_OF(group->replicas)};
-            }
-        }
-    }
-    return true;
 }

@@ -3,7 +3,7 @@
 #ifndef OTTLA_CLIENT_ADMIN_EXTENSIONS_H
 #define OTTLA_CLIENT_ADMIN_EXTENSIONS_H
 
-#include "client/admin/plans/balance.h"
+#include "client/admin/partitions.h"
 #include "messages/extensions.h"
 
 struct broker_load {
@@ -48,9 +48,5 @@ MUST_USE bool admin_list_delayed(struct client *client, struct arena *arena,
  * unknown if the coordinator rejects or closes the connection. */
 MUST_USE bool admin_describe_rebalance(struct client *client, struct arena *arena,
                                        const char *group, struct group_rebalance *rebalance);
-
-/* The registered brokers and all partition groups, sorted by topic. */
-MUST_USE bool admin_describe_placement(struct client *client, struct arena *arena,
-                                       struct cluster_placement *placement);
 
 #endif

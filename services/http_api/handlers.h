@@ -11,7 +11,8 @@ api_handler api_get_openapi, api_get_session;
 api_handler api_get_stats, api_list_delayed, api_get_rebalance, api_replay, api_trace;
 
 /* balance.c */
-api_handler api_plan_reassignments, api_cancel_reassignments, api_elect_leaders;
+api_handler api_plan_reassignments, api_cancel_reassignments, api_elect_leaders, api_get_balance,
+    api_alter_balance, api_change_replication_factor;
 
 /* cluster.c */
 api_handler api_get_cluster, api_get_quorum, api_list_reassignments, api_start_reassignments;

@@ -129,6 +129,7 @@ def reassignment_paths() -> Json:
     plan = members(
         items=array(move, maxItems=5000),
         total=about(INT, "If it exceeds the items, run these and then ask for a new plan."),
+        warnings_=about(array(TEXT), "Such as a majority in one rack. Missing if there is none."),
     )
     drain = about(TEXT, "The brokers to empty, such as `3,4`. Without it, the plan rebalances.")
     failed = about(INT, "Partitions whose preferred leader is unavailable or behind.")
@@ -138,16 +139,71 @@ def reassignment_paths() -> Json:
             "post": operation(
                 "Starts reassignments.", takes=body(partitions=array(target, minItems=1))
             ),
-            "delete": operation("Cancels all reassignments.", members(cancelled=INT)),
+            "delete": operation(
+                "Cancels all reassignments and requests to the balancer.", members(cancelled=INT)
+            ),
         },
         "/reassignments/plan": {
             "get": operation("Proposes reassignments; starts none.", plan, query={"drain_": drain})
         },
+        **balance_paths(),
         "/elections": {
             "post": operation(
                 "Elects the preferred leader of every partition.",
                 members(elected=INT, failed=failed),
                 takes=body(),
+            )
+        },
+    }
+
+
+def balance_paths() -> Json:
+    """The balancer."""
+    broker = members(
+        broker=INT,
+        rack=nullable(TEXT),
+        state=one_of("up cordoned draining down dead"),
+        replicas=INT,
+        planned_replicas=INT,
+        size_bytes=INT,
+        planned_size_bytes=INT,
+        write_rate_bytes=about(INT, "A second, averaged over about five minutes."),
+        disk_percent=KNOWN_INT,
+    )
+    move = members(
+        topic=TEXT,
+        partitions=about(array(INT), "One partition group."),
+        current=IDS,
+        replicas=IDS,
+        size_bytes=about(INT, "Of one replica."),
+        reason=about(nullable(TEXT), "Null if an earlier active controller started the move."),
+        state=one_of("planned running waiting"),
+    )
+    status = members(
+        self_balancing=FLAG,
+        paused=FLAG,
+        rebalancing=FLAG,
+        max_rate_bytes=about(INT, "The throttle of each broker, a second."),
+        partitions_left=INT,
+        to_copy_bytes=INT,
+        warnings=array(TEXT),
+        brokers=array(broker),
+        moves=array(move),
+    )
+    limit = about({**between(0, 5000), "default": 1000}, "The moves end at so many partitions.")
+    request = body(
+        action=one_of("drain uncordon rebalance pause resume cancel"),
+        brokers_=about(array(between(0), minItems=1, maxItems=1000), "For drain and uncordon."),
+    )
+    return {
+        "/balance": {
+            "get": operation("The balancer's state and plan.", status, query={"limit_": limit}),
+            "post": operation("Sends the balancer a request, and does not wait.", takes=request),
+        },
+        "/topics/{topic}/replicas": {
+            "post": operation(
+                "Starts to change the replication factor.",
+                takes=body(replication_factor=between(1, 32767)),
             )
         },
     }

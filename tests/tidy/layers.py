@@ -35,6 +35,7 @@ LAYERS = (
     "broker/quorum/",
     "broker/consumption/",
     "broker/backup/",
+    "broker/balance/",
     "broker/share/",
     "broker/mirror/",
     "broker/mqtt/",

@@ -11,6 +11,8 @@ void describe_load_handle(struct request *request);
 void list_delayed_handle(struct request *request);
 void describe_rebalance_handle(struct request *request);
 void describe_placement_handle(struct request *request);
+void balance_handle(struct request *request);
+void sample_replicas_handle(struct request *request);
 void backup_operations_handle(struct request *request);
 void backup_step_handle(struct request *request);
 void list_backups_handle(struct request *request);
@@ -20,6 +22,7 @@ void describe_mirrors_handle(struct request *request);
 void update_mirror_handle(struct request *request);
 
 /* The checks before a request is forwarded to the active controller. False: it has ended. */
+bool balance_check(struct request *request);
 bool backup_operations_check(struct request *request);
 bool alter_mirror_check(struct request *request);
 bool update_mirror_check(struct request *request);

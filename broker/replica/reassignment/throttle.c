@@ -10,6 +10,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/delay/delay_store.h"
+#include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 
@@ -51,7 +52,7 @@ bool throttle_lists(struct view list, int32_t partition, int32_t broker)
 }
 
 /* Bytes a second; 0: all it can. */
-static uint64_t rate_of(const struct group *group, int32_t partition, enum throttle_side side)
+static uint64_t kafka_rate(const struct group *group, int32_t partition, enum throttle_side side)
 {
     const struct broker *broker = group->shard->broker;
     const struct topic_image *topic = group->topic;
@@ -74,6 +75,22 @@ static uint64_t rate_of(const struct group *group, int32_t partition, enum throt
         return 0;
     }
     return (uint64_t)rate;
+}
+
+/* The lower of Kafka's throttle and the balancer's; 0: neither applies. */
+static uint64_t rate_of(const struct group *group, int32_t partition, enum throttle_side side)
+{
+    const struct broker *broker = group->shard->broker;
+    const struct partition_group *place = group_place(group);
+    uint64_t rate = kafka_rate(group, partition, side);
+    if (side == THROTTLE_DIRS || place == NULL || !partition_group_is_balancing(place)) {
+        return rate;
+    }
+    int64_t own =
+        cluster_image_find(group->shard->replicas->cluster, broker->node_id)->balance_rate;
+    own = own > 0 ? own : config_long(broker->config, CONFIG_OTTLA_BALANCE_MAX_BYTES_PER_SECOND);
+    assert(own > 0);
+    return rate > 0 && rate < (uint64_t)own ? rate : (uint64_t)own;
 }
 
 static _Atomic uint64_t *next_of(const struct group *group, enum throttle_side side)

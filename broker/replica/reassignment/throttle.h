@@ -2,6 +2,7 @@
  * follower.replication.throttled.replicas of their topic no more bytes a second than its
  * follower.replication.throttled.rate, and serves partitions that it leads and that are listed in
  * leader.replication.throttled.replicas no faster than its leader.replication.throttled.rate.
+ * The balancer's reassignments are also limited to ottla.balance.max.bytes.per.second.
  *
  * What is throttled are reads of logs for replicas that are brought up (install.h), which are not
  * in sync; what replicas in sync get is never held back. A rate is the node's, whichever of its

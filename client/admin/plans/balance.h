@@ -1,60 +1,26 @@
-/* Plans reassignments that drain brokers or even out their load, without any request.
- *
- * The load of a broker is its number of partitions. A plan keeps each replication factor, adds no
- * replica to a fenced or cordoned broker, and moves the partitions of a partition group together.
- * Brokers without a rack count as one rack. The same input gives the same plan. */
+/* AlterBalance and DescribeBalance: requests to the balancer of an Ottla cluster. */
 #ifndef OTTLA_CLIENT_ADMIN_PLANS_BALANCE_H
 #define OTTLA_CLIENT_ADMIN_PLANS_BALANCE_H
 
 #include "client/admin/partitions.h"
+#include "client/util/json.h"
+#include "messages/balance.h"
 
-struct placed_broker {
-    int32_t id;
-    const char *rack; /* null: none */
-    bool is_fenced;
-    bool is_cordoned;
-};
+/* Sends one of the actions of protocol/schemas/balance.schema. It returns before replicas move. */
+MUST_USE bool admin_alter_balance(struct client *client, struct arena *arena, const char *action,
+                                  struct ints brokers);
 
-/* A partition group. Neither list is empty; a replica may be on an unregistered broker. */
-struct placed_group {
-    const char *topic;
-    struct ints partitions;
-    struct ints replicas;
-};
+/* Likewise, starts the change of a topic's replication factor. */
+MUST_USE bool admin_change_replication_factor(struct client *client, struct arena *arena,
+                                              const char *topic, int32_t factor);
 
-struct cluster_placement {
-    struct {
-        struct placed_broker *items;
-        int32_t count;
-    } brokers;
-    struct {
-        struct placed_group *items;
-        int32_t count;
-    } groups;
-};
+/* The plan in effect, or a preview. */
+MUST_USE bool admin_describe_balance(struct client *client, struct arena *arena,
+                                     const struct describe_balance_request *request,
+                                     struct describe_balance_response *response);
 
-struct planned_move {
-    struct topic_partition key;
-    struct ints current;
-    struct ints replicas;
-};
-
-/* The partitions whose replica list changes, sorted. */
-struct planned_moves {
-    struct planned_move *items;
-    int32_t count;
-};
-
-/* Replaces the replicas on these brokers, each by the least loaded broker in the racks that the
- * partition uses least. Such a partition also leaves cordoned and unregistered brokers, because the
- * controller rejects a target with one. Fails for an unknown broker, or if too few remain. */
-MUST_USE struct failure admin_plan_drain(struct arena *arena,
-                                         const struct cluster_placement *placement,
-                                         struct ints brokers, struct planned_moves *moves);
-
-/* Evens out replicas, then preferred leaders, until no single step improves them. No partition ends
- * in fewer racks. One with a replica on a fenced, cordoned or unregistered broker is not moved. */
-struct planned_moves admin_plan_rebalance(struct arena *arena,
-                                          const struct cluster_placement *placement);
+/* The response as the HTTP API and the commands show it, and only its warnings. */
+json_t *balance_json(const struct describe_balance_response *response);
+json_t *balance_warnings_json(const struct describe_balance_response *response);
 
 #endif

@@ -1,5 +1,5 @@
 # The folders mirror broker/; one executable for each source file under test.
-foreach part : ['config', 'controller', 'metadata', 'coordinator/group',
+foreach part : ['balance', 'config', 'controller', 'metadata', 'coordinator/group',
     'coordinator/transaction', 'coordinator/share', 'coordinator/mqtt']
   subdir(part)
 endforeach

@@ -2,5 +2,3 @@ test('cli_parsers', executable('test_cli_parsers', 'test_parsers.c',
   dependencies: [cli_dep, check]), suite: ['unit', 'cli'], protocol: 'tap')
 test('cli_records', executable('test_cli_records', 'test_records.c',
   dependencies: [cli_dep, check]), suite: ['unit', 'cli'], protocol: 'tap')
-test('cli_balance', executable('test_cli_balance', 'test_balance.c',
-  dependencies: [cli_dep, check]), suite: ['unit', 'cli'], protocol: 'tap')

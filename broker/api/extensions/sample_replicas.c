@@ -1,0 +1,90 @@
+/* SampleReplicas: the size and the write counter of each local replica, for the balancer. */
+#include <assert.h>
+
+#include "broker/api/extensions/handlers.h"
+#include "broker/node.h"
+#include "broker/replica/partition.h"
+#include "broker/replica/reassignment/group_move.h"
+#include "broker/request/fan_out.h"
+#include "messages/balance.h"
+#include "messages/errors.h"
+#include "storage/log_dir.h"
+
+struct sample_part {
+    struct part part;
+    struct buffer reports; /* struct sample_replicas_response_group */
+};
+
+static int64_t size_of(const struct group *group)
+{
+    uint64_t bytes = 0;
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            bytes += at->log != NULL ? partition_log_size_bytes(at->log) : 0;
+        }
+    }
+    return (int64_t)bytes;
+}
+
+static void sample(struct shard *shard, struct part *base)
+{
+    struct sample_part *part = container_of(base, struct sample_part, part);
+    assert(part_shard(base) == shard);
+    for (const struct group *group = shard->replicas->groups; group != NULL;
+         group = group->by_id.next) {
+        const struct partition_group *place = group_place(group);
+        if (place != NULL) {
+            const struct sample_replicas_response_group report = {
+                .group_id = (int64_t)group->id,
+                .size_bytes = size_of(group),
+                .written_bytes = (int64_t)group->written_bytes,
+                .is_leader = group->leads,
+                .is_adding = !partition_group_was_on(place, shard->broker->node_id)};
+            buffer_append(&part->reports, &report, sizeof report);
+        }
+    }
+    part_done(shard, base);
+}
+
+static void respond(struct request *request)
+{
+    const struct broker *broker = request->home->broker;
+    struct sample_part *parts = request->state;
+    struct sample_replicas_response response = {0};
+    struct buffer all = {0};
+    for (int i = 0; i < broker->shard_count; i++) {
+        struct view reports = buffer_view(&parts[i].reports);
+        buffer_append(&all, reports.data, reports.length);
+        buffer_free(&parts[i].reports);
+    }
+    assert(all.length % sizeof *response.groups == 0);
+    response.groups = (void *)all.data;
+    response.groups_count = (int32_t)(all.length / sizeof *response.groups);
+    for (int i = 0; i < broker->dir_count; i++) {
+        uint64_t free_bytes;
+        uint64_t size_bytes;
+        if (!data_dir_is_offline(&broker->dirs[i]) &&
+            log_dir_space(broker->dirs[i].log_dir, &free_bytes, &size_bytes) == STATUS_OK &&
+            size_bytes < INT64_MAX / DATA_DIRS_MAX && free_bytes <= size_bytes) {
+            response.disk_free_bytes += (int64_t)free_bytes;
+            response.disk_size_bytes += (int64_t)size_bytes;
+        }
+    }
+    if (broker->storage_failure != STATUS_OK) {
+        response.error_code = KAFKA_KAFKA_STORAGE_ERROR;
+    }
+    request_answer(request, request->home, &response);
+    buffer_free(&all);
+}
+
+void sample_replicas_handle(struct request *request)
+{
+    int count = request->home->broker->shard_count;
+    struct sample_part *parts = request_take(request, (size_t)count, sizeof *parts);
+    struct fan_out *fan = fan_out_begin(request, sample, respond);
+    request->state = parts;
+    for (int i = 0; i < count; i++) {
+        fan_out_add_shard(fan, &parts[i].part, i);
+    }
+    fan_out_go(fan);
+}
