@@ -1,7 +1,7 @@
 /* Whole clusters in one process: brokers as they are, on simulated disks, clocks and networks, with
  * clients that write, read, commit offsets and change topics while everything goes wrong.
  *
- *   sim_cluster [--jobs N] [--tiers] [--plant BUG] [SEED [COUNT [tell]]]
+ *   sim_cluster [--jobs N] [--tiers] [--balance] [--plant BUG] [SEED [COUNT [tell]]]
  *   sim_cluster --list
  *
  * Each seed is a cluster of three to seven nodes. For some virtual time faults happen; then they
@@ -13,6 +13,7 @@
  * the first node begins alone, others come and go, and nodes move. Every fourth of the other ones
  * has a single voter. Even seeds also run exactly-once pipelines (transactions/ledger.h).
  * With --tiers, topics are tiered and backed up to a faulty store (remote/sim_store.h).
+ * With --balance, clusters of at least four nodes balance themselves (balance/operator.h).
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -23,6 +24,7 @@
 
 #include "base/log.h"
 #include "base/planted.h"
+#include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/compaction/keyed_writer.h"
@@ -71,7 +73,7 @@ static bool is_whole(void)
     for (int i = 0; i < cluster.count; i++) {
         all_known = all_known && check_is_known(cluster.nodes[i].id, false);
     }
-    return all_known && check_is_whole(false);
+    return all_known && operator_is_settled() && check_is_whole(false);
 }
 
 static bool is_over(void)
@@ -122,7 +124,7 @@ static bool is_fenced(void)
 
 static bool is_back(void)
 {
-    return check_is_known(away->id, false) && check_is_whole(false);
+    return check_is_known(away->id, false) && operator_is_settled() && check_is_whole(false);
 }
 
 /* One node is away for long, and nothing else is wrong. Without the only voter nobody could take
@@ -134,6 +136,7 @@ static void fence_one(void)
     node_kill(away, true);
     away->is_away = true;
     require_soon(is_fenced, tell_whole, "a broker that is gone is not fenced");
+    require_soon(operator_is_settled, tell_whole, "the replicas of a dead broker are not replaced");
     away->is_away = false;
     node_start(away);
     require_soon(is_back, tell_whole, "a broker that is back is not taken in again");
@@ -174,7 +177,7 @@ static int draw_nodes(void)
 {
     static const int least_draw[] = {[4] = 18, [5] = 24, [6] = 30, [7] = 31};
     int draw = (int)world_random(32);
-    int nodes = 3;
+    int nodes = operator_is_enabled ? 4 : 3;
     while (nodes < 7 && draw >= least_draw[nodes + 1]) {
         nodes++;
     }
@@ -200,7 +203,7 @@ static struct outcome run(uint64_t seed, bool tell)
     crowd.committers = 1 + (int)world_random(3);
     crowd.admins = 1 + (int)world_random(2);
     crowd.members = world_chance(3) ? 0 : 2 + (int)world_random(2);
-    crowd.movers = world_chance(2) ? 0 : 1;
+    crowd.movers = world_chance(2) && !operator_is_enabled ? 0 : 1;
     crowd.voters = changes_voters ? 1 : 0;
     admin_hurry(0);
     ledger_start(seed % 2 == 0);
@@ -279,6 +282,11 @@ static int take_options(int count, char **arguments)
         }
         if (strcmp(option, "--tiers") == 0) {
             sim_store.is_enabled = true;
+            taken++;
+            continue;
+        }
+        if (strcmp(option, "--balance") == 0) {
+            operator_is_enabled = true;
             taken++;
             continue;
         }

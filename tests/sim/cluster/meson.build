@@ -8,6 +8,7 @@ sim_cluster = executable('sim_cluster',
   'transport.c', 'voters.c', 'witness.c', 'workers.c', 'world.c',
   'checks/check_compaction.c', 'compaction/keyed_writer.c', '../log_oracle.c',
   'delay/delay_model.c', 'delay/delay_writer.c',
+  'balance/operator.c',
   'remote/check_remote.c', 'remote/sim_store.c',
   '../sim_clock.c', '../sim_disk.c', '../sim_file.c', '../sim_image.c',
   'transactions/auditor.c', 'transactions/ledger.c', 'transactions/processor.c',
@@ -28,6 +29,8 @@ sim_cluster = executable('sim_cluster',
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
 test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'], timeout: 900)
 test('sim_cluster_tiers', sim_cluster, args: ['--tiers', '1', '150'], suite: ['sim', 'cluster'],
+  timeout: 900)
+test('sim_cluster_balance', sim_cluster, args: ['--balance', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)
 if get_option('planted')
   test('planted', python, args: [files('planted.py'), sim_cluster], suite: ['sim', 'planted'],

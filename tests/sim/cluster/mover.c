@@ -10,6 +10,7 @@
 #include "messages/errors.h"
 #include "messages/list_partition_reassignments.h"
 #include "messages/metadata.h"
+#include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -233,6 +234,10 @@ static void list(struct client *client)
 void mover_next(struct client *client)
 {
     assert(client->kind == CLIENT_MOVER);
+    if (operator_is_enabled) {
+        operator_next(client);
+        return;
+    }
     if (client->done || !client_may_begin(client)) {
         return;
     }

@@ -12,6 +12,7 @@
 #include "broker/quorum/quorum_file.h"
 #include "broker/quorum/quorum_search.h"
 #include "storage/log_dir.h"
+#include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
@@ -90,7 +91,7 @@ void settings_move(struct sim_node *node)
 void settings_make(struct sim_node *node)
 {
     char own[OWN][LINE];
-    const char *overrides[FIXED + OWN + SIM_STORE_SETTINGS];
+    const char *overrides[FIXED + OWN + SIM_STORE_SETTINGS + OPERATOR_SETTINGS];
     config_free(node->config);
     write_quorum(own[0]);
     write_listeners(own[1], node);
@@ -120,6 +121,7 @@ void settings_make(struct sim_node *node)
     }
     struct config_sources sources = {.overrides = overrides, .override_count = FIXED + OWN};
     sources.override_count += sim_store_settings(overrides + FIXED + OWN);
+    sources.override_count += operator_settings(node->id, overrides + sources.override_count);
     char why[CONFIG_WHY_BYTES];
     node->config = NULL;
     enum status status = config_load(&sources, &node->config, why);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/sim_clock.h"
 
@@ -244,8 +245,9 @@ void world_fail(const char *format, ...)
     fprintf(stderr, "sim_cluster: seed %" PRIu64 " fails at %.3f s: ", world.seed,
             (double)world.now_ns / 1e9);
     vfprintf(stderr, format, arguments);
-    fprintf(stderr, "\n  again, with a story: sim_cluster %s%" PRIu64 " 1 tell\n",
-            sim_store.is_enabled ? "--tiers " : "", world.seed);
+    fprintf(stderr, "\n  again, with a story: sim_cluster %s%s%" PRIu64 " 1 tell\n",
+            sim_store.is_enabled ? "--tiers " : "", operator_is_enabled ? "--balance " : "",
+            world.seed);
     va_end(arguments);
     abort();
 }
