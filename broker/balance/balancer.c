@@ -16,7 +16,8 @@
 enum {
     CALL_TIMEOUT_MS = 2000,
     BUSY_INTERVAL_MS = 250,
-    GROUPS_PER_MS = 5, /* lengthens that interval, because planning blocks shard 0 */
+    GROUPS_PER_MS = 5,  /* lengthens that interval, because planning blocks shard 0 */
+    STALLED_FACTOR = 4, /* likewise, while a request is paused or waits for a broker */
 };
 
 struct balancer {
@@ -193,9 +194,10 @@ void balancer_tick(struct broker *broker, uint64_t now_ms)
         struct broker_sample *sample = samples_broker(&balancer->samples, known->broker_id, now_ms);
         sample->up_ms = known->fenced ? sample->up_ms : now_ms;
     }
-    uint64_t interval_ms = is_pending || balancer->is_busy
-                               ? busy_interval_ms(balancer)
-                               : (uint64_t)config_int(config, CONFIG_OTTLA_BALANCE_INTERVAL_MS);
+    uint64_t interval_ms = (uint64_t)config_int(config, CONFIG_OTTLA_BALANCE_INTERVAL_MS);
+    if (is_pending || balancer->is_busy) {
+        interval_ms = busy_interval_ms(balancer) * (balancer->is_busy ? 1 : STALLED_FACTOR);
+    }
     if (has_work && !balancer->is_stepping && now_ms >= balancer->stepped_ms + interval_ms) {
         balancer->is_stepping = true;
         balancer->step_wait.done = submit_step;

@@ -13,6 +13,9 @@ enum {
     SMALL_BYTES = 1 << 20, /* a smaller replica fits any disk */
     MIN_WRITES = 4 << 20,  /* like min_bytes, in bytes a second */
     HYSTERESIS = 4,
+    MAX_WORK = 2000000, /* brokers considered; some tens of milliseconds */
+    GROUP_WORK = 8,
+    MIN_MOVES = 4,
     BYTES_OVER_WRITES = 4, /* their weights in the goal that they share */
 };
 
@@ -22,6 +25,8 @@ enum pass { PASS_UP_TO_MEAN, PASS_ACROSS_MEAN, PASS_ANY, PASSES };
 struct planner {
     struct plan *plan;
     int64_t stride;
+    int32_t open_racks;
+    int32_t required_moves;
     double mean[LOAD_KINDS];  /* of the open brokers */
     double slack[LOAD_KINDS]; /* the tolerated difference between two brokers */
     double shed_percent;
@@ -161,6 +166,7 @@ static int32_t choose_broker(const struct planner *planner, const struct plan_gr
     int32_t best = -1;
     int32_t best_rank = INT32_MAX;
     double best_cost = 0;
+    planner->plan->work += plan->broker_count;
     for (int32_t b = 0; b < plan->broker_count; b++) {
         const struct plan_broker *broker = &plan->brokers[b];
         if (!is_open(broker) || plan_list_has(group->target, group->target_count, b) ||
@@ -233,6 +239,13 @@ static void plan_required(const struct planner *planner, struct plan_group *grou
 
 /* ---- Optional moves ------------------------------------------------------------------------- */
 
+/* A plan without an optional move would end the rebalance, so the first ones have no budget. */
+static bool is_over_budget(const struct planner *planner)
+{
+    return planner->plan->work > MAX_WORK &&
+           planner->plan->move_count >= planner->required_moves + MIN_MOVES;
+}
+
 static bool is_movable(const struct plan *plan, const struct plan_group *group)
 {
     bool is_free = !group->is_pinned;
@@ -240,6 +253,29 @@ static bool is_movable(const struct plan *plan, const struct plan_group *group)
         is_free = is_open(broker_at(plan, group, i));
     }
     return is_free;
+}
+
+/* Whether another open rack has fewer than `uses` of a movable group's replicas. This saves the
+ * search through all brokers. */
+static bool has_emptier_rack(const struct planner *planner, const struct plan_group *group,
+                             int32_t position, int32_t uses)
+{
+    const struct plan *plan = planner->plan;
+    int32_t racks = 0;
+    for (int32_t i = 0; i < group->target_count; i++) {
+        const struct plan_broker *broker = broker_at(plan, group, i);
+        int32_t first = 0;
+        while (broker_at(plan, group, first)->rack != broker->rack) {
+            first++;
+        }
+        racks += first == i;
+        if (broker->rack != broker_at(plan, group, position)->rack &&
+            rack_uses(plan, group, -1, broker) < uses) {
+            return true;
+        }
+    }
+    assert(racks <= planner->open_racks);
+    return uses > 0 && racks < planner->open_racks;
 }
 
 /* Moves replicas out of a rack whose loss would cost the majority, and off full disks. */
@@ -252,7 +288,7 @@ static bool repair(const struct planner *planner, struct plan_group *group)
         int32_t uses = rack_uses(plan, group, i, from);
         enum move_reason reason = MOVE_RACKS;
         int32_t to = -1;
-        if (uses > 0 && 2 * (uses + 1) >= group->target_count) {
+        if (2 * (uses + 1) >= group->target_count && has_emptier_rack(planner, group, i, uses)) {
             to = choose_broker(planner, group, i, uses - 1, fill_percent(plan));
         }
         if (to < 0 && disk_weight(group) > 0 && from->disk_bytes > 0 &&
@@ -319,10 +355,17 @@ static bool improve(const struct planner *planner, struct plan_group *group, int
     int32_t best = -1;
     double best_gap = 0;
     for (int32_t i = 0; i < (is_leader ? 1 : group->target_count); i++) {
-        double from = broker_at(plan, group, i)->load[kind];
+        const struct plan_broker *own = broker_at(plan, group, i);
+        double from = own->load[kind];
         if (!is_worthwhile(planner, kind, pass, from, min_load, group->weight[kind])) {
             continue;
         }
+        if (!is_leader &&
+            !is_worthwhile(planner, kind, pass, from, own->rack_min, group->weight[kind]) &&
+            !has_emptier_rack(planner, group, i, rack_uses(plan, group, i, own) + 1)) {
+            continue;
+        }
+        planner->plan->work += is_leader ? group->target_count : plan->broker_count;
         for (int32_t c = 0; c < (is_leader ? group->target_count : plan->broker_count); c++) {
             int32_t b = is_leader ? group->target[c] : c;
             const struct plan_broker *to = &plan->brokers[b];
@@ -342,6 +385,18 @@ static bool improve(const struct planner *planner, struct plan_group *group, int
     return best >= 0;
 }
 
+static double rack_min(const struct plan *plan, const struct plan_broker *broker, int kind)
+{
+    double min = DBL_MAX;
+    for (int32_t b = 0; b < plan->broker_count; b++) {
+        const struct plan_broker *other = &plan->brokers[b];
+        if (other->rack == broker->rack && is_open(other) && other->load[kind] < min) {
+            min = other->load[kind];
+        }
+    }
+    return min;
+}
+
 /* One step for each group at most, so that old and new brokers come to share partitions. */
 static bool run_pass(const struct planner *planner, int kind, enum pass pass)
 {
@@ -353,8 +408,13 @@ static bool run_pass(const struct planner *planner, int kind, enum pass pass)
         double load = plan->brokers[b].load[kind];
         min = is_open(&plan->brokers[b]) && load < min ? load : min;
         max = is_open(&plan->brokers[b]) && load > max ? load : max;
+        plan->brokers[b].rack_min = rack_min(plan, &plan->brokers[b], kind);
     }
-    for (int32_t turn = 0; turn < plan->group_count && max - min > planner->slack[kind]; turn++) {
+    if (max - min <= planner->slack[kind] * planner->slacks_to_move) {
+        return false;
+    }
+    for (int32_t turn = 0; turn < plan->group_count && !is_over_budget(planner); turn++) {
+        planner->plan->work += GROUP_WORK;
         struct plan_group *group = group_at(planner, turn);
         has_moved |= group->weight[kind] > 0 && is_movable(plan, group) &&
                      improve(planner, group, kind, pass, min);
@@ -378,7 +438,9 @@ static void plan_optional(const struct planner *planner)
     bool has_moved = true;
     for (int i = 0; i < MAX_PASSES && has_moved; i++) {
         has_moved = false;
-        for (int32_t turn = 0; turn < planner->plan->group_count; turn++) {
+        for (int32_t turn = 0; turn < planner->plan->group_count && !is_over_budget(planner);
+             turn++) {
+            planner->plan->work += GROUP_WORK;
             has_moved |= repair(planner, group_at(planner, turn));
         }
         for (int kind = 0; kind < LOAD_LEADERS; kind++) {
@@ -436,6 +498,20 @@ static double reset(const struct plan *plan)
     return min_bytes;
 }
 
+static int32_t count_open_racks(const struct plan *plan)
+{
+    int32_t count = 0;
+    for (int32_t b = 0; b < plan->broker_count; b++) {
+        bool is_first = is_open(&plan->brokers[b]);
+        for (int32_t other = 0; other < b && is_first; other++) {
+            is_first = !is_open(&plan->brokers[other]) ||
+                       plan->brokers[other].rack != plan->brokers[b].rack;
+        }
+        count += is_first;
+    }
+    return count;
+}
+
 static void set_levels(struct planner *planner, enum plan_scope scope)
 {
     const struct plan *plan = planner->plan;
@@ -475,6 +551,7 @@ void plan_make(struct plan *plan, enum plan_scope scope)
     struct planner planner = {plan, scattering_stride(plan->group_count)};
     assert(plan->threshold_percent > 0 && plan->min_bytes >= 0);
     plan->move_count = 0;
+    plan->work = 0;
     planner.cheap_bytes =
         (reset(plan) + plan->min_bytes / HYSTERESIS) / (scope == PLAN_TRIGGER ? 2 : 1);
     set_levels(&planner, scope);
@@ -483,6 +560,8 @@ void plan_make(struct plan *plan, enum plan_scope scope)
     }
     if (scope != PLAN_REQUIRED) {
         set_levels(&planner, scope);
+        planner.required_moves = plan->move_count;
+        planner.open_racks = count_open_racks(plan);
         plan_optional(&planner);
     }
     int32_t kept = 0;

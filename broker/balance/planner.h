@@ -40,6 +40,7 @@ struct plan_broker {
     /* Results */
     double used_bytes;
     double load[LOAD_KINDS];
+    double rack_min; /* private: the lowest load in its rack, at the start of a pass */
 };
 
 /* A partition group. Its replicas are indexes of brokers, the preferred leader first. */
@@ -75,10 +76,12 @@ struct plan {
      * move may be useful only after earlier ones. The caller provides group_count elements. */
     int32_t *moves;
     int32_t move_count;
+    int64_t work; /* private */
 };
 
 /* Sets all results, whatever they were. A plan adds no replica to a broker that is down, cordoned
- * or evicted, and a partition group that has one there makes no optional move. */
+ * or evicted, and a partition group that has one there makes no optional move. The plan of a large
+ * cluster may have only the first optional moves. */
 void plan_make(struct plan *plan, enum plan_scope scope);
 
 /* Whether the target has several replicas, and one rack has a majority of them. */

@@ -93,6 +93,8 @@ void samples_add(struct samples *samples, int32_t broker,
         if (report->is_leader) {
             group->round = own->round;
             add_leader(group, broker, report, now_ms);
+        } else if (group->leader < 0 && (double)report->size_bytes > group->bytes) {
+            group->bytes = (double)report->size_bytes;
         }
     }
 }

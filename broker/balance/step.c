@@ -173,7 +173,7 @@ static bool is_balanced(const struct model *model)
     bool is_done = model_awaited_broker(model) < 0;
     for (int32_t g = 0; g < model->plan.group_count && is_done; g++) {
         enum move_reason reason = model->plan.groups[g].reason;
-        is_done = !partition_group_moves(model->groups[g].place) &&
+        is_done = !partition_group_is_balancing(model->groups[g].place) &&
                   (reason == MOVE_NONE || (reason < MOVE_RACKS && !model_can_move(model, g)));
     }
     return is_done;

@@ -93,16 +93,21 @@ static uint64_t rate_of(const struct group *group, int32_t partition, enum throt
     return rate > 0 && rate < (uint64_t)own ? rate : (uint64_t)own;
 }
 
-static _Atomic uint64_t *next_of(const struct group *group, enum throttle_side side)
+/* Each throttle has its own clock, so that the debt of a low rate does not delay the other. */
+static _Atomic uint64_t *next_of(const struct group *group, int32_t partition,
+                                 enum throttle_side side)
 {
+    struct throttle *throttle = group->shard->broker->throttle;
     assert(side < THROTTLE_SIDES);
-    return &group->shard->broker->throttle->next_ns[side];
+    return rate_of(group, partition, side) == kafka_rate(group, partition, side)
+               ? &throttle->next_ns[side]
+               : &throttle->balance_next_ns[side];
 }
 
 uint64_t throttle_wait_ms(const struct group *group, int32_t partition, enum throttle_side side)
 {
     uint64_t now_ns = clock_monotonic_ns();
-    uint64_t next_ns = atomic_load(next_of(group, side));
+    uint64_t next_ns = atomic_load(next_of(group, partition, side));
     if (next_ns <= now_ns || rate_of(group, partition, side) == 0) {
         return 0;
     }
@@ -122,7 +127,7 @@ void throttle_count(const struct group *group, int32_t partition, enum throttle_
                     size_t bytes)
 {
     uint64_t rate = rate_of(group, partition, side);
-    _Atomic uint64_t *next_ns = next_of(group, side);
+    _Atomic uint64_t *next_ns = next_of(group, partition, side);
     uint64_t now_ns = clock_monotonic_ns();
     if (rate == 0 || bytes == 0) {
         return;

@@ -30,6 +30,7 @@ enum { THROTTLE_WAIT_MS_MAX = 1000 };
 /* Of a broker: when the next read is due, on each side. Any thread may look and move it on. */
 struct throttle {
     _Atomic uint64_t next_ns[THROTTLE_SIDES];
+    _Atomic uint64_t balance_next_ns[THROTTLE_SIDES];
 };
 
 /* Whether a list (PARTITION:BROKER,... or *) names the replica. What is malformed names nobody. */

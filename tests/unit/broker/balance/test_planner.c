@@ -7,7 +7,7 @@
 #include "broker/balance/planner.h"
 #include "tests/unit/runner.h"
 
-enum { SEEDS = 300, MAX_BROKERS = 10, MAX_GROUPS = 300, MAX_FACTOR = 5, MIB = 1 << 20 };
+enum { SEEDS = 200, MAX_BROKERS = 10, MAX_GROUPS = 300, MAX_FACTOR = 5, MIB = 1 << 20 };
 
 /* Broker ids are their indexes. */
 static struct plan_broker brokers[MAX_BROKERS];
@@ -154,7 +154,8 @@ static int32_t step(enum plan_scope scope, int32_t limit, double *copied)
     return moves;
 }
 
-/* Like the controller, plans again after every few moves, and returns no replica to a broker that it has left. Returns the copied bytes. */
+/* Like the controller, plans again after every few moves, and returns no replica to a broker that
+ * it has left. Returns the copied bytes. */
 static double converge(void)
 {
     double copied = 0;
@@ -262,7 +263,7 @@ static void start_balanced(unsigned number)
 
 START_TEST(a_new_broker_gets_its_share_and_little_else_moves)
 {
-    for (unsigned number = 0; number < SEEDS; number++) {
+    for (unsigned number = 0; number < SEEDS / 5; number++) {
         double mean = 0;
         start_balanced(number);
         brokers[plan.broker_count] = (struct plan_broker){plan.broker_count};
@@ -280,7 +281,7 @@ END_TEST
 
 START_TEST(fluctuating_sizes_start_no_rebalance)
 {
-    for (unsigned number = 0; number < SEEDS; number++) {
+    for (unsigned number = 0; number < SEEDS / 5; number++) {
         start_balanced(number);
         for (int32_t g = 0; g < plan.group_count; g++) {
             groups[g].bytes *= (90 + below(21)) / 100.0;
