@@ -12,6 +12,7 @@ THROTTLE = "follower.replication.throttled.rate"
 # A plan covers the whole cluster, so the cases of plans have clusters of their own.
 DRAINED = (Mode(), Mode("_with_login", has_login=True))
 UNBALANCED = Mode()
+TWO_RACKS = Mode(settings={"broker.rack": "a"}, each={3: {"broker.rack": MARKUP}})
 WITH_SPARE = Mode(count=4, voters=3)
 WITH_RACKS = Mode(settings={"broker.rack": MARKUP}, each={3: {"cordoned.log.dirs": "*"}})
 
@@ -157,6 +158,29 @@ def test_a_rebalance_and_an_election_even_out_the_brokers(tab):
         expect(cell(tab, broker, 4)).to_have_text("2")
     tab.button("Rebalance").click()
     expect(page.get_by_role("heading", name="The cluster is balanced")).to_be_visible()
+
+
+@flow(TWO_RACKS)
+def test_balancing_is_paused_and_shows_its_plan(tab):
+    tab.cluster.create_on("orders", [1], [2], [3])
+    workload.produce(tab.cluster, "orders", [bytes(50000)] * 4)
+    page = tab.open("/cluster/balancing")
+    tab.button("Pause").click()
+    tab.submit("Pause")
+    expect(tab.stat("State")).to_have_text("Paused")
+    tab.goto("/topics/orders")
+    tab.button("Replication").click()
+    tab.fill({"Replication factor": "3"})
+    tab.submit("Change")
+    tab.goto("/cluster/balancing")
+    expect(tab.row("orders", "Replication factor", "Planned")).to_have_count(3)
+    expect(tab.row(MARKUP, "1 → 3")).to_be_visible()
+    expect(page.get_by_text("in one rack")).to_be_visible()
+    tab.screenshot("balancing")
+    tab.button("Resume").click()
+    tab.submit("Resume")
+    expect(page.get_by_role("heading", name="No moves are planned")).to_be_visible()
+    assert [sorted(one) for one in replicas(tab.cluster, "orders")] == [[1, 2, 3]] * 3
 
 
 if __name__ == "__main__":

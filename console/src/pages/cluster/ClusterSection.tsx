@@ -9,6 +9,7 @@ import { Loaded } from "../../components/States";
 import { useApi } from "../../lib/load";
 import { href, navigate } from "../../lib/router";
 import { ElectButton } from "./actions";
+import { Balancing } from "./Balancing";
 import { BrokerPage } from "./BrokerPage";
 import { Brokers } from "./Brokers";
 import { DefaultSettings } from "./DefaultSettings";
@@ -18,6 +19,7 @@ import { Reassignments, useReassignmentCount } from "./Reassignments";
 const POLL_MS = 3000;
 const TAB_LABELS = {
   brokers: "Brokers",
+  balancing: "Balancing",
   reassignments: "Reassignments",
   settings: "Default settings",
 };
@@ -51,6 +53,7 @@ function ClusterTabs({ tab, cluster, onChange }: ViewProps & { tab: string }) {
       />
       <Tabs label="Views" current={tab} tabs={tabs} />
       {tab === "brokers" && <Brokers cluster={cluster} onChange={onChange} />}
+      {tab === "balancing" && <Balancing />}
       {tab === "reassignments" && <Reassignments clusterId={cluster.id} remaining={remaining} />}
       {tab === "settings" && liveBroker && <DefaultSettings brokerId={liveBroker.id} />}
     </>

@@ -9,7 +9,7 @@ import { Empty, Loaded, Notice } from "../../components/States";
 import { formatBytes, formatCount } from "../../lib/format";
 import { useLoad } from "../../lib/load";
 import { href, navigate, useQueryState } from "../../lib/router";
-import { effectOf, nameBrokers, type Plan, startPlan, toCordon, without } from "./plan";
+import { effectOf, nameBrokers, type Plan, startPlan, without } from "./plan";
 import { PlanPreview } from "./PlanPreview";
 import { useReassignmentCount } from "./Reassignments";
 
@@ -43,10 +43,14 @@ interface StartDialogProps {
   onClose: () => void;
 }
 
-function StartDialog({ cluster, drained, plan: { items }, onClose }: StartDialogProps) {
-  const cordoned = toCordon(cluster, drained);
+function StartDialog({
+  cluster,
+  drained,
+  plan: { items, total, warnings },
+  onClose,
+}: StartDialogProps) {
   const start = async () => {
-    await startPlan(cluster, drained, items);
+    await startPlan(cluster, drained, total);
     navigate(href("/cluster/reassignments"));
   };
   return (
@@ -57,14 +61,19 @@ function StartDialog({ cluster, drained, plan: { items }, onClose }: StartDialog
       onClose={onClose}
     >
       <p>
-        This {cordoned.length > 0 && `cordons ${nameBrokers(cordoned)}, `}
-        reassigns {formatCount(items.length, "partition")} and copies about{" "}
-        {formatBytes(effectOf(items).copiedBytes)}.
+        This {drained.length > 0 && `cordons ${nameBrokers(drained)}, `}
+        reassigns {formatCount(total, "partition")} and copies{" "}
+        {total > items.length ? "more than" : "about"} {formatBytes(effectOf(items).copiedBytes)}.
       </p>
       <p>
         Clients keep working: a partition keeps its old replicas until the new ones have caught up.
         You can close this page meanwhile.
       </p>
+      {warnings?.map((text) => (
+        <Notice key={text} tone="warn">
+          {text}
+        </Notice>
+      ))}
     </FormDialog>
   );
 }
@@ -73,7 +82,7 @@ function NothingToMove({ isDrain, drained }: { isDrain: boolean; drained: number
   if (!isDrain) {
     return (
       <Empty icon="check" title="The cluster is balanced">
-        No move would spread replicas and preferred leaders more evenly.
+        No move would spread data, replicas and preferred leaders more evenly.
       </Empty>
     );
   }
@@ -107,7 +116,7 @@ export function PlanPage({ isDrain, cluster }: { isDrain: boolean; cluster: Clus
       <PageHeader
         title={isDrain ? "Drain brokers" : "Rebalance"}
         parent={{ label: "Cluster", href: href("/cluster") }}
-        description={`${isDrain ? "Moves all replicas to the other brokers" : "Spreads replicas and preferred leaders evenly over the brokers"}. Nothing changes until you start.`}
+        description={`${isDrain ? "Moves all replicas to the other brokers" : "Spreads data, replicas and preferred leaders evenly over the brokers"}. Nothing changes until you start.`}
         actions={
           <DialogButton
             // The dialog closes with its plan, so that it does not come back with another.
@@ -132,6 +141,11 @@ export function PlanPage({ isDrain, cluster }: { isDrain: boolean; cluster: Clus
           onChange={(ids) => setListed(ids.join())}
         />
       )}
+      {load.data?.warnings?.map((text) => (
+        <Notice key={text} tone="warn">
+          {text}
+        </Notice>
+      ))}
       {isBusy ? (
         <Notice tone="warn" action={<a href={href("/cluster/reassignments")}>Show progress</a>}>
           A reassignment of {formatCount(running, "partition")} is running. The plan appears when it

@@ -83,8 +83,8 @@ export function PlanPreview({
     <>
       {total > items.length && (
         <Notice tone="warn">
-          This plan has the first {formatNumber(items.length)} of {formatNumber(total)} partitions.
-          Plan again when it has finished.
+          This preview has the first {formatNumber(items.length)} of {formatNumber(total)}{" "}
+          partitions.
         </Notice>
       )}
       <Stats>

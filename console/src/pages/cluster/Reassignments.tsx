@@ -8,6 +8,7 @@ import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { useLoad } from "../../lib/load";
+import { leftOfRun } from "./plan";
 import { REPLICA_LEGEND, ReplicaList } from "./ReplicaList";
 import { RunProgress } from "./RunProgress";
 
@@ -35,7 +36,10 @@ const COLUMNS: Column<Reassignment>[] = [
 export function useReassignmentCount(): number | undefined {
   const mayList = useSession().cluster_operations.includes("DESCRIBE");
   const count = async (signal: AbortSignal) =>
-    (await api.get<Page<Reassignment>>("/reassignments", { limit: 1 }, signal)).total;
+    Math.max(
+      await leftOfRun(signal),
+      (await api.get<Page<Reassignment>>("/reassignments", { limit: 1 }, signal)).total,
+    );
   return useLoad(async (signal) => (mayList ? count(signal) : undefined), [mayList], {
     pollMs: POLL_MS,
   }).data;

@@ -105,7 +105,12 @@ export function RunProgress({ clusterId, remaining, onCancel }: RunProgressProps
     <Card
       title={titleOf(run)}
       description={`${formatNumber(done)} of ${formatCount(total, "partition")} done${run ? `, started ${formatRelative(run.startMs)}` : " since this page was opened"}.`}
-      actions={<CancelButton onDone={cancelled} />}
+      actions={
+        <>
+          {run && <a href={href("/cluster/balancing")}>Show plan</a>}
+          <CancelButton onDone={cancelled} />
+        </>
+      }
       padded
     >
       <Progress label="Reassigned partitions" fraction={done > 0 ? done / total : undefined} />

@@ -3,10 +3,7 @@ import { api } from "../../api/client";
 import type { TopicPartition } from "../../api/partitions";
 import type { Cluster } from "../../api/types";
 import { readStored, writeStored } from "../../lib/storage";
-import { cordon } from "./cordon";
 
-// With the longest topic names, this many partitions still fit the API's limit of a body.
-const PARTITIONS_PER_REQUEST = 2500;
 const STORAGE_KEY = "reassignment";
 
 export interface Move extends TopicPartition {
@@ -18,6 +15,41 @@ export interface Move extends TopicPartition {
 export interface Plan {
   items: Move[];
   total: number;
+  warnings?: string[];
+}
+
+export interface BalanceBroker {
+  broker: number;
+  rack: string | null;
+  state: "up" | "cordoned" | "draining" | "down" | "dead";
+  replicas: number;
+  planned_replicas: number;
+  size_bytes: number;
+  planned_size_bytes: number;
+  write_rate_bytes: number;
+  disk_percent: number | null;
+}
+
+export interface BalanceMove {
+  topic: string;
+  partitions: number[];
+  current: number[];
+  replicas: number[];
+  size_bytes: number;
+  reason: string | null;
+  state: string;
+}
+
+export interface Balance {
+  self_balancing: boolean;
+  paused: boolean;
+  rebalancing: boolean;
+  max_rate_bytes: number;
+  partitions_left: number;
+  to_copy_bytes: number;
+  warnings: string[];
+  brokers: BalanceBroker[];
+  moves: BalanceMove[];
 }
 
 export interface Effect {
@@ -61,24 +93,21 @@ export function forgetRun(): void {
   writeStored("localStorage", STORAGE_KEY, null);
 }
 
-/** A broker that is down cannot be configured, but it can be drained. */
-export function toCordon({ brokers }: Cluster, drained: number[]): number[] {
-  return brokers
-    .filter(({ id, state }) => drained.includes(id) && state === "up")
-    .map(({ id }) => id);
+/** The balancer starts a few reassignments at a time, so only it knows the rest of a stored run. */
+export async function leftOfRun(signal: AbortSignal): Promise<number> {
+  if (!readStored("localStorage", STORAGE_KEY)) {
+    return 0;
+  }
+  const balance = await api.get<Balance>("/balance", { limit: 0 }, signal);
+  return Math.max(balance.partitions_left, Number(balance.rebalancing));
 }
 
-export async function startPlan(cluster: Cluster, drained: number[], moves: Move[]): Promise<void> {
-  for (const brokerId of toCordon(cluster, drained)) {
-    await cordon(brokerId);
-  }
-  const targets = moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas }));
-  for (let first = 0; first < targets.length; first += PARTITIONS_PER_REQUEST) {
-    await api.post("/reassignments", {
-      partitions: targets.slice(first, first + PARTITIONS_PER_REQUEST),
-    });
-  }
-  const run: Run = { clusterId: cluster.id, drained, total: moves.length, startMs: Date.now() };
+export async function startPlan(cluster: Cluster, drained: number[], total: number): Promise<void> {
+  await api.post(
+    "/balance",
+    drained.length > 0 ? { action: "drain", brokers: drained } : { action: "rebalance" },
+  );
+  const run: Run = { clusterId: cluster.id, drained, total, startMs: Date.now() };
   writeStored("localStorage", STORAGE_KEY, JSON.stringify(run));
 }
 

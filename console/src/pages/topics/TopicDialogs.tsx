@@ -43,6 +43,29 @@ export function AddPartitionsDialog({ topic, onChanged, onClose }: TopicDialogPr
   );
 }
 
+export function ReplicationDialog({ topic, onChanged, onClose }: TopicDialogProps) {
+  const [factor, setFactor] = useState(String(topic.replication_factor));
+  const change = async () => {
+    await api.post(path`/topics/${topic.name}/replicas`, { replication_factor: Number(factor) });
+    toast(`Changing the replication factor of ${topic.name} to ${factor}.`);
+    onChanged();
+  };
+  return (
+    <FormDialog title="Change replication" submitLabel="Change" onSubmit={change} onClose={onClose}>
+      <TextField
+        label="Replication factor"
+        hint="A partition needs a majority of its replicas: 3 survive the loss of one broker, and 2 do not."
+        type="number"
+        required
+        min={1}
+        value={factor}
+        onChange={setFactor}
+      />
+      <p>Clients keep working. The Balancing tab of the cluster shows the progress.</p>
+    </FormDialog>
+  );
+}
+
 export function TruncateDialog({ topic, onChanged, onClose }: TopicDialogProps) {
   const [partition, setPartition] = useState("");
   const [offset, setOffset] = useState("");

@@ -14,7 +14,12 @@ import { Messages } from "../messages/Messages";
 import { ProduceDialog } from "../messages/ProduceDialog";
 import { Consumers } from "./Consumers";
 import { Partitions, recordsOf } from "./Partitions";
-import { AddPartitionsDialog, DeleteTopicDialog, TruncateDialog } from "./TopicDialogs";
+import {
+  AddPartitionsDialog,
+  DeleteTopicDialog,
+  ReplicationDialog,
+  TruncateDialog,
+} from "./TopicDialogs";
 import { TopicHealth } from "./TopicHealth";
 
 const POLL_MS = 5000;
@@ -28,6 +33,7 @@ const TABS = [
 
 const ACTIONS = [
   { label: "Add partitions", Dialog: AddPartitionsDialog },
+  { label: "Replication", Dialog: ReplicationDialog },
   { label: "Truncate", Dialog: TruncateDialog },
   { label: "Delete", Dialog: DeleteTopicDialog },
   { label: "Produce", Dialog: ProduceDialog, kind: "primary", icon: "send" },
