@@ -57,7 +57,7 @@ static const char node_commands[] =
     "\n"
     "  ottla topic                     lists, describes, creates, alters and deletes topics\n"
     "  ottla group                     shows groups of all types with their lag; moves offsets\n"
-    "  ottla cluster                   shows brokers, the metadata quorum and reassignments\n"
+    "  ottla cluster                   shows, drains and rebalances the brokers\n"
     "  ottla produce TOPIC [VALUE]...  produces the values, or the lines of stdin\n"
     "  ottla consume TOPIC...          prints records\n"
     "  ottla trace TOPIC PART OFFSET   shows the groups and clients that consumed a record\n"
