@@ -16,6 +16,7 @@ enum {
     MAX_WORK = 2000000, /* brokers considered; some tens of milliseconds */
     GROUP_WORK = 8,
     MIN_MOVES = 4,
+    REQUIRED_PERCENT = 95, /* a required move may fill a disk so far */
     BYTES_OVER_WRITES = 4, /* their weights in the goal that they share */
 };
 
@@ -227,8 +228,9 @@ static void plan_required(const struct planner *planner, struct plan_group *grou
         if (i < group->target_count && !is_excluded(plan, broker_at(plan, group, i))) {
             continue;
         }
-        int32_t to =
-            choose_broker(planner, group, position, INT32_MAX, 100 - PLAN_DISK_MARGIN_PERCENT);
+        int32_t to = choose_broker(planner, group, position, INT32_MAX,
+                                   plan->disk_percent > REQUIRED_PERCENT ? plan->disk_percent
+                                                                         : REQUIRED_PERCENT);
         if (to >= 0) {
             put(planner->plan, group, position, to, group->reason);
         } else {

@@ -61,14 +61,16 @@ static struct view warn_of_shortage(const struct model *model)
 
 static struct view warn_of_disks(const struct model *model)
 {
+    int percent = model->plan.disk_percent - PLAN_DISK_MARGIN_PERCENT;
     for (int32_t b = 0; b < model->plan.broker_count; b++) {
         const struct plan_broker *broker = &model->plan.brokers[b];
         if (!broker->is_down && broker->disk_bytes > 0 &&
-            broker->used_bytes * 100 > broker->disk_bytes * model->plan.disk_percent) {
+            broker->used_bytes * 100 > broker->disk_bytes * percent) {
             return arena_format(model->arena,
-                                "The plan leaves the disk of broker %d more than %d %% full "
-                                "(ottla.balance.disk.percent).",
-                                broker->id, model->plan.disk_percent);
+                                "The disk of broker %d stays more than %d %% full, so a rebalance "
+                                "moves no data to it. Free space, or raise "
+                                "ottla.balance.disk.percent.",
+                                broker->id, percent);
         }
     }
     return VIEW_NULL;

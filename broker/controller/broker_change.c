@@ -66,8 +66,9 @@ static struct refusal check_key(struct arena *arena, struct view broker, struct 
     if (broker.length > 0 && !setting_is_for_one(*key)) {
         return refuse(KAFKA_INVALID_CONFIG,
                       arena_format(arena, "%.*s cannot be set for one broker, as it must not "
-                                          "depend on the leader. Set it for all, or for topics",
-                                   VIEW_PRINT(name)));
+                                          "depend on the leader. Set it for all%s",
+                                   VIEW_PRINT(name),
+                                   setting_is_for_topics(*key) ? ", or for topics" : ""));
     }
     return REFUSAL_NONE;
 }

@@ -207,7 +207,7 @@ int people_rebalance(struct command *command)
     if (follow(command, (struct watch){0}, "rebalance") != 0) {
         return 1;
     }
-    return report_end(command, "The cluster is balanced. `ottla cluster elect` moves leadership "
+    return report_end(command, "The rebalance has finished. `ottla cluster elect` moves leadership "
                                "to the preferred leaders at once.");
 }
 

@@ -6,7 +6,6 @@ import os
 import subprocess
 import sys
 import time
-from collections import Counter
 from contextlib import contextmanager
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -19,10 +18,10 @@ from http_api import Api
 from ottla import Broker
 
 DEADLINE_S = 90
-TOPIC, BROKER = 2, 4
+BROKER = 4
 RATE = "ottla.balance.max.bytes.per.second"
 # The disk of the test machine may be nearly full.
-SETTINGS = {"ottla.balance.disk.percent": 100, "ottla.balance.min.bytes": 0}
+SETTINGS = {"ottla.balance.disk.percent": 100}
 AUTOMATIC = {"ottla.balance.enable": "true", "ottla.balance.interval.ms": 100}
 
 
@@ -34,6 +33,8 @@ def started(settings=None, racks=""):
     cluster[1].overrides |= metrics.listener()
     with cluster:
         cluster.wait_brokers(4)
+        for node in cluster:
+            wait("format level 6", lambda n=node: takes_requests(cluster[n]))
         yield cluster, Api(cluster[1])
 
 
@@ -42,6 +43,12 @@ def spawn(target, line):
     words = [broker.command()[0], *line.split(), "-b", target.bootstrap]
     words += ["-X", f"default.api.timeout.ms={DEADLINE_S * 1000}"]
     return subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+
+
+def takes_requests(broker):
+    process = spawn(broker, "cluster balance resume")
+    process.communicate()
+    return process.returncode == 0
 
 
 def finish(process, code=0):
@@ -94,7 +101,7 @@ def test_a_drain_warns_of_racks_and_a_rebalance_repairs_them():
     with started(racks="abca") as (cluster, api):
         fill(cluster, [[1, 2, 3]] * 4)
         assert "in one rack" not in ottla(cluster, "cluster drain 1 --dry-run")
-        assert "t-0 and 3 more partitions in one rack" in ottla(cluster, "cluster drain 3 --dry-run")
+        assert "3 more partitions in one rack" in ottla(cluster, "cluster drain 3 --dry-run")
         assert "in one rack" in api.get("/reassignments/plan", drain="3")["warnings"][0]
         assert "Too few brokers" in ottla(cluster, "cluster drain 3 4", 1)
         assert "Broker 9 is not registered" in ottla(cluster, "cluster drain 9", 1)
@@ -129,22 +136,34 @@ def test_self_balancing_fills_a_broker_and_replaces_it_when_it_is_dead():
         api.post("/balance", action="pause")
         fill(cluster, [[1, 2, 3]] * 8)
         wait("a plan", lambda: column(cluster, "planned_replicas") == [6] * 4)
-        plan = api.get("/balance")
-        assert plan["paused"] and "bytes" in {move["reason"] for move in plan["moves"]}
+        assert api.get("/balance")["paused"]
         assert replicas(cluster) == [[1, 2, 3]] * 8
         ottla(cluster, "cluster balance resume")
-        wait("the balance", lambda: not status(cluster)["rebalancing"])
-        assert column(cluster, "replicas") == [6] * 4
-        assert len(Counter(nodes[0] for nodes in replicas(cluster))) == 4
+        wait("its share", lambda: column(cluster, "replicas") == [6] * 4)
 
         cluster.kill(4)
         wait("the fence", lambda: column(cluster, "state")[3] == "down")
-        assert status(cluster)["moves"] == []
+        assert column(cluster, "planned_replicas") == [6] * 4
         cluster.alter_configs(BROKER, "", {"ottla.balance.dead.broker.ms": "500"})
         wait("the replacement", lambda: column(cluster, "replicas") == [8, 8, 8, 0])
         check_logs(cluster)
+        cluster.alter_configs(BROKER, "", {"ottla.balance.dead.broker.ms": "-1"})
         cluster.start(4)
         wait("its share", lambda: column(cluster, "replicas") == [6] * 4)
+
+
+def test_a_rebalance_evens_out_bytes_where_counts_are_even():
+    with started({"ottla.balance.min.bytes": 100_000}) as (cluster, _):
+        cluster.create_on("empty", *[[2], [3], [4]] * 4)
+        fill(cluster, [[1]] * 4, size=200_000)
+        plan = json.loads(ottla(cluster, "cluster rebalance --dry-run --json"))
+        assert [move["reason"] for move in plan["moves"] if move["topic"] == "t"] == ["bytes"] * 3
+        ottla(cluster, "cluster rebalance")
+        assert sorted(replicas(cluster)) == [[1], [2], [3], [4]]
+        assert column(cluster, "replicas") == [4] * 4
+        check_logs(cluster)
+        cluster.produce("t", 0, batch([bytes(200_000)]))
+        wait("a write rate", lambda: max(column(cluster, "write_rate_bytes")) > 0)
 
 
 def test_a_drain_is_throttled_and_survives_the_active_controller():

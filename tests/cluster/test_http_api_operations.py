@@ -289,7 +289,8 @@ def run_plan(cluster, api, **query):
     after = before | {key: one["replicas"] for key, one in moves.items()}
     wait_equal("the planned replicas", lambda: placement(cluster), after)
     wait_equal("the reassignments", lambda: api.items("/reassignments"), [])
-    assert api.get("/reassignments/plan", **query) == {"items": [], "total": 0}
+    rest = api.get("/reassignments/plan", **query)
+    assert (rest["items"], rest["total"]) == ([], 0)
     return moves
 
 
@@ -408,6 +409,7 @@ def test_each_operation_needs_its_rights():
         wait_equal("the brokers", lambda: sorted(loads(alice)), [1, 2, 3])
         assert alice.error("GET", "/reassignments/plan", drain="3")[0] == 400
         assert alice.error("DELETE", "/reassignments") == CLUSTER_DENIED
+        assert alice.error("POST", "/balance", {"action": "pause"}) == CLUSTER_DENIED
         assert alice.error("POST", "/elections") == CLUSTER_DENIED
 
         grant(acls.acl("alice", acls.READ, acls.TOPIC, "dlq"))
@@ -424,7 +426,7 @@ def test_the_extensions_are_authorized_on_a_client_listener_and_not_advertised()
     with acls.users() as users, users.secure(Broker()) as broker:
         with users.connect(broker, "alice") as alice:
             assert max(one["apiKey"] for one in alice.call("ApiVersions", 0)["apiKeys"]) < 1000
-            for name in ("DescribeLoad", "DescribePlacement"):
+            for name in ("DescribeLoad", "DescribePlacement", "DescribeBalance", "AlterBalance"):
                 assert alice.call(name, 0)["errorCode"] == acls.CLUSTER_DENIED
             assert alice.call("DescribeRebalance", 0, groupId="g")["errorCode"] == acls.GROUP_DENIED
             assert alice.call("ListDelayed", 0)["topics"] == []

@@ -9,8 +9,9 @@ from client import wait_for
 
 TOPIC, BROKER = 2, 4
 THROTTLE = "follower.replication.throttled.rate"
+ANY_DISK = {"ottla.balance.disk.percent": 100}
 # A plan covers the whole cluster, so the cases of plans have clusters of their own.
-DRAINED = (Mode(), Mode("_with_login", has_login=True))
+DRAINED = (Mode(settings=ANY_DISK), Mode("_with_login", has_login=True, settings=ANY_DISK))
 UNBALANCED = Mode()
 TWO_RACKS = Mode(settings={"broker.rack": "a"}, each={3: {"broker.rack": MARKUP}})
 WITH_SPARE = Mode(count=4, voters=3)
