@@ -95,6 +95,7 @@ struct broker {
     /* replica/ */
     struct admission *admission;
     struct throttle *throttle;
+    struct scrubber *scrubber;
     struct remote_node *remote; /* null without a remote store */
 
     /* request/ */

@@ -64,6 +64,7 @@ static const char node_commands[] =
     "  ottla replay TOPIC              produces the records of a dead-letter topic again\n"
     "  ottla backup                    creates, lists, verifies and deletes backups\n"
     "  ottla restore                   brings a topic back from a backup\n"
+    "  ottla scrub                     checks the stored logs for corruption\n"
     "  ottla mirror                    copies another cluster into this one, at the same offsets\n"
     "      These connect to -b HOST:PORT (localhost:9092), and have --json and --help.\n"
     "\n"

@@ -43,6 +43,7 @@ static const struct {
     {"produce", people_produce_main},       {"redpanda", rpk_redpanda_main},
     {"replay", people_replay_main},         {"rpk", rpk_main},
     {"backup", people_backup_main},         {"restore", people_restore_main},
+    {"scrub", people_scrub_main},
     {"topic", people_topic_main},           {"mirror", people_mirror_main},
     {"schema", people_schema_main},         {"schema-registry", registry_command_main},
 };

@@ -57,6 +57,7 @@ cli_sources = files(
   'shortcuts/produce.c',
   'shortcuts/replay.c',
   'shortcuts/report.c',
+  'shortcuts/scrub.c',
   'shortcuts/schema.c',
   'shortcuts/topic.c',
   'shortcuts/trace.c',

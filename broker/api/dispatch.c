@@ -211,6 +211,8 @@ static const struct service services[] = {
     {API_DESCRIBE_BALANCE, ON_BROKER | INSIDE, CLUSTER(DESCRIBE), balance_handle,
      access_respond_with_error, balance_check},
     {API_SAMPLE_REPLICAS, INSIDE, CLUSTER(CLUSTER_ACTION), sample_replicas_handle},
+    {API_START_SCRUB, ON_BROKER, CLUSTER(ALTER), start_scrub_handle, .changes = true},
+    {API_DESCRIBE_SCRUB, ON_BROKER, CLUSTER(DESCRIBE), describe_scrub_handle},
 };
 
 enum { SERVICE_COUNT = sizeof services / sizeof services[0] };

@@ -36,6 +36,7 @@
 #include "broker/config/cordon.h"
 #include "broker/config/value.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/scrub/scrubber.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quota/ledger.h"
@@ -211,6 +212,7 @@ static void shard_tick(struct shard *shard)
         &server_of(shard->broker)->trimmers[shard->number],
         shard->connections->received_bytes + shard->replicas->delay_queue.proposed_bytes, now_ms);
     replicas_tick(shard->replicas, now_ms);
+    scrubber_tick(shard, now_ms);
     group_moves_tell(shard, now_ms);
     peers_tick(shard, now_ms);
     if (shard->number == 0) {
@@ -619,6 +621,7 @@ void broker_free(struct broker *broker)
     backups_free(broker);
     balancer_free(broker);
     remote_node_free(broker->remote);
+    scrubber_free(broker->scrubber);
     metadata_log_free(broker->metadata);
     registration_free(broker->registration);
     departure_free(broker->departure);
@@ -765,6 +768,7 @@ enum status broker_open(struct broker *broker)
         describe_self(broker);
         first_start_open(broker);
         open_replicas(broker);
+        broker->scrubber = scrubber_new(broker);
         metadata_log_start(broker);
         cluster_open_links(broker);
         if (broker->in_cluster && config_has_role(broker->config, "broker")) {

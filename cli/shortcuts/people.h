@@ -31,6 +31,7 @@ int people_consume_main(int count, char **words);
 int people_trace_main(int count, char **words);
 int people_backup_main(int count, char **words);
 int people_restore_main(int count, char **words);
+int people_scrub_main(int count, char **words);
 int people_replay_main(int count, char **words);
 int people_mirror_main(int count, char **words);
 

@@ -117,6 +117,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The newest backup is older than two intervals. Run ottla backup status."
+      - alert: OttlaScrubOverdue
+        expr: ottla_scrub_age_seconds > 2 * (ottla_scrub_interval_seconds > 0)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not completed a scrub for two intervals. Raise ottla.scrub.max.bytes.per.second."
+      - alert: OttlaDataCorrupt
+        expr: ottla_corrupt_partition_groups > 0 or ottla_scrub_errors > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has corrupt or unreadable data that is not repaired. Run ottla scrub status, and read its log."
       - alert: OttlaMirrorFailing
         expr: max by (job, mirror) (ottla_mirror_problems + ottla_mirror_stopped_topics) > 0
         for: 5m

@@ -14,7 +14,10 @@ enum { CRC_FROM = offsetof(struct batch_layout, attributes) };
 
 struct window {
     const struct batch_check *check;
-    uint8_t *bytes;
+    uint8_t *memory;
+    uint8_t *bytes; /* in it, aligned */
+    size_t alignment;
+    uint64_t read_bytes;
     size_t capacity;
     size_t length;
     uint64_t position;
@@ -24,7 +27,27 @@ struct window {
 static struct window window_new(const struct batch_check *check, uint64_t expected_bytes)
 {
     size_t capacity = expected_bytes < MIN_WINDOW_BYTES ? MIN_WINDOW_BYTES : MAX_WINDOW_BYTES;
-    return (struct window){.check = check, .bytes = memory_new(capacity), .capacity = capacity};
+    size_t alignment = check->is_direct ? FILE_ALIGNMENT : 1;
+    uint8_t *memory = memory_new(capacity + alignment - 1);
+    return (struct window){.check = check,
+                           .memory = memory,
+                           .bytes =
+                               memory + (alignment - (uintptr_t)memory % alignment) % alignment,
+                           .alignment = alignment,
+                           .capacity = capacity};
+}
+
+static void load(struct window *window, uint64_t position)
+{
+    assert(position < window->check->end && window->capacity % window->alignment == 0);
+    window->position = position - position % window->alignment;
+    uint64_t rest = window->check->end - window->position;
+    size_t wanted = rest < window->capacity ? (size_t)rest : window->capacity;
+    size_t padded = (wanted + window->alignment - 1) / window->alignment * window->alignment;
+    size_t got = 0;
+    window->failure = file_read(window->check->file, window->position, window->bytes, padded, &got);
+    window->length = got < wanted ? got : wanted;
+    window->read_bytes += got;
 }
 
 /* The bytes from `position` on: at least `min_bytes`, or none if the file ends before. */
@@ -36,11 +59,9 @@ static struct view bytes_at(struct window *window, uint64_t position, size_t min
         return VIEW_EMPTY;
     }
     if (position < window->position || position + min_bytes > window->position + window->length) {
-        size_t wanted = end - position < window->capacity ? end - position : window->capacity;
-        window->position = position;
-        window->failure =
-            file_read(window->check->file, position, window->bytes, wanted, &window->length);
-        if (window->failure != STATUS_OK || window->length < min_bytes) {
+        load(window, position);
+        if (window->failure != STATUS_OK ||
+            position + min_bytes > window->position + window->length) {
             return VIEW_EMPTY;
         }
     }
@@ -197,7 +218,8 @@ enum status batch_check_run(struct batch_check *check, uint64_t stop, struct log
                                          .reason = fault};
         find_extent(&window, next, found);
     }
-    free(window.bytes);
+    check->read_bytes += window.read_bytes;
+    free(window.memory);
     return window.failure != STATUS_OK ? window.failure
            : fault == NULL             ? STATUS_OK
                                        : STATUS_CORRUPT;
@@ -215,6 +237,6 @@ bool batch_check_is_last(const struct batch_check *check)
         is_last = check->position + BATCH_PREFIX_BYTES + length == check->end ||
                   has_crc(&window, check->position, check->end, crc);
     }
-    free(window.bytes);
+    free(window.memory);
     return is_last;
 }

@@ -26,6 +26,8 @@ struct batch_check {
     int64_t end_offset; /* after their last batch; with gaps, its max */
     bool has_gaps;
     bool has_tail;            /* unsynced bytes may follow the batch that ends at end_offset */
+    bool is_direct;           /* reads are aligned for FILE_DIRECT */
+    uint64_t read_bytes;      /* from the file so far */
     struct log_epochs epochs; /* borrowed; empty if they are not to be compared */
     /* Gets each valid batch. May be null. */
     void (*each)(void *context, uint64_t position, const struct batch_header *header);

@@ -17,6 +17,8 @@ void backup_operations_handle(struct request *request);
 void backup_step_handle(struct request *request);
 void list_backups_handle(struct request *request);
 void describe_remote_logs_handle(struct request *request);
+void start_scrub_handle(struct request *request);
+void describe_scrub_handle(struct request *request);
 void alter_mirror_handle(struct request *request);
 void describe_mirrors_handle(struct request *request);
 void update_mirror_handle(struct request *request);

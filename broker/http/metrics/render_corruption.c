@@ -1,6 +1,23 @@
 /* The metrics of data verification and repair. */
 #include "broker/http/metrics/render.h"
 
+#include "broker/node.h"
+#include "broker/replica/scrub/scrubber.h"
+
+static void render_scrubber(struct exposition *out, struct scrubber *scrubber)
+{
+    const struct scrub_status status = scrubber_status(scrubber);
+    metric_gauge(out, "ottla_scrub_age_seconds", (double)status.age_ms / 1000,
+                 "Time since the last complete pass of the scrubber.");
+    metric_gauge(out, "ottla_scrub_interval_seconds", (double)status.interval_ms / 1000,
+                 "Time between scheduled passes; 0 without a schedule.");
+    metric_gauge(out, "ottla_scrub_running", status.is_running, "Whether a pass is in progress.");
+    metric_gauge(out, "ottla_scrub_errors", (double)status.pass.errors,
+                 "Files, replicas and remote segments that the latest pass could not verify.");
+    metric_counter(out, "ottla_scrub_read_bytes_total", (double)status.total_read_bytes,
+                   "Bytes that the scrubber has read.");
+}
+
 void render_corruption(struct exposition *out, const struct snapshot *snapshot)
 {
     struct log_shard_stats all = {0};
@@ -23,4 +40,5 @@ void render_corruption(struct exposition *out, const struct snapshot *snapshot)
                    "Rebuilds of indexes or leader epochs that did not match their log.");
     metric_counter(out, "ottla_log_verified_bytes_total", (double)all.verified_bytes,
                    "Bytes of batches that were verified for reads from segment files.");
+    render_scrubber(out, snapshot->broker->scrubber);
 }
