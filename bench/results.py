@@ -34,6 +34,7 @@ TARGETS = {
     ("partitions-10000", "create_to_usable_s"): ("ratio", 0.05),
     ("partitions-10000", "memory_mb"): ("ratio", 0.05),
     ("partitions-10000", "ready_after_kill_s"): ("ratio", 0.05),
+    ("scrub", "ack_p99_ms_vs_paused"): ("ratio", 1.1),
     ("mirror-plain", "mb_per_s"): ("ratio", 1.0, AT_LEAST),
     ("mirror-plain", "cpu_s_per_gb"): ("ratio", 0.2),
     ("mirror-plain", "peak_rss_mb"): ("ratio", 0.2),
