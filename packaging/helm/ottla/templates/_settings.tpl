@@ -1,0 +1,86 @@
+{{/* Broker keys that follow from other values; `config` may not set them. Nothing here may depend
+on `replicas` above 3, or scaling would restart every pod. */}}
+{{- define "ottla.ownedSettings" -}}
+{{- $name := include "ottla.name" . }}
+{{- $protocol := include "ottla.protocol" . }}
+{{- $voters := list }}
+{{- range until (int (include "ottla.voters" .)) }}
+{{- $voters = append $voters (printf "%d@%s-%d.%s:9093" . $name . (include "ottla.podDomain" $)) }}
+{{- end }}
+{{- $service := printf "%s.%s" $name .Release.Namespace }}
+{{- $hosts := list $name $service (printf "%s.svc" $service) (include "ottla.host" .) }}
+cluster.id: {{ include "ottla.clusterId" . | quote }}
+log.dirs: /data/ottla
+controller.quorum.voters: {{ join "," $voters }}
+controller.listener.names: CONTROLLER
+inter.broker.listener.name: INTERNAL
+listener.security.protocol.map: {{ replace "*" $protocol "CLIENT:*,INTERNAL:*,CONTROLLER:*,EXTERNAL:*" }}
+ottla.http.listener: ":9404"
+ottla.http.allowed.hosts: {{ concat $hosts .Values.console.allowedHosts | join "," }}
+ottla.balance.enable: {{ .Values.balance.enabled }}
+{{- if ne $protocol "PLAINTEXT" }}
+ottla.http.listener.name: CLIENT
+{{- end }}
+{{- if .Values.tls.enabled }}
+ssl.keystore.location: /run/ottla/keystore.pem
+ssl.truststore.location: /etc/ottla/tls/ca.crt
+{{- end }}
+{{- if eq $protocol "SSL" }}
+ssl.client.auth: required
+{{- end }}
+{{- if .Values.sasl.enabled }}
+sasl.mechanism.controller.protocol: SCRAM-SHA-512
+sasl.mechanism.inter.broker.protocol: SCRAM-SHA-512
+sasl.jaas.config: ${dir:/run/ottla:jaas}
+authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users: User:node;User:admin
+{{- end }}
+{{- if .Values.registry.enabled }}
+ottla.schema.registry.listener: ":8081"
+{{- end }}
+{{- if .Values.mqtt.enabled }}
+ottla.mqtt.listeners: {{ .Values.tls.enabled | ternary "tls://:8883" "tcp://:1883" }}
+{{- end }}
+{{- with .Values.store }}
+{{- if or .url .claim }}
+ottla.remote.url: {{ .url | default "file:///store" | quote }}
+remote.log.storage.system.enable: true
+ottla.backup.interval.ms: {{ mul .backupIntervalHours 3600000 }}
+{{- end }}
+{{- with .region }}
+ottla.remote.s3.region: {{ quote . }}
+{{- end }}
+{{- with .endpoint }}
+ottla.remote.s3.endpoint: {{ quote . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Broker keys that `config` may override. */}}
+{{- define "ottla.defaultSettings" -}}
+default.replication.factor: {{ min 3 .Values.replicas }}
+min.insync.replicas: {{ min 2 .Values.replicas }}
+ottla.internal.topic.min.brokers: {{ min 3 .Values.replicas }}
+{{- if not (dig "limits" "cpu" "" .Values.resources) }}
+ottla.shards: 2 # not one for each CPU of a large machine
+{{- end }}
+{{- if .Values.sasl.enabled }}
+sasl.enabled.mechanisms: SCRAM-SHA-512
+{{- end }}
+{{- end }}
+
+{{- define "ottla.properties" -}}
+{{- $owned := include "ottla.ownedSettings" . | fromYaml }}
+{{- $perPod := list "node.id" "broker.id" "process.roles" "listeners" "advertised.listeners" }}
+{{- if .Values.rack.enabled }}{{ $perPod = append $perPod "broker.rack" }}{{ end }}
+{{- $all := merge (include "ottla.defaultSettings" . | fromYaml) $owned }}
+{{- range $key, $value := .Values.config }}
+{{- if or (hasKey $owned $key) (has $key $perPod) }}
+{{- fail (printf "config may not set %s: the chart derives it from other values." $key) }}
+{{- end }}
+{{- $_ := set $all $key $value }}
+{{- end }}
+{{- range $key, $value := $all -}}
+{{ $key }}={{ include "ottla.text" $value | replace "\\" "\\\\" | replace "\n" "\\n" | replace "\r" "\\r" }}
+{{ end }}
+{{- end }}

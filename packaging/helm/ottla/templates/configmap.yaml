@@ -1,0 +1,7 @@
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "ottla.metadata" (list . "") | nindent 2 }}
+data:
+  server.properties: {{- include "ottla.properties" . | toYaml | nindent 4 }}
+  provision: {{- include "ottla.provision" . | toYaml | nindent 4 }}
+  {{- (.Files.Glob "scripts/*").AsConfig | nindent 2 }}
