@@ -97,6 +97,9 @@ struct broker {
     struct throttle *throttle;
     struct remote_node *remote; /* null without a remote store */
 
+    /* diagnostics/ */
+    struct diagnostics *diagnostics; /* null in a simulator */
+
     /* request/ */
     const struct request_dispatcher *dispatcher;
 

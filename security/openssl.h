@@ -26,6 +26,7 @@
     F(ASN1_STRING_get0_data) \
     F(ASN1_STRING_length) \
     F(ASN1_STRING_to_UTF8) \
+    F(ASN1_TIME_to_tm) \
     F(ASN1_TYPE_unpack_sequence) \
     F(BIO_clear_flags) \
     F(BIO_ctrl) \

@@ -198,6 +198,15 @@ bool tls_context_has_expired(const struct tls_context *context)
     return context->current->has_expired;
 }
 
+int64_t tls_context_end_ms(struct tls_context *context)
+{
+    struct tls_setup *setup = tls_context_setup(context);
+    assert(setup->is_server);
+    int64_t end_ms = setup->end_ms;
+    tls_setup_unref(setup);
+    return end_ms;
+}
+
 struct tls_setup *tls_context_setup(struct tls_context *context)
 {
     pthread_mutex_lock(&context->lock);

@@ -4,6 +4,7 @@
 #define OTTLA_SECURITY_TLS_CONTEXT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/status.h"
 #include "security/failure.h"
@@ -60,6 +61,10 @@ const char *tls_context_next_warning(const struct tls_context *context, const ch
 
 /* Whether its own certificate had expired when it was loaded. */
 bool tls_context_has_expired(const struct tls_context *context);
+
+/* When the first certificate of a server's chains expires, in milliseconds since 1970. Safe from
+ * every thread. */
+int64_t tls_context_end_ms(struct tls_context *context);
 
 struct tls_renewal_rules {
     bool allows_new_subject; /* ssl.allow.dn.changes */

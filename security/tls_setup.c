@@ -179,6 +179,7 @@ static bool use_server_keys(struct tls_setup *setup, struct security_failure *fa
 {
     struct key_request request = {.is_server = true, .is_pkix = setup->is_pkix};
     assert(setup->is_server && setup->keys.key_count > 0);
+    setup->end_ms = INT64_MAX;
     for (size_t i = 0; i < setup->keys.key_count; i++) {
         const struct key_entry *entry = &setup->keys.keys[i];
         request.key_type = openssl.EVP_PKEY_get_base_id(entry->key);
@@ -188,6 +189,11 @@ static bool use_server_keys(struct tls_setup *setup, struct security_failure *fa
         if (request.key_type == EVP_PKEY_DSA && !tls_suites_serve_dsa(setup)) {
             tls_setup_warn(setup, "No client can use the DSA key: it needs a TLS_DHE_DSS suite, "
                                   "and ssl.cipher.suites or this system's OpenSSL has none.");
+        }
+        for (int k = -1; k < certificates_count(entry->issuers); k++) {
+            int64_t end_ms =
+                certificate_end_ms(k < 0 ? entry->certificate : certificates_at(entry->issuers, k));
+            setup->end_ms = end_ms < setup->end_ms ? end_ms : setup->end_ms;
         }
         setup->has_expired |=
             certificate_check_dates(entry->certificate) == X509_V_ERR_CERT_HAS_EXPIRED;

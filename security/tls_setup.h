@@ -27,6 +27,7 @@ struct tls_setup {
     bool has_trust_store;
     bool requires_certificate;
     bool has_expired;
+    int64_t end_ms;                       /* see tls_context_end_ms */
     struct buffer warnings;               /* sentences, each with a final zero */
     atomic_bool warned[TLS_WARNED_PEERS]; /* by the hash of a weak peer's subject */
 };

@@ -2,9 +2,11 @@
  * exactly NAME://host:port is refused, because a guess would show only when a client hangs. */
 #include "broker/config/endpoint.h"
 
+#include <arpa/inet.h>
 #include <assert.h>
 #include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
 #include "broker/config/value.h"
 
@@ -58,6 +60,20 @@ enum status endpoint_parse(struct view text, struct arena *arena, struct endpoin
     }
     endpoint->name = upper_case(arena, view_slice(text, 0, at));
     return endpoint->name.data == NULL ? STATUS_LIMIT : STATUS_OK;
+}
+
+bool host_is_loopback(struct view host)
+{
+    char text[INET6_ADDRSTRLEN];
+    struct in6_addr address;
+    if (host.length == 0 || host.length >= sizeof text) {
+        return false;
+    }
+    memcpy(text, host.data, host.length);
+    text[host.length] = '\0';
+    return strcasecmp(text, "localhost") == 0 ||
+           (inet_pton(AF_INET, text, &address) == 1 && address.s6_addr[0] == IN_LOOPBACKNET) ||
+           (inet_pton(AF_INET6, text, &address) == 1 && IN6_IS_ADDR_LOOPBACK(&address));
 }
 
 bool host_is_wildcard(struct view host)

@@ -26,6 +26,9 @@ bool host_port_parse(struct view text, struct view *host, uint16_t *port);
 /* Whether the text names every address (0.0.0.0, ::), which nobody can connect to. */
 bool host_is_wildcard(struct view host);
 
+/* Whether the text is "localhost" or a loopback address. */
+bool host_is_loopback(struct view host);
+
 /* A copy in upper case; null view when the arena is full. */
 struct view upper_case(struct arena *arena, struct view text);
 

@@ -189,12 +189,21 @@ static void release_slot(struct http_connection *connection)
     }
 }
 
+/* A Kafka request starts with a zero byte and need not contain a line end, for which evhttp would
+ * wait. With one, the client gets status 400 at once and can tell that the port is wrong. */
+static void end_kafka_request(struct evbuffer *input)
+{
+    uint8_t first = 1;
+    if (evbuffer_copyout(input, &first, 1) == 1 && first == 0) {
+        evbuffer_add(input, "\r\n", 2);
+    }
+}
+
 static void input_changed(struct evbuffer *input, const struct evbuffer_cb_info *change,
                           void *argument)
 {
     struct http_connection *connection = argument;
     size_t before = connection->received_bytes;
-    (void)input;
     if (change->n_added == 0) {
         return;
     }
@@ -207,6 +216,9 @@ static void input_changed(struct evbuffer *input, const struct evbuffer_cb_info 
     if (connection->received_bytes > SMALL_REQUEST_BYTES && !connection->has_slot &&
         !connection->is_busy) {
         take_slot_or_pause(connection);
+    }
+    if (before == 0 && !connection->has_served) {
+        end_kafka_request(input);
     }
 }
 

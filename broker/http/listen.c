@@ -65,7 +65,7 @@ static int bind_host(struct view host, uint16_t port, int *fd)
     return error;
 }
 
-static void log_address(int fd, bool has_tls, const char *served)
+void http_log_address(int fd, bool has_tls, const char *served)
 {
     struct sockaddr_storage address = {0};
     socklen_t length = sizeof address;
@@ -97,7 +97,7 @@ enum status http_listen(const struct config *config, bool has_tls, int *fd)
     }
     int error = bind_host(host, port, fd);
     if (error == 0) {
-        log_address(*fd, has_tls, "/metrics, /health/live and /health/ready");
+        http_log_address(*fd, has_tls, "/metrics, /health/live and /health/ready");
         return STATUS_OK;
     }
     assert(*fd < 0);
@@ -128,6 +128,6 @@ enum status http_listen_for_registry(const char *key, struct view address, bool 
         log_error("http", "Cannot bind %s=%.*s: %s.", key, VIEW_PRINT(address), strerror(error));
         return STATUS_IO;
     }
-    log_address(*fd, has_tls, "the Schema Registry");
+    http_log_address(*fd, has_tls, "the Schema Registry");
     return STATUS_OK;
 }

@@ -17,4 +17,7 @@ MUST_USE enum status http_listen(const struct config *config, bool has_tls, int 
 MUST_USE enum status http_listen_for_registry(const char *key, struct view address, bool has_tls,
                                               int *fd);
 
+/* Logs the URL of a listening socket, and what is served there. */
+void http_log_address(int fd, bool has_tls, const char *served);
+
 #endif

@@ -14,10 +14,13 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/config/endpoint.h"
+#include "broker/diagnostics/diagnostics.h"
 #include "broker/http/api/exposure.h"
 #include "broker/http/api/gateway.h"
 #include "broker/http/connections.h"
 #include "broker/http/console.h"
+#include "broker/http/console_files.h"
 #include "broker/http/health.h"
 #include "broker/http/listen.h"
 #include "broker/http/metrics/scraper.h"
@@ -254,6 +257,26 @@ static void note_obstacle(struct http_server *server)
     }
 }
 
+/* Records a port whose API is on for `ottla doctor`, and names the console in the log. */
+static void announce(const struct http_server *server, int socket_fd)
+{
+    const struct listener_security *security = http_gate_security(server->gate);
+    struct open_listener open = {
+        view_text(server->is_registry_port ? "ottla.schema.registry.listener"
+                                           : "ottla.http.listener"),
+        .tls = security->tls,
+        .has_login = security->sasl != NULL || security->requires_certificate};
+    uint16_t port;
+    bool is_valid = host_port_parse(server->address, &open.host, &port);
+    assert(is_valid && server->api_obstacle == NULL);
+    diagnostics_add_listener(server->broker->diagnostics, open);
+    if (!server->is_registry_port) {
+        http_log_address(socket_fd, open.tls != NULL,
+                         console_files != NULL ? "the web console and the HTTP API"
+                                               : "the HTTP API");
+    }
+}
+
 /* Puts a copy of `plan` at the head of the list, if its port can be bound. */
 static enum status add_server(struct http_server plan, struct http_server **list)
 {
@@ -282,6 +305,9 @@ static enum status add_server(struct http_server plan, struct http_server **list
     plan.registry = plan.next != NULL ? plan.next->registry
                                       : plan.services->apis[HTTP_SERVICE_REGISTRY]->open(&sources);
     note_obstacle(&plan);
+    if (plan.api_obstacle == NULL) {
+        announce(&plan, socket_fd);
+    }
     *list = memory_new(sizeof plan);
     **list = plan;
     int error = start(*list, socket_fd);

@@ -32,6 +32,8 @@ struct credentials {
     struct security_image logged;
     struct security_image bootstrap;
     bool has_file;
+    struct buffer own_names; /* each with a final zero */
+    int32_t own_count;
 };
 
 bool token_hmac(const struct config *config, struct view token_id, uint8_t hmac[TOKEN_HMAC_BYTES])
@@ -129,6 +131,7 @@ void credentials_free(struct credentials *credentials)
 {
     security_image_free(&credentials->logged);
     security_image_free(&credentials->bootstrap);
+    buffer_free(&credentials->own_names);
     pthread_mutex_destroy(&credentials->lock);
     free(credentials);
 }
@@ -192,6 +195,20 @@ static void add_bootstrap(struct credentials *credentials,
     pthread_mutex_unlock(&credentials->lock);
 }
 
+struct view *credentials_own_names(struct credentials *credentials, struct arena *arena,
+                                   int32_t *count)
+{
+    pthread_mutex_lock(&credentials->lock);
+    const char *name = (const char *)credentials->own_names.data;
+    struct view *names = arena_take(arena, (size_t)credentials->own_count + 1, sizeof *names);
+    assert(names != NULL);
+    for (*count = 0; *count < credentials->own_count; name += strlen(name) + 1) {
+        names[(*count)++] = arena_copy(arena, view_text(name));
+    }
+    pthread_mutex_unlock(&credentials->lock);
+    return names;
+}
+
 void credentials_add_own(struct credentials *credentials, enum sasl_mechanism mechanism,
                          const char *name, const char *password)
 {
@@ -199,6 +216,10 @@ void credentials_add_own(struct credentials *credentials, enum sasl_mechanism me
                                                   .mechanism = (int8_t)mechanism,
                                                   .iterations = SCRAM_MIN_ITERATIONS};
     struct arena arena;
+    pthread_mutex_lock(&credentials->lock);
+    buffer_append(&credentials->own_names, name, strlen(name) + 1);
+    credentials->own_count++;
+    pthread_mutex_unlock(&credentials->lock);
     arena_init(&arena, SIZE_MAX / 2);
     if (record.name.length <= SASL_USER_MAX_BYTES &&
         credential_set_password(&record, view_text(password), &arena)) {

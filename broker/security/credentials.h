@@ -49,6 +49,10 @@ MUST_USE bool token_hmac(const struct config *config, struct view token_id,
 void credentials_add_own(struct credentials *credentials, enum sasl_mechanism mechanism,
                          const char *name, const char *password);
 
+/* The names of those logins, in the arena, which must have room. A name can occur repeatedly. */
+struct view *credentials_own_names(struct credentials *credentials, struct arena *arena,
+                                   int32_t *count);
+
 /* Writes the bootstrap credentials of a new data directory. */
 MUST_USE enum status credentials_file_write(const char *directory,
                                             const struct record_list *records);

@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "base/memory_cache.h"
 #include "broker/backup/backups.h"
+#include "broker/diagnostics/diagnostics.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/mqtt/listener/service.h"
 #include "broker/quorum/controller_call.h"
@@ -212,6 +213,7 @@ static void shard_tick(struct shard *shard)
     replicas_tick(shard->replicas, now_ms);
     group_moves_tell(shard, now_ms);
     peers_tick(shard, now_ms);
+    diagnostics_tick(shard, now_ms);
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);
         backups_tick(shard->broker, now_ms);
@@ -247,6 +249,7 @@ static enum status open_acceptors(struct broker *broker)
             return status;
         }
         server->acceptor_count++;
+        diagnostics_add_kafka_listener(broker, listener);
     }
     return mqtt_bind(broker);
 }
@@ -623,6 +626,7 @@ void broker_free(struct broker *broker)
     connection_register_free(broker->connection_register);
     connection_quota_free(broker->connection_quota);
     quota_ledger_free(broker->quotas);
+    diagnostics_free(broker->diagnostics);
     node_security_free(broker->security);
     audit_output_close();
     directory_free(broker->directory);
@@ -653,6 +657,7 @@ struct broker *broker_new(const struct config *config, bool threaded)
     broker->config = config;
     broker->threaded = threaded;
     broker->workers = workers_new();
+    broker->diagnostics = threaded ? diagnostics_new() : NULL;
     broker->node_id = config_int(config, CONFIG_NODE_ID);
     broker->rack = config_string(config, CONFIG_BROKER_RACK);
     arena_init(&broker->arena, ARENA_BYTES);

@@ -67,6 +67,15 @@ bool certificate_is_signed_by(X509 *certificate, const X509 *issuer)
 }
 
 /* The comparison returns 0 for a malformed time. */
+int64_t certificate_end_ms(const X509 *certificate)
+{
+    struct tm end;
+    assert(certificate != NULL);
+    return openssl.ASN1_TIME_to_tm(openssl.X509_get0_notAfter(certificate), &end) == 1
+               ? (int64_t)timegm(&end) * 1000
+               : 0;
+}
+
 int certificate_check_dates(const X509 *certificate)
 {
     if (openssl.X509_cmp_current_time(openssl.X509_get0_notBefore(certificate)) >= 0) {

@@ -28,6 +28,9 @@ bool certificate_is_signed_by(X509 *certificate, const X509 *issuer);
 /* X509_V_OK within its validity period, else OpenSSL's error code. */
 int certificate_check_dates(const X509 *certificate);
 
+/* The end of its validity in milliseconds since 1970; 0 if that is malformed. */
+int64_t certificate_end_ms(const X509 *certificate);
+
 /* Whether its key usage extensions allow that side of TLS. `key_usage` is the needed KU_ bit. */
 bool certificate_allows_use(X509 *certificate, bool is_server, uint32_t key_usage);
 

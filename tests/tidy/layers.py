@@ -30,6 +30,7 @@ LAYERS = (
     "broker/net/",
     "broker/peer/",
     "broker/replica/",
+    "broker/diagnostics/",
     "broker/coordinator/",
     "broker/request/",
     "broker/quorum/",

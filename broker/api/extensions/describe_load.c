@@ -1,68 +1,169 @@
-/* DescribeLoad: the sums of the shards' counters. Its cost is independent of the topic count. */
+/* DescribeLoad: the sums of the shards' counters, and the optional sections. Without the topics,
+ * its cost is independent of their count. */
 #include <assert.h>
 
 #include "broker/api/extensions/handlers.h"
+#include "broker/config/endpoint.h"
+#include "broker/diagnostics/diagnostics.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/net/connection.h"
 #include "broker/node.h"
+#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
+#include "broker/security/credentials.h"
+#include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "io/process.h"
-#include "messages/api_keys.h"
 #include "messages/extensions.h"
-#include "storage/log_dir.h"
 #include "storage/space/pinned_bytes.h"
 
 struct load_part {
     struct part part;
-    struct client_traffic traffic;
-    struct histogram produce_latency;
+    struct load_reading reading;
     uint64_t connections;
+    struct buffer topics; /* struct recent_traffic */
+    uint64_t window_ms;
 };
 
 static void sample(struct shard *shard, struct part *base)
 {
     struct load_part *part = container_of(base, struct load_part, part);
+    const struct describe_load_request *wanted = part_request(base)->message;
     assert(part_shard(base) == shard);
-    part->traffic = shard->counters.traffic;
-    part->produce_latency = shard->counters.requests[API_PRODUCE];
+    diagnostics_read_shard(shard, &part->reading);
     part->connections = atomic_load(&shard->connections->count);
+    if (wanted->include_topics && shard->broker->diagnostics != NULL) {
+        topic_traffic_recent(shard->replicas, &part->topics);
+        part->window_ms = diagnostics_traffic_window_ms(shard, clock_monotonic_ms());
+    }
     part_done(shard, base);
+}
+
+static void add_history(const struct broker *broker, struct arena *arena,
+                        struct describe_load_response *response)
+{
+    struct load_reading *at =
+        diagnostics_history(broker->diagnostics, arena, &response->history_count);
+    response->history =
+        arena_take(arena, (size_t)response->history_count + 1, sizeof *response->history);
+    assert(response->history_count <= LOAD_READINGS);
+    for (int32_t i = 0; i < response->history_count; i++, at++) {
+        response->history[i] =
+            (struct describe_load_response_sample){.time_ms = at->time_ms,
+                                                   .records_in = at->records_in,
+                                                   .bytes_in = at->bytes_in,
+                                                   .bytes_out = at->bytes_out,
+                                                   .produce_latency = at->produce_latency,
+                                                   .produce_latency_count = HISTOGRAM_BOUNDS + 1,
+                                                   .disk_free_bytes = at->disk_free_bytes,
+                                                   .disk_size_bytes = at->disk_size_bytes,
+                                                   .syncs = at->syncs,
+                                                   .sync_us = at->sync_us};
+    }
+}
+
+/* Rounded up, so that only an idle topic has 0. */
+static int64_t per_second(uint64_t bytes, uint64_t window_ms)
+{
+    assert(window_ms > 0);
+    return (int64_t)((bytes * 1000 + window_ms - 1) / window_ms);
+}
+
+static void add_topics(struct request *request, struct arena *arena,
+                       struct describe_load_response *response)
+{
+    struct load_part *parts = request->state;
+    const struct load_part *end = parts + request->home->broker->shard_count;
+    size_t total = 0;
+    for (const struct load_part *part = parts; part < end; part++) {
+        total += part->topics.length / sizeof(struct recent_traffic);
+    }
+    response->topics = arena_take(arena, total + 1, sizeof *response->topics);
+    for (struct load_part *part = parts; part < end; part++) {
+        const struct recent_traffic *all = (const void *)part->topics.data;
+        assert(part->topics.length % sizeof *all == 0);
+        for (size_t i = 0; i < part->topics.length / sizeof *all; i++) {
+            const struct topic_image *topic =
+                replicas_topic_by_id(request->home->replicas, all[i].topic_id);
+            if (topic != NULL &&
+                request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC, topic->name)) {
+                response->topics[response->topics_count++] = (struct describe_load_response_topic){
+                    topic->name, per_second(all[i].bytes_in, part->window_ms),
+                    per_second(all[i].bytes_out, part->window_ms)};
+            }
+        }
+        buffer_free(&part->topics);
+    }
+}
+
+static void add_setup(struct request *request, struct arena *arena,
+                      struct describe_load_response *response)
+{
+    const struct broker *broker = request->home->broker;
+    assert(broker->diagnostics != NULL);
+    response->node_users = credentials_own_names(node_security_credentials(broker->security), arena,
+                                                 &response->node_users_count);
+    if (!request_may_quietly(request, request->home, ACL_DESCRIBE_CONFIGS, ACL_CLUSTER,
+                             ACL_CLUSTER_NAME)) {
+        return;
+    }
+    response->backup_interval_ms = config_long(broker->config, CONFIG_OTTLA_BACKUP_INTERVAL_MS);
+    const struct open_listener *at =
+        diagnostics_listeners(broker->diagnostics, arena, &response->listeners_count);
+    response->listeners =
+        arena_take(arena, (size_t)response->listeners_count + 1, sizeof *response->listeners);
+    for (int32_t i = 0; i < response->listeners_count; i++, at++) {
+        response->listeners[i] = (struct describe_load_response_listener){
+            .name = at->name,
+            .is_loopback = host_is_loopback(at->host),
+            .advertises_loopback = host_is_loopback(at->advertised_host),
+            .has_tls = at->tls != NULL,
+            .has_login = at->has_login,
+            .certificate_end_ms = at->tls != NULL ? tls_context_end_ms(at->tls) : -1};
+    }
 }
 
 static void respond(struct request *request)
 {
     const struct broker *broker = request->home->broker;
+    const struct describe_load_request *wanted = request->message;
     const struct load_part *parts = request->state;
     struct describe_load_response response = describe_load_response_default;
-    int64_t latency[HISTOGRAM_BOUNDS + 1] = {0};
+    struct load_reading node = {0};
+    struct arena arena;
     assert(parts != NULL);
     for (const struct load_part *part = parts; part < parts + broker->shard_count; part++) {
-        response.records_in += (int64_t)part->traffic.records_in;
-        response.bytes_in += (int64_t)part->traffic.bytes_in;
-        response.bytes_out += (int64_t)part->traffic.bytes_out;
+        response.records_in += part->reading.records_in;
+        response.bytes_in += part->reading.bytes_in;
+        response.bytes_out += part->reading.bytes_out;
         response.connections += (int64_t)part->connections;
         for (int i = 0; i <= HISTOGRAM_BOUNDS; i++) {
-            latency[i] += (int64_t)part->produce_latency.counts[i];
+            node.produce_latency[i] += part->reading.produce_latency[i];
         }
     }
-    response.produce_latency = latency;
+    response.produce_latency = node.produce_latency;
     response.produce_latency_count = HISTOGRAM_BOUNDS + 1;
     response.time_ms = clock_wall_ms();
     response.resident_bytes = process_resident_bytes();
     response.pinned_bytes = pinned_bytes_read(broker->data_path);
-    bool has_space = false;
-    for (int i = 0; i < broker->dir_count; i++) { /* the one with the least free space */
-        uint64_t free_bytes;
-        uint64_t size_bytes;
-        if ((i == METADATA_DIR || !data_dir_is_offline(&broker->dirs[i])) &&
-            log_dir_space(broker->dirs[i].log_dir, &free_bytes, &size_bytes) == STATUS_OK &&
-            (!has_space || (int64_t)free_bytes < response.disk_free_bytes)) {
-            has_space = true;
-            response.disk_free_bytes = (int64_t)free_bytes;
-            response.disk_size_bytes = (int64_t)size_bytes;
-        }
+    diagnostics_read_space(broker, &node);
+    response.disk_free_bytes = node.disk_free_bytes;
+    response.disk_size_bytes = node.disk_size_bytes;
+    response.has_sections = broker->diagnostics != NULL;
+    arena_init(&arena, SIZE_MAX / 2);
+    if (response.has_sections && wanted->include_history) {
+        add_history(broker, &arena, &response);
+    }
+    if (response.has_sections && wanted->include_topics) {
+        add_topics(request, &arena, &response);
+    }
+    if (response.has_sections && wanted->include_setup) {
+        add_setup(request, &arena, &response);
     }
     request_answer(request, request->home, &response);
+    arena_free(&arena);
 }
 
 void describe_load_handle(struct request *request)

@@ -14,6 +14,13 @@
 
 struct dial_security;
 
+/* A row of the node's key table. The texts are static. */
+struct setting_info {
+    const char *status;      /* "supported", "ignored" or "rejected"; null for an unknown key */
+    const char *description; /* these two may be null */
+    const char *allowed;
+};
+
 struct http_api_call {
     const char *method;
     const char *path;  /* after the service's prefix; not decoded */
@@ -42,6 +49,9 @@ struct http_api_call {
     /* Audits a change that is not a Kafka request of the principal. `response` may be null. */
     void (*audit)(const struct http_api_call *call, const char *route, const char *response,
                   int kafka_error);
+
+    /* Looks up a key of a resource type, numbered as in DescribeConfigs. */
+    struct setting_info (*describe_setting)(int resource_type, const char *key);
 
     /* The way into the cluster: the brokers' addresses on one listener. */
     const char *host; /* of this node */

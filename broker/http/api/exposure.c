@@ -35,15 +35,6 @@ static int parse_address(struct view host, struct in6_addr *address)
                                                      : AF_UNSPEC;
 }
 
-static bool is_loopback(struct view host)
-{
-    struct in6_addr address;
-    int family = parse_address(host, &address);
-    return is_named(host, VIEW_LITERAL("localhost")) ||
-           (family == AF_INET && address.s6_addr[0] == IN_LOOPBACKNET) ||
-           (family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&address));
-}
-
 static struct view bound_host(struct view address)
 {
     struct view host = VIEW_EMPTY;
@@ -83,11 +74,11 @@ static const char *weakness(const struct broker *broker, struct view address,
         return "a Kafka listener needs a client certificate, and the HTTP listener does not; set "
                "ottla.http.listener.name to it";
     }
-    if (has_tls && http->tls == NULL && !is_loopback(host)) {
+    if (has_tls && http->tls == NULL && !host_is_loopback(host)) {
         return "a Kafka listener uses TLS, and the HTTP listener does not; set "
                "ottla.http.listener.name to it";
     }
-    if (!is_loopback(host) && listener->host.length > 0 && !host_is_wildcard(listener->host) &&
+    if (!host_is_loopback(host) && listener->host.length > 0 && !host_is_wildcard(listener->host) &&
         !is_named(host, listener->host)) {
         return "the HTTP listener is bound more widely than a Kafka listener; bind it to the same "
                "address, or set ottla.http.api.enable=true";
@@ -161,7 +152,7 @@ bool exposure_of_metrics(const struct broker *broker, const struct listener_secu
         is_secured |= broker->listeners.items[i].protocol != SECURITY_PLAINTEXT;
     }
     return is_secured && http->sasl == NULL && !http->requires_certificate &&
-           !is_loopback(bound_host(config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)));
+           !host_is_loopback(bound_host(config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)));
 }
 
 static bool is_own_name(const struct broker *broker, struct view address, struct view host)
@@ -172,7 +163,7 @@ static bool is_own_name(const struct broker *broker, struct view address, struct
     const struct view *allowed =
         config_list(broker->config, CONFIG_OTTLA_HTTP_ALLOWED_HOSTS, &count);
     (void)gethostname(own, sizeof own - 1);
-    bool is_own = parse_address(host, &parsed) != AF_UNSPEC || is_loopback(host) ||
+    bool is_own = parse_address(host, &parsed) != AF_UNSPEC || host_is_loopback(host) ||
                   is_named(host, view_text(own)) || is_named(host, bound_host(address));
     for (int i = 0; i < broker->listeners.count; i++) {
         is_own |= is_named(host, broker->listeners.items[i].advertised_host);

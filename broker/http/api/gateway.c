@@ -18,6 +18,8 @@
 #include "base/memory.h"
 #include "broker/api/records/schema_lookup.h"
 #include "broker/authorizer/authorizer.h"
+#include "broker/config/describe.h"
+#include "broker/config/value.h"
 #include "broker/http/api/memory_pool.h"
 #include "broker/http/api/session_pool.h"
 #include "broker/net/acceptor.h"
@@ -156,6 +158,23 @@ static bool authorize(const struct http_api_call *call, const char *route,
                      name.data != NULL ? name : VIEW_LITERAL("*"));
     }
     return is_allowed;
+}
+
+static struct setting_info describe_setting(int resource_type, const char *name)
+{
+    static const char *const statuses[] = {[CONFIG_STATUS_SUPPORTED] = "supported",
+                                           [CONFIG_STATUS_IGNORED] = "ignored",
+                                           [CONFIG_STATUS_REJECTED] = "rejected"};
+    enum config_scope scope = resource_type == CONFIG_RESOURCE_TOPIC   ? CONFIG_SCOPE_TOPIC
+                              : resource_type == CONFIG_RESOURCE_GROUP ? CONFIG_SCOPE_GROUP
+                                                                       : CONFIG_SCOPE_BROKER;
+    enum config_key key;
+    if (!config_key_find(scope, view_text(name), &key)) {
+        return (struct setting_info){0};
+    }
+    const struct config_key_info *info = &config_keys[key];
+    assert(info->status <= CONFIG_STATUS_REJECTED);
+    return (struct setting_info){statuses[info->status], info->documentation, info->allowed};
 }
 
 static void *run_job(void *argument)
@@ -483,6 +502,7 @@ static struct job *add_job(struct http_gateway *gateway)
                                                    ? gateway->listener.advertised_port
                                                    : gateway->listener.port,
                                        .audit = audit,
+                                       .describe_setting = describe_setting,
                                        .service = gateway->service,
                                        .connect_as_service = connect_as_service,
                                        .connect_local = connect_local,

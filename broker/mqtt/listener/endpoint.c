@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "broker/config/endpoint.h"
 #include "broker/config/key_status.h"
+#include "broker/diagnostics/diagnostics.h"
 #include "broker/security/node_tls.h"
 #include "security/openssl.h"
 
@@ -70,6 +71,11 @@ static bool secure(struct broker *broker, struct mqtt_endpoint *endpoint,
     if (!wants_tls) {
         endpoint->security.tls = NULL;
     }
+    diagnostics_add_listener(
+        broker->diagnostics,
+        (struct open_listener){
+            endpoint->listener.name, endpoint->listener.host, VIEW_NULL, endpoint->security.tls,
+            endpoint->security.sasl != NULL || needs_certificate(broker, model)});
     return true;
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <uthash.h>
 
+#include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "broker/replica/replicas.h"
@@ -13,6 +14,10 @@ struct topic_traffic {
     UT_hash_handle hh;
     struct uuid topic_id;
     uint64_t counters[TRAFFIC_COUNTERS];
+    struct {
+        uint64_t bytes_in;
+        uint64_t bytes_out;
+    } marks[2]; /* the older first */
 };
 
 /* Topic ids are random, so any four of their bytes are a hash. */
@@ -46,6 +51,28 @@ uint64_t *topic_traffic_get(struct replicas *replicas, struct uuid topic_id)
     HASH_ADD_BYHASHVALUE(hh, replicas->traffic, topic_id, sizeof topic_id, hash_of(&topic_id),
                          traffic);
     return traffic->counters;
+}
+
+void topic_traffic_mark(struct replicas *replicas)
+{
+    for (struct topic_traffic *at = replicas->traffic; at != NULL; at = at->hh.next) {
+        at->marks[0] = at->marks[1];
+        at->marks[1].bytes_in = at->counters[TRAFFIC_BYTES_IN];
+        at->marks[1].bytes_out = at->counters[TRAFFIC_BYTES_OUT];
+    }
+}
+
+void topic_traffic_recent(const struct replicas *replicas, struct buffer *found)
+{
+    for (const struct topic_traffic *at = replicas->traffic; at != NULL; at = at->hh.next) {
+        assert(at->counters[TRAFFIC_BYTES_IN] >= at->marks[0].bytes_in);
+        const struct recent_traffic recent = {
+            at->topic_id, at->counters[TRAFFIC_BYTES_IN] - at->marks[0].bytes_in,
+            at->counters[TRAFFIC_BYTES_OUT] - at->marks[0].bytes_out};
+        if (recent.bytes_in > 0 || recent.bytes_out > 0) {
+            buffer_append(found, &recent, sizeof recent);
+        }
+    }
 }
 
 void topic_traffic_drop(struct replicas *replicas, struct uuid topic_id)

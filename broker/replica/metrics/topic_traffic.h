@@ -7,6 +7,7 @@
 
 #include "base/uuid.h"
 
+struct buffer;
 struct replicas;
 
 /* As in Kafka, a request counts once for each of its partitions. */
@@ -26,6 +27,18 @@ uint64_t *topic_traffic_find(const struct replicas *replicas, struct uuid topic_
 
 /* Likewise, but creates them. Null if the topic was deleted. */
 uint64_t *topic_traffic_get(struct replicas *replicas, struct uuid topic_id);
+
+struct recent_traffic {
+    struct uuid topic_id;
+    uint64_t bytes_in;
+    uint64_t bytes_out;
+};
+
+/* Remembers the current byte counts of all topics. */
+void topic_traffic_mark(struct replicas *replicas);
+
+/* Appends a struct recent_traffic for each topic with traffic since the mark before the last. */
+void topic_traffic_recent(const struct replicas *replicas, struct buffer *found);
 
 /* Frees the topic's counters, if it has any. */
 void topic_traffic_drop(struct replicas *replicas, struct uuid topic_id);
