@@ -37,6 +37,8 @@ static const struct {
     int (*main)(int count, char **words);
 } commands[] = {
     {"trace", people_trace_main},
+    {"acl", people_acl_main},               {"user", people_user_main},
+    {"profile", people_profile_main},       {"doctor", people_doctor_main},
     {"--list-tools", list_tools},           {"cluster", people_cluster_main},
     {"consume", people_consume_main},       {"container-health", container_health_main},
     {"container-zookeeper", stand_in_main}, {"group", people_group_main},

@@ -147,19 +147,32 @@ static int check_options(const struct arguments *arguments)
     return -1;
 }
 
-/* The positional arguments: the command and an optional properties file. */
-static int take_words(int count, char **words, struct arguments *arguments)
+/* COMMAND_COUNT if there is none of this name. */
+static int find_command(const char *name)
 {
-    const char *name = count > 0 ? words[0] : "";
     int command = 0;
     while (command < COMMAND_COUNT && strcmp(name, commands[command].name) != 0) {
         command++;
     }
+    return command;
+}
+
+/* The positional arguments: the command and an optional properties file. */
+static int take_words(int count, char **words, struct arguments *arguments)
+{
+    const char *name = count > 0 ? words[0] : "";
+    int command = find_command(name);
     if (command == COMMAND_COUNT) {
         return usage_error(count > 0 ? "unknown command" : "a command is required", name);
     }
     arguments->command = (enum command)command;
     int max_words = command == COMMAND_RANDOM_UUID ? 1 : 2;
+    /* Scripts that start a broker pass their arguments on, as in `scripts/run topic list`. */
+    if (command == COMMAND_SERVER && count > 1 && strpbrk(words[1], "./") == NULL &&
+        access(words[1], F_OK) != 0) {
+        return usage_error("server takes a properties file, not a command, and this is no file",
+                           words[1]);
+    }
     if (count > max_words) {
         return usage_error(max_words == 1 ? "unexpected argument" : "more than one properties file",
                            words[max_words]);
@@ -193,6 +206,10 @@ static int parse(int count, char **words, struct arguments *arguments)
         {"version", no_argument, NULL, 'V'},
         {NULL, 0, NULL, 0},
     };
+    /* Before the options, which are those of the command that was meant. */
+    if (count > 1 && words[1][0] != '-' && find_command(words[1]) == COMMAND_COUNT) {
+        return usage_error("unknown command", words[1]);
+    }
     int option;
     while ((option = getopt_long(count, words, "o:t:c:gr:f:sI:NS:apnUFhV", options, NULL)) != -1) {
         int code = take_option(option, arguments);

@@ -3,9 +3,11 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <time.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "cli/records/last_records.h"
+#include "cli/records/record_format.h"
 #include "cli/shortcuts/position.h"
 #include "cli/records/typed_records.h"
 #include "cli/shortcuts/schema.h"
@@ -15,13 +17,15 @@
 #include "io/clock.h"
 
 static const struct option_spec options[] = {
-    {"from", "position",
+    {"from|f", "position",
      "Where to start: " POSITION_HELP ". The default is first. A group's committed offsets win."},
+    {"last|l", "count", "Start with the last so many records of each partition.", OPTION_INT32},
     {"exit-at-end|e", NULL, "Exit after the records that exist now."},
     {"count|n", "count", "Exit after so many records.", OPTION_INT64},
     {"group|g", "id", "Join this consumer group, and commit offsets."},
     {"partition|p", "index", "Read only this partition.", OPTION_INT32},
     {"verbose|v", NULL, "Print time, topic, partition, offset and key before each value."},
+    {"format|F", "text", "Print each record like this: " RECORD_FORMAT_HELP "."},
     {"json", NULL, "Print each record as a JSON object on one line."},
     {"decode|d", NULL,
      "Print data with a schema id, and binary integers, as JSON. --registry implies it."},
@@ -31,47 +35,34 @@ static const struct option_spec options[] = {
 };
 
 struct printer {
-    bool is_json;
-    bool is_verbose;
-    bool escapes;
+    const char *format; /* null: JSON */
+    record_bytes_writer *write_bytes;
     struct typed_records typed;
 };
 
-static void print_bytes(const struct printer *printer, struct view bytes, char end)
+static void write_raw(FILE *out, struct view bytes)
 {
     bytes = bytes.data != NULL ? bytes : VIEW_LITERAL("null");
-    if (printer->escapes) {
-        struct arena arena;
-        array_arena_init(&arena);
-        fputs(report_printable(&arena, bytes), stdout);
-        arena_free(&arena);
-    } else {
-        fwrite(bytes.data, 1, bytes.length, stdout);
-    }
-    putchar(end);
+    fwrite(bytes.data, 1, bytes.length, out);
+}
+
+static void write_escaped(FILE *out, struct view bytes)
+{
+    struct arena arena;
+    array_arena_init(&arena);
+    fputs(bytes.data != NULL ? report_printable(&arena, bytes) : "null", out);
+    arena_free(&arena);
 }
 
 static bool print(void *context, const struct consumed *consumed)
 {
     const struct printer *printer = context;
-    const struct record *record = &consumed->record;
-    if (printer->is_json) {
+    if (printer->format != NULL) {
+        record_format_write(stdout, printer->format, consumed, printer->write_bytes);
+    } else {
         json_print_and_free(record_json_of(consumed), JSON_COMPACT);
         putchar('\n');
-        return true;
     }
-    if (printer->is_verbose) {
-        char date[64] = "";
-        struct tm utc;
-        time_t seconds = (time_t)(record->timestamp / 1000);
-        if (record->timestamp >= 0 && gmtime_r(&seconds, &utc) != NULL &&
-            strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", &utc) > 0) {
-            printf("%s.%03dZ", date, (int)(record->timestamp % 1000));
-        }
-        printf("\t%s-%d\t%" PRId64 "\t", consumed->topic, consumed->partition, record->offset);
-        print_bytes(printer, record->key, '\t');
-    }
-    print_bytes(printer, record->value, '\n');
     return true;
 }
 
@@ -87,6 +78,26 @@ static bool print_decoded(void *context, const struct consumed *consumed)
     }
     return (error == NULL || !typed_records_lacks_registry(&printer->typed)) &&
            print(printer, &decoded);
+}
+
+static const char *read_format(const struct command *command, struct printer *printer)
+{
+    const struct options *given = command->options;
+    printer->format = options_value(given, "format");
+    if (printer->format == NULL) {
+        printer->format = options_has(given, "json")      ? NULL
+                          : options_has(given, "verbose") ? "%d\t%t-%p\t%o\t%k\t%s\n"
+                                                          : "%s\n";
+        return NULL;
+    }
+    const char *wrong = record_format_check(printer->format);
+    if (wrong != NULL) {
+        return text_format(command->arena, "--format has no '%.2s'. It takes %s.", wrong,
+                           RECORD_FORMAT_HELP);
+    }
+    return options_has(given, "json|verbose")
+               ? "--format cannot be combined with --json or --verbose."
+               : NULL;
 }
 
 static const char *read_options(struct command *command, struct consume_records *run)
@@ -118,11 +129,15 @@ static const char *read_options(struct command *command, struct consume_records 
                               .stops_at_end = options_has(given, "exit-at-end")};
     strings_sort_unique(&run->subscription.topics);
     run->max_records = options_number(given, "count", -1);
-    if (options_number(given, "count", 0) < 0 || options_number(given, "partition", 0) < 0) {
-        return "--count and --partition must not be negative.";
+    if (options_number(given, "count", 0) < 0 || options_number(given, "partition", 0) < 0 ||
+        options_number(given, "last", 0) < 0) {
+        return "--last, --count and --partition must not be negative.";
+    }
+    if (options_count(given, "from|last") == 2) {
+        return "--last cannot be combined with --from.";
     }
     return run->settings.group_id != NULL &&
-                   (start.kind == POSITION_OFFSET || options_has(given, "partition"))
+                   (start.kind == POSITION_OFFSET || options_has(given, "partition|last"))
                ? "A group chooses its own partitions and offsets; see `ottla group seek`."
                : NULL;
 }
@@ -145,8 +160,7 @@ static int check_topics(struct command *command, struct strings names)
 
 static int run(struct command *command)
 {
-    struct printer printer = {options_has(command->options, "json"),
-                              options_has(command->options, "verbose"), isatty(STDOUT_FILENO)};
+    struct printer printer = {.write_bytes = isatty(STDOUT_FILENO) ? write_escaped : write_raw};
     struct consume_records records = {.idle_ms = -1, .print = print, .context = &printer};
     if (!people_expect_words(command, 1, -1, "topic")) {
         return 2;
@@ -155,19 +169,25 @@ static int run(struct command *command)
         return 1;
     }
     const char *error = read_options(command, &records);
+    error = error != NULL ? error : read_format(command, &printer);
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
     typed_records_init(&printer.typed);
     if (options_count(command->options, "decode|registry") > 0) {
         printer.typed.registry = people_registry(command);
-        printer.typed.decodes[0] = printer.is_json || printer.is_verbose;
+        printer.typed.decodes[0] = printer.format == NULL || strstr(printer.format, "%k") != NULL;
         printer.typed.decodes[1] = true;
         records.print = print_decoded;
     }
     if (!command_start_client(command, "ottla") ||
         check_topics(command, records.subscription.topics) != 0) {
         return 1;
+    }
+    int32_t last = (int32_t)options_number(command->options, "last", -1);
+    if (last >= 0 && !last_records_seek(command->client, command->arena, &records.settings, last,
+                                        &records.subscription)) {
+        return people_error(command, "find the last records");
     }
     int code = consume_records_run(command->client, &records);
     typed_records_free(&printer.typed);

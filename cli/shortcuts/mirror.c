@@ -36,6 +36,7 @@ static const struct option_spec options[] = {
      "$OTTLA_BOOTSTRAP_SERVER, else localhost:9092."},
     {"command-config", "file",
      "Client settings: for the source if --from is given, else for the target cluster."},
+    OPTION_PROFILE,
     {"target-config", "file", "Client settings for the target cluster."},
     {"command-property|X", "key=value", "A client setting for the target cluster.", OPTION_REPEATS},
     {0},

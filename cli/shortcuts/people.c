@@ -5,7 +5,10 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <termios.h>
 #include <unistd.h>
+
+#include "cli/shortcuts/profile_files.h"
 
 bool people_load_config(struct command *command)
 {
@@ -20,6 +23,10 @@ bool people_load_config_file(struct command *command, const char *path)
               servers != NULL && servers[0] != '\0' ? servers : "localhost:9092");
     props_set(command->arena, &command->props, "default.api.timeout.ms", "10000");
     props_set(command->arena, &command->props, "request.timeout.ms", "10000");
+    if (!profile_apply(command, path != NULL || (servers != NULL && servers[0] != '\0') ||
+                                    options_has(command->options, "bootstrap-server"))) {
+        return false;
+    }
     const char *error = path != NULL ? props_load(command->arena, path, &command->props) : NULL;
     if (error != NULL) {
         return command_error("%s", error) == 0;
@@ -72,6 +79,58 @@ bool people_confirm(const struct command *command, const char *question)
         command_error("Nothing was changed.");
     }
     return is_confirmed;
+}
+
+/* The first line without a byte order mark and its end. Null if it is too long or not text. */
+static const char *read_line(struct arena *arena)
+{
+    enum { MAX_BYTES = 4096, CONTROL_C = 3 };
+    char *line = ARRAY_NEW(arena, MAX_BYTES + 1, char);
+    size_t length = 0;
+    for (int next; (next = getchar()) != EOF && next != '\n'; line[length++] = (char)next) {
+        if (length == MAX_BYTES || next == '\0' || next == CONTROL_C) {
+            return NULL;
+        }
+    }
+    if (length > 0 && line[length - 1] == '\r') {
+        line[length - 1] = '\0';
+    }
+    return text_starts_with(line, "\xef\xbb\xbf") ? line + 3 : line;
+}
+
+/* Ctrl-C ends the line instead of the process, so that the echo is always restored. */
+static const char *read_hidden(struct arena *arena, const char *prompt)
+{
+    struct termios saved;
+    if (tcgetattr(STDIN_FILENO, &saved) != 0) {
+        return read_line(arena);
+    }
+    struct termios hidden = saved;
+    hidden.c_lflag &= ~(tcflag_t)(ECHO | ISIG);
+    hidden.c_cc[VEOL] = saved.c_cc[VINTR];
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
+    fputs(prompt, stderr);
+    const char *line = read_line(arena);
+    tcsetattr(STDIN_FILENO, TCSANOW, &saved);
+    fputc('\n', stderr);
+    return line;
+}
+
+const char *people_read_password(const struct command *command, bool is_new)
+{
+    const char *password = read_hidden(command->arena, "Password: ");
+    if (password == NULL || password[0] == '\0') {
+        command_error(
+            "No password was read. Give one line of UTF-8 on stdin, of at most 4096 bytes.");
+        return NULL;
+    }
+    const char *again =
+        is_new && isatty(STDIN_FILENO) ? read_hidden(command->arena, "Again: ") : password;
+    if (again == NULL || strcmp(again, password) != 0) {
+        command_error("The passwords differ.");
+        return NULL;
+    }
+    return password;
 }
 
 void people_progress(const char *format, ...)

@@ -1,15 +1,19 @@
-/* The commands for people: `ottla topic|group|cluster|produce|consume|replay`, and what they
- * share. */
+/* The commands for people: `ottla topic` and the like, and what they share. */
 #ifndef OTTLA_CLI_SHORTCUTS_PEOPLE_H
 #define OTTLA_CLI_SHORTCUTS_PEOPLE_H
 
 #include "cli/command/command.h"
 
+#define OPTION_PROFILE                                                                       \
+    {                                                                                        \
+        "profile", "name", "A connection of `ottla profile`; the default is $OTTLA_PROFILE." \
+    }
+
 /* The rows that people_connect reads. */
 #define OPTIONS_PEOPLE                                                             \
     {"bootstrap-server|b", "host:port,...",                                        \
      "The brokers; the default is $OTTLA_BOOTSTRAP_SERVER, else localhost:9092."}, \
-        OPTION_COMMAND_CONFIG,                                                     \
+        OPTION_PROFILE, OPTION_COMMAND_CONFIG,                                     \
     {                                                                              \
         "command-property|X", "key=value", "A client setting.", OPTION_REPEATS     \
     }
@@ -33,6 +37,10 @@ int people_backup_main(int count, char **words);
 int people_restore_main(int count, char **words);
 int people_replay_main(int count, char **words);
 int people_mirror_main(int count, char **words);
+int people_acl_main(int count, char **words);
+int people_user_main(int count, char **words);
+int people_profile_main(int count, char **words);
+int people_doctor_main(int count, char **words);
 
 /* Fills command->props. Prints any error. */
 MUST_USE bool people_load_config(struct command *command);
@@ -53,6 +61,10 @@ int people_error(const struct command *command, const char *format, ...)
 
 /* Asks the question if stdin and stderr are terminals and --yes is not given. */
 MUST_USE bool people_confirm(const struct command *command, const char *question);
+
+/* A password from the terminal, without an echo, or else the first line of stdin. Null after an
+ * error, which it prints. With `is_new`, a terminal asks twice. */
+const char *people_read_password(const struct command *command, bool is_new);
 
 /* Rewrites the progress line on stderr if that is a terminal; "" removes the line. */
 void people_progress(const char *format, ...) __attribute__((format(printf, 1, 2)));

@@ -6,19 +6,14 @@
 
 #include "client/admin/offsets.h"
 #include "client/util/moment.h"
+#include "client/util/units.h"
 
-static bool parse_age(struct arena *arena, const char *text, int64_t now_ms, int64_t *timestamp)
+static bool parse_age(const char *text, int64_t now_ms, int64_t *timestamp)
 {
-    static const char units[] = "smhd";
-    static const int64_t unit_ms[] = {1000, 60000, 3600000, 86400000};
-    size_t digits = strspn(text, "0123456789");
-    const char *unit = text[digits] != '\0' ? strchr(units, text[digits]) : NULL;
-    int64_t amount = 0;
-    if (unit == NULL || text[digits + 1] != '\0' ||
-        !text_to_int64(text_format(arena, "%.*s", (int)digits, text), 0, INT32_MAX, &amount)) {
+    int64_t age_ms = 0;
+    if (!units_parse_ms(text, &age_ms)) {
         return false;
     }
-    int64_t age_ms = amount * unit_ms[unit - units];
     *timestamp = age_ms < now_ms ? now_ms - age_ms : 0;
     return true;
 }
@@ -33,7 +28,7 @@ const char *position_parse(struct arena *arena, const char *text, int64_t now_ms
         position->kind = POSITION_LAST;
     } else if (text_to_int64(text, 0, INT64_MAX, &position->value)) {
         position->kind = POSITION_OFFSET;
-    } else if (!parse_age(arena, text, now_ms, &position->value) &&
+    } else if (!parse_age(text, now_ms, &position->value) &&
                !moment_parse_time(text, &position->value) &&
                !moment_parse_time(text_format(arena, "%sT00:00:00", text), &position->value)) {
         return text_format(arena, "'%s' is not a position. Write " POSITION_HELP ".", text);

@@ -7,6 +7,7 @@
 
 #include "cli/records/typed_records.h"
 #include "cli/shortcuts/schema.h"
+#include "client/metadata.h"
 #include "client/records/record_json.h"
 #include "cli/records/produce_lines.h"
 
@@ -93,6 +94,20 @@ static const char *prepare_schemas(struct command *command, struct typed_records
     return typed_records_prepare(typed);
 }
 
+/* A mistyped name would otherwise go unnoticed. */
+static bool announce_new_topic(struct command *command, const char *name)
+{
+    struct topic_infos topics;
+    if (!client_fetch_topics(command->client, &(struct strings){&name, 1}, command->arena,
+                             &topics)) {
+        return people_error(command, "produce") == 0;
+    }
+    if (topics.count == 1 && topics.items->error_code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
+        command_error("Topic %s does not exist; asking the broker to create it.", name);
+    }
+    return true;
+}
+
 static int produce(struct command *command, struct typed_records *typed)
 {
     struct strings words = command->options->words;
@@ -113,7 +128,7 @@ static int produce(struct command *command, struct typed_records *typed)
     if (error != NULL) {
         return command_error("%s", error);
     }
-    if (!command_start_client(command, "ottla")) {
+    if (!command_start_client(command, "ottla") || !announce_new_topic(command, lines.topic)) {
         return 1;
     }
     client_settings(command->client)->auto_creates_topics = true;

@@ -2,8 +2,10 @@
 #include "cli/shortcuts/schema.h"
 
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "cli/shortcuts/profile_files.h"
 #include "cli/shortcuts/report.h"
 #include "schema/util/line_diff.h"
 
@@ -19,6 +21,7 @@ static const struct option_spec options[] = {
     OPTION_REGISTRY,
     OPTION_JSON,
     OPTION_YES,
+    OPTION_PROFILE,
     OPTION_COMMAND_CONFIG,
     {"command-property|X", "key=value", "A client setting, such as basic.auth.user.info.",
      OPTION_REPEATS},
@@ -238,6 +241,13 @@ static int perform(struct command *command, int min_words, int max_words,
     if (!people_expect_words(command, min_words, max_words,
                              min_words == 2 ? "subject and a file" : "subject")) {
         return 2;
+    }
+    if (!profile_apply(command, options_has(command->options, "registry|command-config") ||
+                                    getenv("OTTLA_SCHEMA_REGISTRY_URL") != NULL)) {
+        return 1;
+    }
+    EACH(setting, command->props) {
+        setting->is_used = true; /* most of a profile is for the brokers */
     }
     if (!command_load_config(command)) {
         return 1;

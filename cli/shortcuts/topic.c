@@ -11,12 +11,15 @@
 #include "client/admin/partition_counts.h"
 #include "cli/shortcuts/position.h"
 #include "cli/shortcuts/report.h"
+#include "client/admin/usage/topic_usage.h"
+#include "client/util/units.h"
 #include "io/clock.h"
 
 static const struct option_spec options[] = {
     {"partitions|p", "count", "The number of partitions.", OPTION_INT32, "create|alter"},
     {"replication-factor|r", "count", "The number of replicas.", OPTION_INT32, "create"},
-    {"config|c", "key=value", "A topic setting.", OPTION_REPEATS, "create|alter"},
+    {"config|c", "key=value", "A topic setting, such as retention.ms=3d.", OPTION_REPEATS,
+     "create|alter"},
     {"unset", "key", "Return a setting to its default.", OPTION_REPEATS, "alter"},
     {"if-not-exists", NULL, "A topic that exists is no error.", 0, "create"},
     {"before", "position", "What to keep from: " POSITION_HELP ". The default is last.", 0,
@@ -40,6 +43,7 @@ static int list(struct command *command)
     if (!client_fetch_topics(command->client, NULL, command->arena, &topics)) {
         return people_error(command, "list the topics");
     }
+    const int64_t *sizes = admin_topic_sizes(command->client, command->arena, topics);
     json_t *rows = json_array();
     EACH(topic, topics) {
         if (topic->is_internal && !options_has(command->options, "all")) {
@@ -48,10 +52,11 @@ static int list(struct command *command)
         struct partition_counts counts = {0};
         partition_counts_add(&counts, topic);
         int replicas = counts.all > 0 ? topic->partitions.items[0].replicas.count : 0;
-        json_array_append_new(rows, json_pack("{sosisisisi}", "topic", json_of_string(topic->name),
-                                              "partitions", counts.all, "replicas", replicas,
-                                              "under_replicated", counts.under_replicated,
-                                              "offline", counts.offline));
+        json_array_append_new(
+            rows, json_pack("{sosisisisiso}", "topic", json_of_string(topic->name), "partitions",
+                            counts.all, "replicas", replicas, "under_replicated",
+                            counts.under_replicated, "offline", counts.offline, "size_bytes",
+                            json_of_number(sizes[topic - topics.items])));
     }
     return report_print(command, rows, "No topics. Create one with: ottla topic create NAME");
 }
@@ -161,6 +166,9 @@ static bool read_changes(const struct command *command, struct props *settings)
         }
     }
     props_set_pairs(command->arena, settings, pairs);
+    EACH(setting, *settings) {
+        setting->value = units_resolve(command->arena, setting->key, setting->value);
+    }
     return (options_number(command->options, "partitions", 1) > 0 && replicas > 0 &&
             replicas <= INT16_MAX) ||
            command_usage_error(command, "Partitions and replicas start at 1; replicas end at %d.",
@@ -313,7 +321,7 @@ static int truncate_topic(struct command *command)
 int people_topic_main(int count, char **words)
 {
     static const struct subcommand subcommands[] = {
-        {"list", "List the topics.", list},
+        {"list", "List the topics with their sizes.", list},
         {"describe", "Show a topic's partitions, offsets and settings.", describe},
         {"create", "Create topics.", create},
         {"alter", "Add partitions to a topic, or change its settings.", alter},

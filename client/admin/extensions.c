@@ -18,6 +18,13 @@ static bool call_broker(struct client *client, const struct call *call, uint64_t
 
 bool admin_describe_load(struct client *client, struct arena *arena, struct broker_loads *loads)
 {
+    return admin_describe_load_with(client, arena, &describe_load_request_default, loads);
+}
+
+bool admin_describe_load_with(struct client *client, struct arena *arena,
+                              const struct describe_load_request *request,
+                              struct broker_loads *loads)
+{
     uint64_t end = clock_monotonic_ms() + ADMIN_BROKERS_WAIT_MS;
     struct cluster_info cluster;
     *loads = (struct broker_loads){0};
@@ -26,10 +33,8 @@ bool admin_describe_load(struct client *client, struct arena *arena, struct brok
     }
     EACH(node, cluster.nodes) {
         struct broker_load load = {node->id};
-        const struct call call = {TO_NODE(node->id),
-                                  {API_DESCRIBE_LOAD, &describe_load_request_default},
-                                  &load.figures,
-                                  arena};
+        const struct call call = {
+            TO_NODE(node->id), {API_DESCRIBE_LOAD, request}, &load.figures, arena};
         if (!node->is_fenced && call_broker(client, &call, end)) {
             if (!client_check(client, load.figures.error_code, VIEW_NULL)) {
                 return false;
@@ -39,6 +44,20 @@ bool admin_describe_load(struct client *client, struct arena *arena, struct brok
     }
     loads->is_complete = loads->count == cluster.nodes.count;
     return true;
+}
+
+struct strings admin_node_users(struct client *client, struct arena *arena)
+{
+    const struct describe_load_request request = {.include_setup = true};
+    struct describe_load_response response;
+    const struct call call = {TO_ANY, {API_DESCRIBE_LOAD, &request}, &response, arena};
+    struct strings users = {0};
+    if (client_call_once(client, &call, client_retry_start(client).deadline)) {
+        EACH_FIELD(name, response.node_users) {
+            strings_add(arena, &users, text_of(arena, *name));
+        }
+    }
+    return users;
 }
 
 static void merge_equal_names(struct delayed_topics *topics)

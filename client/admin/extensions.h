@@ -33,12 +33,20 @@ struct group_rebalance {
     const char *reason; /* null: unknown */
 };
 
-/* The next two give each unfenced broker ADMIN_BROKER_WAIT_MS, and all ADMIN_BROKERS_WAIT_MS. */
+/* A request to all brokers gives each ADMIN_BROKER_WAIT_MS, and all ADMIN_BROKERS_WAIT_MS. */
 enum { ADMIN_BROKER_WAIT_MS = 2000, ADMIN_BROKERS_WAIT_MS = 8000 };
 
 /* The load of each broker that responds. */
 MUST_USE bool admin_describe_load(struct client *client, struct arena *arena,
                                   struct broker_loads *loads);
+
+/* The same with the optional sections of the request. */
+MUST_USE bool admin_describe_load_with(struct client *client, struct arena *arena,
+                                       const struct describe_load_request *request,
+                                       struct broker_loads *loads);
+
+/* The SCRAM users as which one of the brokers logs in to other nodes; none if that is unknown. */
+struct strings admin_node_users(struct client *client, struct arena *arena);
 
 /* The topics that have waiting delayed records, and that the client may describe. */
 MUST_USE bool admin_list_delayed(struct client *client, struct arena *arena,

@@ -12,6 +12,7 @@ struct round {
     struct arena *arena;
     struct partition_offsets rows;
     int64_t timestamp;
+    bool reads_committed;
     uint64_t deadline;
     /* Sends one request for `batch` and stores the response with set_result. */
     bool (*send)(struct round *round, int32_t leader, struct partition_offsets batch);
@@ -140,8 +141,10 @@ static bool send_list_offsets(struct round *round, int32_t leader, struct partit
                                            [-ADMIN_LATEST_TIERED] = 9,
                                            [-ADMIN_EARLIEST_PENDING_UPLOAD] = 11};
     struct arena *arena = round->arena;
-    struct list_offsets_request request = {
-        .replica_id = -1, .timeout_ms = client_settings(round->client)->request_timeout_ms};
+    struct list_offsets_request request = {.replica_id = -1,
+                                           .isolation_level = round->reads_committed ? 1 : 0,
+                                           .timeout_ms =
+                                               client_settings(round->client)->request_timeout_ms};
     struct list_offsets_response response;
     EACH(row, batch) {
         struct list_offsets_request_list_offsets_topic *topic =
@@ -167,16 +170,30 @@ static bool send_list_offsets(struct round *round, int32_t leader, struct partit
     return true;
 }
 
+static bool list_offsets(struct round round, struct topic_partitions partitions,
+                         struct partition_offsets *offsets)
+{
+    EACH(key, partitions) {
+        *ARRAY_PUSH(round.arena, round.rows) = (struct partition_offset){*key, -1, -1};
+    }
+    *offsets = round.rows;
+    round.send = send_list_offsets;
+    return run_rounds(&round);
+}
+
 bool admin_list_offsets(struct client *client, struct arena *arena,
                         struct topic_partitions partitions, int64_t timestamp,
                         struct partition_offsets *offsets)
 {
-    *offsets = (struct partition_offsets){0};
-    EACH(key, partitions) {
-        *ARRAY_PUSH(arena, *offsets) = (struct partition_offset){*key, -1, -1};
-    }
-    struct round round = {client, arena, *offsets, timestamp, .send = send_list_offsets};
-    return run_rounds(&round);
+    return list_offsets((struct round){client, arena, .timestamp = timestamp}, partitions, offsets);
+}
+
+bool admin_list_stable_offsets(struct client *client, struct arena *arena,
+                               struct topic_partitions partitions,
+                               struct partition_offsets *offsets)
+{
+    const struct round round = {client, arena, .timestamp = ADMIN_LATEST, .reads_committed = true};
+    return list_offsets(round, partitions, offsets);
 }
 
 static bool send_delete_records(struct round *round, int32_t leader, struct partition_offsets batch)

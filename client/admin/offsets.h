@@ -32,6 +32,11 @@ MUST_USE bool admin_list_offsets(struct client *client, struct arena *arena,
                                  struct topic_partitions partitions, int64_t timestamp,
                                  struct partition_offsets *offsets);
 
+/* The same for the last stable offsets. */
+MUST_USE bool admin_list_stable_offsets(struct client *client, struct arena *arena,
+                                        struct topic_partitions partitions,
+                                        struct partition_offsets *offsets);
+
 /* Deletes the records before each offset (-1: the high watermark) of the sorted partitions, and
  * replaces the offset with the new log start offset. */
 MUST_USE bool admin_delete_records(struct client *client, struct arena *arena,

@@ -88,6 +88,9 @@ static void add_own_partition(const struct consumer *consumer, const char *topic
         topic = added->topic;
         *added = *old;
         added->topic = topic;
+    } else if (consumer->subscription.start_of != NULL) {
+        added->position =
+            consumer->subscription.start_of(consumer->subscription.context, topic, index);
     } else if (consumer->subscription.offset >= 0) {
         added->position = consumer->subscription.offset;
     } else if (consumer->has_assignment && consumer->settings.reset_timestamp == RESET_LATEST) {

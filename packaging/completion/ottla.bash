@@ -51,6 +51,8 @@ _ottla() {
     _ottla_offer < <(grep -oE '^ +(-., )?--[a-z.-]+' <<<"$help" | grep -oE -e '--.*' | sort -u)
   elif [[ $previous == --topic || $previous == --group ]]; then
     _ottla_offer < <(_ottla_names "${previous#--}")
+  elif [[ $previous == --profile || ($command == profile && $COMP_CWORD == 3) ]]; then
+    _ottla_offer < <(ottla profile list --json | sed -n 's/^ *"profile": "\(.*\)",$/\1/p')
   elif [[ $command != mirror && $previous =~ ^--(from|to|before)$ ]]; then
     _ottla_offer < <(printf '%s\n' first last)
   elif [[ $COMP_CWORD == "$first" && $help == *$'\nCommands:'* ]]; then

@@ -9,7 +9,26 @@
 #include "cli/records/internal_record.h"
 #include "cli/records/line_parser.h"
 #include "cli/records/line_splitter.h"
+#include "cli/records/record_format.h"
+#include "client/util/units.h"
 #include "base/base64.h"
+
+static inline void write_nothing(FILE *out, struct view bytes)
+{
+    assert(out != NULL && bytes.data == NULL);
+}
+
+static inline void check_format_and_size(const char *text)
+{
+    int64_t size = 0;
+    assert(!units_parse_bytes(text, &size) || size >= 0);
+    if (record_format_check(text) == NULL) {
+        char sink[64];
+        FILE *out = fmemopen(sink, sizeof sink, "w");
+        record_format_write(out, text, &(struct consumed){.topic = "t"}, write_nothing);
+        fclose(out);
+    }
+}
 
 /* All results of splitting the bytes, when they arrive in pieces of this size. */
 static inline struct buffer split_lines(struct view bytes, size_t piece)
@@ -43,6 +62,7 @@ static inline void check_record_parsers(struct view bytes)
     assert(base64_decode(&arena, buffer_view(&whole), &decoded) && view_equal(decoded, bytes));
     buffer_free(&whole);
     buffer_free(&pieces);
+    check_format_and_size(text_of(&arena, bytes));
     struct position position;
     assert(position_parse(&arena, text_of(&arena, bytes), 1000, &position) != NULL ||
            position.kind != POSITION_TIME || position.value >= 0);

@@ -1,0 +1,108 @@
+/* Each broker is contacted at its advertised address, as a client would contact it. */
+#include "client/admin/doctor/facts.h"
+
+#include <assert.h>
+
+#include "client/admin/backups/backups.h"
+#include "client/admin/cluster.h"
+#include "io/clock.h"
+
+static const char *last_failure(const struct client *client, struct arena *arena)
+{
+    assert(client_failure(client).code != KAFKA_NONE);
+    return text_of(arena, view_text(client_failure(client).message));
+}
+
+/* Null, or why the load lacks something. Kafka closes the connection at DescribeLoad. */
+static const char *read_load(struct client *client, struct arena *arena,
+                             struct broker_facts *broker)
+{
+    const struct describe_load_request request = {.include_history = true, .include_setup = true};
+    struct describe_load_response load;
+    const struct call call = {
+        TO_NODE(broker->node.id), {API_DESCRIBE_LOAD, &request}, &load, arena};
+    const char *is_other = "This is Apache Kafka or an older Ottla.";
+    if (!client_call_once(client, &call, client_retry_start(client).deadline)) {
+        return client_failure(client).code == KAFKA_NETWORK_EXCEPTION ? is_other
+                                                                      : last_failure(client, arena);
+    }
+    broker->load = load;
+    if (load.error_code == KAFKA_NONE && !load.has_sections) {
+        return is_other;
+    }
+    return load.listeners_count > 0 ? NULL
+                                    : "They need Describe and DescribeConfigs on the cluster.";
+}
+
+static void ask_broker(struct client *client, struct arena *arena, struct broker_facts *broker)
+{
+    const struct client_config *settings = client_settings(client);
+    const struct topic_partitions none = {0};
+    assert(!broker->node.is_fenced);
+    if (settings->end_ms != 0 && clock_monotonic_ms() >= settings->end_ms) {
+        broker->unknown = "The time for the checks ran out.";
+    } else if (!admin_probe_broker(client, arena, broker->node.id, settings->api_timeout_ms)) {
+        broker->unreachable = last_failure(client, arena);
+    } else {
+        bool has_dirs = admin_describe_logs(client, arena, broker->node.id, &none, &broker->dirs);
+        const char *no_dirs = has_dirs ? NULL : last_failure(client, arena);
+        const char *no_load = read_load(client, arena, broker);
+        broker->unknown = no_load != NULL ? no_load : no_dirs;
+    }
+}
+
+static void ask_for_backups(struct client *client, struct arena *arena, struct cluster_facts *facts)
+{
+    struct list_backups_response response;
+    assert(facts->backups == BACKUPS_UNKNOWN);
+    if (!admin_list_backups(client, arena, &response)) {
+        facts->backups = BACKUPS_FAILED;
+        facts->backup_failure = last_failure(client, arena);
+        return;
+    }
+    facts->backups = response.url.data != NULL ? BACKUPS_LISTED : BACKUPS_NO_STORE;
+    EACH_FIELD(backup, response.backups) {
+        if (backup->is_own && backup->time_ms > facts->last_backup_ms) {
+            facts->last_backup_ms = backup->time_ms;
+        }
+    }
+}
+
+bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
+                   struct cluster_facts *facts)
+{
+    struct cluster_info cluster;
+    struct quorum_description quorum;
+    assert(wait_ms >= 0);
+    *facts = (struct cluster_facts){clock_wall_ms()};
+    if ((!admin_describe_cluster(client, arena, true, &cluster) &&
+         (client_failure(client).code != KAFKA_UNSUPPORTED_VERSION ||
+          !admin_describe_cluster(client, arena, false, &cluster))) ||
+        !client_fetch_topics(client, NULL, arena, &facts->topics)) {
+        return false;
+    }
+    struct client_config *settings = client_settings(client);
+    const struct client_config saved = *settings;
+    bool has_setup = false;
+    bool has_dirs = false;
+    settings->api_timeout_ms = wait_ms;
+    settings->is_quiet = true;
+    EACH(node, cluster.nodes) {
+        struct broker_facts *broker = ARRAY_PUSH(arena, facts->brokers);
+        broker->node = *node;
+        if (!node->is_fenced) {
+            ask_broker(client, arena, broker);
+        }
+        has_setup |= broker->load.listeners_count > 0;
+        has_dirs |= broker->dirs.count > 0;
+    }
+    if (has_dirs && cluster.nodes.count > 1 && admin_describe_quorum(client, arena, &quorum)) {
+        facts->voter_count = quorum.voters.count;
+    }
+    settings->api_timeout_ms = saved.api_timeout_ms; /* the store may be far away */
+    if (has_setup) {
+        ask_for_backups(client, arena, facts);
+    }
+    *settings = saved;
+    return true;
+}

@@ -1,0 +1,33 @@
+/* The state of a cluster that `ottla doctor` judges. */
+#ifndef OTTLA_CLIENT_ADMIN_DOCTOR_FACTS_H
+#define OTTLA_CLIENT_ADMIN_DOCTOR_FACTS_H
+
+#include "client/admin/log_dirs.h"
+#include "messages/extensions.h"
+
+struct broker_facts {
+    struct node_info node;
+    const char *unreachable;            /* null, or why its advertised address does not respond */
+    struct log_dir_infos dirs;          /* without their logs; none if they are unknown */
+    struct describe_load_response load; /* with history and setup, if it has_sections */
+    const char *unknown;                /* null, or why some of these two is missing */
+};
+
+struct cluster_facts {
+    int64_t now_ms;
+    struct {
+        struct broker_facts *items;
+        int32_t count;
+    } brokers; /* sorted by id */
+    struct topic_infos topics;
+    int32_t voter_count; /* 0: unknown */
+    enum { BACKUPS_UNKNOWN, BACKUPS_NO_STORE, BACKUPS_FAILED, BACKUPS_LISTED } backups;
+    const char *backup_failure;
+    int64_t last_backup_ms; /* of this cluster; 0: none */
+};
+
+/* Fails only if the brokers or the topics cannot be listed. Each further request gets `wait_ms`. */
+MUST_USE bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
+                            struct cluster_facts *facts);
+
+#endif

@@ -1,0 +1,449 @@
+/* An error affects clients now or within hours, and a warning at the next failure. The figures come
+ * from the network, so they are compared as doubles, which cannot overflow. */
+#include "client/admin/doctor/findings.h"
+
+#include <assert.h>
+#include <string.h>
+
+#define HOUR_MS 3600000.0
+#define DAY_MS (24 * HOUR_MS)
+
+enum {
+    NAMED_TOPICS = 5,
+    DISK_WARNING_PERCENT = 85,
+    DISK_ERROR_PERCENT = 95,
+    TREND_MIN_MS = 10 * 60000,
+    SYNC_WINDOW_MS = 10 * 60000,
+    SYNC_MIN_COUNT = 20,
+    SLOW_SYNC_MS = 50,
+    CERTIFICATE_WARNING_DAYS = 21,
+};
+
+struct exam {
+    struct arena *arena;
+    const struct cluster_facts *facts;
+    const struct broker_facts *broker; /* the subject of new findings; null: the cluster */
+    struct findings found;
+};
+
+static void report(struct exam *exam, enum severity severity, const char *check,
+                   const char *problem, const char *remedy)
+{
+    struct finding *same = NULL;
+    assert(severity < SEVERITY_COUNT && problem[0] != '\0' && remedy[0] != '\0');
+    assert(strstr(DOCTOR_CHECKS, check) != NULL);
+    EACH(finding, exam->found) {
+        same = finding->severity == severity && strcmp(finding->problem, problem) == 0 ? finding
+                                                                                       : same;
+    }
+    if (same == NULL) {
+        same = ARRAY_PUSH(exam->arena, exam->found);
+        *same = (struct finding){severity, check, problem, remedy};
+    }
+    if (exam->broker != NULL && !ints_contain(same->brokers, exam->broker->node.id)) {
+        ints_add(exam->arena, &same->brokers, exam->broker->node.id);
+    }
+}
+
+static const char *span_of(const struct exam *exam, double ms)
+{
+    return ms >= 2 * DAY_MS    ? text_format(exam->arena, "%.0f days", ms / DAY_MS)
+           : ms >= 2 * HOUR_MS ? text_format(exam->arena, "%.0f hours", ms / HOUR_MS)
+                               : text_format(exam->arena, "%.0f min", ms / 60000);
+}
+
+/* Brokers ------------------------------------------------------------------------------------- */
+
+static void check_address(struct exam *exam)
+{
+    const struct node_info *node = &exam->broker->node;
+    const char *address = text_format(exam->arena, "%s:%d", node->address.host, node->address.port);
+    assert(!node->is_fenced);
+    if (exam->broker->unreachable != NULL) {
+        report(
+            exam, SEVERITY_ERROR, "address",
+            text_format(
+                exam->arena,
+                "The advertised address %s cannot be reached, so this broker was not checked. %s",
+                address, exam->broker->unreachable),
+            "If the broker runs, set advertised.listeners to an address that clients can resolve "
+            "and reach, and open or publish that port.");
+    }
+    EACH(other, exam->facts->brokers) {
+        if (other != exam->broker && !other->node.is_fenced &&
+            other->node.address.port == node->address.port &&
+            strcmp(other->node.address.host, node->address.host) == 0) {
+            report(exam, SEVERITY_ERROR, "address",
+                   text_format(exam->arena, "Several brokers advertise %s.", address),
+                   "Give each broker its own address in advertised.listeners. Only the bootstrap "
+                   "address may be shared.");
+        }
+    }
+}
+
+static void check_listener(struct exam *exam,
+                           const struct describe_load_response_listener *listener)
+{
+    struct arena *arena = exam->arena;
+    const char *name = text_of(arena, listener->name);
+    const char *remedy = text_starts_with(name, "ottla.")
+                             ? "Set ottla.http.listener.name to a SASL_SSL listener, or bind the "
+                               "port to 127.0.0.1. See docs/console.md."
+                         : text_starts_with(name, "MQTT_")
+                             ? "Use tls:// or wss://, and set ottla.mqtt.listener.name to a "
+                               "listener with a login. See docs/mqtt.md."
+                             : "Use SASL_SSL, or SSL with ssl.client.auth=required, unless only "
+                               "trusted machines can reach the port. See docs/security.md.";
+    double left_ms = (double)listener->certificate_end_ms - (double)exam->facts->now_ms;
+    if (listener->has_tls && left_ms < CERTIFICATE_WARNING_DAYS * DAY_MS) {
+        report(
+            exam, left_ms < DAY_MS ? SEVERITY_ERROR : SEVERITY_WARNING, "certificate",
+            left_ms <= 0 ? text_format(arena, "A certificate of listener %s has expired.", name)
+                         : text_format(arena, "A certificate of listener %s expires in %s.", name,
+                                       span_of(exam, left_ms)),
+            "Renew it and replace the key store's file. The broker reloads it without a restart.");
+    }
+    if (!listener->is_loopback && !(listener->has_login && listener->has_tls)) {
+        report(exam, SEVERITY_WARNING, "listener",
+               text_format(arena, "Listener %s accepts connections from the network without %s.",
+                           name,
+                           listener->has_login ? "TLS"
+                           : listener->has_tls ? "a login"
+                                               : "a login or TLS"),
+               remedy);
+    }
+    if (!listener->is_loopback && listener->advertises_loopback) {
+        report(exam, SEVERITY_WARNING, "address",
+               text_format(arena,
+                           "Listener %s advertises a loopback address, which clients on other "
+                           "machines or in other containers cannot use.",
+                           name),
+               "Set advertised.listeners to a name that those clients can reach.");
+    }
+}
+
+static const char free_space_remedy[] =
+    "Lower retention.ms or retention.bytes of the largest topics (ottla topic list), enlarge the "
+    "volume, or add a broker and run: ottla cluster rebalance";
+
+static void check_directory(struct exam *exam, const struct log_dir_info *dir)
+{
+    if (dir->error_code != KAFKA_NONE) {
+        report(exam, SEVERITY_ERROR, "disk",
+               text_format(exam->arena, "The data directory %s is offline.", dir->path),
+               "The broker's log has the cause. Repair or replace the disk, and restart the "
+               "broker. See docs/data-directories.md.");
+    } else if (dir->total_bytes > 0 && dir->usable_bytes >= 0) {
+        double percent = 100 - 100 * (double)dir->usable_bytes / (double)dir->total_bytes;
+        if (percent >= DISK_WARNING_PERCENT) {
+            report(exam, percent >= DISK_ERROR_PERCENT ? SEVERITY_ERROR : SEVERITY_WARNING, "disk",
+                   text_format(exam->arena, "The file system of %s is %.0f %% full.", dir->path,
+                               percent),
+                   free_space_remedy);
+        }
+    }
+}
+
+static double between(int64_t earlier, int64_t later)
+{
+    return (double)later - (double)earlier;
+}
+
+static void check_history(struct exam *exam, const struct describe_load_response_sample *first,
+                          const struct describe_load_response_sample *last)
+{
+    assert(first < last);
+    double span_ms = between(first->time_ms, last->time_ms);
+    double growth = between(last->disk_free_bytes, first->disk_free_bytes);
+    /* In the first half, retention has usually not begun to delete. */
+    if (span_ms >= TREND_MIN_MS && last->disk_free_bytes >= 0 &&
+        first->disk_size_bytes == last->disk_size_bytes &&
+        last->disk_free_bytes < last->disk_size_bytes / 2 &&
+        (double)last->disk_free_bytes * span_ms < growth * DAY_MS) {
+        report(exam, SEVERITY_WARNING, "disk",
+               text_format(exam->arena, "At the rate of the last %s, a disk is full in %s.",
+                           span_of(exam, span_ms),
+                           span_of(exam, (double)last->disk_free_bytes * span_ms / growth)),
+               free_space_remedy);
+    }
+    while (between(first->time_ms, last->time_ms) > SYNC_WINDOW_MS) {
+        first++;
+    }
+    assert(first <= last);
+    double syncs = between(first->syncs, last->syncs);
+    double total_ms = between(first->sync_us, last->sync_us) / 1000;
+    if (syncs >= SYNC_MIN_COUNT && total_ms > syncs * SLOW_SYNC_MS) {
+        report(exam, SEVERITY_WARNING, "sync",
+               text_format(exam->arena,
+                           "A journal write and sync takes %.0f ms on average, and producers with "
+                           "acks=all wait for it.",
+                           total_ms / syncs),
+               "Use a local SSD or a volume with more IOPS and throughput, and keep other programs "
+               "off that disk.");
+    }
+}
+
+static void check_broker(struct exam *exam)
+{
+    const struct broker_facts *broker = exam->broker;
+    assert(broker != NULL);
+    if (broker->node.is_fenced) {
+        report(exam, SEVERITY_ERROR, "broker",
+               "Registered, but fenced: stopped, or cut off from the active controller.",
+               "Start the broker, or read its log. If it is gone for good, run ottla cluster drain "
+               "ID, then kafka-cluster unregister.");
+        return;
+    }
+    check_address(exam);
+    EACH(dir, broker->dirs) {
+        check_directory(exam, dir);
+    }
+    EACH_FIELD(listener, broker->load.listeners) {
+        check_listener(exam, listener);
+    }
+    if (broker->load.history_count > 1) {
+        check_history(exam, broker->load.history,
+                      &broker->load.history[broker->load.history_count - 1]);
+    }
+    if (broker->unknown != NULL) {
+        report(exam, SEVERITY_SKIPPED, "broker",
+               text_format(exam->arena,
+                           "Not all checks of disks, listeners, certificates and backups ran. %s",
+                           broker->unknown),
+               "Run ottla doctor as an administrator, against brokers of this release.");
+    }
+}
+
+/* Partitions ---------------------------------------------------------------------------------- */
+
+typedef bool partition_test(const struct cluster_facts *facts,
+                            const struct partition_info *partition);
+
+static bool is_offline(const struct cluster_facts *facts, const struct partition_info *partition)
+{
+    (void)facts;
+    return partition->leader < 0;
+}
+
+static bool is_under_replicated(const struct cluster_facts *facts,
+                                const struct partition_info *partition)
+{
+    return !is_offline(facts, partition) && partition->isr.count < partition->replicas.count;
+}
+
+static bool has_one_replica(const struct cluster_facts *facts,
+                            const struct partition_info *partition)
+{
+    return facts->brokers.count > 1 && partition->replicas.count == 1;
+}
+
+static bool has_two_replicas(const struct cluster_facts *facts,
+                             const struct partition_info *partition)
+{
+    (void)facts;
+    return partition->replicas.count == 2;
+}
+
+/* Null if it has none. */
+static const char *rack_of(const struct cluster_facts *facts, int32_t id)
+{
+    EACH(broker, facts->brokers) {
+        if (broker->node.id == id) {
+            return broker->node.rack;
+        }
+    }
+    return NULL;
+}
+
+static bool depends_on_one_rack(const struct cluster_facts *facts,
+                                const struct partition_info *partition)
+{
+    EACH(id, partition->replicas) {
+        const char *rack = rack_of(facts, *id);
+        int32_t inside = 0;
+        EACH(other, partition->replicas) {
+            const char *other_rack = rack_of(facts, *other);
+            inside += rack != NULL && other_rack != NULL && strcmp(rack, other_rack) == 0;
+        }
+        if (partition->replicas.count > 2 && 2 * inside >= partition->replicas.count) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reports the finding with the topics that have such a partition, if there are any. */
+static void check_topics(struct exam *exam, partition_test *applies, struct finding finding)
+{
+    struct strings names = {0};
+    int32_t count = 0;
+    assert(exam->broker == NULL);
+    EACH(topic, exam->facts->topics) {
+        bool is_affected = false;
+        EACH(partition, topic->partitions) {
+            is_affected = is_affected || applies(exam->facts, partition);
+        }
+        if (is_affected && count++ < NAMED_TOPICS) {
+            strings_add(exam->arena, &names, topic->name);
+        }
+    }
+    if (count > 0) {
+        const char *more = count > names.count
+                               ? text_format(exam->arena, " and %d more", count - names.count)
+                               : "";
+        report(exam, finding.severity, finding.check,
+               text_format(exam->arena, "%s: %s%s.", finding.problem,
+                           strings_join(exam->arena, names, ", "), more),
+               finding.remedy);
+    }
+}
+
+static void check_replication(struct exam *exam)
+{
+    const struct cluster_facts *facts = exam->facts;
+    const char *raise = text_format(
+        exam->arena, "%s default.replication.factor=3, and run: ottla topic alter TOPIC -r 3",
+        facts->brokers.count < 3 ? "Add a third broker, set" : "Set");
+    check_topics(exam, is_offline,
+                 (struct finding){SEVERITY_ERROR, "partitions",
+                                  "Topics with partitions that have no leader",
+                                  "Start the brokers of their replicas; a majority must run. To "
+                                  "see them, run: ottla topic describe TOPIC"});
+    check_topics(exam, is_under_replicated,
+                 (struct finding){SEVERITY_WARNING, "partitions",
+                                  "Topics with replicas that are not in sync",
+                                  "This passes after a restart or a reassignment. If it stays, "
+                                  "read the log of the broker that is missing from the ISR."});
+    check_topics(exam, has_two_replicas,
+                 (struct finding){SEVERITY_WARNING, "replicas",
+                                  "Topics with two replicas, which need both for a Raft majority "
+                                  "and so tolerate no failure",
+                                  raise});
+    check_topics(exam, has_one_replica,
+                 (struct finding){SEVERITY_WARNING, "replicas",
+                                  "Topics with one replica, whose records are lost with its disk",
+                                  raise});
+    if (facts->brokers.count == 1) {
+        report(exam, SEVERITY_WARNING, "replicas",
+               "The cluster has one broker, so nothing is replicated.",
+               "Run three brokers if the service must outlive a machine. See docs/operations.md.");
+    } else if (facts->voter_count == 1 || facts->voter_count == 2) {
+        report(exam, SEVERITY_WARNING, "quorum",
+               "The metadata quorum has fewer than three voters, so it tolerates no failure.",
+               "Run three controllers; kafka-metadata-quorum add-controller adds one to a dynamic "
+               "quorum.");
+    }
+}
+
+static void check_racks(struct exam *exam)
+{
+    const char *spread = "Spread the brokers over three racks or zones, set broker.rack on each, "
+                         "and run: ottla cluster rebalance";
+    struct strings racks = {0};
+    bool lacks_rack = false;
+    assert(exam->facts->brokers.count > 1);
+    EACH(broker, exam->facts->brokers) {
+        exam->broker = broker;
+        if (broker->node.rack == NULL || broker->node.rack[0] == '\0') {
+            lacks_rack = true;
+            report(exam, SEVERITY_WARNING, "racks",
+                   "broker.rack is not set, so all replicas of a partition may share a rack.",
+                   spread);
+        } else if (!strings_contain(racks, broker->node.rack)) {
+            strings_add(exam->arena, &racks, broker->node.rack);
+        }
+    }
+    exam->broker = NULL;
+    if (racks.count == 1 && !lacks_rack) {
+        report(exam, SEVERITY_WARNING, "racks",
+               text_format(exam->arena, "All brokers are in rack %s.", racks.items[0]), spread);
+    } else {
+        check_topics(exam, depends_on_one_rack,
+                     (struct finding){
+                         SEVERITY_WARNING, "racks", "Topics that lose their majority with one rack",
+                         racks.count < 3
+                             ? spread
+                             : "Use an odd replication factor, and run: ottla cluster rebalance"});
+    }
+}
+
+/* Backups ------------------------------------------------------------------------------------- */
+
+static void check_backups(struct exam *exam)
+{
+    const struct cluster_facts *facts = exam->facts;
+    int64_t interval_ms = 0;
+    EACH(broker, facts->brokers) {
+        interval_ms = broker->load.backup_interval_ms > interval_ms
+                          ? broker->load.backup_interval_ms
+                          : interval_ms;
+    }
+    double age_ms = between(facts->last_backup_ms, facts->now_ms);
+    const char *remedy = interval_ms > 0
+                             ? "To see whether the scheduled backups fail, run: ottla backup status"
+                             : "Run ottla backup create, and set ottla.backup.interval.ms.";
+    if (facts->backups == BACKUPS_NO_STORE) {
+        report(exam, SEVERITY_WARNING, "backup",
+               "There is no backup, because no remote store is configured.",
+               "Set ottla.remote.url and ottla.backup.interval.ms. See docs/backup.md.");
+    } else if (facts->backups == BACKUPS_FAILED) {
+        assert(facts->backup_failure != NULL);
+        report(
+            exam, SEVERITY_ERROR, "backup",
+            text_format(exam->arena, "The backups cannot be listed: %s", facts->backup_failure),
+            "Check ottla.remote.url, its credentials, and that the brokers can reach the store.");
+    } else if (facts->backups == BACKUPS_LISTED && facts->last_backup_ms == 0) {
+        report(exam, SEVERITY_WARNING, "backup", "The store has no backup of this cluster.",
+               remedy);
+    } else if (facts->backups == BACKUPS_LISTED &&
+               age_ms > 2 * (interval_ms > 0 ? (double)interval_ms : DAY_MS)) {
+        report(exam, SEVERITY_WARNING, "backup",
+               text_format(exam->arena, "The newest backup is %s old.", span_of(exam, age_ms)),
+               remedy);
+    }
+}
+
+struct findings doctor_examine(struct arena *arena, const struct cluster_facts *facts)
+{
+    struct exam exam = {arena, facts};
+    struct findings sorted = {0};
+    EACH(broker, facts->brokers) {
+        exam.broker = broker;
+        check_broker(&exam);
+    }
+    exam.broker = NULL;
+    check_replication(&exam);
+    if (facts->brokers.count > 1) {
+        check_racks(&exam);
+    }
+    check_backups(&exam);
+    for (enum severity severity = 0; severity < SEVERITY_COUNT; severity++) {
+        EACH(finding, exam.found) {
+            if (finding->severity == severity) {
+                *ARRAY_PUSH(arena, sorted) = *finding;
+            }
+        }
+    }
+    assert(sorted.count == exam.found.count);
+    return sorted;
+}
+
+const char *doctor_severity_name(enum severity severity)
+{
+    static const char *const names[SEVERITY_COUNT] = {"error", "warning", "skipped"};
+    assert(severity < SEVERITY_COUNT);
+    return names[severity];
+}
+
+json_t *doctor_json(struct findings findings)
+{
+    json_t *items = json_array();
+    EACH(finding, findings) {
+        json_array_append_new(
+            items,
+            json_pack("{sssssososs}", "severity", doctor_severity_name(finding->severity), "check",
+                      finding->check, "brokers", json_of_ints(finding->brokers), "problem",
+                      json_of_string(finding->problem), "remedy", finding->remedy));
+    }
+    return items;
+}
