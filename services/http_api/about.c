@@ -6,6 +6,7 @@
 #include "client/admin/acls.h"
 #include "services/http_api/handlers.h"
 #include "messages/describe_cluster.h"
+#include "services/schema_registry/registry.h"
 
 json_t *api_get_openapi(struct exchange *exchange)
 {
@@ -43,7 +44,30 @@ json_t *api_get_session(struct exchange *exchange)
             json_array_append_new(operations, json_string(binding_operations[i]));
         }
     }
-    return json_pack("{sosbssso}", "user", json_of_text(exchange->call->principal.user),
+    return json_pack("{sosbsssosb}", "user", json_of_text(exchange->call->principal.user),
                      "read_only", exchange->call->is_read_only, "version", OTTLA_VERSION,
-                     "cluster_operations", operations);
+                     "cluster_operations", operations, "external_registry",
+                     registry_has_external(exchange->call->service));
+}
+
+json_t *api_get_permissions(struct exchange *exchange)
+{
+    static const char *const types[] = {"TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID", NULL};
+    static const enum acl_resource resources[] = {ACL_TOPIC, ACL_GROUP, ACL_CLUSTER,
+                                                  ACL_TRANSACTIONAL_ID};
+    const char *type = api_query(exchange, "resource_type");
+    enum acl_resource resource =
+        resources[api_choice(exchange, "resource_type", type != NULL ? type : "", types, 0)];
+    struct view name = view_text(api_query(exchange, "resource_name"));
+    if (!api_ready(exchange)) {
+        return NULL;
+    }
+    json_t *operations = json_array();
+    for (enum acl_operation each = ACL_READ; binding_operations[each] != NULL; each++) {
+        if (exchange->call->authorize(exchange->call, NULL, each, resource,
+                                      resource == ACL_CLUSTER ? ACL_CLUSTER_NAME : name)) {
+            json_array_append_new(operations, json_string(binding_operations[each]));
+        }
+    }
+    return json_pack("{so}", "operations", operations);
 }

@@ -69,7 +69,9 @@ json_t *api_get_cluster(struct exchange *exchange)
         return NULL;
     }
     struct partition_counts counts = {0};
+    int internal_count = 0;
     EACH(topic, topics) {
+        internal_count += topic->is_internal;
         partition_counts_add(&counts, topic);
     }
     json_t *brokers = json_array();
@@ -80,9 +82,10 @@ json_t *api_get_cluster(struct exchange *exchange)
         is_healthy = add_state(exchange, node, may_describe, broker) && is_healthy;
         json_array_append_new(brokers, broker);
     }
-    return json_pack("{sosbsisisisiso}", "id", json_of_string(cluster.id), "healthy", is_healthy,
-                     "topics", topics.count, "partitions", counts.all, "under_replicated",
-                     counts.under_replicated, "offline", counts.offline, "brokers", brokers);
+    return json_pack("{sosbsisisisisiso}", "id", json_of_string(cluster.id), "healthy", is_healthy,
+                     "topics", topics.count, "internal_topics", internal_count, "partitions",
+                     counts.all, "under_replicated", counts.under_replicated, "offline",
+                     counts.offline, "brokers", brokers);
 }
 
 static void add_replicas(json_t *nodes, const struct quorum_description *quorum,

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "client/util/units.h"
 #include "services/http_api/handlers.h"
 #include "client/util/text.h"
 
@@ -21,10 +22,28 @@ struct props api_settings(struct exchange *exchange, json_t *object, struct stri
                                ? text_number(exchange->arena, json_integer_value(value))
                            : json_is_boolean(value) ? (json_is_true(value) ? "true" : "false")
                                                     : api_string(exchange, value, key);
-        *ARRAY_PUSH(exchange->arena, settings) =
-            (struct prop){key, text}; /* the keys are distinct */
+        *ARRAY_PUSH(exchange->arena, settings) = (struct prop){
+            key, units_resolve(exchange->arena, key, text)}; /* the keys are distinct */
     }
     return settings;
+}
+
+json_t *api_note_ignored(struct exchange *exchange, int resource_type, struct props settings,
+                         json_t *result)
+{
+    json_t *ignored = json_array();
+    assert(json_is_object(result));
+    EACH(setting, settings) {
+        const char *status = exchange->call->describe_setting(resource_type, setting->key).status;
+        if (status != NULL && strcmp(status, "ignored") == 0) {
+            json_array_append_new(ignored, json_of_string(setting->key));
+        }
+    }
+    if (json_array_size(ignored) > 0) {
+        json_object_set(result, "ignored", ignored);
+    }
+    json_decref(ignored);
+    return result;
 }
 
 /* The resource's name in the protocol, or null. */
@@ -61,11 +80,15 @@ static json_t *get(struct exchange *exchange, enum admin_resource type)
     assert(configs.count == 1);
     json_t *items = json_array();
     EACH(entry, configs.items->entries) {
+        struct setting_info info = exchange->call->describe_setting(type, entry->name);
         json_array_append_new(items,
-                              json_pack("{sososssbsb}", "name", json_of_string(entry->name),
+                              json_pack("{sososssbsbsososo}", "name", json_of_string(entry->name),
                                         "value", json_of_string(entry->value), "source",
                                         admin_config_source_name(entry->source), "sensitive",
-                                        entry->is_sensitive, "read_only", entry->is_read_only));
+                                        entry->is_sensitive, "read_only", entry->is_read_only,
+                                        "status", json_of_string(info.status), "description",
+                                        json_of_string(info.description), "allowed",
+                                        json_of_string(info.allowed)));
     }
     return json_pack("{so}", "items", items);
 }
@@ -98,7 +121,7 @@ static json_t *change(struct exchange *exchange, enum admin_resource type)
     }
     return name != NULL &&
                    admin_alter_config(exchange->client, exchange->arena, type, name, set, deleted)
-               ? json_object()
+               ? api_note_ignored(exchange, type, set, json_object())
                : NULL;
 }
 

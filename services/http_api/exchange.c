@@ -259,20 +259,34 @@ bool api_page_details(struct exchange *exchange, const struct page *page)
     return has_details;
 }
 
+bool page_matches(const struct page *page, const char *name)
+{
+    return page->search == NULL || strcasestr(name, page->search) != NULL;
+}
+
+const char *page_rank(const struct page *page, int64_t figure, const char *name)
+{
+    assert(figure >= -1);
+    return text_format(page->exchange->arena, "%019" PRIu64 ".%s",
+                       (uint64_t)INT64_MAX - (uint64_t)figure, name);
+}
+
 bool page_takes(struct page *page, const char *name)
 {
-    if (page->search != NULL && strcasestr(name, page->search) == NULL) {
-        return false;
-    }
+    return page_matches(page, name) && page_takes_key(page, name);
+}
+
+bool page_takes_key(struct page *page, const char *key)
+{
     page->total++;
-    if (page->after != NULL && strcmp(name, page->after) <= 0) {
+    if (page->after != NULL && strcmp(key, page->after) <= 0) {
         return false;
     }
     /* Without memory the page ends early. Its first item is always taken. */
     size_t count = json_array_size(page->items);
     page->has_more = page->has_more || (int64_t)count >= page->limit ||
-                     (count > 0 && !api_hold(page->exchange, API_ITEM_BYTES + 2 * strlen(name)));
-    page->last = page->has_more ? page->last : name;
+                     (count > 0 && !api_hold(page->exchange, API_ITEM_BYTES + 2 * strlen(key)));
+    page->last = page->has_more ? page->last : key;
     return !page->has_more;
 }
 

@@ -104,6 +104,21 @@ bool api_page_details(struct exchange *exchange, const struct page *page);
 bool page_takes(struct page *page, const char *name);
 void page_add(struct page *page, json_t *item);
 
+/* Whether the name matches the search. */
+bool page_matches(const struct page *page, const char *name);
+
+/* An item of a list that may be sorted by a figure. */
+struct ranked {
+    const char *key; /* its name, or the result of page_rank */
+    int32_t index;
+};
+
+/* A key that sorts by the figure, the highest first and an unknown one last, then by name. */
+const char *page_rank(const struct page *page, int64_t figure, const char *name);
+
+/* page_takes for such a key, of an item that matches the search. */
+bool page_takes_key(struct page *page, const char *key);
+
 /* {"items", "total", "next"}. */
 json_t *page_finish(struct page *page);
 

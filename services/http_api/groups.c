@@ -7,42 +7,92 @@
 #include "services/http_api/handlers.h"
 #include "io/clock.h"
 
-/* Null for a group that cannot be described, or once the time for details is over. */
-static void add_details(struct exchange *exchange, const struct group_listing *group,
-                        uint64_t end_ms, json_t *item)
+enum { SORT_MS = 10000 };
+
+/* -1 for a group that cannot be described, or once the time for details is over. */
+struct group_figures {
+    int32_t members;
+    int64_t lag;
+};
+
+static struct group_figures figures_of(struct exchange *exchange, const struct group_listing *group,
+                                       uint64_t end_ms)
 {
+    struct group_figures figures = {-1, -1};
     struct group_status status;
     struct arena arena;
     array_arena_init(&arena);
-    bool is_known =
-        clock_monotonic_ms() < end_ms &&
-        admin_group_status(exchange->client, &arena, group->id, admin_group_type(group), &status);
-    json_object_set_new(item, "members",
-                        json_of_number(is_known ? status.group.members.count : -1));
-    json_object_set_new(item, "lag", json_of_number(is_known ? admin_total_lag(&status) : -1));
+    if (clock_monotonic_ms() < end_ms &&
+        admin_group_status(exchange->client, &arena, group->id, admin_group_type(group), &status)) {
+        figures = (struct group_figures){status.group.members.count, admin_total_lag(&status)};
+    }
     arena_free(&arena);
+    return figures;
+}
+
+/* `figures` may be null. */
+static json_t *summary_of(const struct group_listing *group, const struct group_figures *figures)
+{
+    json_t *item =
+        json_pack("{sosssoso}", "id", json_of_string(group->id), "type",
+                  admin_group_type_name(admin_group_type(group)), "protocol",
+                  json_of_string(group->protocol), "state", json_of_string(group->state));
+    if (figures != NULL) {
+        json_object_set_new(item, "members", json_of_number(figures->members));
+        json_object_set_new(item, "lag", json_of_number(figures->lag));
+    }
+    return item;
+}
+
+/* No request gives the lag of many groups, so each one that matches the search is described. */
+static json_t *list_by_lag(struct page *page, struct group_listings groups)
+{
+    struct exchange *exchange = page->exchange;
+    struct group_figures *figures = ARRAY_NEW(exchange->arena, groups.count, struct group_figures);
+    struct ranked *ranks = ARRAY_NEW(exchange->arena, groups.count, struct ranked);
+    uint64_t end_ms = api_limit_time(exchange, SORT_MS);
+    int32_t count = 0;
+    int32_t unsorted = 0;
+    assert(page->total == 0);
+    for (int32_t i = 0; i < groups.count; i++) {
+        if (page_matches(page, groups.items[i].id)) {
+            end_ms = atomic_load(&exchange->call->is_abandoned) ? 0 : end_ms;
+            figures[i] = figures_of(exchange, &groups.items[i], end_ms);
+            unsorted += figures[i].members < 0;
+            ranks[count++] =
+                (struct ranked){page_rank(page, figures[i].lag, groups.items[i].id), i};
+        }
+    }
+    array_sort(ranks, count, sizeof *ranks, array_compare_names);
+    EACH_OF(rank, ranks, count) {
+        if (page_takes_key(page, rank->key)) {
+            page_add(page, summary_of(&groups.items[rank->index], &figures[rank->index]));
+        }
+    }
+    json_t *result = page_finish_partial(page, groups.is_complete);
+    json_object_set_new(result, "unsorted", json_integer(unsorted));
+    return result;
 }
 
 json_t *api_list_groups(struct exchange *exchange)
 {
+    static const char *const orders[] = {"name", "lag", NULL};
     struct page page = api_page(exchange);
     bool has_details = api_page_details(exchange, &page);
+    bool is_by_lag = api_choice(exchange, "sort", api_query(exchange, "sort"), orders, 0) == 1;
     struct group_listings groups;
     if (!api_ready(exchange) ||
         !admin_list_groups(exchange->client, exchange->arena, false, &groups)) {
         return NULL;
     }
+    if (is_by_lag) {
+        return list_by_lag(&page, groups);
+    }
     uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
     EACH(group, groups) {
         if (page_takes(&page, group->id)) {
-            json_t *item =
-                json_pack("{sosssoso}", "id", json_of_string(group->id), "type",
-                          admin_group_type_name(admin_group_type(group)), "protocol",
-                          json_of_string(group->protocol), "state", json_of_string(group->state));
-            if (has_details) {
-                add_details(exchange, group, end_ms, item);
-            }
-            page_add(&page, item);
+            struct group_figures figures = figures_of(exchange, group, has_details ? end_ms : 0);
+            page_add(&page, summary_of(group, has_details ? &figures : NULL));
         }
     }
     return page_finish_partial(&page, groups.is_complete);
@@ -160,6 +210,41 @@ json_t *api_delete_group(struct exchange *exchange)
                    admin_delete_group(exchange->client, exchange->arena, exchange->name)
                ? json_object()
                : NULL;
+}
+
+json_t *api_delete_offsets(struct exchange *exchange)
+{
+    struct arena *arena = exchange->arena;
+    const char *topic = api_query(exchange, "topic");
+    struct group_status status;
+    struct partition_results results;
+    if (topic == NULL) {
+        api_complain(exchange, "\"topic\" is missing.");
+    }
+    if (!api_ready(exchange) || !admin_group_status(exchange->client, arena, exchange->name,
+                                                    GROUP_TYPE_CONSUMER, &status)) {
+        return NULL;
+    }
+    assert(topic != NULL);
+    if (!keep_topic(&status, topic)) {
+        return api_fail(exchange, KAFKA_RESOURCE_NOT_FOUND, "Group %s has no offsets in topic %s.",
+                        exchange->name, topic);
+    }
+    struct topic_partitions partitions = ADMIN_KEYS(arena, status.lags);
+    admin_sort_unique(&partitions);
+    if (status.group.type == GROUP_TYPE_SHARE
+            ? !admin_delete_share_offsets(exchange->client, arena, exchange->name,
+                                          (struct strings){&topic, 1}, &results)
+            : !admin_delete_offsets(exchange->client, arena, exchange->name, partitions,
+                                    &results)) {
+        return NULL;
+    }
+    EACH(result, results) {
+        if (!api_check(exchange, result->failure)) {
+            return NULL;
+        }
+    }
+    return json_object();
 }
 
 static void read_seek(struct exchange *exchange, struct group_seek *seek)

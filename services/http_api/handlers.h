@@ -5,7 +5,7 @@
 #include "services/http_api/exchange.h"
 
 /* about.c */
-api_handler api_get_openapi, api_get_session;
+api_handler api_get_openapi, api_get_session, api_get_permissions;
 
 /* activity.c, replay.c and trace.c */
 api_handler api_get_stats, api_list_delayed, api_get_rebalance, api_replay, api_trace;
@@ -29,7 +29,10 @@ api_handler api_read_records, api_produce_records;
 
 /* groups.c */
 api_handler api_list_groups, api_list_topic_groups, api_get_group, api_delete_group,
-    api_reset_group;
+    api_reset_group, api_delete_offsets;
+
+/* insight/ */
+api_handler api_get_doctor, api_get_held, api_get_history;
 
 /* transactions.c */
 api_handler api_list_transactions, api_get_transaction, api_abort_transaction;
@@ -55,6 +58,10 @@ bool api_may_describe_cluster(struct exchange *exchange);
 
 /* configs.c: reads an object of settings. Null values go to `deleted`, if that is not null. */
 struct props api_settings(struct exchange *exchange, json_t *object, struct strings *deleted);
+
+/* configs.c: adds "ignored" to the result if some settings of a resource have no effect. */
+json_t *api_note_ignored(struct exchange *exchange, int resource_type, struct props settings,
+                         json_t *result);
 
 /* topics.c: fails for an internal topic, whose partition count and records the coordinators rely
  * on. `change` completes "It cannot be". */

@@ -34,17 +34,29 @@ PARTITION = {"topic": TEXT, "partition": INT}
 ERROR = members(code=about(TEXT, "Kafka's name of the error, or one of the API."), message=TEXT)
 DETAILS = about(FLAG, "Adds figures that cost further requests; `limit` is then at most 200.")
 SETTING: Json = {"type": ["string", "integer", "boolean"]}
+IGNORED = about(array(TEXT), "The given settings that have no effect, if there are any.")
 PARTITION_LIST = about(TEXT, "Only these partitions, such as `0,3`.")
 
 
 def configs(owner: str) -> Json:
     """The operations on the settings of a topic, a broker or a group."""
-    entry = members(name=TEXT, value=nullable(TEXT), source=TEXT, sensitive=FLAG, read_only=FLAG)
+    entry = members(
+        name=TEXT,
+        value=nullable(TEXT),
+        source=TEXT,
+        sensitive=FLAG,
+        read_only=FLAG,
+        status=nullable(one_of("supported ignored rejected")),
+        description=nullable(TEXT),
+        allowed=about(nullable(TEXT), "Its range or its choices."),
+    )
     changes = mapping({"type": [*SETTING["type"], "null"]})
     return {
         "get": operation(f"The settings of {owner}, with their sources.", items(entry)),
         "patch": operation(
-            f"Changes settings of {owner}; null removes one.", takes=body(configs=changes)
+            f"Changes settings of {owner}; null removes one.",
+            members(ignored_=IGNORED),
+            takes=body(configs=changes),
         ),
     }
 
@@ -67,13 +79,20 @@ def cluster_paths() -> Json:
         id=TEXT,
         healthy=FLAG,
         topics=INT,
+        internal_topics=about(INT, "A part of `topics`."),
         partitions=INT,
         under_replicated=INT,
         offline=INT,
         brokers=array(broker),
     )
     node = members(id=INT, role=one_of("leader follower observer"), lag=KNOWN_INT)
-    session = members(user=TEXT, read_only=FLAG, version=TEXT, cluster_operations=array(TEXT))
+    session = members(
+        user=TEXT,
+        read_only=FLAG,
+        version=TEXT,
+        cluster_operations=array(TEXT),
+        external_registry=about(FLAG, "Whether confluent.schema.registry.url is set."),
+    )
     load = members(
         id=INT,
         time_ms=about(INT, "The broker's clock, in milliseconds since 1970."),
@@ -153,6 +172,33 @@ def reassignment_paths() -> Json:
     }
 
 
+def diagnostic_paths() -> Json:
+    """Findings, history and permissions."""
+    finding = members(
+        severity=one_of("error warning skipped"), check=TEXT, brokers=IDS, problem=TEXT, remedy=TEXT
+    )
+    rate = about({"type": "number"}, "Per second.")
+    step = members(
+        time_ms=about(INT, "The end of its 10 seconds."),
+        **dict.fromkeys(("records_in", "bytes_in", "bytes_out"), rate),
+        produce_latency=about(array(INT), "Its Produce requests, in the buckets of /stats."),
+        disk_used_bytes=about(mapping(INT), "Of each broker's file system with the least space."),
+    )
+    history = members(time_ms=INT, items=array(step), complete=FLAG)
+    held = members(unstable=about(INT, "The offsets from the last stable offsets on."), delayed=INT)
+    resource = {
+        "resource_type": one_of("TOPIC GROUP CLUSTER TRANSACTIONAL_ID"),
+        "resource_name_": about(TEXT, "Without it: on some such resource, or on the cluster."),
+    }
+    allowed = members(operations=array(TEXT))
+    return {
+        "/doctor": {"get": operation("The findings of `ottla doctor`.", items(finding))},
+        "/stats/history": {"get": operation("The cluster's load over the last hour.", history)},
+        "/topics/{topic}/held": {"get": operation("The records that consumers await.", held)},
+        "/permissions": {"get": operation("The caller's rights.", allowed, query=resource)},
+    }
+
+
 def topic_paths() -> Json:
     """Topics."""
     summary = {
@@ -165,6 +211,8 @@ def topic_paths() -> Json:
         "records_": about(KNOWN_INT, "End offsets minus start offsets."),
         "size_bytes_": about(KNOWN_INT, "Of one replica of each partition."),
         "remote_size_bytes_": about(INT, "Of a tiered topic's remote segments."),
+        "bytes_in_": about(KNOWN_INT, "Per second, over the last 30 to 60 seconds."),
+        "bytes_out_": KNOWN_INT,
     }
     partition = members(
         partition=INT,
@@ -183,11 +231,15 @@ def topic_paths() -> Json:
         configs_=mapping(SETTING),
     )
     query = {**PAGING, "internal_": about(FLAG, "Also internal topics."), "details_": DETAILS}
+    query["sort_"] = about(one_of("name size bytes_in bytes_out"), "A figure sorts highest first.")
     return {
         "/topics": {
             "get": operation("The topics.", page(members(**summary)), query=query),
             "post": operation(
-                "Creates a topic.", members(name=TEXT), takes=new_topic, statuses=(201,)
+                "Creates a topic.",
+                members(name=TEXT, ignored_=IGNORED),
+                takes=new_topic,
+                statuses=(201,),
             ),
         },
         "/topics/{topic}": {
@@ -251,6 +303,7 @@ def read_records() -> Json:
         "header_value_": about(TEXT, "That header has this value."),
         "field_": about(TEXT, "The value is JSON and has this field, such as `items.0.sku`."),
         "equals_": about(TEXT, "That field is this string, or has this JSON text."),
+        "ignore_case_": about(FLAG, "In all conditions but the names of `field`."),
         "format_": {**one_of("json jsonl csv"), "default": "json"},
     }
     described = operation("Reads or searches records, for up to a second.", result, query=query)
@@ -389,8 +442,11 @@ def group_paths() -> Json:
     )
     listed = members(**summary, protocol=TEXT, members_=KNOWN_INT, lag_=KNOWN_INT)
     groups = partial_page(listed, "False if a coordinator is offline; its groups are missing.")
+    groups["properties"]["unsorted"] = about(INT, "Groups not described within 10 s; listed last.")
+    order = about(one_of("name lag"), "By lag, the highest comes first, with `details`.")
+    query = {**PAGING, "details_": DETAILS, "sort_": order}
     return {
-        "/groups": {"get": operation("The groups.", groups, query={**PAGING, "details_": DETAILS})},
+        "/groups": {"get": operation("The groups.", groups, query=query)},
         "/topics/{topic}/groups": {
             "get": operation("The groups that read a topic, with their lag on it.", readers)
         },
@@ -399,6 +455,9 @@ def group_paths() -> Json:
             "delete": operation("Deletes a group that has no members."),
         },
         "/groups/{group}/configs": configs("a group"),
+        "/groups/{group}/offsets": {
+            "delete": operation("Deletes a group's offsets in a topic.", query={"topic": TEXT})
+        },
         "/groups/{group}/rebalance": {
             "get": operation(
                 "The start of the last rebalance; null if the coordinator knows none.",
@@ -569,7 +628,7 @@ def security_paths() -> Json:
     name = about(TEXT, "The empty name stands for the default.")
     entity = {"user_": name, "client_id_": name, "ip_": name}
     number: Json = {"type": "number"}
-    user = members(name=TEXT, mechanisms=array(TEXT))
+    user = members(name=TEXT, mechanisms=array(TEXT), used_by_brokers_=FLAG)
     return {
         "/users": {"get": operation("The SCRAM users.", page(user), query=PAGING)},
         "/users/{user}": {
@@ -604,6 +663,7 @@ def document(version: str) -> Json:
     for part in (
         cluster_paths,
         reassignment_paths,
+        diagnostic_paths,
         topic_paths,
         record_paths,
         queue_paths,

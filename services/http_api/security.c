@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/admin/acls.h"
+#include "client/admin/extensions.h"
 #include "client/admin/users.h"
 #include "services/http_api/handlers.h"
 #include "client/util/text.h"
@@ -18,6 +19,7 @@ json_t *api_list_users(struct exchange *exchange)
         return NULL;
     }
     ARRAY_SORT(users, array_compare_names);
+    struct strings of_nodes = admin_node_users(exchange->client, exchange->arena);
     EACH(user, users) {
         if (page_takes(&page, user->name)) {
             json_t *mechanisms = json_array();
@@ -25,8 +27,9 @@ json_t *api_list_users(struct exchange *exchange)
                 json_array_append_new(mechanisms,
                                       json_string(admin_scram_name(credential->mechanism)));
             }
-            page_add(&page, json_pack("{soso}", "name", json_of_string(user->name), "mechanisms",
-                                      mechanisms));
+            page_add(&page, json_pack("{sososo*}", "name", json_of_string(user->name), "mechanisms",
+                                      mechanisms, "used_by_brokers",
+                                      strings_contain(of_nodes, user->name) ? json_true() : NULL));
         }
     }
     return page_finish(&page);

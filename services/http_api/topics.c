@@ -4,8 +4,10 @@
 #include <assert.h>
 #include <string.h>
 
+#include "client/admin/configs.h"
 #include "client/admin/offsets.h"
 #include "client/admin/partition_counts.h"
+#include "client/admin/usage/topic_usage.h"
 #include "services/http_api/handlers.h"
 #include "services/http_api/log_figures.h"
 #include "client/util/text.h"
@@ -46,29 +48,84 @@ static void add_totals(json_t *item, const struct topic_info *topic, const struc
     add_remote_size(item, remote_bytes);
 }
 
+enum topic_order { BY_NAME, BY_SIZE, BY_BYTES_IN, BY_BYTES_OUT };
+
+/* `sizes` and `rates` are null if the order does not need them, or the caller may not see them. */
+static struct ranked *rank_topics(const struct page *page, struct topic_infos topics,
+                                  enum topic_order order, const int64_t *sizes,
+                                  const struct topic_rate *rates)
+{
+    struct ranked *ranks = ARRAY_NEW(page->exchange->arena, topics.count, struct ranked);
+    assert(sizes == NULL || order == BY_SIZE);
+    for (int32_t i = 0; i < topics.count; i++) {
+        const char *name = topics.items[i].name;
+        int64_t figure = sizes != NULL          ? sizes[i]
+                         : rates == NULL        ? -1
+                         : order == BY_BYTES_IN ? rates[i].bytes_in
+                                                : rates[i].bytes_out;
+        ranks[i] = (struct ranked){order == BY_NAME ? name : page_rank(page, figure, name), i};
+    }
+    array_sort(ranks, topics.count, sizeof *ranks, array_compare_names);
+    return ranks;
+}
+
+/* `listed` has the index of the topic of each of the page's items. */
+static void add_details(const struct page *page, struct topic_infos topics, struct ints listed,
+                        const struct topic_rate *rates)
+{
+    struct topic_infos by_name = {0};
+    assert(json_array_size(page->items) == (size_t)listed.count);
+    EACH(index, listed) {
+        *ARRAY_PUSH(page->exchange->arena, by_name) = topics.items[*index];
+    }
+    ARRAY_SORT(by_name, array_compare_names);
+    struct log_figures figures = log_figures_read(page->exchange, by_name);
+    EACH(index, listed) {
+        json_t *item = json_array_get(page->items, (size_t)(index - listed.items));
+        struct topic_rate rate = rates != NULL ? rates[*index] : (struct topic_rate){-1, -1};
+        add_totals(item, &topics.items[*index], &figures);
+        json_object_set_new(item, "bytes_in", json_of_number(rate.bytes_in));
+        json_object_set_new(item, "bytes_out", json_of_number(rate.bytes_out));
+    }
+}
+
 json_t *api_list_topics(struct exchange *exchange)
 {
+    static const char *const orders[] = {"name", "size", "bytes_in", "bytes_out", NULL};
     struct page page = api_page(exchange);
     bool has_details = api_page_details(exchange, &page);
     bool has_internal = api_query_flag(exchange, "internal");
-    struct topic_infos topics;
-    struct topic_infos listed = {0};
+    enum topic_order order =
+        api_choice(exchange, "sort", api_query(exchange, "sort"), orders, BY_NAME);
+    struct topic_infos all;
+    struct ints listed = {0};
     if (!api_ready(exchange) ||
-        !client_fetch_topics(exchange->client, NULL, exchange->arena, &topics)) {
+        !client_fetch_topics(exchange->client, NULL, exchange->arena, &all)) {
         return NULL;
     }
-    EACH(topic, topics) {
-        if ((has_internal || !topic->is_internal) && page_takes(&page, topic->name)) {
-            page_add(&page, summary_of(topic));
-            *ARRAY_PUSH(exchange->arena, listed) = *topic;
+    struct topic_infos topics = {all.items};
+    EACH(topic, all) {
+        if ((has_internal || !topic->is_internal) && page_matches(&page, topic->name)) {
+            topics.items[topics.count++] = *topic;
+        }
+    }
+    bool has_figures = (has_details || order != BY_NAME) && api_may_describe_cluster(exchange);
+    const int64_t *sizes = has_figures && order == BY_SIZE
+                               ? admin_topic_sizes(exchange->client, exchange->arena, topics)
+                               : NULL;
+    const struct topic_rate *rates =
+        has_figures && (has_details || order != BY_SIZE)
+            ? admin_topic_rates(exchange->client, exchange->arena, topics)
+            : NULL;
+    const struct ranked *ranks = rank_topics(&page, topics, order, sizes, rates);
+    EACH_OF(rank, ranks, topics.count) {
+        if (page_takes_key(&page, rank->key)) {
+            page_add(&page, summary_of(&topics.items[rank->index]));
+            ints_add(exchange->arena, &listed, rank->index);
         }
     }
     if (has_details) {
-        struct log_figures figures = log_figures_read(exchange, listed);
-        assert(json_array_size(page.items) == (size_t)listed.count);
-        for (int32_t i = 0; i < listed.count; i++) {
-            add_totals(json_array_get(page.items, (size_t)i), &listed.items[i], &figures);
-        }
+        add_details(&page, topics, listed, rates);
     }
     return page_finish(&page);
 }
@@ -102,7 +159,8 @@ json_t *api_create_topic(struct exchange *exchange)
         return NULL;
     }
     exchange->call->status = HTTP_CREATED;
-    return json_pack("{so}", "name", json_of_string(topic.name));
+    return api_note_ignored(exchange, ADMIN_TOPIC, topic.configs,
+                            json_pack("{so}", "name", json_of_string(topic.name)));
 }
 
 const struct topic_info *api_topic(struct exchange *exchange)

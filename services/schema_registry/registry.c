@@ -157,6 +157,11 @@ static void serve(struct registry *registry, struct attempt *attempt)
         ((attempt->route->flags & ROUTE_IMMUTABLE) != 0 && serve_immutable(attempt))) {
         return;
     }
+    if ((attempt->route->flags & ROUTE_EXTERNAL) != 0) {
+        bool is_done = task_try(&attempt->task, run_handler, attempt);
+        assert(is_done == (attempt->task.code == 0));
+        return;
+    }
     access->deadline_ms = clock_monotonic_ms() + REQUEST_MAX_MS;
     if ((attempt->route->flags & ROUTE_STATIC) == 0 &&
         !store_sync(access, access->call->arrival_ns)) {
@@ -249,6 +254,11 @@ struct registry *registry_new(const struct registry_settings *settings)
 struct store *registry_store(struct registry *registry)
 {
     return &registry->store;
+}
+
+bool registry_has_external(const struct registry *registry)
+{
+    return registry->store.settings.remote.urls.count > 0;
 }
 
 static const char *unless_empty(struct arena *arena, struct view text)

@@ -86,6 +86,11 @@ static const struct registry_route routes[] = {
     {"GET /validations/topic/{subject}/{prefix}", validations_by_topic, 0, ROUTE_IMMUTABLE},
     {"GET /validations/record/{subject}/{prefix}", validations_by_record, 0, ROUTE_IMMUTABLE},
     {"GET /validations/topic-record/{subject}/{prefix}", validations_by_both, 0, ROUTE_IMMUTABLE},
+    {"GET /external/subjects", external_subjects, 0, ROUTE_EXTERNAL},
+    {"GET /external/subjects/{subject}/versions", external_versions, ACL_DESCRIBE, ROUTE_EXTERNAL},
+    {"GET /external/subjects/{subject}/versions/{v}", external_version, ACL_DESCRIBE,
+     ROUTE_EXTERNAL},
+    {"GET /external/config/{subject}", external_config, ACL_DESCRIBE, ROUTE_EXTERNAL},
     {"GET ", get_root, 0, ROUTE_STATIC},
     {"POST ", get_root, 0, ROUTE_STATIC},
 };

@@ -11,6 +11,7 @@ enum route_flag {
     ROUTE_STATIC = 1,    /* it does not read the catalog */
     ROUTE_IMMUTABLE = 2, /* a result from memory is good while the topic is unavailable */
     ROUTE_ALIASED = 4,   /* its subject may be an alias */
+    ROUTE_EXTERNAL = 8,  /* it calls another registry, so it must hold no lock */
 };
 
 struct registry_route {
@@ -40,6 +41,9 @@ registry_handler schemas_list, schemas_by_id, schemas_text, schemas_subjects, sc
 /* settings.c */
 registry_handler settings_get_config, settings_put_config, settings_delete_config,
     settings_get_mode, settings_put_mode, settings_delete_mode;
+
+/* external.c */
+registry_handler external_subjects, external_versions, external_version, external_config;
 
 /* validations.c */
 registry_handler validations_by_topic, validations_by_record, validations_by_both;

@@ -55,6 +55,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct filter only_parsing = filter;
     only_parsing.plain_name = VIEW_EMPTY;
     assert(filter_matches(&filter, &record) == filter_matches(&only_parsing, &record));
+    const struct folded_text whole = fold_prepare(&arena, record.value);
+    assert(fold_contains(record.value, &whole) && fold_equal(record.value, whole.text));
     json_decref(exchange.taken);
     arena_free(&arena);
     return 0;

@@ -27,7 +27,7 @@ static void choose_hints(struct filter *filter, struct arena *arena)
     struct view name = if_plain(last->index >= 0 ? NULL : (const char *)last->name.data);
     filter->plain_name =
         name.length > 0 ? view_text(text_format(arena, "%s\"", (const char *)name.data)) : name;
-    filter->plain_text = if_plain(has_spellings ? NULL : filter->equals);
+    filter->plain_text = if_plain(has_spellings || filter->ignores_case ? NULL : filter->equals);
 }
 
 static void read_field(struct exchange *exchange, const char *field, struct filter *filter)
@@ -52,6 +52,10 @@ struct filter filter_read(struct exchange *exchange)
     filter.header = view_text(api_query(exchange, "header"));
     filter.header_value = view_text(api_query(exchange, "header_value"));
     filter.equals = api_query(exchange, "equals");
+    filter.ignores_case = api_query_flag(exchange, "ignore_case");
+    if (filter.ignores_case) {
+        filter.folded = fold_prepare(exchange->arena, filter.contains);
+    }
     if (field != NULL) {
         read_field(exchange, field, &filter);
     }
@@ -95,6 +99,17 @@ static bool has_text(struct view bytes, struct view text)
 {
     assert(text.data != NULL);
     return bytes.data != NULL && memmem(bytes.data, bytes.length, text.data, text.length) != NULL;
+}
+
+static bool contains(const struct filter *filter, struct view bytes)
+{
+    return filter->ignores_case ? fold_contains(bytes, &filter->folded)
+                                : has_text(bytes, filter->contains);
+}
+
+static bool same_text(const struct filter *filter, struct view a, struct view b)
+{
+    return filter->ignores_case ? fold_equal(a, b) : view_equal(a, b);
 }
 
 static const uint8_t *skip_space(const uint8_t *at, const uint8_t *end)
@@ -145,8 +160,8 @@ static bool is_equal(const struct filter *filter, struct view member)
     json_t *value = json_loadb((const char *)member.data, member.length,
                                JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
     const struct view text = {(const uint8_t *)json_string_value(value), json_string_length(value)};
-    bool is_same =
-        json_is_string(value) ? view_is(text, filter->equals) : json_equal(value, filter->parsed);
+    bool is_same = json_is_string(value) ? same_text(filter, text, view_text(filter->equals))
+                                         : json_equal(value, filter->parsed);
     json_decref(value);
     return is_same;
 }
@@ -162,23 +177,21 @@ static bool has_field(const struct filter *filter, struct view value)
 
 bool filter_matches(const struct filter *filter, const struct record *record)
 {
-    if (filter->key.data != NULL && !view_equal(filter->key, record->key)) {
+    if (filter->key.data != NULL && !same_text(filter, filter->key, record->key)) {
         return false;
     }
-    bool has_contained = filter->contains.data == NULL ||
-                         has_text(record->value, filter->contains) ||
-                         has_text(record->key, filter->contains);
+    bool has_contained = filter->contains.data == NULL || contains(filter, record->value) ||
+                         contains(filter, record->key);
     bool has_header = filter->header.data == NULL;
     struct view rest = record->headers;
     struct record_header header;
     for (int32_t i = 0; i < record->header_count && !(has_contained && has_header) &&
                         record_next_header(&rest, &header) == STATUS_OK;
          i++) {
-        has_contained = has_contained || has_text(header.value, filter->contains);
-        has_header =
-            has_header ||
-            (view_equal(header.key, filter->header) &&
-             (filter->header_value.data == NULL || view_equal(header.value, filter->header_value)));
+        has_contained = has_contained || contains(filter, header.value);
+        has_header = has_header || (same_text(filter, header.key, filter->header) &&
+                                    (filter->header_value.data == NULL ||
+                                     same_text(filter, header.value, filter->header_value)));
     }
     return has_contained && has_header &&
            (filter->field == NULL || has_field(filter, record->value));

@@ -4,6 +4,7 @@
 
 #include "services/http_api/exchange.h"
 #include "client/records/fetcher.h"
+#include "services/http_api/search/fold.h"
 #include "services/http_api/search/json_scan.h"
 
 /* A record must meet all conditions that are not null. */
@@ -14,7 +15,9 @@ struct filter {
     struct view header_value;
     struct json_step *field; /* the path to a member of a JSON value; null: no condition */
     int32_t step_count;
-    const char *equals; /* that member's text, or its JSON text if it is no string */
+    const char *equals;        /* that member's text, or its JSON text if it is no string */
+    bool ignores_case;         /* in all but the names of `field` */
+    struct folded_text folded; /* `contains`, in that case */
 
     /* Set by filter_prepare. */
     bool is_prepared;

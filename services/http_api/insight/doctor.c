@@ -1,0 +1,13 @@
+/* The findings of `ottla doctor`. This node reaches the others on the inter-broker listener. */
+#include "client/admin/doctor/findings.h"
+#include "services/http_api/handlers.h"
+
+json_t *api_get_doctor(struct exchange *exchange)
+{
+    struct cluster_facts facts;
+    if (!api_ready(exchange) ||
+        !doctor_gather(exchange->client, exchange->arena, API_TIMEOUT_MS / 2, &facts)) {
+        return NULL;
+    }
+    return json_pack("{so}", "items", doctor_json(doctor_examine(exchange->arena, &facts)));
+}
