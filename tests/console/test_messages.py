@@ -276,7 +276,7 @@ def test_records_are_copied_to_another_topic(tab):
     assert copy in stored(cluster, "source", *members) and copy[0] == 1
 
     search(tab, {"Text in key": "large"})
-    tab.button("Copy all").click()
+    tab.button("Copy all to topic").click()
     dialog.get_by_label("Target topic").fill("missing")
     tab.button("Copy", dialog).click()
     expect(dialog.get_by_role("alert")).to_contain_text("missing does not exist")
@@ -300,7 +300,7 @@ def test_a_copy_waits_for_its_quota(tab):
     quota = {"client_id": "ottla-http", "values": {"producer_byte_rate": 20000}}
     cluster.api("PATCH", "/quotas", quota)
     page = tab.open("/topics/plenty")
-    tab.button("Copy all").click()
+    tab.button("Copy all to topic").click()
     tab.fill({"Target topic": "metered"})
     tab.button("Copy", tab.dialog).click()
     expect(page.get_by_text("Done: 2 records copied")).to_be_visible()

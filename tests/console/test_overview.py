@@ -50,7 +50,7 @@ def test_a_healthy_cluster_with_traffic(tab):
         "Throughput": r"In [1-9][\d.,]* \w*B/s",
         "Records": r"Produced (?!0/s)[\d.]+K?/s",
         "Produce latency": r"Median [\d.]+ m?s\s*99th percentile [\d.]+ m?s",
-        "Disk used": r"Broker 1 [\d.,]+ \wiB\s*Broker 2 .*Broker 3 ",
+        "File system used": r"Broker 1 [\d.,]+ \wiB\s*Broker 2 .*Broker 3 ",
     }
 
     def charts_show_traffic():

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Groups, transactions, security and the cluster in read-only mode, and without rights."""
 
+import re
+
 from harness import GUEST, LOGIN, READ_ONLY, expect, flow, main
 
 import workload
@@ -51,10 +53,10 @@ def test_a_user_sees_and_changes_only_what_acls_allow(tab):
     expect(tab.row().locator("td:first-child")).to_have_text(["billing"])
     for route, button in (("/groups/billing", "Delete"), ("/transactions/exporter", "Abort")):
         tab.goto(route)
-        tab.button(button).click()
-        tab.button(button, tab.dialog).click()
-        expect(tab.dialog.get_by_role("alert")).to_contain_text("authoriz", ignore_case=True)
-        tab.submit("Cancel")
+        expect(tab.button(button)).to_have_attribute("title", re.compile("This needs"))
+        expect(tab.button(button)).to_be_disabled()
+    assert cluster.request("DELETE", "/groups/billing", user=GUEST)[0] == 403
+    assert cluster.request("POST", "/transactions/exporter/abort", {}, user=GUEST)[0] == 403
     producer.commit_transaction(workload.TIMEOUT_S)
     denied = {
         "/groups/shipping": "this group",

@@ -202,7 +202,7 @@ def test_read_only_mode_disables_changes(tab):
     expect_locked("Create topic")
     page.get_by_role("link", name="fixed").click()
     tab.row("kept").click()
-    expect_locked("Add partitions", "Truncate", "Delete", "Produce", "Copy all")
+    expect_locked("Add partitions", "Truncate", "Delete", "Produce", "Copy all to topic")
     expect_locked("Edit as new", "Copy to topic", "Tombstone")
     expect(tab.button("Export")).to_be_enabled()
     tab.screenshot("read-only")

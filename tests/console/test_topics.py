@@ -187,9 +187,7 @@ def test_a_user_sees_what_the_acls_allow(tab):
 
     tab.goto("/topics/acl-readable")
     expect(tab.row("record 0")).to_be_visible()
-    tab.button("Produce").click()
-    tab.button("Produce", tab.dialog).click()
-    expect(tab.dialog.get_by_role("alert")).to_contain_text("uthoriz")
+    expect(tab.button("Produce")).to_have_attribute("title", "This needs Write on the topic.")
 
 
 @flow(OPEN)

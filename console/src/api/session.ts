@@ -8,6 +8,7 @@ export const SessionContext = createContext<Session>({
   read_only: false,
   version: "",
   cluster_operations: [],
+  external_registry: false,
 });
 
 export function useSession(): Session {

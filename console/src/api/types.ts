@@ -5,6 +5,8 @@ export interface Page<T> {
   next: string | null;
   /** False if a broker's items are missing; only some lists have it. */
   complete?: boolean;
+  /** The items whose figure could not be read for a sort; they come last. */
+  unsorted?: number;
 }
 
 export interface Session {
@@ -13,6 +15,7 @@ export interface Session {
   version: string;
   /** Such as DESCRIBE; empty without Describe on the cluster. */
   cluster_operations: string[];
+  external_registry: boolean;
 }
 
 export interface Broker {
@@ -32,6 +35,7 @@ export interface Cluster {
   id: string;
   healthy: boolean;
   topics: number;
+  internal_topics: number;
   partitions: number;
   under_replicated: number;
   offline: number;
@@ -55,6 +59,9 @@ export interface TopicSummary {
   records?: number | null;
   size_bytes?: number | null;
   remote_size_bytes?: number;
+  /** Per second. */
+  bytes_in?: number | null;
+  bytes_out?: number | null;
 }
 
 export interface Partition {
@@ -79,4 +86,12 @@ export interface ConfigEntry {
   source: string;
   sensitive: boolean;
   read_only: boolean;
+  status: "supported" | "ignored" | "rejected" | null;
+  description: string | null;
+  allowed: string | null;
+}
+
+/** The response to a change of settings. */
+export interface Saved {
+  ignored?: string[];
 }

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { type Right, useDenial } from "../api/permissions";
 import { useSession } from "../api/session";
 import { classes } from "../lib/format";
 import { Icon, type IconName } from "./Icon";
@@ -11,6 +12,8 @@ export interface ButtonProps {
   label?: string;
   /** The button leads to a change in the cluster, so read-only mode disables it. */
   writes?: boolean;
+  /** The ACL that the change takes; a user without it gets a disabled button. */
+  needs?: Right;
   /** A text is shown as the reason. */
   disabled?: boolean | string;
   pending?: boolean;
@@ -24,7 +27,8 @@ export interface ButtonProps {
 export function Button(props: ButtonProps) {
   const { kind, icon, label, pending = false, children } = props;
   const isLocked = useSession().read_only && props.writes;
-  const disabled = isLocked ? "The console is read-only." : props.disabled;
+  const denial = useDenial(props.needs);
+  const disabled = isLocked ? "The console is read-only." : (denial ?? props.disabled);
   return (
     <button
       type={props.submit ? "submit" : "button"}

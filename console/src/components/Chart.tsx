@@ -1,7 +1,7 @@
 // A line chart over time. Its legend shows the values at the pointer, or else the latest.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
-import { formatTime, UNKNOWN } from "../lib/format";
+import { formatLocalTime, formatTime, formatZone, UNKNOWN } from "../lib/format";
 import { useStore } from "../lib/store";
 import { effectiveTheme } from "../lib/theme";
 
@@ -84,7 +84,7 @@ function optionsOf(
         size: 24,
         space: 90,
         grid: { show: false },
-        values: (_plot, ticks) => ticks.map((tick) => formatTime(tick).slice(11)),
+        values: (_plot, ticks) => ticks.map((tick) => formatLocalTime(tick).slice(11)),
       },
       {
         ...axis,
@@ -142,7 +142,7 @@ export function Chart({ label, times, series, format, binary }: ChartProps) {
             </span>
           );
         })}
-        {pointed !== undefined && <time>{formatTime(times[pointed]).slice(11)}</time>}
+        <time>{pointed === undefined ? formatZone() : formatTime(times[pointed]).slice(11)}</time>
       </figcaption>
       <div ref={host} class="chart-plot" />
       {!hasData && <p class="chart-empty muted">No data yet</p>}

@@ -20,9 +20,9 @@ export function usePagedList<T>(
   path: string,
   { query, pollMs }: { query?: Query; pollMs?: number } = {},
 ): Load<Page<T>> {
-  const { search, after } = useRoute().query;
+  const { search, after, sort } = useRoute().query;
   return useApi(path, {
-    query: { limit: PAGE_SIZE, search, after, ...query },
+    query: { limit: PAGE_SIZE, search, after, sort, ...query },
     pollMs,
     keepPrevious: true,
   });
@@ -45,8 +45,8 @@ interface PagedListProps<T> extends Pick<TableProps<T>, "columns" | "rowKey"> {
 
 export function PagedList<T>(props: PagedListProps<T>) {
   const { list, noun, plural = `${noun}s` } = props;
-  const { search = "", after = "" } = useRoute().query;
-  const trail = useTrail("after", search);
+  const { search = "", after = "", sort = "" } = useRoute().query;
+  const trail = useTrail("after", `${sort} ${search}`);
   const noMatch = (
     <Empty
       icon="search"
@@ -65,14 +65,21 @@ export function PagedList<T>(props: PagedListProps<T>) {
         {props.toolbar}
       </div>
       <Loaded load={list} what={`the ${plural}`} needs={props.needs}>
-        {({ items, total, next, complete }) => (
+        {({ items, total, next, complete, unsorted = 0 }) => (
           <div aria-busy={list.loading}>
             {complete === false && (
               <Notice tone="warn">
                 {props.partial ?? `A coordinator is offline, so some ${plural} may be missing.`}
               </Notice>
             )}
+            {unsorted > 0 && (
+              <Notice tone="warn">
+                {formatCount(unsorted, noun, plural)} could not be read in time, and so came last. A
+                search narrows the list.
+              </Notice>
+            )}
             <Table
+              order={{ sort, onChange: (chosen) => setQuery({ sort: chosen, after: "" }) }}
               label={plural}
               columns={props.columns}
               rowKey={props.rowKey}

@@ -2,7 +2,8 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { api } from "../api/client";
-import type { ConfigEntry } from "../api/types";
+import { CONFIGURE_CLUSTER, type Right } from "../api/permissions";
+import type { ConfigEntry, Saved } from "../api/types";
 import { formatBytes, formatDuration } from "../lib/format";
 import { useApi } from "../lib/load";
 import { useQueryState } from "../lib/router";
@@ -12,7 +13,7 @@ import { FormDialog } from "./Dialog";
 import { Checkbox, TextField } from "./Fields";
 import { Card, Name } from "./Layout";
 import { SearchBox } from "./SearchBox";
-import { Empty, Loaded } from "./States";
+import { Empty, Loaded, Notice } from "./States";
 import { type Column, Table } from "./Table";
 import { toast } from "./Toasts";
 
@@ -27,25 +28,67 @@ const SOURCE_LABELS: Record<string, string> = {
   DEFAULT_CONFIG: "Default",
 };
 
+const STATUSES = new Map<ConfigEntry["status"], { label: string; text: string }>([
+  [
+    "ignored",
+    { label: "Ignored", text: "Ottla accepts this Kafka setting, but it has no effect." },
+  ],
+  ["rejected", { label: "Not supported", text: "Ottla accepts only the default." }],
+]);
+
+const UNITS_MS = new Map(
+  Object.entries({ ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000 }),
+);
+
+const UNIT_HINTS = new Map([
+  ["ms", "Milliseconds, or with a unit: 30s, 15m, 12h, 3d."],
+  ["bytes", "Bytes, or with a unit: 512KiB, 100MiB, 2GiB."],
+]);
+
+const suffixOf = (name: string) => name.slice(name.lastIndexOf(".") + 1);
+
 /** A duration or a size in a larger unit, such as "7 d" for retention.ms=604800000. */
 function inLargerUnit(name: string, value: string): string | undefined {
   const number = /^\d+$/.test(value) ? Number(value) : NaN;
   if (!Number.isSafeInteger(number)) {
     return undefined;
   }
-  if (name.endsWith(".ms") && number >= 1000) {
-    return formatDuration(number);
+  const unitMs = UNITS_MS.get(suffixOf(name));
+  if (unitMs !== undefined) {
+    return formatDuration(number * unitMs);
   }
-  return name.endsWith(".bytes") && number >= 1024 ? formatBytes(number) : undefined;
+  return suffixOf(name) === "bytes" ? formatBytes(number) : undefined;
+}
+
+/** A sentence to append to the report of a change; empty if all its settings have an effect. */
+export function noteIgnored({ ignored }: Saved): string {
+  return ignored ? ` Ottla ignores ${ignored.join(", ")}.` : "";
+}
+
+function About({ entry: { name, status, description } }: { entry: ConfigEntry }) {
+  const note = STATUSES.get(status);
+  return (
+    <div class="setting">
+      <div class="row">
+        <Name text={name} />
+        {note && <Badge tone="warn">{note.label}</Badge>}
+      </div>
+      <p class="field-hint">{description ?? note?.text}</p>
+    </div>
+  );
 }
 
 function Value({ entry: { name, value, sensitive } }: { entry: ConfigEntry }) {
   if (sensitive || !value) {
     return <span class="muted">{sensitive ? "hidden" : value === null ? "not set" : "empty"}</span>;
   }
+  const unit = inLargerUnit(name, value)
+    ?.split(" ")
+    .filter((word) => word !== value)
+    .join(" ");
   return (
     <span title={value}>
-      <code>{value}</code> <span class="muted setting-unit">{inLargerUnit(name, value)}</span>
+      <code>{value}</code> <span class="muted setting-unit">{unit}</span>
     </span>
   );
 }
@@ -59,6 +102,7 @@ interface ChangeProps {
 
 function EditDialog({ entry, onSave, onClose }: ChangeProps) {
   const [value, setValue] = useState(entry.value ?? "");
+  const note = STATUSES.get(entry.status);
   return (
     <FormDialog
       title={`Edit ${entry.name}`}
@@ -66,6 +110,8 @@ function EditDialog({ entry, onSave, onClose }: ChangeProps) {
       onSubmit={() => onSave(value)}
       onClose={onClose}
     >
+      {entry.description && <p>{entry.description}</p>}
+      {note && <Notice tone="warn">{note.text}</Notice>}
       <TextField
         label="Value"
         type={entry.sensitive ? "password" : "text"}
@@ -73,6 +119,9 @@ function EditDialog({ entry, onSave, onClose }: ChangeProps) {
         value={value}
         onChange={setValue}
       />
+      <p class="field-hint">
+        {UNIT_HINTS.get(suffixOf(entry.name))} {entry.allowed && `Allowed: ${entry.allowed}.`}
+      </p>
     </FormDialog>
   );
 }
@@ -97,13 +146,16 @@ interface SettingsProps {
   ownSource: string;
   /** The ACL that reading takes. */
   needs?: string;
+  /** The ACL that a change takes, if not that of the cluster. */
+  changeNeeds?: Right;
   /** Buttons at the end of the toolbar. */
   actions?: (reload: () => void) => ComponentChildren;
   /** Shown for a resource without any settings. */
   empty?: ComponentChildren;
 }
 
-export function Settings({ path, ownSource, needs, actions, empty }: SettingsProps) {
+export function Settings(props: SettingsProps) {
+  const { path, ownSource, needs, changeNeeds = CONFIGURE_CLUSTER, actions, empty } = props;
   const load = useApi<{ items: ConfigEntry[] }>(path, { pollMs: POLL_MS });
   const [search, setSearch] = useQueryState("search");
   const [overrides, setOverrides] = useQueryState("overrides");
@@ -115,13 +167,13 @@ export function Settings({ path, ownSource, needs, actions, empty }: SettingsPro
       .filter((entry) => entry.name.includes(search.toLowerCase()) && (!overrides || isOwn(entry)))
       .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || a.name.localeCompare(b.name));
   const save = async (name: string, value: string | null) => {
-    await api.patch(path, { configs: { [name]: value } });
-    toast(`${value === null ? "Reset" : "Saved"} ${name}.`);
+    const saved = await api.patch<Saved>(path, { configs: { [name]: value } });
+    toast(`${value === null ? "Reset" : "Saved"} ${name}.${noteIgnored(saved)}`);
     load.reload();
   };
 
   const columns: Column<ConfigEntry>[] = [
-    { title: "Setting", kind: "wide", cell: (entry) => <Name text={entry.name} /> },
+    { title: "Setting", kind: "wide", cell: (entry) => <About entry={entry} /> },
     { title: "Value", kind: "wide", cell: (entry) => <Value entry={entry} /> },
     {
       title: "Source",
@@ -141,6 +193,7 @@ export function Settings({ path, ownSource, needs, actions, empty }: SettingsPro
               kind="ghost"
               small
               writes
+              needs={changeNeeds}
               label={`Reset ${entry.name}`}
               onClick={() => setChange({ entry, Form: ResetDialog })}
             >
@@ -151,6 +204,7 @@ export function Settings({ path, ownSource, needs, actions, empty }: SettingsPro
             kind="ghost"
             small
             writes
+            needs={changeNeeds}
             icon={entry.read_only ? "lock" : "edit"}
             label={`Edit ${entry.name}`}
             disabled={entry.read_only && "This setting cannot change while the broker runs."}

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { classes } from "../lib/format";
+import { Icon } from "./Icon";
 
 /** The share of the width that is left for each column that is not wide. */
 const OTHER_PERCENT = 9;
@@ -12,6 +13,8 @@ export interface Column<T> {
    * "number" and "actions" align to the right, and "actions" has no visible title.
    */
   kind?: "wide" | "number" | "actions";
+  /** The API's name for the order by this column, highest first; "" is the order by name. */
+  sort?: string;
 }
 
 export interface TableProps<T> {
@@ -21,9 +24,10 @@ export interface TableProps<T> {
   rowKey: (row: T) => string | number;
   /** Shown instead of a table without rows. */
   empty?: ComponentChildren;
+  order?: { sort: string; onChange: (sort: string) => void };
 }
 
-export function Table<T>({ label, columns, rows, rowKey, empty }: TableProps<T>) {
+export function Table<T>({ label, columns, rows, rowKey, empty, order }: TableProps<T>) {
   if (rows.length === 0 && empty !== undefined) {
     return <>{empty}</>;
   }
@@ -34,14 +38,29 @@ export function Table<T>({ label, columns, rows, rowKey, empty }: TableProps<T>)
       <table class="table" aria-label={label}>
         <thead>
           <tr>
-            {columns.map(({ title, kind }) => (
+            {columns.map(({ title, kind, sort }) => (
               <th
                 key={title}
                 scope="col"
                 class={kind}
+                aria-sort={
+                  order && order.sort === sort ? (sort ? "descending" : "ascending") : undefined
+                }
                 style={kind === "wide" ? { width: `${widePercent}%` } : undefined}
               >
-                <span class={classes(kind === "actions" && "visually-hidden")}>{title}</span>
+                {order && sort !== undefined ? (
+                  <button
+                    type="button"
+                    class="sort"
+                    title="Sort the whole list"
+                    onClick={() => order.onChange(sort)}
+                  >
+                    {title}
+                    <Icon name="down" />
+                  </button>
+                ) : (
+                  <span class={classes(kind === "actions" && "visually-hidden")}>{title}</span>
+                )}
               </th>
             ))}
           </tr>

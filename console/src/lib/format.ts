@@ -36,6 +36,11 @@ export function formatBytes(bytes: Maybe): string {
   return `${(power === 0 || scaled >= 1000 ? whole : rounded).format(scaled)} ${units[power] ?? ""}`;
 }
 
+/** 1.5 MiB/s */
+export function formatByteRate(bytes: Maybe): string {
+  return bytes == null ? UNKNOWN : `${formatBytes(bytes)}/s`;
+}
+
 const TIME_UNITS = [
   [86_400_000, "d"],
   [3_600_000, "h"],
@@ -67,7 +72,7 @@ export function formatRelative(timeMs: Maybe, nowMs = Date.now()): string {
 }
 
 /** 2026-03-01 14:05:09 in the browser's time zone. A number that is no date is shown as it is. */
-export function formatTime(timeMs: Maybe, { withMs = false } = {}): string {
+export function formatLocalTime(timeMs: Maybe, { withMs = false } = {}): string {
   if (timeMs == null || timeMs < 0) {
     return UNKNOWN;
   }
@@ -79,6 +84,20 @@ export function formatTime(timeMs: Maybe, { withMs = false } = {}): string {
     .toISOString()
     .slice(0, withMs ? 23 : 19)
     .replace("T", " ");
+}
+
+/** The browser's offset at that time: UTC, UTC+2, UTC-3:30. */
+export function formatZone(timeMs = Date.now()): string {
+  const offset = -Math.round(new Date(timeMs).getTimezoneOffset());
+  const minutes = Math.abs(offset) % 60;
+  const hours = `${offset < 0 ? "-" : "+"}${Math.floor(Math.abs(offset) / 60)}`;
+  return `UTC${offset ? hours : ""}${minutes ? `:${String(minutes).padStart(2, "0")}` : ""}`;
+}
+
+/** 2026-03-01 14:05:09 UTC+1 */
+export function formatTime(timeMs: Maybe, options: { withMs?: boolean } = {}): string {
+  const local = formatLocalTime(timeMs, options);
+  return timeMs != null && local.includes(":") ? `${local} ${formatZone(timeMs)}` : local;
 }
 
 /** The sum, or null if one of the values is unknown. */

@@ -3,6 +3,7 @@ import type { ComponentType } from "preact";
 import type { IconName } from "../components/Icon";
 import { BackupsPage } from "../pages/backups/BackupsPage";
 import { ClusterSection } from "../pages/cluster/ClusterSection";
+import { DoctorPage } from "../pages/doctor/DoctorPage";
 import { GroupsSection } from "../pages/groups/GroupsSection";
 import { MirrorsSection } from "../pages/mirrors/MirrorsSection";
 import { MqttSection } from "../pages/mqtt/MqttSection";
@@ -41,4 +42,5 @@ export const sections: Section[] = [
   { id: "backups", label: "Backups", icon: "download", key: "b", Page: BackupsPage },
   { id: "security", label: "Security", icon: "security", key: "s", Page: SecuritySection },
   { id: "cluster", label: "Cluster", icon: "cluster", key: "c", Page: ClusterSection },
+  { id: "doctor", label: "Doctor", icon: "check", key: "d", Page: DoctorPage },
 ];

@@ -1,5 +1,6 @@
 // #/backups: the backups in the remote store, and what is running.
 import { api, toError } from "../../api/client";
+import { ALTER_CLUSTER } from "../../api/permissions";
 import { Badge } from "../../components/Badge";
 import { Button } from "../../components/Button";
 import { Name, PageHeader } from "../../components/Layout";
@@ -76,7 +77,7 @@ export function BackupsPage() {
         title="Backups"
         description="A backup holds the topics, group offsets and settings of the whole cluster."
         actions={
-          <Button writes kind="primary" icon="plus" onClick={create}>
+          <Button writes needs={ALTER_CLUSTER} kind="primary" icon="plus" onClick={create}>
             Back up now
           </Button>
         }

@@ -1,11 +1,12 @@
 // The dynamic defaults of all brokers. The API lists only those that are set.
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
-import type { ConfigEntry } from "../../api/types";
+import { CONFIGURE_CLUSTER } from "../../api/permissions";
+import type { ConfigEntry, Saved } from "../../api/types";
 import { FormDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
 import { TextField } from "../../components/Fields";
-import { Settings } from "../../components/Settings";
+import { noteIgnored, Settings } from "../../components/Settings";
 import { Empty } from "../../components/States";
 import { toast } from "../../components/Toasts";
 import { useApi } from "../../lib/load";
@@ -22,19 +23,21 @@ interface AddDialogProps {
 
 function AddDialog({ brokerId, onDone, onClose }: AddDialogProps) {
   const { data } = useApi<{ items: ConfigEntry[] }>(path`/brokers/${brokerId}/configs`);
-  const dynamic = data?.items.filter((entry) => !entry.read_only) ?? [];
+  const dynamic =
+    data?.items.filter((entry) => !entry.read_only && entry.status === "supported") ?? [];
   const [name, setName] = useState("");
   const [value, setValue] = useState("");
-  const current = dynamic.find((entry) => entry.name === name)?.value;
+  const { value: current, description } = dynamic.find((entry) => entry.name === name) ?? {};
   const add = async () => {
-    await api.patch(DEFAULTS, { configs: { [name]: value } });
-    toast(`Saved ${name}.`);
+    const saved = await api.patch<Saved>(DEFAULTS, { configs: { [name]: value } });
+    toast(`Saved ${name}.${noteIgnored(saved)}`);
     onDone();
   };
   return (
     <FormDialog title="Add default setting" submitLabel="Save" onSubmit={add} onClose={onClose}>
       <TextField
         label="Name"
+        hint={description}
         required
         suggestions={dynamic.map((entry) => entry.name)}
         value={name}
@@ -58,6 +61,7 @@ export function DefaultSettings({ brokerId }: { brokerId: number }) {
       needs="DescribeConfigs on the cluster"
       actions={(reload) => (
         <DialogButton
+          needs={CONFIGURE_CLUSTER}
           kind="primary"
           icon="plus"
           dialog={(onClose) => <AddDialog brokerId={brokerId} onDone={reload} onClose={onClose} />}

@@ -1,5 +1,6 @@
 // The preview of a drain or a rebalance. Nothing changes until the user starts it.
 import { api } from "../../api/client";
+import { ALTER_CLUSTER } from "../../api/permissions";
 import type { Broker, Cluster } from "../../api/types";
 import { FormDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
@@ -110,6 +111,7 @@ export function PlanPage({ isDrain, cluster }: { isDrain: boolean; cluster: Clus
         description={`${isDrain ? "Moves all replicas to the other brokers" : "Spreads replicas and preferred leaders evenly over the brokers"}. Nothing changes until you start.`}
         actions={
           <DialogButton
+            needs={ALTER_CLUSTER}
             // The dialog closes with its plan, so that it does not come back with another.
             key={plan}
             kind="primary"

@@ -1,6 +1,7 @@
 // The progress of the running reassignments, and the result of a plan that this browser started.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { api } from "../../api/client";
+import { ALTER_CLUSTER } from "../../api/permissions";
 import type { Cluster } from "../../api/types";
 import { Button } from "../../components/Button";
 import { ConfirmDialog } from "../../components/Dialog";
@@ -61,6 +62,7 @@ function CancelButton({ onDone }: { onDone: () => void }) {
   };
   return (
     <DialogButton
+      needs={ALTER_CLUSTER}
       dialog={(onClose) => (
         <ConfirmDialog
           title="Cancel all reassignments"

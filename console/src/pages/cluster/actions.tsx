@@ -1,5 +1,6 @@
 // The buttons that cordon and drain a broker, and that elect leaders.
 import { api } from "../../api/client";
+import { ALTER_CLUSTER, CONFIGURE_CLUSTER } from "../../api/permissions";
 import type { Broker } from "../../api/types";
 import { Button } from "../../components/Button";
 import { FormDialog } from "../../components/Dialog";
@@ -29,6 +30,7 @@ export function BrokerActions({
   return (
     <>
       <DialogButton
+        needs={CONFIGURE_CLUSTER}
         small={small}
         disabled={state !== "up" && "The broker is not up."}
         dialog={(onClose) => (
@@ -67,6 +69,7 @@ export function ElectButton({ onDone }: { onDone: () => void }) {
   };
   return (
     <DialogButton
+      needs={ALTER_CLUSTER}
       dialog={(onClose) => (
         <FormDialog
           title="Elect preferred leaders"

@@ -96,6 +96,7 @@ function Letters({ groupId, topic }: { groupId: string; topic: string }) {
       }
       actions={
         <DialogButton
+          needs={["WRITE", "TOPIC"]}
           kind="primary"
           icon="play"
           dialog={(onClose) => <ReplayDialog groupId={groupId} topic={topic} onClose={onClose} />}

@@ -14,6 +14,7 @@ const POLL_MS = 5000;
 const COLUMNS: Column<GroupSummary>[] = [
   {
     title: "Group",
+    sort: "",
     kind: "wide",
     cell: ({ id }) => <Name text={id} href={href(path`/groups/${id}`)} />,
   },
@@ -39,7 +40,12 @@ export function GroupList() {
       noun="group"
       columns={[
         ...COLUMNS,
-        { title: "Lag", kind: "number", cell: ({ lag }) => <Meter value={lag} max={maxLag} /> },
+        {
+          title: "Lag",
+          sort: "lag",
+          kind: "number",
+          cell: ({ lag }) => <Meter value={lag} max={maxLag} />,
+        },
       ]}
       rowKey={({ id }) => id}
       empty={

@@ -11,6 +11,7 @@ import { path } from "../../lib/query";
 import { href, navigate } from "../../lib/router";
 import { StateBadge, TypeBadge } from "./badges";
 import { DeadLetters } from "./DeadLetters";
+import { DeleteOffsetsDialog } from "./DeleteOffsetsDialog";
 import { GroupStats } from "./GroupStats";
 import { Lag } from "./Lag";
 import { useLagHistory } from "./lagHistory";
@@ -36,12 +37,23 @@ function Actions({ group, onChange }: { group: Group; onChange: () => void }) {
   return (
     <>
       <DialogButton
+        needs={["READ", "GROUP", group.id]}
         icon="refresh"
         dialog={(onClose) => <ResetDialog group={group} onDone={onChange} onClose={onClose} />}
       >
         Reset offsets
       </DialogButton>
       <DialogButton
+        needs={["DELETE", "GROUP", group.id]}
+        disabled={group.offsets.length === 0 && "The group has no offsets."}
+        dialog={(onClose) => (
+          <DeleteOffsetsDialog group={group} onDone={onChange} onClose={onClose} />
+        )}
+      >
+        Delete offsets
+      </DialogButton>
+      <DialogButton
+        needs={["DELETE", "GROUP", group.id]}
         icon="trash"
         disabled={group.members.length > 0 && "Stop the group's members first."}
         dialog={(onClose) => (
@@ -85,6 +97,7 @@ function Details({ group, tab }: { group: Group; tab: string }) {
         <Settings
           path={path`/groups/${group.id}/configs`}
           ownSource="DYNAMIC_GROUP_CONFIG"
+          changeNeeds={["ALTER_CONFIGS", "GROUP", group.id]}
           needs="DescribeConfigs on the group"
         />
       )}

@@ -15,9 +15,12 @@ import { type Group, type Rebalance, topicsOf } from "./types";
 
 const POLL_MS = 5000;
 
-function describeTrend(lag: number | null, perSecond: number | undefined): string {
+function describeTrend({ lag, members }: Group, perSecond: number | undefined): string {
   if (lag === null || lag === 0) {
     return lag === null ? "No offsets yet" : "Caught up";
+  }
+  if (members.length === 0 && (perSecond ?? 0) <= 0) {
+    return "The group has no members";
   }
   if (perSecond === undefined || perSecond === 0) {
     return perSecond === undefined ? "Measuring the trend" : "Unchanged";
@@ -66,7 +69,7 @@ export function GroupStats({ group, samples }: { group: Group; samples: Sample[]
       <Stat
         label="Total lag"
         value={formatNumber(group.lag)}
-        hint={describeTrend(group.lag, trendOf(samples))}
+        hint={describeTrend(group, trendOf(samples))}
       />
       <Stat
         label="Members"

@@ -9,7 +9,7 @@ import { Preview, PreviewTable, usePreview } from "../../components/Preview";
 import { Notice } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { toast } from "../../components/Toasts";
-import { formatCount, formatNumber, formatTime, UNKNOWN } from "../../lib/format";
+import { formatCount, formatNumber, formatLocalTime, formatZone, UNKNOWN } from "../../lib/format";
 import { path } from "../../lib/query";
 import { type Group, topicsOf } from "./types";
 
@@ -131,6 +131,7 @@ function Fields({ choice, topics, onChange }: FieldsProps) {
         ) : choice.to === "timestamp" ? (
           <TextField
             label="Local time"
+            hint={formatZone(new Date(choice.time).getTime() || undefined)}
             type="datetime-local"
             required
             step={1}
@@ -157,7 +158,7 @@ export function ResetDialog({ group, onDone, onClose }: ResetDialogProps) {
     topic: "",
     partition: "",
     offset: "",
-    time: formatTime(Date.now() - HOUR_MS).replace(" ", "T"),
+    time: formatLocalTime(Date.now() - HOUR_MS).replace(" ", "T"),
   }));
   const target = path`/groups/${group.id}/reset`;
   const topics = topicsOf(group);

@@ -1,4 +1,4 @@
-// A group's lag over time. Brokers keep no history, so the page samples it while it is open.
+// A group's lag over time. Brokers do not record it, so the page samples it while it is open.
 import { useEffect, useState } from "preact/hooks";
 import type { Series } from "../../components/Chart";
 import type { Group } from "./types";
@@ -10,6 +10,7 @@ const TOPICS_CHARTED = 5;
 export interface Sample {
   timeMs: number;
   total: number | null;
+  hasMembers: boolean;
   byTopic: Map<string, number>;
 }
 
@@ -20,7 +21,7 @@ function sampleOf(group: Group): Sample {
       byTopic.set(topic, (byTopic.get(topic) ?? 0) + lag);
     }
   }
-  return { timeMs: Date.now(), total: group.lag, byTopic };
+  return { timeMs: Date.now(), total: group.lag, hasMembers: group.members.length > 0, byTopic };
 }
 
 /** Takes a sample of each new response. */
@@ -49,7 +50,9 @@ export function seriesOf(samples: Sample[]): Series[] {
 /** The recent change of the total in records per second; undefined without two samples. */
 export function trendOf(samples: Sample[]): number | undefined {
   const last = samples.at(-1);
-  const first = last && samples.find(({ timeMs }) => timeMs >= last.timeMs - TREND_MS);
+  // A reset of the empty group is no progress of the members that join afterwards.
+  const since = samples.map(({ hasMembers }) => hasMembers).lastIndexOf(!last?.hasMembers) + 1;
+  const first = last && samples.slice(since).find(({ timeMs }) => timeMs >= last.timeMs - TREND_MS);
   if (last?.total == null || first?.total == null || last.timeMs <= first.timeMs) {
     return undefined;
   }

@@ -6,7 +6,7 @@ import { Button } from "../../components/Button";
 import { Checkbox, Segmented, TextField } from "../../components/Fields";
 import { PartitionSelect } from "../../components/PartitionSelect";
 import { SearchInput } from "../../components/SearchBox";
-import { formatTime } from "../../lib/format";
+import { formatLocalTime, formatZone } from "../../lib/format";
 import type { Query } from "../../lib/query";
 import { setQuery } from "../../lib/router";
 import { CONDITIONS, type Conditions, type Selection, type Start } from "./selection";
@@ -38,7 +38,10 @@ function startQuery(start: Start): Query {
 type Draft = Conditions & { at: string };
 
 function draftOf({ conditions, start, at }: Selection): Draft {
-  return { ...conditions, at: start === "time" ? formatTime(at).replace(" ", "T") : String(at) };
+  return {
+    ...conditions,
+    at: start === "time" ? formatLocalTime(at).replace(" ", "T") : String(at),
+  };
 }
 
 /** The typed texts. They follow the URL when that changes, as on Back. */
@@ -58,7 +61,7 @@ interface FiltersProps {
 }
 
 export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
-  const { start, conditions, uncommitted } = selection;
+  const { start, conditions, uncommitted, ignoresCase } = selection;
   const [draft, edit] = useDraft(selection);
   const hasMore = uncommitted || CONDITIONS.some((name) => name !== "contains" && conditions[name]);
   const [isExpanded, setIsExpanded] = useState<boolean>();
@@ -113,6 +116,9 @@ export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
             {...field("at")}
           />
         )}
+        {start === "time" && (
+          <span class="muted">{formatZone(new Date(draft.at).getTime() || undefined)}</span>
+        )}
         <PartitionSelect
           topic={topic}
           anyLabel="All partitions"
@@ -121,6 +127,13 @@ export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
           onChange={(partition) => apply({ partition })}
         />
         <SearchInput label="Text in key, value or headers" {...field("contains")} />
+        <Button
+          label="Ignore case"
+          pressed={ignoresCase}
+          onClick={() => apply({ ignore_case: !ignoresCase || "" })}
+        >
+          Aa
+        </Button>
         <Button submit>{hasPosition ? "Apply" : "Search"}</Button>
         <Button
           icon="filter"

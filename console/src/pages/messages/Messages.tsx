@@ -9,6 +9,7 @@ import { useRoute } from "../../lib/router";
 import { CopyAllDialog } from "./CopyDialogs";
 import { ExportDialog } from "./ExportDialog";
 import { Filters } from "./Filters";
+import { HeldRecords } from "./HeldRecords";
 import { RecordPanel } from "./RecordPanel";
 import { LiveResults, PagedResults } from "./Results";
 import { type Selection, selectionOf } from "./selection";
@@ -57,11 +58,12 @@ export function Messages({ topic, revision, onChanged }: MessagesProps) {
             </Button>
             <Button
               kind="ghost"
-              icon="copy"
+              icon="send"
               writes
+              needs={["WRITE", "TOPIC"]}
               onClick={() => setDialog({ Form: CopyAllDialog, selection })}
             >
-              Copy all
+              Copy all to topic
             </Button>
           </div>
         }
@@ -71,8 +73,10 @@ export function Messages({ topic, revision, onChanged }: MessagesProps) {
           The records of {formatCount(topic.offline, "offline partition")} are left out.
         </Notice>
       )}
+      <HeldRecords selection={selection} revision={revision} />
       <div class="results">
         <Results
+          hasOffsets={Boolean(topic.records)}
           selection={selection}
           // A tail sees new records by itself, but not new partitions.
           revision={isLive ? topic.partition_count : revision}

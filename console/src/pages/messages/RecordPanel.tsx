@@ -109,6 +109,7 @@ function Details({ topic, record, onChanged }: DetailsProps) {
     <>
       <div class="record-actions row">
         <DialogButton
+          needs={["WRITE", "TOPIC", topic.name]}
           small
           icon="edit"
           disabled={!isEditable(record) && "The form cannot hold this record's key or headers."}
@@ -117,6 +118,7 @@ function Details({ topic, record, onChanged }: DetailsProps) {
           Edit as new
         </DialogButton>
         <DialogButton
+          needs={["WRITE", "TOPIC"]}
           small
           icon="copy"
           dialog={(close) => <CopyRecordDialog {...shared} onClose={close} />}
@@ -124,6 +126,7 @@ function Details({ topic, record, onChanged }: DetailsProps) {
           Copy to topic
         </DialogButton>
         <DialogButton
+          needs={["WRITE", "TOPIC", topic.name]}
           small
           icon="trash"
           disabled={record.key === null && "A tombstone needs a key."}

@@ -22,6 +22,8 @@ interface ResultsProps {
   selection: Selection;
   /** The reading starts again when this changes. */
   revision: number;
+  /** The topic's record count is not 0. */
+  hasOffsets: boolean;
   /** Renders the panel of the open record. */
   panel: (listed: StoredRecord[]) => ComponentChildren;
 }
@@ -66,24 +68,31 @@ function SearchStatus({ job: { status, progress, cancel } }: { job: Job<RecordPa
   );
 }
 
-function NoRecords({ selection, isCancelled }: { selection: Selection; isCancelled: boolean }) {
+function NoRecords({
+  selection,
+  hasOffsets,
+  isCancelled,
+}: Pick<ResultsProps, "selection" | "hasOffsets"> & { isCancelled: boolean }) {
   if (selection.isSearch) {
     return (
       <Empty icon="search" title={isCancelled ? "No matches so far" : "No matching records"}>
-        A record must meet all conditions, and case matters.
+        A record must meet all conditions.
+        {!selection.ignoresCase && " Case matters, unless you press Aa."}
       </Empty>
     );
   }
   return (
-    <Empty title="No records">
+    <Empty title={hasOffsets ? "No records to show" : "No records"}>
       {selection.start === "offset" || selection.start === "time"
         ? `There are none from this ${selection.start} on.`
-        : "Produce a record, or choose Live to wait for one."}
+        : hasOffsets
+          ? "The count above covers all partitions, open and aborted transactions, their markers, and compacted records."
+          : "Produce a record, or choose Live to wait for one."}
     </Empty>
   );
 }
 
-export function PagedResults({ selection, revision, panel }: ResultsProps) {
+export function PagedResults({ selection, hasOffsets, revision, panel }: ResultsProps) {
   const { cursor = "" } = useRoute().query;
   const job = useJob(
     (signal) => readPage(selection, cursor, signal),
@@ -112,7 +121,11 @@ export function PagedResults({ selection, revision, panel }: ResultsProps) {
         )}
         {records.length === 0 && isRunning && <Loading />}
         {records.length === 0 && !isRunning && !job.error && (
-          <NoRecords selection={selection} isCancelled={job.status === "cancelled"} />
+          <NoRecords
+            hasOffsets={hasOffsets}
+            selection={selection}
+            isCancelled={job.status === "cancelled"}
+          />
         )}
         <ReadFailure job={job} />
         {!isRunning && !job.error && (records.length > 0 || (next ?? trail.back) !== undefined) && (

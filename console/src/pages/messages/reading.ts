@@ -49,6 +49,7 @@ export function recordsPath(topic: string): string {
 export function queryOf(selection: Selection, ranges: Range[]): Query {
   return {
     ...selection.conditions,
+    ignore_case: selection.ignoresCase || undefined,
     decode: true,
     isolation: selection.uncommitted ? "read_uncommitted" : undefined,
     partition: ranges.map(({ partition }) => partition).join(),

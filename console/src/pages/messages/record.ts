@@ -39,7 +39,9 @@ export type Payload = string | Uint8Array | null;
 
 export function payloadOf(pair: KeyValue, part: "key" | "value"): Payload {
   const encoded = pair[`${part}_base64`];
-  return encoded === undefined ? (pair[part] ?? null) : fromBase64(encoded);
+  const text = pair[part] ?? null;
+  // Small integers and schema ids start with a zero byte, and are often valid UTF-8.
+  return encoded !== undefined ? fromBase64(encoded) : text?.startsWith("\0") ? utf8(text) : text;
 }
 
 export function bytesOf(payload: string | Uint8Array): Uint8Array<ArrayBuffer> {
@@ -53,7 +55,8 @@ export function idOf({ partition, offset }: Pick<StoredRecord, "partition" | "of
 
 export interface Receipt {
   partition: number;
-  offset: number;
+  /** Null for a delayed record. */
+  offset: number | null;
   error?: { message: string };
 }
 
@@ -70,5 +73,8 @@ export async function produce(
 
 /** Says where a single record was written. */
 export function placeOf([receipt]: Receipt[]): string {
+  if (receipt?.offset === null) {
+    return `partition ${receipt.partition}, where it gets its offset when it is due`;
+  }
   return receipt ? `partition ${receipt.partition} at offset ${receipt.offset}` : "";
 }

@@ -18,6 +18,7 @@ export interface Selection {
   conditions: Conditions;
   isSearch: boolean;
   uncommitted: boolean;
+  ignoresCase: boolean;
 }
 
 export function selectionOf(topic: string, query: Route["query"]): Selection {
@@ -30,5 +31,6 @@ export function selectionOf(topic: string, query: Route["query"]): Selection {
     conditions: Object.fromEntries(entries) as Conditions,
     isSearch: entries.some(([, text]) => text !== ""),
     uncommitted: query.uncommitted === "true",
+    ignoresCase: query.ignore_case === "true",
   };
 }

@@ -1,4 +1,5 @@
 import { api, toError } from "../../api/client";
+import { ALTER_CLUSTER } from "../../api/permissions";
 import { Button } from "../../components/Button";
 import { DialogButton } from "../../components/DialogButton";
 import { Card, Facts, PageHeader, Stat, Stats } from "../../components/Layout";
@@ -34,17 +35,18 @@ function Actions({ mirror, onDone }: { mirror: Mirror; onDone: () => void }) {
   return (
     <>
       {state === "running" && (
-        <Button writes icon="pause" onClick={send("pause")}>
+        <Button writes needs={ALTER_CLUSTER} icon="pause" onClick={send("pause")}>
           Pause
         </Button>
       )}
       {isActive && (state !== "running" || topics.some((topic) => topic.state === "stopped")) && (
-        <Button writes icon="play" onClick={send("resume")}>
+        <Button writes needs={ALTER_CLUSTER} icon="play" onClick={send("resume")}>
           {state === "draining" ? "Cancel promotion" : "Resume"}
         </Button>
       )}
       {isActive && (
         <DialogButton
+          needs={ALTER_CLUSTER}
           kind="primary"
           dialog={(onClose) => <PromoteDialog name={name} onClose={onClose} />}
         >
@@ -52,6 +54,7 @@ function Actions({ mirror, onDone }: { mirror: Mirror; onDone: () => void }) {
         </DialogButton>
       )}
       <DialogButton
+        needs={ALTER_CLUSTER}
         icon="trash"
         dialog={(onClose) => <DeleteDialog name={name} onClose={onClose} />}
       >

@@ -1,4 +1,5 @@
 // #/mirrors and #/mirrors/NAME.
+import { ALTER_CLUSTER } from "../../api/permissions";
 import { Badge } from "../../components/Badge";
 import { DialogButton } from "../../components/DialogButton";
 import { Name, PageHeader } from "../../components/Layout";
@@ -42,6 +43,7 @@ function MirrorList() {
         description="A mirror copies topics and group offsets from another cluster, at the same offsets."
         actions={
           <DialogButton
+            needs={ALTER_CLUSTER}
             kind="primary"
             icon="plus"
             dialog={(onClose) => <CreateMirrorDialog onClose={onClose} />}

@@ -1,5 +1,6 @@
 // The connected clients, and the persistent sessions.
 import { api } from "../../api/client";
+import { ALTER_CLUSTER } from "../../api/permissions";
 import { Badge } from "../../components/Badge";
 import { ConfirmDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
@@ -41,6 +42,7 @@ function SessionList({ noun, columns, action, effect, hint }: SessionListProps) 
   const list = usePagedList<Session>(`/mqtt/${noun}s`, { pollMs: POLL_MS });
   const button = ({ client_id }: Session) => (
     <DialogButton
+      needs={ALTER_CLUSTER}
       small
       dialog={(onClose) => (
         <ConfirmDialog

@@ -44,7 +44,11 @@ export function Health({ cluster }: { cluster: Cluster }) {
         value={`${up.length} of ${brokers.length}`}
         tone={up.length < brokers.length ? "warn" : undefined}
       />
-      <Stat label="Topics" value={formatNumber(cluster.topics)} />
+      <Stat
+        label="Topics"
+        value={formatNumber(cluster.topics - cluster.internal_topics)}
+        hint={cluster.internal_topics > 0 && `and ${cluster.internal_topics} internal`}
+      />
       <Stat label="Partitions" value={formatNumber(cluster.partitions)} />
       <Stat
         label="Under-replicated"

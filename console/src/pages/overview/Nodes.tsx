@@ -21,7 +21,7 @@ function DiskUse({ counters }: { counters: BrokerCounters | undefined }) {
   return (
     <div class="disk-use">
       <Progress
-        label={`Disk used on broker ${counters.id}`}
+        label={`File system used on broker ${counters.id}`}
         fraction={used}
         tone={used > 0.95 ? "bad" : used > 0.85 ? "warn" : "accent"}
       />
@@ -66,7 +66,7 @@ export function Brokers({ brokers, counters }: BrokersProps) {
             cell: (one) => formatBytes(countersOf(one)?.resident_bytes),
           },
           { title: "Log size", kind: "number", cell: (one) => formatBytes(one.size_bytes) },
-          { title: "Disk", cell: (one) => <DiskUse counters={countersOf(one)} /> },
+          { title: "File system", cell: (one) => <DiskUse counters={countersOf(one)} /> },
         ]}
       />
     </Card>

@@ -1,9 +1,11 @@
 import "./overview.css";
+import { useSession } from "../../api/session";
 import type { Cluster, Quorum } from "../../api/types";
 import { PageHeader } from "../../components/Layout";
 import { Loaded, Notice } from "../../components/States";
 import { formatBytes, sumOf } from "../../lib/format";
 import { useApi } from "../../lib/load";
+import { DoctorSummary } from "../doctor/DoctorPage";
 import { Health } from "./Health";
 import { Brokers, MetadataQuorum } from "./Nodes";
 import { useTraffic } from "./traffic";
@@ -14,6 +16,7 @@ const POLL_MS = 5000;
 export function OverviewPage() {
   const cluster = useApi<Cluster>("/cluster", { pollMs: POLL_MS });
   const quorum = useApi<Quorum>("/quorum", { pollMs: POLL_MS });
+  const mayCheck = useSession().cluster_operations.includes("DESCRIBE");
   const traffic = useTraffic();
   const counters = traffic.data?.at(-1)?.brokers ?? [];
   const originalBytes = sumOf(counters.map((broker) => broker.kafka_original_bytes)) ?? 0;
@@ -21,6 +24,7 @@ export function OverviewPage() {
     <>
       <PageHeader
         title="Overview"
+        badges={mayCheck && <DoctorSummary />}
         actions={
           cluster.data && (
             <span class="muted cluster-id">

@@ -1,13 +1,11 @@
 import { Chart, type Series } from "../../components/Chart";
 import { Card } from "../../components/Layout";
-import { formatBytes, formatCompact, formatDuration } from "../../lib/format";
-import type { BrokerCounters, Sample } from "./traffic";
+import { formatByteRate, formatBytes, formatCompact, formatDuration } from "../../lib/format";
+import type { Sample } from "./traffic";
 
 const DISK_LINES_MAX = 6;
 
-const formatByteRate = (bytes: number) => `${formatBytes(bytes)}/s`;
 const formatRate = (count: number) => `${formatCompact(count)}/s`;
-const usedBytes = (broker: BrokerCounters) => broker.disk_size_bytes - broker.disk_free_bytes;
 
 /** One line for each of the brokers with the least free space. */
 function diskSeries(samples: Sample[]): Series[] {
@@ -17,15 +15,15 @@ function diskSeries(samples: Sample[]): Series[] {
     .sort((a, b) => a.id - b.id)
     .map(({ id }) => ({
       label: `Broker ${id}`,
-      values: samples.map(({ brokers }) => {
-        const broker = brokers.find((one) => one.id === id);
-        return broker ? usedBytes(broker) : null;
-      }),
+      values: samples.map(({ usedBytes }) => usedBytes[id] ?? null),
     }));
 }
 
 export function TrafficCharts({ samples }: { samples: Sample[] }) {
-  const line = (label: string, name: Exclude<keyof Sample, "brokers" | "complete">): Series => ({
+  const line = (
+    label: string,
+    name: Exclude<keyof Sample, "brokers" | "complete" | "usedBytes">,
+  ): Series => ({
     label,
     values: samples.map((sample) => sample[name]),
   });
@@ -42,7 +40,12 @@ export function TrafficCharts({ samples }: { samples: Sample[] }) {
       series: [line("Median", "medianMs"), line("99th percentile", "p99Ms")],
       format: formatDuration,
     },
-    { label: "Disk used", series: diskSeries(samples), format: formatBytes, binary: true },
+    {
+      label: "File system used, by all programs",
+      series: diskSeries(samples),
+      format: formatBytes,
+      binary: true,
+    },
   ];
   const times = samples.map(({ timeMs }) => timeMs);
   return (

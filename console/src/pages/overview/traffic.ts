@@ -3,7 +3,7 @@ import { api } from "../../api/client";
 import { type Load, useLoad } from "../../lib/load";
 
 const POLL_MS = 2000;
-const KEPT_MS = 10 * 60_000;
+const KEPT_MS = 60 * 60_000;
 /** After a longer pause between two readings, the charts show a gap. */
 const GAP_MS = 30_000;
 
@@ -27,11 +27,21 @@ interface Counters {
   complete: boolean;
 }
 
+interface History {
+  time_ms: number;
+  items: (Pick<
+    BrokerCounters,
+    "time_ms" | "records_in" | "bytes_in" | "bytes_out" | "produce_latency"
+  > & { disk_used_bytes: Record<number, number> })[];
+}
+
 export interface Sample {
   timeMs: number;
   /** False if a broker did not respond. */
   complete: boolean;
   brokers: BrokerCounters[];
+  /** Of each broker's file system, by its id. */
+  usedBytes: Record<number, number>;
   /** Per second, for the whole cluster; null without an earlier reading. */
   recordsIn: number | null;
   bytesIn: number | null;
@@ -78,6 +88,9 @@ function sampleOf(timeMs: number, counters: Counters, earlier: BrokerCounters[])
     timeMs,
     complete: counters.complete,
     brokers: counters.brokers,
+    usedBytes: Object.fromEntries(
+      counters.brokers.map((one) => [one.id, one.disk_size_bytes - one.disk_free_bytes]),
+    ),
     recordsIn: rate("records_in"),
     bytesIn: rate("bytes_in"),
     bytesOut: rate("bytes_out"),
@@ -86,22 +99,58 @@ function sampleOf(timeMs: number, counters: Counters, earlier: BrokerCounters[])
   };
 }
 
+const gapAt = (timeMs: number) =>
+  sampleOf(timeMs, { bounds_ms: [], brokers: [], complete: true }, []);
+
+/** The brokers' record of the last hour, moved to the browser's clock. */
+async function loadHistory(
+  nowMs: number,
+  bounds: number[],
+  signal: AbortSignal,
+): Promise<Sample[]> {
+  const { time_ms, items } = await api.get<History>("/stats/history", {}, signal);
+  return items.flatMap((item, index) => {
+    const timeMs = item.time_ms - time_ms + nowMs;
+    const sample = {
+      ...gapAt(timeMs),
+      usedBytes: item.disk_used_bytes,
+      recordsIn: item.records_in,
+      bytesIn: item.bytes_in,
+      bytesOut: item.bytes_out,
+      medianMs: quantile(bounds, item.produce_latency, 0.5),
+      p99Ms: quantile(bounds, item.produce_latency, 0.99),
+    };
+    const nextMs = items[index + 1]?.time_ms ?? time_ms;
+    return nextMs - item.time_ms > GAP_MS ? [sample, gapAt(timeMs + 1)] : [sample];
+  });
+}
+
 // Outside the component, so that the charts survive a visit to another page.
 let samples: Sample[] = [];
 
 async function takeSample(signal: AbortSignal): Promise<Sample[]> {
   const counters = await api.get<Counters>("/stats", {}, signal);
   const nowMs = Date.now();
-  samples = samples.filter(({ timeMs }) => timeMs > nowMs - KEPT_MS && timeMs < nowMs - 1);
-  const last = samples.at(-1);
-  if (last && nowMs - last.timeMs > GAP_MS) {
-    samples.push(sampleOf(nowMs - 1, { bounds_ms: [], brokers: [], complete: true }, []));
+  const kept = samples.filter(({ timeMs }) => timeMs > nowMs - KEPT_MS && timeMs < nowMs);
+  const last = kept.at(-1);
+  if (last && nowMs - last.timeMs <= GAP_MS) {
+    samples = [...kept, sampleOf(nowMs, counters, last.brokers)];
+    return samples;
   }
-  samples.push(sampleOf(nowMs, counters, samples.at(-1)?.brokers ?? []));
+  // Without the history, the charts still show the present.
+  const history = await loadHistory(nowMs, counters.bounds_ms, signal).catch(() => []);
+  signal.throwIfAborted();
+  // The first reading gives no rates, so it only adds its counters to a recent sample.
+  const first = sampleOf(nowMs, counters, []);
+  const newest = history.at(-1);
+  samples =
+    newest && nowMs - newest.timeMs < GAP_MS / 2
+      ? [...history.slice(0, -1), { ...newest, complete: first.complete, brokers: first.brokers }]
+      : [...history, first];
   return samples;
 }
 
-/** The samples of the last ten minutes, oldest first. */
+/** The samples of the last hour, oldest first. */
 export function useTraffic(): Load<Sample[]> {
   return useLoad(takeSample, [], { pollMs: POLL_MS });
 }

@@ -10,7 +10,7 @@ import { useLoad } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href, useQueryState } from "../../lib/router";
 import { RegisterDialog } from "./RegisterDialog";
-import { get } from "./registry";
+import { get, useSource } from "./registry";
 import { SubjectPage } from "./SubjectPage";
 
 const POLL_MS = 5000;
@@ -24,22 +24,33 @@ const COLUMNS: Column<string>[] = [
 ];
 
 function SubjectList() {
-  const load = useLoad((signal) => get<string[]>("/subjects", signal), [], { pollMs: POLL_MS });
+  const { prefix, locked } = useSource();
+  const load = useLoad((signal) => get<string[]>(`${prefix}/subjects`, signal), [prefix], {
+    pollMs: POLL_MS,
+  });
   const [search, setSearch] = useQueryState("search");
   return (
     <>
       <PageHeader
         title="Schemas"
         description={
-          <>
-            Set <code>schema.registry.url</code> to{" "}
-            <code>{new URL("registry", location.href).href}</code>.
-          </>
+          locked ? (
+            <>
+              From the external registry of <code>confluent.schema.registry.url</code>.
+            </>
+          ) : (
+            <>
+              Set <code>schema.registry.url</code> to{" "}
+              <code>{new URL("registry", location.href).href}</code>.
+            </>
+          )
         }
         actions={
           <DialogButton
+            needs={["WRITE", "TOPIC"]}
             kind="primary"
             icon="plus"
+            disabled={locked}
             dialog={(onClose) => <RegisterDialog onClose={onClose} />}
           >
             Register schema

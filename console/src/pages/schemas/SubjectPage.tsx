@@ -10,15 +10,29 @@ import { path } from "../../lib/query";
 import { href, navigate, useQueryState } from "../../lib/router";
 import { diff, textOf } from "./lines";
 import { RegisterDialog } from "./RegisterDialog";
-import { formatName, get, type Version } from "./registry";
+import { formatName, get, topicOf, useSource, type Version } from "./registry";
 
-async function fetchSubject(subject: string, version: string, other: string, signal: AbortSignal) {
-  const versions = path`/subjects/${subject}/versions`;
+async function fetchSubject(
+  prefix: string,
+  subject: string,
+  version: string,
+  other: string,
+  signal: AbortSignal,
+) {
+  const versions = prefix + path`/subjects/${subject}/versions`;
+  // Some registries leave out the type of an Avro schema.
+  const getVersion = async (number: string): Promise<Version> => ({
+    schemaType: "AVRO",
+    ...(await get<Omit<Version, "schemaType">>(versions + path`/${number}`, signal)),
+  });
   const [numbers, shown, compared, config] = await Promise.all([
     get<number[]>(versions, signal),
-    get<Version>(versions + path`/${version}`, signal),
-    other ? get<Version>(versions + path`/${other}`, signal) : undefined,
-    get<{ compatibilityLevel: string }>(path`/config/${subject}?defaultToGlobal=true`, signal),
+    getVersion(version),
+    other ? getVersion(other) : undefined,
+    get<{ compatibilityLevel: string }>(
+      prefix + path`/config/${subject}?defaultToGlobal=true`,
+      signal,
+    ),
   ]);
   return { numbers, shown, compared, level: config.compatibilityLevel };
 }
@@ -95,9 +109,10 @@ function Details({ numbers, shown, compared, level }: Awaited<ReturnType<typeof 
 
 export function SubjectPage({ subject, version }: { subject: string; version: string }) {
   const [other] = useQueryState("compare");
+  const { prefix, locked } = useSource();
   const load = useLoad(
-    (signal) => fetchSubject(subject, version, other, signal),
-    [subject, version, other],
+    (signal) => fetchSubject(prefix, subject, version, other, signal),
+    [prefix, subject, version, other],
   );
   const shown = load.data?.shown;
   return (
@@ -109,8 +124,10 @@ export function SubjectPage({ subject, version }: { subject: string; version: st
         actions={
           shown && (
             <DialogButton
+              needs={["WRITE", "TOPIC", topicOf(subject)]}
               kind="primary"
               icon="plus"
+              disabled={locked}
               dialog={(onClose) => <RegisterDialog from={shown} onClose={onClose} />}
             >
               New version

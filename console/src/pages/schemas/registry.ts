@@ -1,5 +1,6 @@
 // The Schema Registry's API, which the broker serves beside its own.
 import { request } from "../../api/client";
+import { useSession } from "../../api/session";
 
 export interface Version {
   subject: string;
@@ -21,6 +22,18 @@ export function formatName(type: string | undefined): string {
     return "Integer";
   }
   return FORMATS.find(({ value }) => value === type)?.label ?? "";
+}
+
+/** The topic whose ACLs apply to a subject. */
+export function topicOf(subject: string): string {
+  return subject.replace(/^:\.[^:]*:/, "").replace(/-(key|value)$/, "");
+}
+
+/** The prefix of reads, and with an external registry the reason that nothing can be written. */
+export function useSource(): { prefix: string; locked: string | false } {
+  return useSession().external_registry
+    ? { prefix: "/external", locked: "The console only reads an external registry." }
+    : { prefix: "", locked: false };
 }
 
 export async function get<T>(path: string, signal: AbortSignal): Promise<T> {

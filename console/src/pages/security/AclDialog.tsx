@@ -5,7 +5,14 @@ import { FormDialog } from "../../components/Dialog";
 import { Checkbox, Select, TextField } from "../../components/Fields";
 import { toast } from "../../components/Toasts";
 import { formatCount } from "../../lib/format";
-import { type Acl, operationName, RESOURCES, type ResourceType } from "./acl";
+import {
+  type Acl,
+  operationName,
+  PATTERNS,
+  principalOf,
+  RESOURCES,
+  type ResourceType,
+} from "./acl";
 
 const ALL = "ALL";
 const CLUSTER_RESOURCE = { resource_name: "kafka-cluster", pattern_type: "LITERAL" } as const;
@@ -13,10 +20,6 @@ const TYPES = Object.entries(RESOURCES).map(([value, { label }]) => ({
   value: value as ResourceType,
   label,
 }));
-const PATTERNS = [
-  { value: "LITERAL", label: "Exact name" },
-  { value: "PREFIXED", label: "Prefix" },
-] as const;
 const PERMISSIONS = [
   { value: "ALLOW", label: "Allow" },
   { value: "DENY", label: "Deny" },
@@ -74,7 +77,7 @@ export function AclDialog({ onDone, onClose }: { onDone: () => void; onClose: ()
 
   // Adding an ACL that exists changes nothing, so a retry after a partial failure is safe.
   const add = async () => {
-    const principal = acl.principal.includes(":") ? acl.principal : `User:${acl.principal}`;
+    const principal = principalOf(acl.principal);
     for (const operation of operations) {
       await api.post("/acls", { ...acl, principal, host: acl.host || "*", operation });
     }

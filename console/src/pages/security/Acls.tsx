@@ -1,4 +1,5 @@
 import { api } from "../../api/client";
+import { ALTER_CLUSTER } from "../../api/permissions";
 import { Badge } from "../../components/Badge";
 import { ConfirmDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
@@ -10,6 +11,7 @@ import { toast } from "../../components/Toasts";
 import { type Acl, operationName, RESOURCES } from "./acl";
 import { AclDialog } from "./AclDialog";
 import { useSecurityList } from "./list";
+import { PresetDialog, ROLES } from "./PresetDialog";
 
 function Pattern({ acl: { resource_name, pattern_type } }: { acl: Acl }) {
   if (pattern_type === "PREFIXED") {
@@ -46,6 +48,7 @@ function DeleteButton({ acl, onDone }: { acl: Acl; onDone: () => void }) {
   };
   return (
     <DialogButton
+      needs={ALTER_CLUSTER}
       kind="ghost"
       small
       icon="trash"
@@ -87,8 +90,20 @@ export function Acls() {
       ]}
       rowKey={(acl) => JSON.stringify(acl)}
       toolbar={
-        <div class="push">
+        <div class="row push">
+          {ROLES.map((role) => (
+            <DialogButton
+              key={role}
+              needs={ALTER_CLUSTER}
+              dialog={(onClose) => (
+                <PresetDialog preset={role} onDone={list.reload} onClose={onClose} />
+              )}
+            >
+              Allow a {role}
+            </DialogButton>
+          ))}
           <DialogButton
+            needs={ALTER_CLUSTER}
             kind="primary"
             icon="plus"
             dialog={(onClose) => <AclDialog onDone={list.reload} onClose={onClose} />}

@@ -1,3 +1,4 @@
+import { CONFIGURE_CLUSTER } from "../../api/permissions";
 import { ConfirmDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
 import { Name } from "../../components/Layout";
@@ -35,6 +36,7 @@ function Actions({ quota, onChange }: { quota: Quota; onChange: () => void }) {
   return (
     <>
       <DialogButton
+        needs={CONFIGURE_CLUSTER}
         kind="ghost"
         small
         icon="edit"
@@ -42,6 +44,7 @@ function Actions({ quota, onChange }: { quota: Quota; onChange: () => void }) {
         dialog={(onClose) => <QuotaDialog quota={quota} onDone={onChange} onClose={onClose} />}
       />
       <DialogButton
+        needs={CONFIGURE_CLUSTER}
         kind="ghost"
         small
         icon="trash"
@@ -92,6 +95,7 @@ export function Quotas() {
       toolbar={
         <div class="push">
           <DialogButton
+            needs={CONFIGURE_CLUSTER}
             kind="primary"
             icon="plus"
             dialog={(onClose) => <QuotaDialog onDone={list.reload} onClose={onClose} />}

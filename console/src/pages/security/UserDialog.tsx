@@ -4,6 +4,7 @@ import { api } from "../../api/client";
 import type { Page } from "../../api/types";
 import { FormDialog } from "../../components/Dialog";
 import { Select, TextField } from "../../components/Fields";
+import { Notice } from "../../components/States";
 import { toast } from "../../components/Toasts";
 import { path } from "../../lib/query";
 
@@ -17,6 +18,16 @@ const CHOICES = [
 export interface User {
   name: string;
   mechanisms: string[];
+  used_by_brokers?: boolean;
+}
+
+export function BrokerLoginWarning() {
+  return (
+    <Notice tone="warn">
+      The brokers log in to each other as this user. Unless their configuration changes too,
+      replication stops when they next connect.
+    </Notice>
+  );
 }
 
 /** PUT would replace the password of an existing user without a word. */
@@ -62,6 +73,7 @@ export function UserDialog({ user, onDone, onClose }: UserDialogProps) {
       onSubmit={save}
       onClose={onClose}
     >
+      {user?.used_by_brokers && <BrokerLoginWarning />}
       <TextField
         label="Name"
         required

@@ -1,5 +1,6 @@
 // SCRAM users.
 import { api } from "../../api/client";
+import { ALTER_CLUSTER } from "../../api/permissions";
 import { useSession } from "../../api/session";
 import { Badge } from "../../components/Badge";
 import { ConfirmDialog } from "../../components/Dialog";
@@ -12,7 +13,7 @@ import { toast } from "../../components/Toasts";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { useSecurityList } from "./list";
-import { type User, UserDialog } from "./UserDialog";
+import { BrokerLoginWarning, type User, UserDialog } from "./UserDialog";
 
 function Actions({ user, onChange }: { user: User; onChange: () => void }) {
   const isSelf = useSession().user === user.name;
@@ -24,6 +25,7 @@ function Actions({ user, onChange }: { user: User; onChange: () => void }) {
   return (
     <>
       <DialogButton
+        needs={ALTER_CLUSTER}
         kind="ghost"
         small
         icon="edit"
@@ -31,6 +33,7 @@ function Actions({ user, onChange }: { user: User; onChange: () => void }) {
         dialog={(onClose) => <UserDialog user={user} onDone={onChange} onClose={onClose} />}
       />
       <DialogButton
+        needs={ALTER_CLUSTER}
         kind="ghost"
         small
         icon="trash"
@@ -38,6 +41,7 @@ function Actions({ user, onChange }: { user: User; onChange: () => void }) {
         dialog={(onClose) => (
           <ConfirmDialog
             title="Delete user"
+            typedName={user.used_by_brokers ? user.name : undefined}
             submitLabel="Delete"
             onSubmit={remove}
             onClose={onClose}
@@ -46,6 +50,7 @@ function Actions({ user, onChange }: { user: User; onChange: () => void }) {
               <strong>{user.name}</strong> can no longer log in with this password. The user's ACLs,
               quotas and tokens stay.
             </p>
+            {user.used_by_brokers && <BrokerLoginWarning />}
             {isSelf && <Notice tone="warn">You are signed in as this user.</Notice>}
           </ConfirmDialog>
         )}
@@ -58,7 +63,21 @@ export function Users() {
   const { list } = useSecurityList<User>("/users");
   const hasLogin = useSession().user !== "ANONYMOUS";
   const columns: Column<User>[] = [
-    { title: "User", kind: "wide", cell: ({ name }) => <Name text={name} /> },
+    {
+      title: "User",
+      kind: "wide",
+      cell: ({ name, used_by_brokers }) => (
+        <>
+          <Name text={name} />
+          {used_by_brokers && (
+            <>
+              {" "}
+              <Badge tone="warn">Used by the brokers</Badge>
+            </>
+          )}
+        </>
+      ),
+    },
     {
       title: "Mechanisms",
       kind: "wide",
@@ -99,6 +118,7 @@ export function Users() {
         toolbar={
           <div class="push">
             <DialogButton
+              needs={ALTER_CLUSTER}
               kind="primary"
               icon="plus"
               dialog={(onClose) => <UserDialog onDone={list.reload} onClose={onClose} />}

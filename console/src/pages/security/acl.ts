@@ -38,3 +38,13 @@ export function operationName(operation: string): string {
     .map((word) => word.charAt(0) + word.slice(1).toLowerCase())
     .join("");
 }
+
+export const PATTERNS = [
+  { value: "LITERAL", label: "Exact name" },
+  { value: "PREFIXED", label: "Prefix" },
+] as const;
+
+/** A bare name stands for a user. */
+export function principalOf(text: string): string {
+  return text.includes(":") ? text : `User:${text}`;
+}

@@ -1,8 +1,10 @@
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
+import type { Saved } from "../../api/types";
 import { FormDialog } from "../../components/Dialog";
 import { Select, TextField } from "../../components/Fields";
 import { type Pair, PairsField } from "../../components/PairsField";
+import { noteIgnored } from "../../components/Settings";
 import { toast } from "../../components/Toasts";
 import { path } from "../../lib/query";
 import { href, navigate } from "../../lib/router";
@@ -48,7 +50,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
   const [settings, setSettings] = useState<Pair[]>([]);
 
   const create = async () => {
-    await api.post("/topics", {
+    const saved = await api.post<Saved>("/topics", {
       name,
       partitions: numberOrDefault(partitions),
       replication_factor: numberOrDefault(replicas),
@@ -58,7 +60,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         ...Object.fromEntries(settings.map(({ key, value }) => [key, value])),
       },
     });
-    toast(`Created topic ${name}.`);
+    toast(`Created topic ${name}.${noteIgnored(saved)}`);
     navigate(href(path`/topics/${name}`));
   };
 

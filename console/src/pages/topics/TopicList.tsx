@@ -6,7 +6,7 @@ import { Name, PageHeader } from "../../components/Layout";
 import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { formatSizes, formatNumber } from "../../lib/format";
+import { formatByteRate, formatSizes, formatNumber } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href, setQuery, useRoute } from "../../lib/router";
 import { CreateTopicDialog } from "./CreateTopicDialog";
@@ -17,6 +17,7 @@ const POLL_MS = 10_000;
 const COLUMNS: Column<TopicSummary>[] = [
   {
     title: "Name",
+    sort: "",
     kind: "wide",
     cell: ({ name, internal }) => (
       <div class="topic-name">
@@ -30,8 +31,21 @@ const COLUMNS: Column<TopicSummary>[] = [
   { title: "Records", kind: "number", cell: (topic) => formatNumber(topic.records) },
   {
     title: "Size",
+    sort: "size",
     kind: "number",
     cell: (topic) => formatSizes(topic.size_bytes, topic.remote_size_bytes),
+  },
+  {
+    title: "In",
+    sort: "bytes_in",
+    kind: "number",
+    cell: (topic) => formatByteRate(topic.bytes_in),
+  },
+  {
+    title: "Out",
+    sort: "bytes_out",
+    kind: "number",
+    cell: (topic) => formatByteRate(topic.bytes_out),
   },
   { title: "State", cell: (topic) => <TopicHealth topic={topic} /> },
 ];
@@ -48,6 +62,7 @@ export function TopicList() {
         title="Topics"
         actions={
           <DialogButton
+            needs={["CREATE", "TOPIC"]}
             kind="primary"
             icon="plus"
             dialog={(close) => <CreateTopicDialog onClose={close} />}

@@ -27,10 +27,10 @@ const TABS = [
 ];
 
 const ACTIONS = [
-  { label: "Add partitions", Dialog: AddPartitionsDialog },
-  { label: "Truncate", Dialog: TruncateDialog },
-  { label: "Delete", Dialog: DeleteTopicDialog },
-  { label: "Produce", Dialog: ProduceDialog, kind: "primary", icon: "send" },
+  { label: "Add partitions", Dialog: AddPartitionsDialog, operation: "ALTER" },
+  { label: "Truncate", Dialog: TruncateDialog, operation: "DELETE" },
+  { label: "Delete", Dialog: DeleteTopicDialog, operation: "DELETE" },
+  { label: "Produce", Dialog: ProduceDialog, operation: "WRITE", kind: "primary", icon: "send" },
 ] as const;
 
 function summaryOf({ partitions, replication_factor }: Topic): string {
@@ -76,8 +76,9 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
         actions={
           data &&
           !data.internal &&
-          ACTIONS.map(({ label, Dialog, ...look }) => (
+          ACTIONS.map(({ label, Dialog, operation, ...look }) => (
             <DialogButton
+              needs={[operation, "TOPIC", name]}
               key={label}
               {...look}
               dialog={(close) => <Dialog topic={data} onChanged={onChanged} onClose={close} />}
@@ -104,6 +105,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
               <Settings
                 path={`${base}/configs`}
                 ownSource="DYNAMIC_TOPIC_CONFIG"
+                changeNeeds={["ALTER_CONFIGS", "TOPIC", name]}
                 needs="DescribeConfigs on the topic"
               />
             )}

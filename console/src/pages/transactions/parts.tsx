@@ -48,6 +48,7 @@ export function AbortButton({ transaction, small, onDone }: AbortButtonProps) {
   };
   return (
     <DialogButton
+      needs={["WRITE", "TRANSACTIONAL_ID", id]}
       small={small}
       disabled={!isOpen(transaction) && "No transaction is open."}
       dialog={(onClose) => (

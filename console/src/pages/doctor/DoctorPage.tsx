@@ -1,0 +1,91 @@
+// The findings of `ottla doctor`.
+import "./doctor.css";
+import { Badge } from "../../components/Badge";
+import { Button } from "../../components/Button";
+import { Card, PageHeader } from "../../components/Layout";
+import { Empty, Loaded } from "../../components/States";
+import { formatCount, formatWords } from "../../lib/format";
+import { useApi } from "../../lib/load";
+import { href } from "../../lib/router";
+
+// A check lists the remote store, which may cost money.
+const SUMMARY_POLL_MS = 5 * 60_000;
+const TONES = { error: "bad", warning: "warn", skipped: "neutral" } as const;
+
+interface Finding {
+  severity: keyof typeof TONES;
+  check: string;
+  brokers: number[];
+  problem: string;
+  remedy: string;
+}
+
+function Item({ severity, check, brokers, problem, remedy }: Finding) {
+  return (
+    <li>
+      <div class="row">
+        <Badge dot tone={TONES[severity]}>
+          {formatWords(severity)}
+        </Badge>
+        <h3>{formatWords(check)}</h3>
+        {brokers.map((id) => (
+          <a key={id} href={href(`/cluster/brokers/${id}`)}>
+            Broker {id}
+          </a>
+        ))}
+      </div>
+      <p>{problem}</p>
+      <p class="muted">Remedy: {remedy}</p>
+    </li>
+  );
+}
+
+export function DoctorPage() {
+  const load = useApi<{ items: Finding[] }>("/doctor");
+  return (
+    <>
+      <PageHeader
+        title="Doctor"
+        description={
+          <>
+            Common problems and their remedies. To test the addresses that a client uses, run{" "}
+            <code>ottla doctor</code> on its machine.
+          </>
+        }
+        actions={
+          <Button icon="refresh" onClick={load.reload}>
+            Check again
+          </Button>
+        }
+      />
+      <Card>
+        <Loaded load={load} what="the findings">
+          {({ items }) =>
+            items.length === 0 ? (
+              <Empty icon="check" title="No problems found" />
+            ) : (
+              <ul class="findings" aria-label="Findings">
+                {items.map((finding) => (
+                  <Item key={finding.severity + finding.problem} {...finding} />
+                ))}
+              </ul>
+            )
+          }
+        </Loaded>
+      </Card>
+    </>
+  );
+}
+
+/** A link to the page, if it has errors or warnings. */
+export function DoctorSummary() {
+  const { data } = useApi<{ items: Finding[] }>("/doctor", { pollMs: SUMMARY_POLL_MS });
+  const found = data?.items.filter(({ severity }) => severity !== "skipped") ?? [];
+  return found[0] ? (
+    <a href={href("/doctor")}>
+      <Badge dot tone={TONES[found[0].severity]}>
+        {formatCount(found.length, "finding")}
+      </Badge>
+    </a>
+  ) : null;
+}
