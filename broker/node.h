@@ -98,6 +98,9 @@ struct broker {
     struct scrubber *scrubber;
     struct remote_node *remote; /* null without a remote store */
 
+    /* diagnostics/ */
+    struct diagnostics *diagnostics; /* null in a simulator */
+
     /* request/ */
     const struct request_dispatcher *dispatcher;
 
