@@ -28,15 +28,20 @@ class Device:
 
     def __init__(self, cluster, name, pattern=None, qos=2):
         self.cluster, self.name, self.node = cluster, name, 1
-        self.link = connect(cluster[1], name, **STORED)
+        self.link = self.open(1, 60)
+        assert self.link.expect(mqtt.CONNACK).reason == 0
         self.outgoing, self.held, self.received, self.count = {}, set(), [], 0
         if pattern:
             self.link.subscribe(pattern, options=qos)
 
+    def open(self, node, timeout_s):
+        link = mqtt.Connection(self.cluster[node].mqtt["tcp"], timeout_s=timeout_s)
+        link.send(mqtt.connect_packet(self.name, **STORED))
+        return link
+
     def move(self, node):
         self.link.drop()
-        self.link, self.node = mqtt.Connection(self.cluster[node].mqtt["tcp"], timeout_s=3), node
-        self.link.send(mqtt.connect_packet(self.name, **STORED))
+        self.link, self.node = self.open(node, 3), node
         got = self.link.expect(mqtt.CONNACK)
         if got.reason:
             raise ConnectionError(got.reason)

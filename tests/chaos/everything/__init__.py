@@ -1,0 +1,1 @@
+"""The cluster, the faults and the workloads of test_everything.py."""

@@ -1,0 +1,141 @@
+"""Faults of nodes that each have an ext4 file system of their own."""
+
+import fcntl
+import os
+import random
+import shutil
+import struct
+import time
+from collections import Counter
+from pathlib import Path
+
+from known_data import flip
+from mounts import Mounted
+from test_bit_flips import choose_file, choose_position
+
+from .workload import say, until
+
+EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
+UNHEALTHY = (
+    "ottla_corrupt_partition_groups",
+    "ottla_raft_recovering_groups",
+    "ottla_disk_full",
+    "kafka_server_replicamanager_offlinereplicacount",
+    "kafka_server_replicamanager_underreplicatedpartitions",
+    "kafka_controller_kafkacontroller_offlinepartitionscount",
+)
+
+
+class Disk(Mounted):
+    def __init__(self, node):
+        super().__init__("ext4", 512)
+        self.node = node
+
+    def cut_power(self):
+        """Drops all unsynced writes. True if that is seen on a file which was just written."""
+        assert os.path.ismount(self.path), "this would stop the machine's own file system"
+        witness = Path(self.path, f"unsynced-{time.monotonic_ns()}")
+        with open(witness, "wb", buffering=0) as file:
+            file.write(b"unsynced")
+            fcntl.ioctl(file, EXT4_IOC_SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
+        self.remount()
+        return not witness.exists() or witness.read_bytes() != b"unsynced"
+
+    def fill(self):
+        with open(Path(self.path, "rest"), "wb") as file:
+            os.posix_fallocate(file.fileno(), 0, (self.free_mib() - 16) << 20)
+        return self.take_the_rest()
+
+    def __exit__(self, kind, error, trace):
+        if kind is not None and os.path.isdir(self.data):
+            kept = os.path.join(self.node.own_dir, "data")
+            shutil.copytree(self.data, kept, ignore=shutil.ignore_patterns(".reserve"))
+            say(f"the data of {self.node.name} is in {kept}")
+        super().__exit__()
+
+
+class Faults:
+    KINDS = ("kill", "stop", "pause", "power_cut", "blackout", "full_disk", "flipped_bit")
+
+    def __init__(self, cluster, disks, chance):
+        self.cluster, self.disks, self.chance = cluster, disks, chance
+        self.counts, self.remaining, self.lossy_cuts = Counter(), [], 0
+
+    def inject(self):
+        """One fault and its end. No kind repeats before all others have had their turn."""
+        self.remaining = self.remaining or self.chance.sample(self.KINDS, len(self.KINDS))
+        kind, node = self.remaining.pop(), self.chance.choice(list(self.cluster))
+        time.sleep(self.chance.uniform(0, 2))
+        say(f"{kind} of node {node}")
+        getattr(self, kind)(node)
+        self.counts[kind] += 1
+
+    def linger(self):
+        time.sleep(self.chance.choice((0, 0.5, 1, 2, 3, 8)))
+
+    def start_later(self, *nodes):
+        self.linger()
+        for node in nodes:
+            self.cluster.start(node)
+
+    def wait_healed(self):
+        def is_healed():
+            for node in self.cluster:
+                self.cluster[node].check_alive()
+                values = self.cluster.metrics(node)
+                if not values["ottla_ready"]:
+                    raise ConnectionError(f"node {node} is not ready")
+                problems = {name: values[name] for name in UNHEALTHY if values[name]}
+                if problems:
+                    raise ConnectionError(f"node {node}: {problems}")
+            return True
+
+        until("a healthy cluster", is_healed)
+
+    def kill(self, node):
+        self.cluster.kill(node)
+        self.start_later(node)
+
+    def stop(self, node):
+        """LeakSanitizer reports only at a clean exit."""
+        self.cluster.stop(node)
+        self.start_later(node)
+
+    def pause(self, node):
+        self.cluster.pause(node)
+        self.linger()
+        self.cluster.resume(node)
+
+    def power_cut(self, *nodes):
+        for action in (self.cluster.pause, self.cluster.kill):
+            for node in nodes:
+                action(node)
+        self.lossy_cuts += sum(self.disks[node].cut_power() for node in nodes)
+        self.start_later(*nodes)
+
+    def blackout(self, first):
+        """A power cut of all nodes."""
+        self.power_cut(first, *(set(self.cluster) - {first}))
+
+    def full_disk(self, node):
+        disk = self.disks[node]
+        filler = disk.fill()
+        until("the metric of a full disk", lambda: self.cluster.metrics(node)["ottla_disk_full"])
+        self.linger()
+        os.unlink(filler)
+
+    def flipped_bit(self, node):
+        """It can cost the node its replicas, so the other nodes must have theirs."""
+        self.wait_healed()
+        self.chance.choice((self.cluster.kill, self.cluster.stop))(node)
+        chance = random.Random(self.chance.random())  # the files do not change later faults
+        path = choose_file(chance, self.disks[node].data)
+        try:
+            position = choose_position(chance, path)
+        except struct.error:  # the kill has torn the last batch
+            position = 0
+        position, bit = min(position, os.path.getsize(path) - 1), chance.randrange(8)
+        say(f"flipping bit {bit} of byte {position} in {path}")
+        flip(path, position, bit)
+        self.start_later(node)
+        self.wait_healed()

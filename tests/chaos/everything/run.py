@@ -1,0 +1,102 @@
+"""A run: rounds of faults under all workloads, the checks, and the sabotage."""
+
+import random
+import shutil
+import tempfile
+import time
+
+import delayed
+from certificates import Authority
+
+from .backups import Backups
+from .faults import Disk, Faults
+from .groups import Classic, Consumer, Share, Streams
+from .logs import Balancing, Compaction, Delays, Mirror, Records, Tiers
+from .nodes import SecuredCluster
+from .services import Acls, Mqtt, Registry
+from .transactions import Transactions
+from .workload import Violation, say
+
+KINDS = (
+    *(Records, Transactions, Compaction, Delays, Tiers, Mirror, Balancing),
+    *(Classic, Consumer, Share, Streams, Registry, Mqtt, Acls, Backups),
+)
+SETTINGS = {
+    "ottla.internal.topic.min.brokers": 3,
+    "checkpoint.interval.ms": 5000,
+    "metadata.log.max.record.bytes.between.snapshots": 50000,
+    "log.initial.task.delay.ms": 0,
+    "log.retention.check.interval.ms": 2000,
+}
+
+
+class Run:
+    def __init__(self, stack, seed, without):
+        kinds = {kind.__name__.lower(): kind for kind in KINDS}
+        assert without <= kinds.keys(), f"the workloads are {', '.join(kinds)}"
+        kinds = {name: kind for name, kind in kinds.items() if name not in without}
+        settings = {key: value for kind in kinds.values() for key, value in kind.SETTINGS.items()}
+        folder = tempfile.mkdtemp(prefix="ottla-everything-")
+        stack.push(lambda failure, *_: say(f"kept {folder}") if failure else shutil.rmtree(folder))
+        self.stack, self.chance, self.failures = stack, random.Random(seed), []
+        self.cluster = SecuredCluster(3, Authority(folder), "node", SETTINGS | settings)
+        disks = {node: stack.enter_context(Disk(self.cluster[node])) for node in self.cluster}
+        for node, disk in disks.items():
+            self.cluster[node].data_dir = disk.data
+        self.faults = Faults(self.cluster, disks, self.chance)
+        self.workloads = {name: kind(self) for name, kind in kinds.items()}
+
+    def start(self):
+        self.stack.enter_context(self.cluster)
+        delayed.wait_level(self.cluster)
+        self.cluster.add_user()
+        for workload in self.workloads.values():
+            workload.start()
+            self.stack.callback(workload.stop_reading.set)
+            self.stack.callback(workload.stop_writing.set)
+        self.wait_progress()
+
+    def check_alive(self):
+        for node in self.cluster:
+            self.cluster[node].check_alive()
+        assert not self.failures, self.failures[0]
+
+    def wait_progress(self):
+        for workload, before in [(one, one.progress()) for one in self.workloads.values()]:
+            started = time.monotonic()
+            workload.wait_beyond(before)
+            if time.monotonic() - started > 10:
+                say(f"{workload.name} took {time.monotonic() - started:.0f} s to make progress")
+
+    def inject_faults(self, seconds):
+        end = time.monotonic() + seconds
+        while time.monotonic() < end or len(self.faults.counts) < len(Faults.KINDS):
+            for _ in range(self.chance.randint(2, 5)):
+                self.faults.inject()
+                self.check_alive()
+            self.faults.wait_healed()
+            self.wait_progress()
+            for node in self.cluster:
+                self.cluster[node].check_log()
+        assert self.faults.lossy_cuts, "no power cut lost an unsynced write"
+
+    def check(self):
+        for workload in self.workloads.values():
+            workload.stop_writing.set()
+        for workload in self.workloads.values():
+            workload.finish()
+        for workload in self.workloads.values():
+            workload.check()
+            say(f"{workload.name} is correct: {workload.progress()}")
+        self.faults.wait_healed()
+        self.check_alive()
+
+    def sabotage(self):
+        for workload in self.workloads.values():
+            workload.sabotage()
+            try:
+                workload.check()
+            except Violation as violation:
+                say(f"sabotage of {workload.name} is found: {violation}")
+            else:
+                raise AssertionError(f"the checker of {workload.name} missed its sabotage")

@@ -1,0 +1,43 @@
+#!/usr/bin/env python3
+"""All features at once on three secured nodes, under kills, power cuts, full disks and flipped
+bits. The seed fixes the order of the faults, but not their timing against the clients."""
+
+import contextlib
+import os
+import sys
+
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path[1:1] = [os.path.join(TESTS, folder) for folder in ("lib", "disk", "cluster")]
+
+import cases
+import toolchains
+from mounts import enter_namespace
+
+OPTIONS = None
+FLAGS = [
+    ("--seconds", int, 120, "how long faults are injected; each kind occurs at least once"),
+    ("--without", str, "", "workloads to leave out, such as mqtt,share"),
+]
+
+
+def test_all_features_under_all_faults():
+    from everything.run import Run  # needs the clients' virtual environment
+
+    with contextlib.ExitStack() as stack:
+        run = Run(stack, OPTIONS.seed, set(OPTIONS.without.replace(",", " ").split()))
+        run.start()
+        run.inject_faults(OPTIONS.seconds)
+        run.check()
+        run.sabotage()
+    return f"{len(run.workloads)} workloads, {run.faults.counts.total()} faults"
+
+
+if __name__ == "__main__":
+    os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
+    enter_namespace("chaos")
+    try:
+        if sys.prefix != toolchains.venv():
+            os.execv(toolchains.python(), [toolchains.python(), *sys.argv])
+    except toolchains.Unavailable as why:
+        cases.skip_all("chaos", str(why))
+    cases.main("chaos", globals(), FLAGS)
