@@ -5,17 +5,20 @@ import os
 import random
 import shutil
 import struct
+import subprocess
 import time
 from collections import Counter
 from pathlib import Path
 
+from client import wait_for
 from known_data import flip
 from mounts import Mounted
 from test_bit_flips import choose_file, choose_position
 
-from .workload import say, until
+from .workload import DEADLINE_S, say, until
 
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
+DISK_MIB = 320
 UNHEALTHY = (
     "ottla_corrupt_partition_groups",
     "ottla_raft_recovering_groups",
@@ -27,8 +30,8 @@ UNHEALTHY = (
 
 
 class Disk(Mounted):
-    def __init__(self, node):
-        super().__init__("ext4", 512)
+    def __init__(self, node, parent):
+        super().__init__("ext4", DISK_MIB, parent=parent)
         self.node = node
 
     def cut_power(self):
@@ -90,7 +93,7 @@ class Faults:
                     raise ConnectionError(f"node {node}: {problems}")
             return True
 
-        until("a healthy cluster", is_healed)
+        wait_for("a healthy cluster", is_healed, DEADLINE_S, 1)
 
     def kill(self, node):
         self.cluster.kill(node)
@@ -120,9 +123,10 @@ class Faults:
     def full_disk(self, node):
         disk = self.disks[node]
         filler = disk.fill()
-        until("the metric of a full disk", lambda: self.cluster.metrics(node)["ottla_disk_full"])
+        until("a full disk", lambda: self.cluster.metrics(node).get("ottla_disk_full"))
         self.linger()
         os.unlink(filler)
+        subprocess.run(["sync", disk.path], check=True)  # or a power cut brings the file back
 
     def flipped_bit(self, node):
         """It can cost the node its replicas, so the other nodes must have theirs."""

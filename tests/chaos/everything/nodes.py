@@ -1,7 +1,9 @@
 """A cluster with TLS, SASL and ACLs on every listener, and its clients."""
 
+import contextlib
 import json
 import random
+import select
 import subprocess
 from collections import defaultdict
 from pathlib import Path
@@ -46,11 +48,28 @@ SETTINGS = {
     "auto.create.topics.enable": "false",
     "remote.log.manager.task.interval.ms": 500,
     "ottla.shards": 2,
+    "ottla.node.silent.ms": 1500,
+    "journal.size.bytes": 32 << 20,
 }
 
 
 class CommandFailed(OSError):
     """Like a lost connection, this is expected during a fault."""
+
+
+class PooledClient(Client):
+    """Returns to its pool after a block without an error; handshakes are slow under ASan."""
+
+    def is_closed(self):
+        poller = select.poll()
+        poller.register(self.socket, select.POLLIN)
+        return bool(poller.poll(0))
+
+    def __exit__(self, kind, *_):
+        if kind is None:
+            self.pool.append(self)
+        else:
+            self.close()
 
 
 class Node(Broker):
@@ -75,6 +94,7 @@ class SecuredCluster(Cluster):
             count, SETTINGS | stores | settings, env=tiering.NO_AWS, name=name, kind=Node
         )
         self.authority, self.context = authority, authority.client_context()
+        self.pools = defaultdict(list)
         self.store = tiering.Directory(f"{authority.folder}/{name}-store")
         for node in self.nodes.values():
             mqtt.enable(node, "tls")
@@ -91,7 +111,14 @@ class SecuredCluster(Cluster):
         return random.choice(list(self))
 
     def connect(self, node=None, timeout_s=10.0, user="admin"):
-        client = Client(self[node or self.any_node()].port, timeout_s)
+        node = node or self.any_node()
+        pool = self.pools[node, user, timeout_s]
+        with contextlib.suppress(IndexError):
+            while (client := pool.pop()).is_closed():
+                client.close()
+            return client
+        client = PooledClient(self[node].port, timeout_s)
+        client.pool = pool
         client.socket = self.context.wrap_socket(client.socket, server_hostname="localhost")
         response = sasl.log_in(client, user, mechanism=MECHANISM if user == USER else "PLAIN")
         assert response["errorCode"] == 0, f"the login of {user} on node {node}: {response}"
@@ -121,6 +148,8 @@ class SecuredCluster(Cluster):
             "sasl.mechanism": MECHANISM,
             "sasl.username": USER,
             "sasl.password": sasl.password_of(USER),
+            "socket.timeout.ms": 10000,
+            "topic.metadata.refresh.interval.ms": 5000,
             "reconnect.backoff.ms": 200,
             "reconnect.backoff.max.ms": 1000,
             "log_level": 2,
@@ -175,7 +204,7 @@ class Replica:
     """A client for Fetch that waits until the replica has what its leader had at the start."""
 
     def __init__(self, cluster, topic, partition, node):
-        self.cluster, self.place, self.node, self.client = cluster, (topic, partition), node, None
+        self.cluster, self.place, self.node = cluster, (topic, partition), node
         (self.end,) = until(f"the end of {self.place}", self.find_end)
 
     def connect(self, node=None):
@@ -193,13 +222,12 @@ class Replica:
         what = f"offset {offset} of {self.place} on node {self.node}"
 
         def attempt():
-            client, self.client = self.client or self.connect(self.node), None
-            response = client.call(api, version, maxWaitMs=50, minBytes=1, **fields)
+            with self.connect(self.node) as client:
+                response = client.call(api, version, maxWaitMs=50, minBytes=1, **fields)
             part = response["responses"][0]["partitions"][0]
             require(part["errorCode"] in RETRIABLE | {0, OFFSET_NOT_AVAILABLE}, f"{what}: {part}")
             if part["errorCode"] or (offset < self.end and not part["records"]):
                 raise ConnectionError(part)
-            self.client = client
             return response
 
         return until(what, attempt)

@@ -7,19 +7,21 @@ import time
 
 import delayed
 from certificates import Authority
+from mounts import Mounted
 
 from .backups import Backups
-from .faults import Disk, Faults
+from .faults import DISK_MIB, Disk, Faults
 from .groups import Classic, Consumer, Share, Streams
 from .logs import Balancing, Compaction, Delays, Mirror, Records, Tiers
 from .nodes import SecuredCluster
+from .scrubber import Scrubber
 from .services import Acls, Mqtt, Registry
 from .transactions import Transactions
 from .workload import Violation, say
 
 KINDS = (
     *(Records, Transactions, Compaction, Delays, Tiers, Mirror, Balancing),
-    *(Classic, Consumer, Share, Streams, Registry, Mqtt, Acls, Backups),
+    *(Classic, Consumer, Share, Streams, Registry, Mqtt, Acls, Scrubber, Backups),
 )
 SETTINGS = {
     "ottla.internal.topic.min.brokers": 3,
@@ -40,7 +42,8 @@ class Run:
         stack.push(lambda failure, *_: say(f"kept {folder}") if failure else shutil.rmtree(folder))
         self.stack, self.chance, self.failures = stack, random.Random(seed), []
         self.cluster = SecuredCluster(3, Authority(folder), "node", SETTINGS | settings)
-        disks = {node: stack.enter_context(Disk(self.cluster[node])) for node in self.cluster}
+        memory = stack.enter_context(Mounted("tmpfs", 4 * DISK_MIB)).path  # it never stalls
+        disks = {n: stack.enter_context(Disk(self.cluster[n], memory)) for n in self.cluster}
         for node, disk in disks.items():
             self.cluster[node].data_dir = disk.data
         self.faults = Faults(self.cluster, disks, self.chance)

@@ -80,7 +80,7 @@ class Registry(Workload):
 class SecuredDevice(Device):
     def open(self, node, timeout_s):
         port, login = self.cluster[node].mqtt["tls"], (USER, sasl.password_of(USER))
-        link = mqtt.Connection(port, context=self.cluster.context, timeout_s=timeout_s)
+        link = mqtt.Connection(port, context=self.cluster.context, timeout_s=max(timeout_s, 10))
         link.send(mqtt.connect_packet(self.name, login=login, **mqtt.STORED))
         return link
 

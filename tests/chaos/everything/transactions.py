@@ -42,7 +42,7 @@ class Transactions(Workload):
 
     def write(self):
         settings = self.cluster.client_settings()
-        own = {"transactional.id": self.group, "transaction.timeout.ms": 8000}
+        own = {"transactional.id": self.group, "transaction.timeout.ms": 10000}
         with contextlib.closing(Consumer(settings | {"group.id": self.group})) as consumer:
             while not self.stop_reading.is_set():
                 producer = Producer(settings | own | {"request.timeout.ms": 3000})
