@@ -22,10 +22,10 @@ COMPACTED = {
     "min_cleanable_dirty_ratio": 0.01,
     "delete_retention_ms": 5000,
 }
-TIERED = tiering.TIERED | {"internal_segment_bytes": 1 << 20, "segment_ms": 2000}
+TIERED = tiering.TIERED | {"internal_segment_bytes": 1 << 20, "segment_ms": 5000}
 DELAYED = {"ottla_delayed_delivery_enable": "true"}
 READING = {"enable.auto.commit": False, "check.crcs": True, "fetch.wait.max.ms": 500}
-BROKER_RESOURCE = 4
+BROKER_RESOURCE, BALLAST = 4, "app-ballast"
 
 
 def values(records):
@@ -287,7 +287,10 @@ class Mirror(Records):
 
 
 class Balancing(Records):
-    """A topic is put on two nodes again and again, and self-balancing must spread it."""
+    """Two topics are put on two nodes again and again, and self-balancing must spread them.
+
+    BALLAST is new each time, because for an hour the balancer returns no replica to a node that it
+    took it from."""
 
     PARTITIONS, REPLICAS = 6, 2
     SETTINGS = {
@@ -299,28 +302,35 @@ class Balancing(Records):
 
     def start(self):
         super().start()
-        self.repeat(self.skew_if_spread, 3)
+        self.repeat(self.skew_if_spread, 8)
 
     def is_spread(self):
         with self.cluster.connect() as client:
             moves = client.call("ListPartitionReassignments", 0, timeoutMs=5000, topics=None)
-            (topic,) = client.call("Metadata", 12, topics=[{"name": self.topic}])["topics"]
-        nodes = {node for one in topic["partitions"] for node in one["replicaNodes"]}
+            found = client.call("Metadata", 12, topics=[{"name": self.topic}, {"name": BALLAST}])
+        partitions = [one for topic in found["topics"] for one in topic["partitions"]]
+        nodes = {node for one in partitions for node in one["replicaNodes"]}
         return not moves["errorCode"] and not moves["topics"] and nodes == set(self.cluster)
 
     def skew(self):
         nodes = random.sample(list(self.cluster), self.REPLICAS)
         partitions = [{"partitionIndex": p, "replicas": nodes} for p in self.partitions]
         topics = [{"name": self.topic, "partitions": partitions}]
+        ballast = {"name": BALLAST, "numPartitions": -1, "replicationFactor": -1}
+        ballast["assignments"] = [{"partitionIndex": p, "brokerIds": nodes} for p in range(2)]
         with self.cluster.connect() as client:
+            client.delete_topics([BALLAST], 5000)
+            created = client.call("CreateTopics", 7, timeoutMs=5000, topics=[ballast])["topics"]
             response = client.call("AlterPartitionReassignments", 0, timeoutMs=5000, topics=topics)
         results = [one for topic in response["responses"] for one in topic["partitions"]]
-        return not any(one["errorCode"] for one in [response, *results])
+        self.is_skewed = not any(one["errorCode"] for one in [response, *results, *created])
+        return self.is_skewed
 
     def skew_if_spread(self):
-        if self.is_spread():
-            self.spreads, self.is_skewed = self.spreads + self.is_skewed, False
-            self.is_skewed = self.skew()
+        if self.is_skewed and self.is_spread():
+            self.spreads, self.is_skewed = self.spreads + 1, False
+        if not self.is_skewed:
+            self.skew()
 
     def progress(self):
         return super().progress() | {"rebalances": self.spreads}
@@ -328,15 +338,17 @@ class Balancing(Records):
     def finish(self):
         """The replicas must stay in place while they are read."""
         super().finish()
+        self.wait("the last skew", lambda: self.is_skewed or self.skew())
         self.wait("the last rebalance", self.is_spread)
         self.cluster.alter_configs(BROKER_RESOURCE, "", {"ottla.balance.enable": "false"})
         self.wait("the last reassignment", self.is_spread)
 
     def check(self):
-        require(self.is_spread(), f"{self.topic} is not on all nodes")
+        require(self.is_spread(), "the topics are not spread over all nodes")
         counts = [self.cluster.partition(1, self.topic, p)["replicaNodes"] for p in self.partitions]
         require_equal("replication factors", map(len, counts), [self.REPLICAS] * self.PARTITIONS)
         super().check()
 
     def sabotage(self):
-        assert self.skew()
+        until("a skew", self.skew)
+        until("its metadata", lambda: not self.is_spread())

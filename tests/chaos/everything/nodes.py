@@ -219,11 +219,12 @@ class Replica:
 
     def call(self, api, version, **fields):
         offset = fields["topics"][0]["partitions"][0]["fetchOffset"]
-        what = f"offset {offset} of {self.place} on node {self.node}"
+        what = f"offset {offset} of {self.place} on node {self.node or '(leader)'}"
+        fields |= {"maxWaitMs": 1000 if offset < self.end else 0, "minBytes": 1}
 
         def attempt():
             with self.connect(self.node) as client:
-                response = client.call(api, version, maxWaitMs=50, minBytes=1, **fields)
+                response = client.call(api, version, **fields)
             part = response["responses"][0]["partitions"][0]
             require(part["errorCode"] in RETRIABLE | {0, OFFSET_NOT_AVAILABLE}, f"{what}: {part}")
             if part["errorCode"] or (offset < self.end and not part["records"]):
