@@ -31,7 +31,8 @@ if get_option('optimization') in ['2', '3'] and get_option('b_sanitize') == 'non
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif
 add_project_link_arguments(cc.get_supported_link_arguments(
-  '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack'), language: 'c')
+  '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack', '-Wl,-z,pack-relative-relocs'),
+  language: 'c')
 
 python = find_program('python3')
 root = include_directories('.')
