@@ -28,6 +28,18 @@ bool view_is(struct view view, const char *text)
     return view_equal(view, view_text(text));
 }
 
+bool view_is_any_case(struct view view, const char *text)
+{
+    return view.data != NULL && view.length == strlen(text) &&
+           strncasecmp((const char *)view.data, text, view.length) == 0;
+}
+
+bool view_starts_with(struct view view, struct view prefix)
+{
+    return prefix.length == 0 ||
+           (view.length >= prefix.length && memcmp(view.data, prefix.data, prefix.length) == 0);
+}
+
 int view_compare(struct view a, struct view b)
 {
     size_t common = a.length < b.length ? a.length : b.length;

@@ -30,6 +30,11 @@ bool view_equal(struct view a, struct view b);
 /* Whether the view holds exactly the bytes of `text`. */
 bool view_is(struct view view, const char *text);
 
+/* The same, ignoring the case of ASCII letters. */
+bool view_is_any_case(struct view view, const char *text);
+
+bool view_starts_with(struct view view, struct view prefix);
+
 /* Order by bytes, shorter first on a common prefix: below, equal or above zero. */
 int view_compare(struct view a, struct view b);
 

@@ -42,3 +42,10 @@ const char *openssl_reason(void)
     openssl.ERR_clear_error();
     return reason != NULL ? reason : "unknown OpenSSL error";
 }
+
+struct view openssl_bytes(const ASN1_STRING *string)
+{
+    int length = openssl.ASN1_STRING_length(string);
+    return length > 0 ? (struct view){openssl.ASN1_STRING_get0_data(string), (size_t)length}
+                      : VIEW_EMPTY;
+}

@@ -13,6 +13,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/status.h"
+#include "base/view.h"
 #include "security/failure.h"
 
 /* clang-format off */
@@ -260,5 +261,8 @@ MUST_USE bool openssl_load(struct security_failure *failure);
 
 /* The reason of the thread's oldest OpenSSL error, as static text. Clears the errors. */
 const char *openssl_reason(void);
+
+/* Borrowed from the string. */
+struct view openssl_bytes(const ASN1_STRING *string);
 
 #endif

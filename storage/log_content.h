@@ -122,7 +122,6 @@ struct log_content {
     struct log_cursor cursors[LOG_CURSORS];
     unsigned next_cursor;
     struct log_damage damage;  /* file empty when there is none */
-    uint64_t damage_segment;   /* number of the segment it is in */
 };
 
 struct partition_log {

@@ -37,16 +37,11 @@ void key_list_log(struct key_list *list)
     list->length = 0;
 }
 
-static bool starts_with(struct view text, const char *prefix)
-{
-    return text.length >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
-}
-
 /* Whether the name is listener.name.NAME.key for a known key. */
 static bool is_listener_key(struct view name, enum config_key *key)
 {
     size_t skip = strlen(LISTENER_KEY_PREFIX);
-    if (!starts_with(name, LISTENER_KEY_PREFIX)) {
+    if (!view_starts_with(name, view_text(LISTENER_KEY_PREFIX))) {
         return false;
     }
     for (size_t at = skip; at < name.length; at++) {
@@ -165,8 +160,8 @@ static bool is_used(const struct config *config, struct view name)
                config_extra(config, "advertised.host.name").length > 0;
     }
     enum config_key key = CONFIG_KEY_COUNT;
-    return starts_with(name, "config.providers.") || has_used_property(config, name) ||
-           remote_key_is_used(config, name) ||
+    return view_starts_with(name, view_text("config.providers.")) ||
+           has_used_property(config, name) || remote_key_is_used(config, name) ||
            (is_listener_key(name, &key) && listener_key_is_used(key));
 }
 
@@ -205,7 +200,7 @@ static bool is_supported_with(enum config_key key, const char *prefix)
 {
     assert(key < BROKER_CONFIG_COUNT);
     return config_keys[key].status == CONFIG_STATUS_SUPPORTED &&
-           starts_with(view_text(config_keys[key].name), prefix);
+           view_starts_with(view_text(config_keys[key].name), view_text(prefix));
 }
 
 void config_log_unused(const struct config *config, const char *prefix, const char *title)

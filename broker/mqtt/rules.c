@@ -36,7 +36,7 @@ static int add_topic(struct mqtt_rules *rules, struct view name, struct arena *a
         }
     }
     if (topic_name_check(name, arena, &why) != STATUS_OK ||
-        mqtt_has_prefix(name, VIEW_LITERAL("__")) || rules->topic_count == MQTT_MAX_TOPICS) {
+        view_starts_with(name, VIEW_LITERAL("__")) || rules->topic_count == MQTT_MAX_TOPICS) {
         return -1;
     }
     rules->topics[rules->topic_count] = name;
@@ -75,7 +75,7 @@ static bool read_access_rule(struct view text, struct access_rule *rule)
     struct view verdict = take_word(&text);
     rule->user = take_word(&text);
     struct view rights = take_word(&text);
-    if (mqtt_has_prefix(rule->user, VIEW_LITERAL("User:"))) {
+    if (view_starts_with(rule->user, VIEW_LITERAL("User:"))) {
         rule->user = view_slice(rule->user, strlen("User:"), rule->user.length - strlen("User:"));
     }
     rule->filter = text;

@@ -30,9 +30,6 @@ struct shard_counters {
     uint64_t consumption_events;
     uint64_t consumption_written;
     uint64_t consumption_dropped;
-    uint64_t transactions_committed; /* as the coordinators here decided */
-    uint64_t transactions_aborted;
-    uint64_t transactions_timed_out;    /* these are among the aborted */
     uint64_t denials[ACL_RESOURCE_END]; /* by the authorizer */
     struct histogram delay_lateness;    /* of delivered records, from their due time */
     struct client_traffic traffic;

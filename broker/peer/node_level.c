@@ -77,11 +77,6 @@ enum status node_level_read(const char *directory, int16_t *level)
     return status;
 }
 
-static bool starts_with(struct view line, const char *prefix)
-{
-    return line.length >= strlen(prefix) && memcmp(line.data, prefix, strlen(prefix)) == 0;
-}
-
 /* Copies the lines that node_level_write did not write. */
 static void copy_other_lines(struct view text, struct buffer *out)
 {
@@ -89,7 +84,8 @@ static void copy_other_lines(struct view text, struct buffer *out)
         const uint8_t *end = memchr(text.data, '\n', text.length);
         struct view line = {text.data, end == NULL ? text.length : (size_t)(end - text.data)};
         size_t taken = end == NULL ? line.length : line.length + 1;
-        if (!starts_with(line, LEVEL_KEY) && !starts_with(line, GUARD_LINE)) {
+        if (!view_starts_with(line, view_text(LEVEL_KEY)) &&
+            !view_starts_with(line, view_text(GUARD_LINE))) {
             buffer_append(out, line.data, line.length);
             buffer_append(out, "\n", 1);
         }

@@ -59,12 +59,6 @@ void node_tls_free(struct node_tls *tls)
     free(tls);
 }
 
-static bool is_word(struct view value, const char *word)
-{
-    return value.length == strlen(word) &&
-           strncasecmp((const char *)value.data, word, value.length) == 0;
-}
-
 /* As in Kafka, a SASL listener asks for certificates only by a key of its own. */
 static struct view client_auth_of(const struct node_tls *tls, struct tls_use use)
 {
@@ -75,7 +69,7 @@ static struct view client_auth_of(const struct node_tls *tls, struct tls_use use
 
 bool node_tls_requires_certificate(const struct node_tls *tls, struct tls_use use)
 {
-    return is_word(client_auth_of(tls, use), "required");
+    return view_is_any_case(client_auth_of(tls, use), "required");
 }
 
 static const char *text_in(struct settings *settings, struct view text)
@@ -294,7 +288,8 @@ static void merge(const struct node_tls *tls, const struct store_setting *change
 
 static bool is_enabled(const struct node_tls *tls, const struct entry *entry, enum config_key key)
 {
-    return is_word(listener_value(tls->config, view_text(entry->use.listener), key).value, "true");
+    return view_is_any_case(listener_value(tls->config, view_text(entry->use.listener), key).value,
+                            "true");
 }
 
 static bool validate_entry(const struct node_tls *tls, const struct entry *entry,

@@ -153,18 +153,12 @@ static void create_topic(struct dead_letters *job)
                             &job->create_body);
 }
 
-static bool starts_with(struct view text, struct view prefix)
-{
-    return prefix.length == 0 ||
-           (text.length >= prefix.length && memcmp(text.data, prefix.data, prefix.length) == 0);
-}
-
 /* Why the topic, which is null if it does not exist, cannot be used or created; null if it can. */
 static const char *problem_of(const struct share_leader *leader, const struct topic_image *topic)
 {
     struct view name = topic_name(leader);
-    if (starts_with(name, VIEW_LITERAL("__")) ||
-        !starts_with(name, text_of(leader, CONFIG_ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX))) {
+    if (view_starts_with(name, VIEW_LITERAL("__")) ||
+        !view_starts_with(name, text_of(leader, CONFIG_ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX))) {
         return "its name does not start with errors.deadletterqueue.topic.name.prefix";
     }
     if (topic == NULL) {

@@ -4,11 +4,6 @@
 #include <assert.h>
 #include <string.h>
 
-static bool starts_with(struct view text, struct view prefix)
-{
-    return text.length >= prefix.length && memcmp(text.data, prefix.data, prefix.length) == 0;
-}
-
 static void keep(struct line_splitter *splitter, struct view part)
 {
     assert(splitter->partial.length <= splitter->max_bytes);
@@ -33,11 +28,11 @@ static enum line_result finish(struct line_splitter *splitter, struct view last_
     if (++splitter->number > 1 || is_too_long) {
         return is_too_long ? LINE_TOO_LONG : LINE_COMPLETE;
     }
-    if (starts_with(*line, VIEW_LITERAL("\xff\xfe")) ||
-        starts_with(*line, VIEW_LITERAL("\xfe\xff"))) {
+    if (view_starts_with(*line, VIEW_LITERAL("\xff\xfe")) ||
+        view_starts_with(*line, VIEW_LITERAL("\xfe\xff"))) {
         return LINE_UTF16;
     }
-    if (starts_with(*line, mark)) {
+    if (view_starts_with(*line, mark)) {
         *line = view_slice(*line, mark.length, line->length - mark.length);
     }
     return LINE_COMPLETE;

@@ -60,7 +60,7 @@ static struct record_header header_of(const struct mqtt_property *property, stru
     struct view key = property->key;
     if (property->id != MQTT_USER_PROPERTY) {
         key = view_text(names[property->id]);
-    } else if (mqtt_has_prefix(key, VIEW_LITERAL(RESERVED))) {
+    } else if (view_starts_with(key, VIEW_LITERAL(RESERVED))) {
         key = arena_format(arena, ESCAPE "%.*s", (int)key.length, (const char *)key.data);
     }
     return (struct record_header){key, property->id == MQTT_PAYLOAD_FORMAT ? digit(property->number)
@@ -133,7 +133,7 @@ static void read_property(struct record_header header, unsigned *seen, struct bu
             property.number = view_is(header.value, "1");
         }
     }
-    if (mqtt_has_prefix(header.key, VIEW_LITERAL(ESCAPE))) {
+    if (view_starts_with(header.key, VIEW_LITERAL(ESCAPE))) {
         property.key = view_slice(header.key, strlen(ESCAPE), header.key.length - strlen(ESCAPE));
     }
     bool is_valid = property.id == MQTT_CORRELATION_DATA ? header.value.length <= UINT16_MAX

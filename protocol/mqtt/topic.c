@@ -64,12 +64,6 @@ struct view mqtt_next_level(struct view *rest)
     return level;
 }
 
-bool mqtt_has_prefix(struct view text, struct view prefix)
-{
-    return prefix.length == 0 ||
-           (text.length >= prefix.length && memcmp(text.data, prefix.data, prefix.length) == 0);
-}
-
 bool mqtt_filter_is_shared(struct view filter)
 {
     return view_is(mqtt_next_level(&filter), "$share");

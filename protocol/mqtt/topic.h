@@ -15,9 +15,6 @@ bool mqtt_string_is_valid(struct view text);
 bool mqtt_topic_is_valid(struct view topic);
 bool mqtt_filter_is_valid(struct view filter);
 
-/* Whether the text starts with the prefix. */
-bool mqtt_has_prefix(struct view text, struct view prefix);
-
 /* Whether the filter's first level is $share. */
 bool mqtt_filter_is_shared(struct view filter);
 

@@ -26,21 +26,15 @@ static struct view take_until(struct view *rest, char separator)
     return part;
 }
 
-static bool is_word(struct view text, const char *word)
-{
-    return text.length == strlen(word) &&
-           strncasecmp((const char *)text.data, word, text.length) == 0;
-}
-
 /* The first item of the header that equals `word`, or any for null; else the null view. */
 static struct view find(struct view head, const char *name, const char *word)
 {
     while (head.length > 0) {
         struct view line = take_until(&head, '\n');
-        bool is_named = is_word(take_until(&line, ':'), name);
+        bool is_named = view_is_any_case(take_until(&line, ':'), name);
         while (is_named && line.length > 0) {
             struct view item = take_until(&line, ',');
-            if (word == NULL || is_word(item, word)) {
+            if (word == NULL || view_is_any_case(item, word)) {
                 return item;
             }
         }

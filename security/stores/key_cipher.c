@@ -12,13 +12,6 @@
 
 enum { JCEKS_SALT_BYTES = 8, JCEKS_KEY_BYTES = 24, OID_TEXT_BYTES = 80 };
 
-static struct view bytes_of(const ASN1_STRING *string)
-{
-    int length = openssl.ASN1_STRING_length(string);
-    return length > 0 ? (struct view){openssl.ASN1_STRING_get0_data(string), (size_t)length}
-                      : VIEW_EMPTY;
-}
-
 static void wipe(struct buffer *secret)
 {
     if (secret->capacity > 0) {
@@ -179,7 +172,7 @@ static bool open_jceks(const PBEPARAM *parameters, struct view encrypted, const 
                        struct buffer *plain)
 {
     enum { HALF = JCEKS_SALT_BYTES / 2 };
-    struct view stored = bytes_of(parameters->salt);
+    struct view stored = openssl_bytes(parameters->salt);
     uint8_t salt[JCEKS_SALT_BYTES];
     uint8_t secret[2 * MD5_DIGEST_LENGTH] = {0};
     if (stored.length != sizeof salt) {
@@ -231,20 +224,20 @@ static EVP_PKEY *open_encrypted(struct key_store *store, const X509_SIG *info, c
     openssl.OBJ_obj2txt(oid, sizeof oid, scheme->algorithm, 1);
     security_fail(failure, WRONG_PASSWORD); /* unless a step below knows better */
     if (strcmp(oid, JKS_SCHEME) == 0) {
-        is_open = open_jks(bytes_of(octets), password, &plain);
+        is_open = open_jks(openssl_bytes(octets), password, &plain);
     } else if (strcmp(oid, JCEKS_SCHEME) == 0) {
         PBEPARAM *parameters = parameters_of(scheme, openssl.PBEPARAM_it());
         is_open = parameters != NULL && key_cipher_count(store, parameters->iter, failure) &&
-                  open_jceks(parameters, bytes_of(octets), password, &plain);
+                  open_jceks(parameters, openssl_bytes(octets), password, &plain);
         openssl.PBEPARAM_free(parameters);
     } else if (key_cipher_prepare(store, scheme, failure)) {
-        is_open = open_standard(scheme, bytes_of(octets), password, &plain);
+        is_open = open_standard(scheme, openssl_bytes(octets), password, &plain);
     }
     EVP_PKEY *key = is_open ? decode_key(buffer_view(&plain)) : NULL;
     if (key == NULL && password[0] == '\0') { /* PKCS#12 has two encodings of no password */
         plain.length = 0;
         is_open = key_cipher_prepare(store, scheme, failure) &&
-                  open_standard(scheme, bytes_of(octets), NULL, &plain);
+                  open_standard(scheme, openssl_bytes(octets), NULL, &plain);
         key = is_open ? decode_key(buffer_view(&plain)) : NULL;
     }
     wipe(&plain);

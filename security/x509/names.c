@@ -6,13 +6,6 @@
 #include <assert.h>
 #include <ctype.h>
 
-static struct view bytes_of(const ASN1_STRING *string)
-{
-    int length = openssl.ASN1_STRING_length(string);
-    return length > 0 ? (struct view){openssl.ASN1_STRING_get0_data(string), (size_t)length}
-                      : VIEW_EMPTY;
-}
-
 static GENERAL_NAMES *alternative_names(const X509 *certificate)
 {
     assert(certificate != NULL);
@@ -98,10 +91,11 @@ int names_check_host(const X509 *certificate, const char *host)
     bool is_covered = false;
     for (int i = 0; name_at(names, i) != NULL && !is_covered; i++) {
         const GENERAL_NAME *name = name_at(names, i);
-        is_covered = address.length > 0
-                         ? name->type == GEN_IPADD && view_equal(bytes_of(name->d.ip), address)
-                         : name->type == GEN_DNS &&
-                               names_pattern_covers(bytes_of(name->d.dNSName), view_text(host));
+        is_covered =
+            address.length > 0
+                ? name->type == GEN_IPADD && view_equal(openssl_bytes(name->d.ip), address)
+                : name->type == GEN_DNS &&
+                      names_pattern_covers(openssl_bytes(name->d.dNSName), view_text(host));
     }
     if (address.length == 0 && !has_dns_name(names)) {
         uint8_t *text = NULL;
@@ -135,7 +129,7 @@ static int find_label(const STACK_OF(GENERAL_SUBTREE) * subtrees, struct view la
         const GENERAL_SUBTREE *tree = openssl.OPENSSL_sk_value((const OPENSSL_STACK *)subtrees, i);
         if (tree->base->type == GEN_DNS) {
             count++;
-            *has_label |= names_pattern_covers(bytes_of(tree->base->d.dNSName), label);
+            *has_label |= names_pattern_covers(openssl_bytes(tree->base->d.dNSName), label);
         }
     }
     return count;

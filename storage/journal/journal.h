@@ -145,7 +145,6 @@ struct journal_stats {
     uint64_t used_bytes;     /* files that some group still needs, and the current one */
     uint64_t write_ns;       /* time spent in writes and syncs */
     uint64_t longest_write_ns;
-    uint64_t pressure_calls;
     uint64_t stalls;
     bool direct;             /* whether the file system took direct writes */
 };

@@ -355,8 +355,3 @@ size_t journal_groups_holding(const struct journal_groups *groups, uint64_t gene
     }
     return count;
 }
-
-size_t journal_groups_count(const struct journal_groups *groups)
-{
-    return HASH_COUNT(groups->by_id);
-}

@@ -55,7 +55,4 @@ size_t journal_groups_vote_count(const struct journal_groups *groups);
 size_t journal_groups_holding(const struct journal_groups *groups, uint64_t generation,
     uint64_t *ids, size_t capacity);
 
-/* How many groups are known. */
-size_t journal_groups_count(const struct journal_groups *groups);
-
 #endif

@@ -128,9 +128,6 @@ static void call_for_checkpoints(struct journal *journal)
     size_t count = journal_groups_holding(journal->groups, journal->ring.oldest + used / 4, ids,
         PRESSURE_GROUPS_MAX);
     pthread_mutex_unlock(&journal->groups_lock);
-    pthread_mutex_lock(&journal->lock);
-    journal->stats.pressure_calls++;
-    pthread_mutex_unlock(&journal->lock);
     log_debug("journal", "The journal is filling up; checkpointing the %zu partition groups that "
               "have entries in its oldest files.", count);
     if (journal->handler.pressure != NULL) {

@@ -78,14 +78,6 @@ static int64_t new_producer_id(void *owner)
     return producer_ids_poll(shard, shard->producer_ids);
 }
 
-static void count(void *owner, enum transaction_outcome outcome)
-{
-    struct shard_counters *counters = &hosted_shard(hosted_of(owner))->counters;
-    counters->transactions_committed += outcome == OUTCOME_COMMITTED;
-    counters->transactions_aborted += outcome != OUTCOME_COMMITTED;
-    counters->transactions_timed_out += outcome == OUTCOME_TIMED_OUT;
-}
-
 static void *create(struct hosted *hosted)
 {
     struct shard *shard = hosted_shard(hosted);
@@ -100,8 +92,7 @@ static void *create(struct hosted *hosted)
                                               .max_batch_bytes = max_batch_bytes,
                                               .respond = respond,
                                               .write_markers = write_markers,
-                                              .new_producer_id = new_producer_id,
-                                              .count = count};
+                                              .new_producer_id = new_producer_id};
     host->hosted = hosted;
     host->coordinator = transaction_coordinator_new(&config, &services);
     marker_writer_open(&host->markers, shard, hosted_epoch(hosted), markers_written);

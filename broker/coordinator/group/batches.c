@@ -74,15 +74,6 @@ void coordinator_batch_put_group(struct batch *batch, struct view group,
     value_done(batch, record);
 }
 
-void coordinator_batch_put_group_value(struct batch *batch, struct view group, struct view value)
-{
-    struct batch_record *record = record_add(batch);
-    coordinator_write_group_key(&batch->bytes, group);
-    key_done(batch, record, false);
-    buffer_append(&batch->bytes, value.data, value.length);
-    value_done(batch, record);
-}
-
 void coordinator_batch_put_offset(struct batch *batch, struct view group, struct view topic,
                                   int32_t partition, const struct coordinator_offset *offset)
 {

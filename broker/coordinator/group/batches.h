@@ -84,7 +84,6 @@ void coordinator_static_undo_free(struct static_undo *undo);
 /* Add one record. */
 void coordinator_batch_put_group(struct batch *batch, struct view group,
                                  const struct group_metadata_value *value);
-void coordinator_batch_put_group_value(struct batch *batch, struct view group, struct view value);
 void coordinator_batch_put_offset(struct batch *batch, struct view group, struct view topic,
                                   int32_t partition, const struct coordinator_offset *offset);
 void coordinator_batch_put_record(struct batch *batch, struct view key, struct view value);

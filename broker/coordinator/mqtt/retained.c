@@ -135,7 +135,7 @@ void mqtt_retained_lookup(struct mqtt_machine *machine,
     }
     for (size_t bytes = 0, scanned = 1; index < machine->usage.retained; index++, scanned++) {
         const struct retained *retained = mqtt_retained_at(machine, index);
-        if (!mqtt_has_prefix(retained->topic, prefix) ||
+        if (!view_starts_with(retained->topic, prefix) ||
             (prefix.length == filter.length && scanned > 1)) {
             break;
         }

@@ -132,8 +132,6 @@ struct transaction_host {
     void (*write_markers)(void *owner, const struct transaction_markers *markers);
     /* An unused producer id, or -1 if none is at hand yet. */
     int64_t (*new_producer_id)(void *owner);
-    /* For metrics: the outcome of a transaction was decided. */
-    void (*count)(void *owner, enum transaction_outcome outcome);
 };
 
 /* A machine that is ready for the replay. Both arguments are copied. */

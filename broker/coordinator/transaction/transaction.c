@@ -162,7 +162,6 @@ bool transaction_prepare(struct transaction_coordinator *coordinator,
         value->epoch = (int16_t)(value->epoch < INT16_MAX ? value->epoch + 1 : INT16_MAX);
     }
     changes_await(coordinator, &transaction->wait);
-    coordinator->host.count(coordinator->host.owner, outcome);
     return true;
 }
 

@@ -49,7 +49,7 @@ START_TEST(the_tree_finds_each_matching_filter_once)
             for (int f = 0; f < COUNT; f++) {
                 wrong +=
                     visits[f] != (entries[f].node != NULL && mqtt_filter_covers(name(f), name(t)));
-                wrong += visits[f] > 0 && !mqtt_has_prefix(name(t), mqtt_filter_prefix(name(f)));
+                wrong += visits[f] > 0 && !view_starts_with(name(t), mqtt_filter_prefix(name(f)));
             }
         }
         for (int f = 0; f < COUNT; f += step) {

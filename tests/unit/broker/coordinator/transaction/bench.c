@@ -66,6 +66,7 @@ static void write_markers(void *owner, const struct transaction_markers *markers
     ck_assert_int_eq(value.state,
                      markers->commit ? TRANSACTION_PREPARE_COMMIT : TRANSACTION_PREPARE_ABORT);
     ck_assert(value.producer_id == markers->producer_id && value.epoch == markers->epoch);
+    bench.aborts += !markers->commit;
     ck_assert(bench.marker_count < BENCH_MARKERS);
     struct bench_markers *kept = &bench.markers[bench.marker_count++];
     *kept = (struct bench_markers){.producer_id = markers->producer_id,
@@ -81,12 +82,6 @@ static int64_t new_producer_id(void *owner)
     return bench.lacks_producer_ids ? -1 : bench.next_producer_id++;
 }
 
-static void count(void *owner, enum transaction_outcome outcome)
-{
-    (void)owner;
-    bench.outcomes[outcome]++;
-}
-
 static void cut_log(size_t length)
 {
     while (bench.appended > length) {
@@ -98,8 +93,8 @@ static void cut_log(size_t length)
 
 void bench_fail_over(void)
 {
-    static const struct transaction_host host = {
-        NULL, append, max_batch_bytes, respond, write_markers, new_producer_id, count};
+    static const struct transaction_host host = {NULL,    append,        max_batch_bytes,
+                                                 respond, write_markers, new_producer_id};
     if (bench.machine != NULL) {
         transaction_coordinator_free(bench.machine);
     }

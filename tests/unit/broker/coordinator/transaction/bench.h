@@ -45,7 +45,7 @@ struct bench {
     size_t committed;
     struct bench_markers markers[BENCH_MARKERS];
     int marker_count;
-    int outcomes[OUTCOME_TIMED_OUT + 1];
+    int aborts; /* requests to write abort markers */
 };
 
 extern struct bench bench;

@@ -137,7 +137,7 @@ START_TEST(a_timeout_at_the_last_epoch_waits_for_a_producer_id)
     bench.lacks_producer_ids = false;
     bench_wait(TRANSACTION_WAIT_MS);
     bench_settle();
-    ck_assert_int_eq(bench.outcomes[OUTCOME_TIMED_OUT], 1);
+    ck_assert_int_eq(bench.aborts, 1);
     ck_assert_int_eq(settled(end(PRODUCER, TRANSACTION_LAST_EPOCH, V2, true))->error,
                      KAFKA_PRODUCER_FENCED);
     expect(settled(init(PRODUCER, TRANSACTION_LAST_EPOCH)), PRODUCER + 1, 0);
@@ -180,9 +180,10 @@ START_TEST(a_start_time_in_the_future_does_not_prolong_a_transaction)
     bench.now_ms -= 3600000;
     bench_fail_over();
     bench_wait(BENCH_TIMEOUT_MS - 1);
-    ck_assert_int_eq(bench.outcomes[OUTCOME_TIMED_OUT], 0);
+    ck_assert(!bench_commit());
     bench_wait(1);
-    ck_assert_int_eq(bench.outcomes[OUTCOME_TIMED_OUT], 1);
+    bench_settle();
+    ck_assert_int_eq(bench.aborts, 1);
 }
 END_TEST
 

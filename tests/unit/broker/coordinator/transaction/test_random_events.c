@@ -119,7 +119,7 @@ START_TEST(the_log_gives_the_state_in_memory)
     for (int i = 0; i < call_count; i++) {
         ck_assert_int_ne(calls[i]->error, NOT_ANSWERED);
     }
-    ck_assert_int_gt(bench.outcomes[OUTCOME_ABORTED], 0);
+    ck_assert_int_gt(bench.aborts, 0);
 }
 END_TEST
 
