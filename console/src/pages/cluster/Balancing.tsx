@@ -1,5 +1,6 @@
 // The balancer's state and its plan in effect.
 import { api } from "../../api/client";
+import { ALTER_CLUSTER } from "../../api/permissions";
 import { useSession } from "../../api/session";
 import { Badge } from "../../components/Badge";
 import { FormDialog } from "../../components/Dialog";
@@ -88,6 +89,7 @@ function ActionButton({ action, onDone }: { action: keyof typeof EFFECTS; onDone
   };
   return (
     <DialogButton
+      needs={ALTER_CLUSTER}
       dialog={(onClose) => (
         <FormDialog
           title={`${capitalized(action)} balancing`}

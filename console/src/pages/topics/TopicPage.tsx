@@ -84,7 +84,9 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
           !data.internal &&
           ACTIONS.map(({ label, Dialog, operation, ...look }) => (
             <DialogButton
-              needs={[operation, "TOPIC", name]}
+              needs={
+                Dialog === ReplicationDialog ? [operation, "CLUSTER"] : [operation, "TOPIC", name]
+              }
               key={label}
               {...look}
               dialog={(close) => <Dialog topic={data} onChanged={onChanged} onClose={close} />}
