@@ -22,6 +22,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import cases
 import kafka_peer
+import conda
 import toolchains
 from client import wait_for
 from ottla import TOP
@@ -95,14 +96,7 @@ def check_console(port=9404):
 
 
 def compose_program():
-    """conda-forge's Docker Compose, or Debian's where micromamba is missing."""
-    if not shutil.which("micromamba"):
-        return "docker-compose"
-    with toolchains.cached("docker-compose-" + COMPOSE_VERSION, []) as (folder, new):
-        if new:
-            toolchains.run(["micromamba", "create", "-q", "-y", "-p", folder + "/env", "-c",
-                            "conda-forge", "docker-compose=" + COMPOSE_VERSION])
-    return folder + "/env/bin/docker-compose"
+    return conda.programs("docker-compose==" + COMPOSE_VERSION) + "/docker-compose"
 
 
 def import_base():

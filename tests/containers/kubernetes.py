@@ -6,7 +6,6 @@ would change the machine's kernel settings; pod_runner.py takes its place.
 
 import json
 import os
-import shutil
 import ssl
 import subprocess
 import urllib.error
@@ -14,12 +13,12 @@ import urllib.request
 from pathlib import Path
 
 import engine
-import toolchains
+import conda
 from client import wait_for
 from ottla import TOP
 
 CHART = os.path.join(TOP, "packaging", "helm", "ottla")
-PACKAGES = ("kubernetes-helm=4.2.0", "kubernetes-server=1.34.3", "etcd=3.4.16")
+PACKAGES = ("kubernetes-helm==4.2.0", "kubernetes-server==1.34.3", "etcd==3.4.16")
 HOME, ADDRESS, PORT, TOKEN = "/run/kubernetes", "10.90.0.1", 6443, "test-token"
 CERTIFICATE, KEY, CONFIG = (f"{HOME}/{name}" for name in ("tls.crt", "tls.key", "config"))
 CONTROLLERS = (
@@ -30,13 +29,7 @@ ZONES = "aaabc"  # of the nodes
 
 
 def install():
-    if not shutil.which("micromamba"):
-        raise toolchains.Unavailable("the Kubernetes tests need micromamba")
-    with toolchains.cached("-".join(PACKAGES).replace("=", "-"), []) as (folder, new):
-        if new:
-            create = ["micromamba", "create", "-q", "-y", "-p", folder + "/env"]
-            toolchains.run([*create, "-c", "conda-forge", *PACKAGES])
-    os.environ["PATH"] = f"{folder}/env/bin:{os.environ['PATH']}"
+    os.environ["PATH"] = conda.programs(*PACKAGES) + os.pathsep + os.environ["PATH"]
 
 
 def make_certificate(folder, names):

@@ -13,35 +13,23 @@ from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 import cases
+import conda
 import toolchains
 from client import wait_for
 from leash import on_leash
 from ottla import free_ports
 
 KEY, SECRET, BUCKET = "dummy-key", "dummy-secret", "archive"
-# Debian has no conda client, so the conda project's library installs the package.
-INSTALL = """
-import asyncio, sys, rattler
-async def install():
-    records = await rattler.solve(["conda-forge"], ["seaweedfs==4.18"])
-    await rattler.install(records, sys.argv[1], show_progress=False)
-asyncio.run(install())
-"""
 PORTS = [
     f"{part}.port{kind}" for part in ("master", "volume", "filer", "s3") for kind in ("", ".grpc")
 ]
 
 
 def weed():
-    requirements = Path(__file__).with_name("s3-requirements.txt")
     try:
-        with toolchains.cached("seaweedfs-4.18", [requirements]) as (folder, new):
-            if new:
-                python = os.path.join(toolchains.venv(requirements), "bin", "python")
-                toolchains.run([python, "-c", INSTALL, folder])
+        return os.path.join(conda.programs("seaweedfs==4.18"), "weed")
     except toolchains.Unavailable as why:
         raise cases.Skip(str(why)) from why
-    return os.path.join(folder, "bin", "weed")
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
