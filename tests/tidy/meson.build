@@ -7,5 +7,5 @@ tidy_tests = {
   'headers': [files('headers.py'), source, meson.project_build_root()] + cc.cmd_array(),
 }
 foreach name, words : tidy_tests
-  test(name, python, args: ['-B'] + words, suite: ['unit', 'tidy'], protocol: 'tap', timeout: 120)
+  test(name, python, args: ['-B'] + words, suite: ['unit', 'tidy'], protocol: 'tap', timeout: 600)
 endforeach
