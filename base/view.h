@@ -33,6 +33,7 @@ bool view_is(struct view view, const char *text);
 /* The same, ignoring the case of ASCII letters. */
 bool view_is_any_case(struct view view, const char *text);
 
+/* Every view starts with an empty prefix. */
 bool view_starts_with(struct view view, struct view prefix);
 
 /* Order by bytes, shorter first on a common prefix: below, equal or above zero. */
