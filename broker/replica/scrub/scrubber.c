@@ -50,7 +50,7 @@ struct scrubber {
     uint64_t pass_number;
     bool reads_remote;
     uint64_t step_ms;    /* when the latest step started */
-    uint64_t owed_bytes; /* what it read */
+    uint64_t step_bytes; /* what it read */
     uint64_t save_ms;    /* UINT64_MAX: nothing has changed */
     bool is_saving;
     struct log_job save;
@@ -183,13 +183,13 @@ static bool rate_admits(struct scrubber *scrubber, struct shard *shard)
     if (rate == 0) {
         return false;
     }
-    uint64_t due_ms = scrubber->step_ms + (scrubber->owed_bytes * 1000 + rate - 1) / rate;
+    uint64_t due_ms = scrubber->step_ms + (scrubber->step_bytes * 1000 + rate - 1) / rate;
     if (now_ms < due_ms) {
         shard_timer_set(shard, &state_of(shard)->timer, due_ms - now_ms);
         return false;
     }
     scrubber->step_ms = now_ms;
-    scrubber->owed_bytes = 0;
+    scrubber->step_bytes = 0;
     return true;
 }
 
@@ -209,7 +209,7 @@ static void step_done(struct shard *shard, const struct scrub_step *step)
         log_error("scrub", "Cannot verify %s.", step->problem.text);
     }
     pthread_mutex_lock(&scrubber->lock);
-    scrubber->owed_bytes += step->read_bytes > MIN_STEP_BYTES ? step->read_bytes : MIN_STEP_BYTES;
+    scrubber->step_bytes += step->read_bytes > MIN_STEP_BYTES ? step->read_bytes : MIN_STEP_BYTES;
     status->total_read_bytes += step->read_bytes;
     if (state->pass_number == scrubber->pass_number) {
         status->pass.read_bytes += (int64_t)step->read_bytes;
