@@ -1,5 +1,6 @@
 """kafka-python through every client scenario; see scenario.py."""
 import sys
+import threading
 import time
 
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
@@ -108,22 +109,46 @@ def scenario_offsets_by_time(tag):
     c.close()
 
 
+class Member:
+    """A group member that polls in its own thread.
+
+    kafka-python 3.0 drops the result of a join that ends between two polls, so members that take
+    turns in one thread can rebalance forever. If new metadata caused that join, the member is left
+    without partitions, so the metadata is fetched first.
+    """
+
+    def __init__(self, topic, group, got):
+        self.consumer, self.closing = consumer(topic, group=group), False
+        self.consumer.topics()
+        self.thread = threading.Thread(target=self.poll, args=(got,), daemon=True)
+        self.thread.start()
+
+    def poll(self, got):
+        while not self.closing:
+            for batch in self.consumer.poll(500).values():
+                self.consumer.commit()
+                got.extend(m.value for m in batch)
+
+    def close(self):
+        self.closing = True
+        self.thread.join()
+        self.consumer.close()
+
+
 def scenario_rebalance(tag):
     """A second member takes half of the partitions; every record is consumed once; it leaves."""
-    topic = create(tag, 4)
-    members, got = [consumer(topic, group=tag)], []
+    topic, got = create(tag, 4), []
+    members = [Member(topic, tag, got)]
 
     def owned(counts, records=0, limit_s=30):
         end = time.monotonic() + limit_s
-        while [len(m.assignment()) for m in members] != counts or len(got) < records:
+        while [len(m.consumer.assignment()) for m in members] != counts or len(got) < records:
             assert time.monotonic() < end, "not in time: %s" % counts
-            for member in members:
-                for batch in member.poll(50).values():
-                    got.extend(m.value for m in batch)
-                    member.commit()
+            assert all(m.thread.is_alive() for m in members), "a member failed"
+            time.sleep(0.02)
 
     owned([4])
-    members.append(consumer(topic, group=tag))
+    members.append(Member(topic, tag, got))
     owned([2, 2])
     for partition in range(4):
         send(topic, [{"value": b"%d-%d" % (partition, i), "partition": partition}
