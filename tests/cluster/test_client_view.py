@@ -362,13 +362,22 @@ def test_acknowledged_is_what_as_many_replicas_have_as_the_topic_wants():
             for client, correlation in asked:
                 assert read_produce(client.answer(correlation))[0] == TOO_FEW_AFTER_APPEND
         with cluster.connect(heir) as first, cluster.connect(heir) as last:
-            asked = ask_produce(first, "t", one)
-            assert read_produce(last.answer(ask_produce(last, "t", one, 300)))[0] == TIMED_OUT
+            # The error depends on the time: a new leader soon drops a silent replica from the ISR.
+            result = read_produce(last.answer(ask_produce(last, "t", one, 300)))
+            assert result[0] in (TIMED_OUT, TOO_FEW, TOO_FEW_AFTER_APPEND), result
+            in_sync = lambda: cluster.partition(heir, "t", 0)["isrNodes"]
+            wait_for("a smaller ISR", lambda: slow not in in_sync())
+            cluster[slow].heal()
+            wait_for("the whole ISR", lambda: slow in in_sync())
+            assert last.produce("t", 0, one) == (NONE, 1)
+            cluster[slow].fault("STALL")
+            three = batch([b"three"], producer=producer, sequence=1)
+            asked = ask_produce(first, "t", three)
+            assert read_produce(last.answer(ask_produce(last, "t", three, 300)))[0] == TIMED_OUT
             assert select.select([first.socket], [], [], 0)[0] == []
             cluster[slow].heal()
             result = read_produce(first.answer(asked))
-            assert result == (NONE, 1), result
-            assert last.produce("t", 0, batch([b"three"])) == (NONE, 3)
+            assert result == (NONE, 3), result
 
 
 def test_who_waits_for_a_replica_that_is_lost_is_told_so():
