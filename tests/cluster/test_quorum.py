@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases  # noqa: E402
 import wire  # noqa: E402
 from client import NONE, Client, batch, wait_for  # noqa: E402
+from faulty import Faulty
 from format_level import FORMAT_LEVEL, PEER_VERSIONS
 from cluster import Cluster, new_cluster_id  # noqa: E402
 from ottla import TOP, answers, free_port  # noqa: E402
@@ -145,9 +146,9 @@ TIMED_OUT = 7
 UNSUPPORTED, DUPLICATE_VOTER, VOTER_NOT_FOUND, WRONG_CLUSTER = 35, 126, 127, 104
 
 
-def growing_cluster(count, overrides=None):
+def growing_cluster(count, overrides=None, **more):
     """Nodes that know each other's addresses and not who votes; the first is formatted to."""
-    cluster = Cluster(count, overrides=overrides)
+    cluster = Cluster(count, overrides=overrides, **more)
     quorum = cluster[1].overrides["controller.quorum.voters"]
     addresses = ",".join(one.split("@")[1] for one in quorum.split(","))
     for node in cluster:
@@ -348,6 +349,36 @@ def test_a_controller_learns_before_it_votes():
     guarded(cluster, case)
 
 
+METADATA_TOPICS = [{"topicName": "__cluster_metadata", "partitions": [{"partitionIndex": 0}]}]
+
+
+def goes_on_without_node_1(cluster):
+    with cluster.connect(2, 20.0) as client:
+        # A change that is forwarded to the dead controller times out.
+        wait_for("another active controller", lambda: any(
+            topic["partitions"][0]["leaderId"] in (2, 3)
+            for topic in client.call("DescribeQuorum", 2, topics=METADATA_TOPICS)["topics"]))
+        client.create_topic("without")
+
+
+def test_three_listed_voters_survive_the_loss_of_one():
+    """The third is not listed during joint consensus, which still needs both old voters."""
+    def case(cluster):
+        cluster.start_all()
+        assert add_voter(cluster, 1, 2)["errorCode"] == NONE
+        cluster[2].fault("DELAY 50")
+        with cluster.connect(1) as client:
+            assert add_voter(cluster, 1, 3, committed=False)["errorCode"] == NONE
+            wait_for("three voters", lambda: len(client.call(
+                "DescribeQuorum", 2, topics=METADATA_TOPICS
+            )["topics"][0]["partitions"][0]["currentVoters"]) == 3, 20, 0.001)
+            cluster.kill(1)
+        cluster[2].heal()
+        goes_on_without_node_1(cluster)
+
+    guarded(growing_cluster(3, kind=Faulty), case)
+
+
 def test_controllers_that_join_by_themselves():
     """Also again: with another disk, or after somebody took them out while they run."""
     def case(cluster):
@@ -366,13 +397,7 @@ def test_controllers_that_join_by_themselves():
         assert remove_voter(cluster, 1, 3)["errorCode"] == NONE
         wait_members(cluster, [1, 2, 3], [])
         cluster.kill(1)  # what comes now needs both
-        with cluster.connect(2, 20.0) as client:
-            # A change that is forwarded to the dead controller times out.
-            wanted = [{"topicName": "__cluster_metadata", "partitions": [{"partitionIndex": 0}]}]
-            wait_for("another active controller", lambda: any(
-                topic["partitions"][0]["leaderId"] in (2, 3)
-                for topic in client.call("DescribeQuorum", 2, topics=wanted)["topics"]))
-            client.create_topic("without")
+        goes_on_without_node_1(cluster)
         cluster.start(1)
 
     settings = {"controller.quorum.auto.join.enable": "true"}

@@ -11,6 +11,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/metadata/image.h"
 #include "broker/replica/group.h"
+#include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/liveness.h"
 #include "broker/quorum/cluster.h"
@@ -64,6 +65,22 @@ static struct STATE state_of(const struct group *group, struct raft_member membe
     return state;
 }
 
+/* A new voter is reported once the configuration after the joint one is committed. Until then an
+ * election may need a majority of the old voters, so the quorum tolerates no additional failure. */
+static bool is_being_promoted(const struct group *group, int32_t node)
+{
+    if (!group_is_changing(group) || node == raft_id(group->raft)) {
+        return false;
+    }
+    uint8_t voter = RAFT_VOTER;
+    uint8_t applied = 0;
+    for (uint32_t i = 0; i < group->member_count; i++) {
+        voter = (group->members[i].flags & RAFT_OLD_VOTER) != 0 ? RAFT_OLD_VOTER : voter;
+        applied = group->members[i].id == node ? group->members[i].flags : applied;
+    }
+    return (applied & voter) == 0;
+}
+
 static void describe(struct request *request, const struct group *group, struct ANSWER *answer)
 {
     size_t count;
@@ -78,7 +95,7 @@ static void describe(struct request *request, const struct group *group, struct 
         struct STATE state = state_of(group, members[i]);
         state.replica_directory_id =
             metadata_members_directory(group->shard->broker, members[i].id);
-        if (members[i].flags & RAFT_LEARNER) {
+        if ((members[i].flags & RAFT_LEARNER) != 0 || is_being_promoted(group, members[i].id)) {
             answer->observers[answer->observers_count++] = state;
         } else {
             answer->current_voters[answer->current_voters_count++] = state;
