@@ -16,8 +16,6 @@ from concurrent.futures import ThreadPoolExecutor
 SEEDS = 1000
 SECONDS = 240  # for one bug
 CRASHES = (-6, -11)
-# Where the search starts for a bug so rare that it would not be found in time from seed 1.
-FIRST_SEED = {'STRAYS_FIRST': 1001}
 
 
 def list_bugs(program):
@@ -36,8 +34,7 @@ def what_failed(errors):
 
 def hunt(program, bug):
     """(found, what is to be said)"""
-    first = FIRST_SEED.get(bug, 1)
-    command = [program, '--plant', bug, str(first), str(SEEDS)]
+    command = [program, '--plant', bug, '1', str(SEEDS)]
     try:
         done = subprocess.run(command, capture_output=True, text=True, timeout=SECONDS, check=False)
     except subprocess.TimeoutExpired:
@@ -47,7 +44,7 @@ def hunt(program, bug):
         if seed and subprocess.run([program, seed[1], '1'], capture_output=True).returncode != 0:
             return False, f'seed {seed[1]} also fails without the bug'
         return True, what_failed(done.stderr)
-    return False, f'not found by {SEEDS} seeds from {first} (exit status {done.returncode})'
+    return False, f'not found by {SEEDS} seeds (exit status {done.returncode})'
 
 
 def main():

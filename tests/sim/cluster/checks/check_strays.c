@@ -1,5 +1,5 @@
 /* Logs of a group that moved away go when the journal has forgotten the group on the disk, and not
- * earlier (the linker wraps log_dir_discard_partition). What the journal was given is on the disk
+ * earlier (the linker wraps both ways to discard one). What the journal was given is on the disk
  * after its next turn at the earliest. */
 #include <assert.h>
 #include <inttypes.h>
@@ -58,9 +58,12 @@ enum status __real_log_dir_discard_partition(struct log_dir *dir, const char *to
                                              int32_t partition);
 enum status __wrap_log_dir_discard_partition(struct log_dir *dir, const char *topic,
                                              int32_t partition);
+enum status __real_log_dir_rename_discarded(struct log_dir *dir, const char *topic,
+                                            int32_t partition);
+enum status __wrap_log_dir_rename_discarded(struct log_dir *dir, const char *topic,
+                                            int32_t partition);
 
-enum status __wrap_log_dir_discard_partition(struct log_dir *dir, const char *topic,
-                                             int32_t partition)
+static void check_discard(const char *topic, int32_t partition)
 {
     const struct sim_node *node = node_current();
     const struct metadata_log *log = node->broker->metadata;
@@ -72,5 +75,18 @@ enum status __wrap_log_dir_discard_partition(struct log_dir *dir, const char *to
                       "node %d removes %s-%d, which moved away, before its journal has forgotten "
                       "group %" PRIu64, node->id, topic, (int)partition, group->id);
     }
+}
+
+enum status __wrap_log_dir_discard_partition(struct log_dir *dir, const char *topic,
+                                             int32_t partition)
+{
+    check_discard(topic, partition);
     return __real_log_dir_discard_partition(dir, topic, partition);
+}
+
+enum status __wrap_log_dir_rename_discarded(struct log_dir *dir, const char *topic,
+                                            int32_t partition)
+{
+    check_discard(topic, partition);
+    return __real_log_dir_rename_discarded(dir, topic, partition);
 }
