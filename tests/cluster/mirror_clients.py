@@ -54,7 +54,9 @@ def consume(settings, group):
     partitions = [TopicPartition(TOPIC, index) for index in range(PARTITIONS)]
     consumer.assign(partitions)
     while not must_stop(0):
-        records = [record for record in consumer.consume(500, 0.3) if not record.error()]
+        polled = consumer.consume(500, 0.3)
+        sys.stderr.writelines(f"{record.error()}\n" for record in polled if record.error())
+        records = [record for record in polled if not record.error()]
         if records:
             print("\n".join(record.value().decode() for record in records), flush=True)
             consumer.commit()

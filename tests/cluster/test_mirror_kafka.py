@@ -83,6 +83,17 @@ def wait_in_sync(cluster):
     wait_for("all replicas in sync", is_whole, WAIT_S, 0.2)
 
 
+def wait_coordinator(cluster, group):
+    """A consumer with fixed partitions does not start if its first OffsetFetch fails."""
+
+    def is_loaded(node):
+        with cluster.connect(node) as client:
+            client.find_coordinator(group)
+            return client.committed(group, [(TOPIC, 0)]) == {(TOPIC, 0): (-1, 0)}
+
+    wait_for("the group's coordinator", lambda: any(map(is_loaded, cluster)), WAIT_S, 0.2)
+
+
 def compare_logs(source, target):
     """Returns the number of batches. The target has one more for each open transaction."""
     count = aborts = 0
@@ -107,6 +118,7 @@ def move_under_kills(kind):
         target = stack.enter_context(Cluster(3, SMALL, name="target"))
         source.create_topic(TOPIC, PARTITIONS)
         producers = [StockClient(stack, "produce", source.bootstrap, codec) for codec in CODECS]
+        wait_coordinator(source, "billing")
         consumer = StockClient(stack, "consume", source.bootstrap, "billing")
         consumer.wait_progress()
         mirror = Mirror(target).create(source)

@@ -104,13 +104,13 @@ def test_a_throttled_move_and_its_end():
         new = 1 + old % 4
         path = plan_file("t", {0: [new]})
         said = tool(cluster, REASSIGN, "--execute", "--reassignment-json-file", path,
-                    "--throttle", "1000000")
+                    "--throttle", "50000")
         assert "Successfully started" in said, said
         assert cluster.configs(2, "t", REPLICAS) == dict(zip(REPLICAS, (
             "0:%d" % old, "0:%d" % new))), cluster.configs(2, "t", REPLICAS)
         said = tool(cluster, "ConfigCommand", "--describe", "--entity-type", "brokers")
         for side in ("leader", "follower"):
-            rate = "%s.replication.throttled.rate=1000000" % side
+            rate = "%s.replication.throttled.rate=50000" % side
             row = "  %s sensitive=false synonyms={DYNAMIC_BROKER_CONFIG:%s}\n" % (rate, rate)
             assert said.count(row) == 2, said
         said = tool(cluster, REASSIGN, "--list")

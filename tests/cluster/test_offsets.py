@@ -62,8 +62,8 @@ def test_consumer_offsets_take_no_more_than_what_is_live():
                 "idle", {("t", part): 7 for part in range(PARTITIONS)}).values()) == {NONE})
             commit_many(client, "busy", 0)
             assert_bounded(cluster)
-            start = client.list_offset(TOPIC, 0, -2)[2]
-            assert start > COMMITS * PARTITIONS // 2, start
+            start, end = (client.list_offset(TOPIC, 0, which)[2] for which in (-2, -1))
+            assert start == 0 and end > COMMITS * PARTITIONS, "compaction keeps the offsets"
             assert read_batches(client.fetch(TOPIC, 0, start).records), "consumers read it"
         expected = {"idle": 7, "busy": COMMITS - 1}
         cluster.kill(leader)
