@@ -20,6 +20,7 @@
 #include "security/openssl.h"
 
 enum { MAX_UPGRADE_BYTES = 16 * 1024, MAX_ADDED_WHILE_STALLED = 64 * 1024, SHA1_BYTES = 20 };
+enum { PIECE_BYTES = 16000 }; /* with its header, an evbuffer chain of 16 KiB */
 
 static void drop_front(struct buffer *buffer, size_t bytes)
 {
@@ -59,7 +60,11 @@ static void queue(struct mqtt_socket *socket, struct view bytes)
         socket->unsent = evbuffer_new();
     }
     assert(socket->unsent != NULL);
-    evbuffer_add(socket->unsent, bytes.data, bytes.length);
+    /* Only unsent bytes are charged, so the tail of a packet must not keep all of it allocated. */
+    for (size_t at = 0; at < bytes.length; at += PIECE_BYTES) {
+        size_t rest = bytes.length - at;
+        evbuffer_add(socket->unsent, bytes.data + at, rest < PIECE_BYTES ? rest : PIECE_BYTES);
+    }
     socket->added_while_stalled += socket->stalled_ms != 0 ? bytes.length : 0;
 }
 
