@@ -19,7 +19,7 @@ from cases import NONE_SELECTED, stem_of
 from jobs import Job, execute, log_path
 from results import add_row
 
-LIMIT_S = 900
+LIMIT_S = 2400 if tiers.tier() == "full" else 900
 
 
 def environment(layer, stem):
