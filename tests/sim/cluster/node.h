@@ -38,6 +38,11 @@ struct sim_node {
     bool is_paused;
     bool is_off;                 /* the whole machine */
     uint64_t journal_turns;
+    unsigned snapshot_life;      /* the last one whose registration caused a snapshot */
+    struct {
+        unsigned life;
+        uint64_t max_id, earlier_max_id;
+    } opened;                    /* partition groups, for check_recovery.c */
     bool lost_disk;              /* or a part of it, and has not caught up since */
     bool is_away;                /* and no fault's end starts it */
     bool missed;                 /* something was due while it was paused */

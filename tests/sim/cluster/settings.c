@@ -102,7 +102,7 @@ void settings_make(struct sim_node *node)
     snprintf(own[5], LINE, "log.dirs=/data%s", dirs_are_several() ? ",/second,/third" : "");
     snprintf(own[6], LINE, "ottla.elections.max=%d", node->elections_most);
     snprintf(own[7], LINE, "metadata.log.max.record.bytes.between.snapshots=%d",
-             cluster.changes_voters ? 3000 : 20971520);
+             cluster.changes_voters || world.seed % 8 == 5 ? 3000 : 20971520);
     /* Now and then more replicas are to have a record than the majority. */
     snprintf(own[8], LINE, "min.insync.replicas=%d", world.seed % 4 == 0 ? 3 : 1);
     snprintf(own[9], LINE, "controller.quorum.auto.join.enable=%s",

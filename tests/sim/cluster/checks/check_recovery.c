@@ -1,0 +1,44 @@
+/* Preconditions of a replica's recovery, whose violation loses data only after further faults. The
+ * linker wraps the functions. */
+#include <inttypes.h>
+
+#include "broker/replica/reassignment/install.h"
+#include "broker/replica/recovery/group_loss.h"
+#include "broker/replica/replicas.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/world.h"
+
+void __real_install_take(struct group *group, struct install_order *order);
+void __wrap_install_take(struct group *group, struct install_order *order);
+
+void __wrap_install_take(struct group *group, struct install_order *order)
+{
+    bool must_wait = !group->installing && placing_exists(group, 0);
+    __real_install_take(group, order);
+    world_require(!must_wait || !group->installing,
+                  "group %" PRIu64 ": node %d starts a catch-up over placed batches", group->id,
+                  node_current()->id);
+}
+
+void __real_group_loss_begin(struct group *group, const struct group_start *start,
+                             const struct journal_boot *boot, bool checkpoint_is_lost);
+void __wrap_group_loss_begin(struct group *group, const struct group_start *start,
+                             const struct journal_boot *boot, bool checkpoint_is_lost);
+
+/* Group ids only rise, so a group below one that an earlier process opened is not new. */
+void __wrap_group_loss_begin(struct group *group, const struct group_start *start,
+                             const struct journal_boot *boot, bool checkpoint_is_lost)
+{
+    struct sim_node *node = node_current();
+    if (node->opened.life != node->life) {
+        node->opened.life = node->life;
+        node->opened.earlier_max_id = node->opened.max_id;
+    }
+    bool is_old = group->topic != NULL && group->id <= node->opened.earlier_max_id;
+    world_require(!is_old || start->existed || group->shard->replicas->has_image,
+                  "group %" PRIu64 ": node %d starts with it as a new one", group->id, node->id);
+    if (group->id > node->opened.max_id) {
+        node->opened.max_id = group->id;
+    }
+    __real_group_loss_begin(group, start, boot, checkpoint_is_lost);
+}
