@@ -2,6 +2,7 @@
 
 import contextlib
 import random
+import threading
 import time
 
 import delayed
@@ -54,7 +55,10 @@ class Transactions(Workload):
                         pass
                 except KafkaException as error:
                     self.last_error = str(error)
-                producer.purge()
+                # Neither a purge nor the destructor has a timeout, so they get their own thread.
+                closer = threading.Thread(target=producer.purge, daemon=True)
+                del producer
+                closer.start()
 
     def resume(self, producer, consumer):
         producer.init_transactions(TIMEOUT_S)

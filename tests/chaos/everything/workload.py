@@ -1,5 +1,6 @@
 """The life cycle of a workload."""
 
+import faulthandler
 import itertools
 import threading
 import traceback
@@ -79,6 +80,7 @@ class Workload:
             until(f"{self.name}: {what}", lambda: self.run.check_alive() or check())
         except AssertionError:
             say(f"{self.name} is at {self.progress()}; its last error: {self.last_error!r}")
+            faulthandler.dump_traceback()
             raise
 
     def wait_beyond(self, before):
