@@ -26,7 +26,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 import cases  # noqa: E402
 import kafka_peer  # noqa: E402
 import ottla  # noqa: E402
-from client import Client  # noqa: E402
+from client import Client, wait_for  # noqa: E402
 from leash import on_leash  # noqa: E402
 
 BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(ottla.TOP, "build", "ottla"))
@@ -207,9 +207,17 @@ def server():
     return "--bootstrap-server", broker().bootstrap
 
 
+class WaitingClient(Client):
+    def create_topic(self, name, partitions=1, **configs):
+        """Kafka responds before it leads the partitions."""
+        super().create_topic(name, partitions, **configs)
+        for index in range(partitions):
+            wait_for("a leader", lambda index=index: self.list_offset(name, index, -1)[0] == 0)
+
+
 def connect():
     """A protocol client of the shared broker."""
-    return Client(broker().port)
+    return WaitingClient(broker().port)
 
 
 @functools.cache
