@@ -242,20 +242,37 @@ def test_a_sweep_removes_strays_but_nothing_of_another_cluster():
         assert [log.read() for log in logs] == [numbered(0, 50)] * 2
 
 
+def replace_the_leaders_disk(cluster, log):
+    """Returns the node, which leads again and has nothing below offset 120."""
+    first = log.leader()
+    cluster.stop(first)
+    shutil.rmtree(cluster[first].data_dir)
+    log.fill(130).wait_remote(120)
+    for node in cluster.running():
+        cluster.restart(node)  # which empties its in-memory Raft log
+    log.wait_remote(120)
+    cluster.start(first)
+    cluster.wait_brokers(3)
+    cluster.give_lead("t", 0, first, 90)
+    until("only the local part", lambda: log.local_start(first) >= 120)
+    return first
+
+
+def test_a_new_replica_knows_the_producers_of_remote_segments():
+    with tiered(3) as (cluster, _):
+        log = Log.create(cluster, "t")
+        with cluster.connect(log.leader()) as client:
+            values = [value for _, value in numbered(0, 5)]
+            data = batch(values, producer=client.init_producer_id()[1:], sequence=0)
+            assert client.produce("t", 0, data) == (0, 0)
+        with cluster.connect(replace_the_leaders_disk(cluster, log)) as client:
+            assert client.produce("t", 0, data) == (0, 0), "the retry is a duplicate"
+
+
 def test_a_new_replica_copies_the_local_part_and_leads():
     with tiered(3) as (cluster, _):
         log = Log.create(cluster, "t").fill(50)
-        first = log.leader()
-        cluster.stop(first)
-        shutil.rmtree(cluster[first].data_dir)
-        log.fill(130).wait_remote(120)
-        for node in cluster.running():
-            cluster.restart(node)  # which empties its in-memory Raft log
-        log.wait_remote(120)
-        cluster.start(first)
-        cluster.wait_brokers(3)
-        cluster.give_lead("t", 0, first, 90)
-        until("only the local part", lambda: log.local_start(first) >= 120)
+        first = replace_the_leaders_disk(cluster, log)
         assert log.fill(190).wait_remote(180).read() == numbered(0, 190)
         with cluster.connect(first) as client:
             epoch = read_batches(until("records", lambda: log.fetch(client, 45)["records"]))[

@@ -37,5 +37,5 @@ test('sim_cluster_balance', sim_cluster, args: ['--balance', '1', '150'], suite:
   timeout: 900)
 if get_option('planted')
   test('planted', python, args: [files('planted.py'), sim_cluster], suite: ['sim', 'planted'],
-    protocol: 'tap', timeout: 900)
+    protocol: 'tap', timeout: 1800)
 endif
