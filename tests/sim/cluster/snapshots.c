@@ -5,6 +5,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 void __real_metadata_snapshot_consider(struct metadata_log *log);
 void __wrap_metadata_snapshot_consider(struct metadata_log *log);
 
@@ -30,3 +31,4 @@ void __wrap_metadata_snapshot_consider(struct metadata_log *log)
     }
     __real_metadata_snapshot_consider(log);
 }
+/* NOLINTEND(bugprone-reserved-identifier) */

@@ -14,6 +14,7 @@ static size_t voter_count(const struct raft *raft)
     return voters;
 }
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 enum raft_result __real_raft_step(struct raft *raft, const struct raft_event *event,
                                   struct raft_actions *actions);
 enum raft_result __wrap_raft_step(struct raft *raft, const struct raft_event *event,
@@ -36,3 +37,4 @@ enum raft_result __wrap_raft_step(struct raft *raft, const struct raft_event *ev
     }
     return result;
 }
+/* NOLINTEND(bugprone-reserved-identifier) */

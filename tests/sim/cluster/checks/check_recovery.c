@@ -8,6 +8,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 void __real_install_take(struct group *group, struct install_order *order);
 void __wrap_install_take(struct group *group, struct install_order *order);
 
@@ -42,3 +43,4 @@ void __wrap_group_loss_begin(struct group *group, const struct group_start *star
     }
     __real_group_loss_begin(group, start, boot, checkpoint_is_lost);
 }
+/* NOLINTEND(bugprone-reserved-identifier) */
