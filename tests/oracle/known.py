@@ -36,7 +36,10 @@ KNOWN = [
     *group("Ottla creates a new topic before it responds, which saves the client a retry. After "
            "DeleteTopics it responds as Kafka does; see deleted_topic.",
            ("Metadata.topics[[]].errorCode", "3", "0", "v[0-3] metadata_*.name = 'unknown'")),
-
+    *group("Some group ids map to another partition of __consumer_offsets than in Kafka, so "
+           "another group's partition may be in the transaction on only one of them.",
+           *[("TxnOffsetCommit.*.errorCode", *codes, "v* commit_offsets: groupId = 'unknown'")
+             for error in ("48", "120") for codes in (("0", error), (error, "0"))]),
     *group("After DeleteRecords up to the log end, Ottla frees the active segment at once. "
            "mutated_requests compares the size of a log with records.",
            ("DescribeLogDirs.*.partitionSize", "*", "0", "")),
