@@ -90,7 +90,8 @@ def test_delete_records_and_retention_remove_objects_and_no_more():
         log.alter(retention_ms=1)
         until("all are gone", lambda: not store.files(suffix="") and log.offset(EARLIEST) == 210)
         log.alter(retention_ms=-1, local_retention_bytes=1)
-        assert log.fill(260).wait_remote(250).read() == numbered(210, 260)
+        # The last segment starts at 250, or at 240 if the expired one has not rolled yet.
+        assert log.fill(260).wait_remote(240).read() == numbered(210, 260)
 
 
 def test_turning_tiers_off_needs_consent_and_keeps_local_data():
