@@ -39,7 +39,7 @@ KNOWN = [
     *group("Some group ids map to another partition of __consumer_offsets than in Kafka, so "
            "another group's partition may be in the transaction on only one of them.",
            *[("TxnOffsetCommit.*.errorCode", *codes, "v* commit_offsets: groupId = 'unknown'")
-             for error in ("48", "120") for codes in (("0", error), (error, "0"))]),
+             for codes in (("0", "48"), ("48", "0"))]),
     *group("After DeleteRecords up to the log end, Ottla frees the active segment at once. "
            "mutated_requests compares the size of a log with records.",
            ("DescribeLogDirs.*.partitionSize", "*", "0", "")),
