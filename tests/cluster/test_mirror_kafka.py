@@ -84,7 +84,7 @@ def wait_in_sync(cluster):
 
 
 def wait_coordinator(cluster, group):
-    """A consumer with fixed partitions does not start if its first OffsetFetch fails."""
+    """Kafka creates and loads __consumer_offsets only when a client first asks for it."""
 
     def is_loaded(node):
         with cluster.connect(node) as client:

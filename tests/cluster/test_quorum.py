@@ -159,10 +159,12 @@ def growing_cluster(count, overrides=None, **more):
     return cluster
 
 
+METADATA_TOPICS = [{"topicName": "__cluster_metadata", "partitions": [{"partitionIndex": 0}]}]
+
+
 def described(cluster, node):
     with cluster.connect(node, 20.0) as client:
-        answer = client.call("DescribeQuorum", 2, topics=[
-            {"topicName": "__cluster_metadata", "partitions": [{"partitionIndex": 0}]}])
+        answer = client.call("DescribeQuorum", 2, topics=METADATA_TOPICS)
     assert answer["errorCode"] == NONE, answer
     return answer
 
@@ -347,9 +349,6 @@ def test_a_controller_learns_before_it_votes():
     cluster = growing_cluster(3)
     controller_alone(cluster, 3)
     guarded(cluster, case)
-
-
-METADATA_TOPICS = [{"topicName": "__cluster_metadata", "partitions": [{"partitionIndex": 0}]}]
 
 
 def goes_on_without_node_1(cluster):
