@@ -47,6 +47,13 @@ static struct directory_table *add_table(struct directory *directory, uint64_t g
     return found;
 }
 
+static void raise_group_end(struct directory *directory, uint64_t end)
+{
+    uint64_t known = atomic_load(&directory->group_end);
+    while (known < end && !atomic_compare_exchange_weak(&directory->group_end, &known, end)) {
+    }
+}
+
 void directory_add(struct directory *directory, uint64_t group_id)
 {
     assert(group_id < PARTITION_GROUP_ID_END);
@@ -59,6 +66,8 @@ void directory_add(struct directory *directory, uint64_t group_id)
         atomic_init(&page->entries[i].epoch, -1);
         atomic_init(&page->entries[i].lag, 0);
     }
+    /* First, so that a thread that sees the page also sees the new end. */
+    raise_group_end(directory, (group_id / DIRECTORY_PAGE_GROUPS + 1) * DIRECTORY_PAGE_GROUPS);
     struct directory_page *expected = NULL;
     struct directory_table *table = add_table(directory, group_id);
     if (!atomic_compare_exchange_strong(&table->pages[page_number(group_id)], &expected, page)) {
@@ -119,8 +128,9 @@ struct group_leader directory_get(const struct directory *directory, uint64_t gr
 uint64_t directory_next_led(const struct directory *directory, uint64_t from, int32_t leader)
 {
     uint64_t group = from;
+    uint64_t end = atomic_load(&directory->group_end);
     assert(leader >= 0);
-    while (group < PARTITION_GROUP_ID_END) {
+    while (group < end) {
         if (table_of(directory, group) == NULL) {
             group = (group / TABLE_GROUPS + 1) * TABLE_GROUPS;
         } else if (page_of(directory, group) == NULL) {
