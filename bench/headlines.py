@@ -107,9 +107,10 @@ RETENTION = [
 class History:
     """The rows of a history file that were measured with Ottla's default settings."""
 
-    def __init__(self, path: str) -> None:
+    def __init__(self, path: str, commit: str = "") -> None:
         with open(path, newline="") as file:
             rows: list[Row] = [row for row in csv.DictReader(file) if not row["settings"]]
+        rows = [row for row in rows if row["commit"].startswith(commit)]
         for row in rows:
             row.update({name: float(row[name]) for name in NUMBERS})
         self.rows = sorted(rows, key=lambda row: row["date"])

@@ -14,7 +14,7 @@ import matplotlib
 from matplotlib.figure import Figure
 from matplotlib.ticker import NullLocator
 
-from headlines import COSTS, RATES, Headline, History
+from headlines import COSTS, RATES, RETENTION, Headline, History
 
 # mypy takes the module of the same name in tests/lib for this one.
 from results import SERIES  # type: ignore[attr-defined]
@@ -107,13 +107,14 @@ def draw_series(path: str) -> Figure | None:
     return figure
 
 
-def main(history_file: str, directory: str, suffix: str) -> None:
+def main(history_file: str, directory: str, suffix: str, commit: str = "") -> None:
     matplotlib.rcParams.update(STYLE)
-    history = History(history_file)
+    history = History(history_file, commit)
+    series = os.path.join(os.path.dirname(history_file), SERIES)
     figures = {
         "rate": draw_ratios(history, RATES, "Rate relative to Kafka (higher is better)"),
         "cpu": draw_ratios(history, COSTS, "Broker CPU time relative to Kafka (lower is better)"),
-        "retention": draw_series(os.path.join(os.path.dirname(history_file), SERIES)),
+        "retention": draw_series(series) if history.measured(RETENTION) else None,
     }
     os.makedirs(directory, exist_ok=True)
     for name, figure in figures.items():
