@@ -529,7 +529,10 @@ void node_press(struct sim_node *node)
     for (int i = 0; i < node->broker->shard_count; i++) {
         const struct group *group = node->broker->shards[i].replicas->groups;
         for (; group != NULL && count < PRESSED_MOST; group = group->by_id.next) {
-            ids[count++] = group->id;
+            /* A journal names only groups that it has records of. */
+            if (group->raft == NULL || group->loss != NULL || raft_term(group->raft) > 0) {
+                ids[count++] = group->id;
+            }
         }
     }
     enter(node);
