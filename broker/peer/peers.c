@@ -291,8 +291,8 @@ static void take_place(struct shard *shard, struct mail *mail)
         if (shard->peers != NULL && places_tell(&places, &told->place)) {
             add_link(shard, told->node, &places);
         }
-    } else if ((told->came || link->state != LINK_UP) &&
-               places_tell(&link->places, &told->place)) {
+    } else if (told->came ? places_tell(&link->places, &told->place)
+                          : link->state != LINK_UP && places_meet(&link->places, &told->place)) {
         link_moved(link);
     } else if (told->came) {
         link_hurry(link);

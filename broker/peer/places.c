@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-enum { RECORDED, TOLD, FIRST_MEETING };
+enum { RECORDED, TOLD, MET, FIRST_MEETING };
 
 struct place place_of(struct view host, uint16_t port)
 {
@@ -48,8 +48,23 @@ bool places_tell(struct places *places, const struct place *place)
         return false;
     }
     places->told = *place;
+    places->met = (struct place){0};
     bool is_new = !place_equal(&places->recorded, place);
     places->at = is_new ? TOLD : RECORDED;
+    return is_new;
+}
+
+bool places_meet(struct places *places, const struct place *place)
+{
+    if (places->told.port == 0 || place_equal(&places->told, place)) {
+        return places_tell(places, place);
+    }
+    if (place_equal(&places->met, place)) {
+        return false;
+    }
+    places->met = *place;
+    bool is_new = !place_equal(&places->recorded, place);
+    places->at = is_new ? MET : RECORDED;
     return is_new;
 }
 
@@ -60,9 +75,12 @@ static const struct place *place_at(const struct places *places, int at,
     if (at == RECORDED) {
         return places->recorded.port > 0 ? &places->recorded : NULL;
     }
-    const struct place *place = at == TOLD ? &places->told : &meeting->list[at - FIRST_MEETING];
+    const struct place *place = at == TOLD  ? &places->told
+                                : at == MET ? &places->met
+                                            : &meeting->list[at - FIRST_MEETING];
     bool is_again = place_equal(place, &places->recorded) ||
-                    (at != TOLD && place_equal(place, &places->told));
+                    (at != TOLD && place_equal(place, &places->told)) ||
+                    (at > MET && place_equal(place, &places->met));
     return place->port > 0 && !is_again ? place : NULL;
 }
 

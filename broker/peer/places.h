@@ -34,7 +34,8 @@ struct meeting_places {
 struct places {
     struct place recorded;
     struct place told;
-    int at;                      /* the one whose turn it is: recorded, told, then the meeting
+    struct place met;
+    int at;                      /* the one whose turn it is: recorded, told, met, then the meeting
                                   * places in their order */
 };
 
@@ -53,6 +54,10 @@ void places_forget(struct places *places);
 /* The node has said that it is reached there, which is tried next. False when nothing is new; no
  * place at all says nothing. */
 bool places_tell(struct places *places, const struct place *place);
+
+/* The node responded at this address, which is tried next. False if that is already known. The
+ * response may be a late one of an earlier process, so the address that the node told is kept. */
+bool places_meet(struct places *places, const struct place *place);
 
 /* The one whose turn it is; null when none is known. `meeting` may be null: without them. */
 const struct place *places_now(const struct places *places, const struct meeting_places *meeting);

@@ -67,6 +67,25 @@ START_TEST(what_is_told)
 }
 END_TEST
 
+START_TEST(a_late_response_keeps_the_told_address)
+{
+    struct places places = {0};
+    const struct place old = at("old");
+    const struct meeting_places meeting = meet("old", "other");
+    record(&places, "a");
+    tell(&places, "new");
+    ck_assert(places_meet(&places, &old));
+    ck_assert(!places_meet(&places, &old));
+    ck_assert_str_eq(take(&places, &meeting), "old");
+    ck_assert_str_eq(take(&places, &meeting), "other");
+    ck_assert_str_eq(take(&places, &meeting), "a");
+    ck_assert_str_eq(take(&places, &meeting), "new");
+    tell(&places, "newer");
+    ck_assert_str_eq(take(&places, NULL), "newer");
+    ck_assert_str_eq(take(&places, NULL), "a");
+}
+END_TEST
+
 START_TEST(only_told)
 {
     struct places places = {0};
@@ -127,6 +146,7 @@ int main(void)
     TCase *tests = tcase_create("places");
     tcase_add_test(tests, what_is_recorded);
     tcase_add_test(tests, what_is_told);
+    tcase_add_test(tests, a_late_response_keeps_the_told_address);
     tcase_add_test(tests, only_told);
     tcase_add_test(tests, what_is_forgotten);
     tcase_add_test(tests, where_controllers_are_met);
