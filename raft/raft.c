@@ -207,6 +207,7 @@ static void check_quorum(struct raft *raft)
         raft->peers[i].was_active = raft->peers[i].active;
         raft->peers[i].active = false;
     }
+    raft_expire_read(raft);
 }
 
 static void tick_leader(struct raft *raft)

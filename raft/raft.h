@@ -216,7 +216,7 @@ enum raft_action_kind {
     RAFT_ACTION_SNAPSHOT_NEEDED, /* snapshot: `node` lacks entries that the window does not have;
                                   * it has what is up to `index`. Bring it up, feed SNAPSHOT_DONE */
     RAFT_ACTION_READ_READY,      /* read: leadership confirmed; serve when applied up to index */
-    RAFT_ACTION_READ_FAILED,     /* read: leadership was lost first */
+    RAFT_ACTION_READ_FAILED,     /* read: leadership was lost first, or an asker's timed out */
     RAFT_ACTION_TRANSFER_FAILED, /* node: it did not take over in time; proposals work again */
     RAFT_ACTION_SLEEP,           /* the group needs no more ticks: see raft_needs_ticks() */
     RAFT_ACTION_WAKE,            /* the group needs ticks again */

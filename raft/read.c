@@ -80,6 +80,22 @@ void raft_serve_reads(struct raft *raft)
     drop_reads(raft, served);
 }
 
+/* The asker may be part of the only quorum. The leader then stays, but cannot confirm this read,
+ * which would block all later ones. */
+void raft_expire_read(struct raft *raft)
+{
+    if (raft->read_count == 0 || raft->reads[0].asker == RAFT_NO_NODE) {
+        return;
+    }
+    if (!raft->reads[0].is_overdue) {
+        raft->reads[0].is_overdue = true;
+        return;
+    }
+    raft_emit(raft, RAFT_ACTION_READ_FAILED)->read.context = raft->reads[0].context;
+    drop_reads(raft, 1);
+    raft_serve_reads(raft);
+}
+
 void raft_fail_reads(struct raft *raft)
 {
     for (uint32_t i = 0; i < raft->read_count; i++) {

@@ -49,6 +49,7 @@ struct raft_read {
     uint64_t index;
     uint64_t round;
     int32_t asker; /* its answers do not count; RAFT_NO_NODE: all do */
+    bool is_overdue; /* it was the oldest read at the last quorum check */
 };
 
 struct raft {
@@ -250,6 +251,7 @@ enum raft_result raft_read(struct raft *raft, uint64_t context, int32_t asker);
 /* Reads whose round a majority has answered are ready (§6.4). */
 void raft_serve_reads(struct raft *raft);
 void raft_fail_reads(struct raft *raft);
+void raft_expire_read(struct raft *raft);
 
 /* ---- hibernation.c ---- */
 

@@ -1,6 +1,7 @@
 /* Rounds: reads in the sense of Raft (§6.4), one at a time in a group, each for everything that was
  * asked before it began. What is asked meanwhile waits for the next one, as the answers of this one
- * may be older than the question. A round fails when leadership is lost. */
+ * may be older than the question. A round fails when leadership is lost, and a round for another
+ * node also when it times out. */
 #include "broker/replica/confirm.h"
 
 #include <assert.h>
