@@ -373,13 +373,7 @@ static void watch_storage(void *context, uint64_t life)
                  dirs_need_restart(node);
     bool failed = atomic_load(&node->broker->storage_failure) == STATUS_IO;
     leave();
-    for (int i = 0; i < LIVENESS_NODES; i++) {
-        const struct liveness_node *other = &node->broker->liveness->nodes[i];
-        if (atomic_load(&other->is_foreign)) {
-            world_fail("node %d takes the metadata log of node %d for another history", node->id,
-                       liveness_id(other));
-        }
-    }
+    check_histories(node);
     if (again) {
         world_say("node %d starts again: its disk takes writes, or it is alone no more", node->id);
         end_process(node, false, failed && world_chance(2));

@@ -44,6 +44,7 @@ struct sim_node {
         uint64_t max_id, earlier_max_id;
     } opened;                    /* partition groups, for check_recovery.c */
     bool lost_disk;              /* or a part of it, and has not caught up since */
+    bool has_backdated_claim;    /* for check_histories.c */
     bool is_away;                /* and no fault's end starts it */
     bool missed;                 /* something was due while it was paused */
     uint64_t gathers_ns;         /* it reads until then, and runs its loops once for all of it */
@@ -71,6 +72,7 @@ struct cluster {
     bool changes_voters;         /* on metadata: at the beginning the first node votes alone */
     bool has_one_voter;          /* and never another one: the others are brokers around it */
     bool joins_itself;           /* who does not vote asks for it (controller.quorum.auto.join) */
+    int64_t first_batch_ms;      /* of the metadata log; 0 until it is committed */
 };
 
 extern struct cluster cluster;

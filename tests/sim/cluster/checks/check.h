@@ -72,6 +72,10 @@ void check_compaction_forget(void);
 /* Whether no replica holds a tombstone that was cleaned under delete.retention.ms=0. */
 bool check_compaction_is_purged(void);
 
+/* The running node takes no other node's metadata log for another history. */
+struct sim_node;
+void check_histories(const struct sim_node *node);
+
 /* Compares all replicas' logs: where they begin and end, and their epochs. */
 void check_replicas(void);
 
