@@ -34,6 +34,7 @@ COMPOSE_VERSION = "5.5.1"
 SOCKET = "/run/podman.sock"
 STORE = os.path.join(kafka_peer.cache_dir(), "containers")
 INSIDE = "OTTLA_TEST_CONTAINERS"
+NAME_SERVER = "10.87.0.53"  # an address of the test's own namespace, on which nothing listens
 CLONE_NEWNET = 0x40000000
 # crun rejects hybrid cgroups, and Podman's default limits may exceed the hard ones.
 CONTAINERS_CONF = """
@@ -192,7 +193,11 @@ def start(prepare=lambda: None):
     # A bridge takes the lowest MAC address of its ports, so a new container can change it. Without
     # a gratuitous ARP the others lose their gateway, and with it DNS, for up to a minute.
     write("/proc/sys/net/ipv4/conf/all/arp_notify", "1")
-    write("/run/resolv.conf", "nameserver 127.0.0.1\n")
+    # Unknown names must fail at once. Podman replaces a loopback name server with public ones, and
+    # a lookup waits 5 s whenever the kernel's rate limit drops the ICMP error.
+    run("ip", "address", "add", NAME_SERVER, "dev", "lo")
+    write("/proc/sys/net/ipv4/icmp_ratemask", "0")
+    write("/run/resolv.conf", f"nameserver {NAME_SERVER}\n")
     run("mount", "--bind", "/run/resolv.conf", "/etc/resolv.conf")
     subprocess.Popen(["podman", "system", "service", "--time=0", "unix://" + SOCKET],
                      stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -236,6 +241,7 @@ class Container:
             wait_for("the ready line", is_ready)
             assert self.is_healthy(), self.log()
         except AssertionError:
+            print(self.log())
             podman("rm", "--force", "--time", "0", "--volumes", self.id)
             raise
         return self
