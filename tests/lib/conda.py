@@ -7,12 +7,13 @@ import toolchains
 
 REQUIREMENTS = Path(__file__).with_name("conda-requirements.txt")
 INSTALL = """
-import asyncio, sys, rattler
+import asyncio, os, sys, rattler
 async def install():
     system = rattler.VirtualPackage.detect()
     records = await rattler.solve(["conda-forge"], sys.argv[2:], virtual_packages=system)
     await rattler.install(records, sys.argv[1], show_progress=False)
 asyncio.run(install())
+os._exit(0)  # the library's threads can crash an interpreter that is finalizing
 """
 
 

@@ -44,7 +44,8 @@ def run(argv, **options):
     except OSError as error:
         raise missing(str(error))
     if done.returncode != 0:
-        raise missing("%s: %s" % (argv[0], done.stdout.decode(errors="replace")[-600:]))
+        raise missing("%s, status %d: %s" % (argv[0], done.returncode,
+                                             done.stdout.decode(errors="replace")[-600:]))
 
 
 def inputs_hash(paths):
