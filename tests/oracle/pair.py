@@ -264,6 +264,8 @@ def in_order(items):
     """The items of a list whose order says nothing, by what names them."""
     if not items or not isinstance(items[0], dict):
         return items
+    if "memberId" in items[0]:  # members whose ids are not learned yet have the same name
+        items = sorted(items, key=repr)
     return sorted(items, key=lambda item: repr(named(item)))
 
 
