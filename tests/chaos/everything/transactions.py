@@ -1,6 +1,7 @@
 """Transactions across a plain, a tiered, a compacted and a delayed topic, and a group offset."""
 
 import contextlib
+import queue
 import random
 import threading
 import time
@@ -11,7 +12,7 @@ from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from processor import SLOW_END_S, TIMEOUT_S
 
 from .logs import COMPACTED, DELAYED, TIERED, follow, values
-from .workload import Workload, require, require_equal, until
+from .workload import Workload, require, require_equal, say, until
 
 PLAIN, REMOTE, STATE, LATER = (f"app-txn-{name}" for name in ("plain", "remote", "state", "later"))
 TOPICS = {PLAIN: {"segment_ms": 20000}, REMOTE: TIERED, STATE: COMPACTED, LATER: DELAYED}
@@ -24,6 +25,27 @@ def numbered(count):
 
 def key_of(number):
     return b"%d" % (number // UPDATES_PER_KEY)
+
+
+def send_offsets(producer, offsets, metadata):
+    """Enforces the call's timeout, which librdkafka ignores (its issues 5456 and 5511)."""
+    errors = queue.SimpleQueue()
+
+    def call():
+        try:
+            producer.send_offsets_to_transaction(offsets, metadata, TIMEOUT_S)
+            errors.put(None)
+        except KafkaException as error:
+            errors.put(str(error))
+
+    threading.Thread(target=call, daemon=True).start()
+    try:
+        failure = errors.get(timeout=2 * TIMEOUT_S)
+    except queue.Empty:
+        failure = "send_offsets_to_transaction has outlasted its timeout"
+        say(failure)
+    if failure:
+        raise KafkaException(failure)
 
 
 class Transactions(Workload):
@@ -80,7 +102,7 @@ class Transactions(Workload):
         for topic in TOPICS:
             producer.produce(topic, value, key, 0, headers=delayed.after(500))
         offsets = [TopicPartition(PLAIN, 0, self.count + 1)]
-        producer.send_offsets_to_transaction(offsets, consumer.consumer_group_metadata(), TIMEOUT_S)
+        send_offsets(producer, offsets, consumer.consumer_group_metadata())
         if producer.flush(TIMEOUT_S):
             return False
         time.sleep(random.uniform(0, 0.2))  # so that most faults meet an open transaction
