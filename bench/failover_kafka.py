@@ -95,6 +95,13 @@ class KafkaCluster(Cluster):
         if done.returncode != 0:
             raise BrokerError("setup-kafka.sh %s: %s" % (words, done.stderr[-2000:]))
 
+    def pause(self, node):
+        """Sends SIGSTOP. The node is not our child process, so waitid() cannot confirm it."""
+        self.nodes[node].process.send_signal(signal.SIGSTOP)
+        self.paused.add(node)
+
+    freeze = pause
+
     def start_all(self, wait=True):
         """All at once, as none is up before there is a quorum."""
         self.install()
