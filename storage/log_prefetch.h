@@ -30,6 +30,8 @@ struct log_prefetch {
     struct log_load *previous; /* the latest completed load */
     unsigned load_count;
     bool is_blocking;
+    /* A load also verifies so many bytes after its range. Set it for each attempt. */
+    size_t verify_ahead_bytes;
 };
 
 /* Starts an attempt. Attempts on one shard do not nest. */

@@ -293,6 +293,15 @@ enum status segment_require(struct partition_log *log, struct log_segment *segme
     if (next.position >= stop) {
         return STATUS_OK;
     }
+    const struct log_prefetch *prefetch = log->shard->prefetch;
+    if (prefetch != NULL && !prefetch->is_blocking && prefetch->verify_ahead_bytes > 0) {
+        stop += prefetch->verify_ahead_bytes;
+        stop = stop < segment->written_bytes ? stop : segment->written_bytes;
+        if (is_cached && !file_is_cached(file, next.position, (size_t)(stop - next.position))) {
+            is_cached = false;
+            forget_from(segment, next);
+        }
+    }
     status = verify(log, segment, file, next, stop, is_cached);
     return status == STATUS_OK ? stop_at_corruption(segment, from.position, end) : status;
 }

@@ -254,5 +254,22 @@ def test_a_deleted_topic_takes_its_waiting_records_along():
         delayed.wait_waiting(cluster, "t", 0)
 
 
+def test_records_that_need_verifying_are_delivered_in_large_steps():
+    """After a restart no stored batch counts as verified, as after an eviction from the cache."""
+    values = [b"%04d" % number * 1000 for number in range(2000)]
+    with started() as cluster:
+        producer, due = delayed.Producer(cluster, "t"), at(now_ms() + 6000)
+        for first in range(0, len(values), 100):
+            producer.send([(value, due) for value in values[first : first + 100]])
+        producer.send([(b"sorted", after(0))])
+        delayed.wait_value(cluster, "t", b"sorted")
+        cluster.restart(1)
+        delayed.wait_waiting(cluster, "t", 0)
+        records = delayed.wait_value(cluster, "t", values[-1])
+        assert [one["value"] for one in records if one["value"] != b"sorted"] == values
+        steps = len({one["time"] for one in records})
+        assert steps <= 50, f"{steps} steps for 8 MB"
+
+
 if __name__ == "__main__":
     cases.main("cluster", globals())

@@ -23,6 +23,8 @@ enum {
     WAIT_MAX_MS = 1000,    /* the wall clock may jump, and retention expires batches */
     TURN_STEPS_MAX = 64,
     PENDING_MAX_BYTES = 4 * 1024 * 1024,
+    /* Runs are read in small chunks. Each load ends a step, and the next reads all runs again. */
+    VERIFY_AHEAD_BYTES = 1024 * 1024,
 };
 
 static struct group *group_of(const struct delay_store *store)
@@ -246,6 +248,7 @@ static void run_step(struct delay_store *store)
     assert(store->logs[LOG_SCHEDULE]->next_offset == partition_log_end(input.log));
     leader->step_ms = clock_monotonic_ms();
     log_prefetch_begin(&leader->prefetch, group_of(store)->dir->logs, range_loaded);
+    leader->prefetch.verify_ahead_bytes = VERIFY_AHEAD_BYTES;
     if (!leader->is_loaded) {
         step.status = schedule_load(&leader->state, input.intake, input.log);
         leader->is_loaded = step.status == STATUS_OK;
