@@ -31,6 +31,7 @@ SETTINGS = {
     "message.max.bytes": 20000000, "replica.fetch.max.bytes": 20000000,
     "num.partitions": 4, "auto.create.topics.enable": "true",
     "group.initial.rebalance.delay.ms": 0,
+    "log.retention.hours": -1,  # offsets_by_time produces records of 2020
 }
 CODECS = ["compression_of_" + codec for codec in ("none", "gzip", "snappy", "lz4", "zstd")]
 BASIC_SCENARIOS = ["produce_consume", *CODECS, "sizes", "headers", "nulls", "offsets_by_time",

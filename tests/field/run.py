@@ -24,7 +24,8 @@ from results import add_unavailable  # noqa: E402
 
 LAYER = os.environ.get("OTTLA_LAYER", "field")
 SETTINGS = {"num.partitions": 4, "auto.create.topics.enable": "true",
-            "group.initial.rebalance.delay.ms": 0}
+            "group.initial.rebalance.delay.ms": 0,
+            "log.retention.hours": -1}  # some cases produce records with old timestamps
 REPRO = ("h1_apiversions_future", "g6_offsetfetch", "p2_sequences")
 
 

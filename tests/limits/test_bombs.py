@@ -52,7 +52,7 @@ SIZES = {"gzip": 700 * MIB, "lz4": 450 * MIB, "zstd": GIB, "snappy": 450 * MIB}
 def offset_by_time(codec, data):
     with Watched({"message.max.bytes": 32 * MIB}, memory_mib=400, slowest_s=20) as watched:
         with Client(watched.port, 60) as client:
-            client.create_topic("bombs")
+            client.create_topic("bombs", retention_ms=-1)
             made = batch([b""], records=data, codec=codec, timestamp_ms=1700000000000)
             print("%s: a batch of %d bytes" % (codec, len(made)))
             error, offset = client.produce("bombs", 0, made)
