@@ -83,7 +83,8 @@ def test_log_files_kept_open_are_bounded():
 
 def buffers(broker, option):
     """Of the connections to the broker, as the kernel tells (twice what was asked for)."""
-    with Client(broker.port):
+    with Client(broker.port) as client:
+        client.call("ApiVersions", 0)  # connect() returns before the broker has accepted
         told = subprocess.run(["ss", "-tmnH", "sport = :%d" % broker.port], check=True,
                               stdout=subprocess.PIPE, text=True).stdout
     return {word[len(option):] for line in told.splitlines()
