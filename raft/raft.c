@@ -388,6 +388,9 @@ uint64_t raft_release(struct raft *raft, uint64_t index)
     uint64_t to = raft->commit < raft->durable ? raft->commit : raft->durable;
     to = index < to ? index : to;
     if (to > raft->window.start_index) {
+        if (raft->role == RAFT_LEADER) {
+            raft_count_released(raft, to);
+        }
         raft_release_log(raft, to);
     }
     return raft->window.start_index;

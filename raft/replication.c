@@ -34,8 +34,20 @@ static bool pipeline_full(const struct raft *raft, const struct raft_peer *peer)
 {
     assert(peer->next > peer->match);
     return peer->next - 1 - peer->match >= raft->limits->inflight_entries ||
-           raft_window_bytes(&raft->window, peer->match, peer->next - 1) >=
+           peer->released_bytes + raft_window_bytes(&raft->window, peer->match, peer->next - 1) >=
                raft->limits->inflight_bytes;
+}
+
+void raft_count_released(struct raft *raft, uint64_t to)
+{
+    assert(raft->role == RAFT_LEADER);
+    for (uint32_t i = 0; i < raft->peer_count; i++) {
+        struct raft_peer *peer = &raft->peers[i];
+        uint64_t sent = peer->next - 1 < to ? peer->next - 1 : to;
+        if (peer->state == RAFT_PEER_REPLICATE && sent > peer->match) {
+            peer->released_bytes += raft_window_bytes(&raft->window, peer->match, sent);
+        }
+    }
 }
 
 static void emit_append(struct raft *raft, struct raft_peer *peer, uint64_t end)
@@ -234,6 +246,10 @@ static void match_up_to(struct raft *raft, struct raft_peer *peer, uint64_t inde
 {
     assert(index <= raft_window_last(&raft->window));
     if (index > peer->match) {
+        /* The sizes of released entries are gone, so each counts as their average. */
+        uint64_t start = raft->window.start_index;
+        peer->released_bytes =
+            index < start ? peer->released_bytes / (start - peer->match) * (start - index) : 0;
         peer->match = index;
     }
     if (peer->next <= peer->match) {

@@ -41,6 +41,7 @@ struct raft_peer {
     uint64_t round_sent;  /* the heartbeat round at the latest APPEND */
     uint64_t round_acked; /* the latest heartbeat round it answered */
     uint64_t told_commit; /* the largest commit index it was sent */
+    uint64_t released_bytes; /* of the entries in flight that have left the window */
 };
 
 /* A read that waits for its round of heartbeats. */
@@ -182,6 +183,8 @@ enum raft_result raft_propose(struct raft *raft, const struct slice *payloads, s
 void raft_append_own(struct raft *raft, enum raft_entry_kind kind, struct slice payload);
 void raft_send_append(struct raft *raft, struct raft_peer *peer, bool even_if_empty);
 void raft_send_to_all(struct raft *raft);
+/* Call before a leader releases the entries up to `to`: those in flight must still count. */
+void raft_count_released(struct raft *raft, uint64_t to);
 /* From now on one message at a time, the first one asking about `index`; `wait` = not before the
  * answer to a heartbeat that is yet to be sent. */
 void raft_begin_probe(struct raft *raft, struct raft_peer *peer, uint64_t index, bool wait);

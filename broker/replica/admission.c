@@ -129,7 +129,10 @@ void admission_count(struct group *group)
     bool counts = raft_role(group->raft) == RAFT_LEADER && group_is_replicated(group) &&
                   !group->closed;
     uint64_t before = group->under_way_bytes;
-    uint64_t now = counts ? raft_bytes_behind(group->raft, group->applied_index) : 0;
+    /* Followers can commit an entry without the leader, which holds it until its own sync. */
+    uint64_t durable = raft_durable_index(group->raft);
+    uint64_t done = durable < group->applied_index ? durable : group->applied_index;
+    uint64_t now = counts ? raft_bytes_behind(group->raft, done) : 0;
     if (now == before) {
         return;
     }

@@ -62,6 +62,40 @@ def test_every_broker_of_a_cluster_stays_within_the_budget():
         return "peaks %s MiB" % peaks
 
 
+def replica_records(broker, offset):
+    """Followers serve Fetch from version 11 on."""
+    wanted = {"partition": 0, "fetchOffset": offset, "partitionMaxBytes": MIB}
+    with Client(broker.port) as client:
+        response = client.call("Fetch", 11, topics=[{"topic": "t", "partitions": [wanted]}])
+    return response["responses"][0]["partitions"][0]["records"]
+
+
+def check_peak_with_a_slow_disk(is_leader):
+    """The two other replicas can commit without the slow one. The load is twice the budget."""
+    settings = {**BUDGET, "ottla.node.silent.ms": 10000}
+    if is_leader:
+        settings["ottla.journal.bypass.bytes"] = 0  # a placed batch always waits for its write
+    with Cluster(3, settings, kind=Faulty) as cluster:
+        cluster.create_topic("t", 1, 3)
+        leader = cluster.wait_leader("t", 0)
+        slow = cluster[leader if is_leader else leader % 3 + 1]
+        slow.fault("DELAY 20")
+        produce_from(110, lambda _: cluster[leader].port, 1)
+        peak = memory_mib(slow, "VmHWM")
+        slow.heal()
+        assert peak < BUDGET_MIB, peak
+        wait_for("the last batch", lambda: replica_records(slow, 110 * IN_FLIGHT - 1), 120)
+        return f"peak {peak} MiB"
+
+
+def test_a_leader_with_a_slow_disk_stays_within_the_budget():
+    return check_peak_with_a_slow_disk(is_leader=True)
+
+
+def test_a_follower_with_a_slow_disk_stays_within_the_budget():
+    return check_peak_with_a_slow_disk(is_leader=False)
+
+
 def test_memory_is_returned_after_topics_are_deleted():
     with Broker({"log.segment.delete.delay.ms": 0}) as broker, Client(broker.port) as client:
         names = [f"t{number}" for number in range(6000)]

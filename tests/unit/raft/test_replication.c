@@ -63,6 +63,36 @@ START_TEST(pipeline_is_bounded_by_bytes_and_each_message_too)
 }
 END_TEST
 
+/* Commits and releases entries with node 3 alone. Returns how many were sent to node 2. */
+static int commit_without_node_2(struct node *node, int count)
+{
+    int sent = 0;
+    for (int i = 0; i < count; i++) {
+        node_propose(node, "x");
+        sent += node_sent(node, RAFT_APPEND, 2) != NULL ? 1 : 0;
+        uint64_t last = raft_last_index(node->raft);
+        node_persisted(node, 1, last);
+        answer(node, 3, last);
+        ck_assert_uint_eq(raft_release(node->raft, last), last);
+    }
+    return sent;
+}
+
+START_TEST(released_entries_count_as_in_flight_until_they_are_acknowledged)
+{
+    struct raft_limits limits = raft_limits_default;
+    limits.inflight_bytes = 4 * (1 + sizeof(struct raft_entry));
+    struct node node;
+    open_leader(&node, &limits);
+    ck_assert_int_eq(commit_without_node_2(&node, 4), 4);
+    answer(&node, 2, 4);
+    ck_assert_int_eq(commit_without_node_2(&node, 4), 4);
+    answer(&node, 2, 7);
+    ck_assert_int_eq(commit_without_node_2(&node, 10), 3);
+    node_close(&node);
+}
+END_TEST
+
 /* Whether the latest step sent entries first..last to the peer, in one message. */
 static bool sends(const struct node *node, int32_t to, uint64_t first, uint64_t last)
 {
@@ -325,6 +355,7 @@ int main(void)
     Suite *suite = suite_create("replication");
     TCase *tests = tcase_create("replication");
     tcase_add_test(tests, pipeline_is_bounded_by_bytes_and_each_message_too);
+    tcase_add_test(tests, released_entries_count_as_in_flight_until_they_are_acknowledged);
     tcase_add_test(tests, a_spare_gets_what_has_lingered_together);
     tcase_add_test(tests, half_a_message_does_not_linger);
     tcase_add_test(tests, a_spare_takes_the_place_of_a_peer_that_falls_back);
