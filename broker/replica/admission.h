@@ -1,4 +1,4 @@
-/* How much of clients' appends may be under way: proposed here, and uncommitted or unsynced.
+/* Limits the clients' appends in flight: proposed here, and uncommitted or unsynced.
  *
  * It is in the journals of the leader and of its followers, and no checkpoint covers it. Without a
  * bound the journals of all nodes fill up with what each of them waits for the others to write, and
