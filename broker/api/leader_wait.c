@@ -92,7 +92,7 @@ void leader_wait_begin(struct leader_wait *wait)
     struct shard *shard = request->home;
     assert(request->cancel == NULL);
     bool is_gone = request->connection->closed; /* nobody would end the waiting */
-    if (is_gone || !peers_any(shard->broker) || !wait->lacks_leader(request)) {
+    if (is_gone || !wait->lacks_leader(request)) {
         wait->go(request);
         return;
     }

@@ -418,6 +418,15 @@ static void dirs_saved(void *context, enum status status)
     }
 }
 
+static void note_new_groups(struct replicas *replicas, const struct image_change *change)
+{
+    enum { NEW_GROUP_MS = 5000 };
+    uint32_t before = change->before != NULL ? change->before->group_count : 0;
+    if (replicas->has_image && change->after->group_count > before) {
+        replicas->new_groups_until_ms = clock_monotonic_ms() + NEW_GROUP_MS;
+    }
+}
+
 void replicas_change(struct replicas *replicas, const struct image_changes *changes)
 {
     assert(replicas->deferred_changes == NULL);
@@ -438,6 +447,7 @@ void replicas_change(struct replicas *replicas, const struct image_changes *chan
         const struct image_change *change = &changes->items[i];
         if (change->after != NULL) {
             put_topic(replicas, change->after);
+            note_new_groups(replicas, change);
         } else {
             remove_topic(replicas, change->before);
         }

@@ -111,6 +111,7 @@ struct replicas {
     uint64_t next_retention_ms;
     uint64_t last_retention_ms;
     struct awaited *awaited;          /* broker/replica/awaited.h */
+    uint64_t new_groups_until_ms;     /* monotonic; until then, some partition groups are new */
     struct metadata_update *update;   /* is here until groups_starting is 0 again */
     const struct image_changes *deferred_changes; /* of that update; see replicas_change */
     unsigned groups_starting;         /* not leading yet, or not yet out of the way when deleted */

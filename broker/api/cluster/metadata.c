@@ -22,8 +22,10 @@
 #include "broker/peer/directory.h"
 #include "broker/replica/in_sync.h"
 #include "broker/peer/lag.h"
+#include "broker/peer/peers.h"
 #include "broker/replica/replicas.h"
 #include "broker/quorum/metadata_log.h"
+#include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/metadata.h"
 
@@ -40,6 +42,7 @@ struct metadata_state {
     struct auto_create create;
     struct leader_wait wait;
     struct metadata_response response;
+    struct uuid electing_topic; /* checked first, so that a waiting request rarely scans all */
     int32_t capacity;
     bool is_by_id; /* one topic id makes the whole request one by id, as in Kafka */
 };
@@ -328,16 +331,46 @@ static void answer(struct request *request)
     request_answer(request, request->home, response);
 }
 
-/* Who asks for all topics does not look for one of them. */
+static bool is_electing(const struct request *request, const struct topic_image *topic)
+{
+    for (uint32_t g = 0; topic != NULL && g < topic->group_count; g++) {
+        if (leader_is_coming(request, &topic->groups[g])) {
+            return is_visible(request, topic->name);
+        }
+    }
+    return false;
+}
+
+static bool is_any_topic_electing(const struct request *request)
+{
+    struct metadata_state *state = request->state;
+    const struct replicas *replicas = request->home->replicas;
+    const struct topic_image *topic = replicas_topic_by_id(replicas, state->electing_topic);
+    uint32_t cursor = 0;
+    while (!is_electing(request, topic)) {
+        topic = topic_index_next(&replicas->topics_by_id, &cursor);
+        if (topic == NULL) {
+            return false;
+        }
+    }
+    state->electing_topic = topic->id;
+    return true;
+}
+
+/* In Kafka a partition has a leader from its creation, and KafkaJS cannot list topics while one has
+ * none. So every request waits after a creation. Only requests that name topics wait for a
+ * failover. */
 static bool lacks_leader(struct request *request)
 {
     const struct metadata_request *message = request->message;
-    for (int32_t i = 0; i < message->topics_count; i++) {
-        struct topic_image *topic = find_asked(request, &message->topics[i]);
-        for (uint32_t g = 0; topic != NULL && g < topic->group_count; g++) {
-            if (leader_is_coming(request, &topic->groups[g]) && is_visible(request, topic->name)) {
-                return true;
-            }
+    bool has_new_groups = clock_monotonic_ms() < request->home->replicas->new_groups_until_ms;
+    if (asks_for_all(request)) {
+        return has_new_groups && is_any_topic_electing(request);
+    }
+    bool may_wait = has_new_groups || peers_any(request->home->broker);
+    for (int32_t i = 0; may_wait && i < message->topics_count; i++) {
+        if (is_electing(request, find_asked(request, &message->topics[i]))) {
+            return true;
         }
     }
     return false;

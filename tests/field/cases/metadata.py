@@ -95,7 +95,9 @@ def case_m2_metadata_creates_only_when_asked(bootstrap):
 
 def case_m2_describing_never_creates(bootstrap):
     """kafkajs admin.fetchTopicMetadata and kafka-topics of an unknown name leave no topic."""
-    clients.run("kafkajs", bootstrap, "describe_unknown", name("m2"))
+    # KafkaJS cannot list topics if another case's election outlasts the wait of Metadata.
+    with ottla.new_broker(overrides={"auto.create.topics.enable": "true"}, name="m2") as broker:
+        clients.run("kafkajs", broker.bootstrap, "describe_unknown", name("m2"))
     clients.run("kafka-tools", bootstrap, "topics_describe_unknown", name("m2"))
 
 
