@@ -747,7 +747,11 @@ def document(version: str) -> Json:
         "paths": paths,
         "components": {
             "responses": {
-                "Error": {"description": "An error.", "content": as_json(members(error=ERROR))}
+                "Error": {"description": "An error.", "content": as_json(members(error=ERROR))},
+                "TooLarge": {
+                    "description": "The request is too large. A body above 1 MiB gets HTML.",
+                    "content": as_json(members(error=ERROR)) | {"text/html": {}},
+                },
             },
             "securitySchemes": {
                 scheme: {"type": "http", "scheme": scheme} for scheme in ("basic", "bearer")

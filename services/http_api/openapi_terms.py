@@ -121,4 +121,5 @@ def operation(
             "required": bool(takes["required"]),
             "content": as_json(takes),
         }
+        described["responses"]["413"] = {"$ref": "#/components/responses/TooLarge"}
     return described

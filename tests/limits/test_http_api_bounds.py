@@ -135,6 +135,16 @@ def test_a_body_is_parsed_only_for_a_caller_with_the_right():
         assert guest.error("POST", "/topics", {"name": "other"})[0] == 403
 
 
+def test_the_response_to_a_large_body_is_documented():
+    with one_node() as (_, _, api):
+        document = api.get("/openapi.json")
+        response = api.send("POST", RECORDS, b"", {"Content-Length": str(2 << 20)})
+        responses = document["paths"]["/topics/{topic}/records"]["post"]["responses"]
+        name = responses[str(response.status)]["$ref"].split("/")[-1]
+        content_types = document["components"]["responses"][name]["content"]
+        assert response.getheader("Content-Type") in content_types
+
+
 def test_a_search_is_linear():
     """A quadratic search of the first kind takes minutes."""
     with one_node() as (_, client, api):

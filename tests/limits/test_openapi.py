@@ -23,6 +23,10 @@ CHECKS = (
     "response_headers_conformance,response_schema_conformance,negative_data_rejection,"
     "unsupported_method,allow_header_conformance"
 )
+# Schemathesis's own list lacks 413, which an array with too many items can get.
+REJECTIONS = """[checks.negative_data_rejection]
+expected-statuses = [400, 401, 403, 404, 405, 406, 409, 413, 415, 422, 428, 429, "5xx"]
+"""
 EXISTING = """[parameters]
 "path.topic" = "orders"
 "path.group" = "billing"
@@ -50,7 +54,7 @@ def generate(config, *words):
         api.post("/mirrors", name="old", source=broker.bootstrap)
         TransactionalProducer(client, "pay").send("orders", 0, [b"open"])
         with open(os.path.join(broker.own_dir, "schemathesis.toml"), "w") as out:
-            out.write(config)
+            out.write(REJECTIONS + config)
         url = "http://{}:{}/api/v1/openapi.json".format(*api.address)
         command = [os.path.join(folder, "bin", "schemathesis"), "run", url, "--checks", CHECKS]
         command += ["--auth", "alice:" + password_of("alice"), "--phases", "coverage,fuzzing"]
