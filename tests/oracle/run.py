@@ -50,6 +50,8 @@ SETTINGS = {"num.partitions": 2, "group.initial.rebalance.delay.ms": 0, "node.id
             "share.coordinator.state.topic.min.isr": 1, "inter.broker.listener.name": "PLAINTEXT",
             "share.coordinator.state.topic.num.partitions": 4, **group_types.SETTINGS,
             "max.request.partition.size.limit": topic_partitions.BROKER_LIMIT,
+            # The scenes leave about 1,000 sessions open, and Kafka declines more in a full cache.
+            "max.incremental.fetch.session.cache.slots": 100000,
             "log.retention.ms": 9000000000000}  # records of 1970 stay
 SHARDS = {"ottla.shards": 3}  # a limit on a response must hold across shards
 KAFKA_4 = {"ottla.legacy.versions.enable": "false"}  # the reference has no legacy versions
