@@ -81,11 +81,46 @@ START_TEST(what_was_put_off_has_its_turn_while_there_is_other_work)
 }
 END_TEST
 
+static enum status run_without_space_once(struct log_job *job)
+{
+    (void)job;
+    return ++ran == 1 ? STATUS_NO_SPACE : STATUS_OK;
+}
+
+static bool is_needed(struct log_job *job)
+{
+    (void)job;
+    return true;
+}
+
+START_TEST(a_write_that_finds_no_space_is_repeated)
+{
+    struct log_job job = {
+        .run = run_without_space_once, .done = again, .waits_for_space = is_needed, .fatal = true};
+    writer = log_writer_new(&(struct log_writer_settings){0});
+    shard = log_shard_new(writer, &(struct log_shard_settings){0});
+    left = 1;
+    ran = 0;
+    log_writer_submit(writer, shard, &job);
+    ck_assert(turn(0));
+    ck_assert_int_eq(log_writer_status(writer), STATUS_OK);
+    ck_assert_int_eq(left, 1);
+    log_shard_tick(shard, 1000);
+    ck_assert(turn(1000));
+    ck_assert_int_eq(ran, 2);
+    ck_assert_int_eq(left, 0);
+    log_writer_stop(writer);
+    log_shard_free(shard);
+    log_writer_free(writer);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("log_writer");
     TCase *tests = tcase_create("log_writer");
     tcase_add_test(tests, what_was_put_off_has_its_turn_while_there_is_other_work);
+    tcase_add_test(tests, a_write_that_finds_no_space_is_repeated);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
