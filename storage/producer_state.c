@@ -228,7 +228,14 @@ static const struct kept_batch *find_same(const struct kept_batch *kept, size_t 
 static struct producer_answer verdict(enum producer_verdict verdict, const struct kept_batch *same)
 {
     return (struct producer_answer){verdict, same == NULL ? -1 : same->base_offset,
-        same == NULL ? -1 : same->timestamp_ms, -1, -1};
+        same == NULL ? -1 : same->timestamp_ms, -1, -1, false};
+}
+
+static struct producer_answer accept_first(const struct producer_batch *batch)
+{
+    struct producer_answer answer = verdict(PRODUCER_ACCEPT, NULL);
+    answer.is_unverified = batch->base_sequence > 0;
+    return answer;
 }
 
 /* Behind the last batch of its epoch, or too far behind it. */
@@ -258,7 +265,7 @@ struct producer_answer producer_state_check(const struct producer_state *state,
 {
     struct producer *producer = find(state, batch->producer_id);
     if (producer == NULL) {
-        return verdict(PRODUCER_ACCEPT, NULL);
+        return accept_first(batch);
     }
     struct kept_batch wanted = kept_of(batch);
     const struct kept_batch *last = last_batch(producer);
@@ -280,7 +287,7 @@ struct producer_answer producer_state_check(const struct producer_state *state,
     }
     /* A new epoch starts at 0; or only a marker is known of this one. */
     bool begins = batch->base_sequence == 0 || epoch < 0;
-    return verdict(begins ? PRODUCER_ACCEPT : PRODUCER_OUT_OF_ORDER, NULL);
+    return begins ? accept_first(batch) : verdict(PRODUCER_OUT_OF_ORDER, NULL);
 }
 
 struct producer_position producer_state_position(const struct producer_state *state,

@@ -50,6 +50,7 @@ struct producer_answer {
      * batch of the producer ends. Else -1. */
     int32_t missing_sequence;
     int64_t last_offset;
+    bool is_unverified; /* accepted above sequence 0, only because the producer is unknown */
 };
 
 struct producer_state;

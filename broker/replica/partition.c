@@ -347,6 +347,13 @@ static bool check_producer(struct append *append, const struct producer_batch *b
         refuse_producer(append, KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER);
         return false;
     }
+    /* Either the producer's state has expired, or its first batch went to a former leader. A
+     * producer retries its earliest batch first, so one retriable error tells the two apart. */
+    if (answer.is_unverified && !append->starts_at_zero && group_is_replicated(partition->group) &&
+        refused_may_reject_once(partition->refused, batch, clock_monotonic_ms())) {
+        partition_refuse(append, KAFKA_NOT_ENOUGH_REPLICAS);
+        return false;
+    }
     return true;
 }
 

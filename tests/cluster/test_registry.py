@@ -230,6 +230,25 @@ def test_compaction_keeps_the_highest_id_and_idle_nodes_notice_deletions():
         assert api.wait().register("new", '"float"') == 3
 
 
+def test_a_cluster_takes_a_schema_after_the_producer_state_has_expired():
+    quick = {
+        "producer.id.expiration.ms": 1,
+        "log.retention.check.interval.ms": 100,
+        "log.initial.task.delay.ms": 0,
+    }
+    with three_nodes(quick) as (cluster, apis):
+        assert apis[1].register("first", '"int"') == 1
+
+        def has_expired():
+            with cluster.connect(cluster.wait_leader("_schemas")) as client:
+                topics = [{"name": "_schemas", "partitionIndexes": [0]}]
+                response = client.call("DescribeProducers", 0, topics=topics)
+            return not response["topics"][0]["partitions"][0]["activeProducers"]
+
+        wait_for("the expiry", has_expired)
+        assert apis[1].register("second", '"long"') == 2
+
+
 def test_rights_follow_the_topics_acls_and_changes_are_audited():
     port = free_port()
     broker = Broker(
