@@ -52,6 +52,8 @@ class Group:
         self.world, self.pair = world, world.pair
         self.name, self.generation = "group%d" % world.made, 0
         self.parked, self.static = set(), {}
+        self.leader, self.size = None, 0  # on Kafka
+        self.has_arbitrary_leader = False
 
     # ---- what a request says, wrong now and then
     def member(self, who):
@@ -123,6 +125,8 @@ class Group:
                 side.learn("member " + who, answer["memberId"])
             if answer["errorCode"] == 0:
                 self.generation = answer["generationId"]
+                if side is self.pair.sides[0]:
+                    self.leader = answer["leader"]
         return kept if self.pair.asked[who][0] == "JoinGroup" else None
 
     def take(self, who, wait_s):
@@ -134,7 +138,11 @@ class Group:
 
     def describe(self):
         """Both brokers have come to the same state when this returns."""
-        self.pair.call("DescribeGroups", 5, groups=[self.name])
+        kafka, _ = self.pair.call("DescribeGroups", 5, groups=[self.name])
+        members = [one["memberId"] for one in kafka["groups"][0]["members"]]
+        # Kafka replaces a leader that left with any member; its choice differs from run to run.
+        self.has_arbitrary_leader = 1 < len(members) < self.size and self.leader not in members
+        self.size = len(members)
 
     def step(self):
         who = self.world.pick(*sorted({*"aabc"} - self.parked), "a")
@@ -144,6 +152,8 @@ class Group:
                                       "leave", "commit", "delete", "delete_offset"))(who)
         self.take(who, 0.2)
         self.describe()
+        if self.has_arbitrary_leader:
+            return
         for other in sorted(self.parked):
             self.take(other, 0)
 
@@ -152,6 +162,8 @@ def group(world):
     one = Group(world)
     for _ in range(world.rng.randint(4, 25)):
         one.step()
+        if one.has_arbitrary_leader:
+            break
     for who in "abc":
         world.pair.drop(who)
 
