@@ -1,5 +1,5 @@
 project('ottla', 'c',
-  version: '0.2.0',
+  version: '0.4.0-dev',
   license: 'Apache-2.0',
   meson_version: '>=0.61',
   default_options: [
@@ -64,7 +64,10 @@ subdir('services/http_api')
 subdir('services/schema_registry')
 subdir('cli')
 subdir('console')
-executable('ottla', cli_sources, http_api_sources, console_sources, version_header,
+# Runs at every build, and rewrites its output only if the commit has changed.
+build_commit = vcs_tag(input: 'cli/build_commit.c.in', output: 'build_commit.c', fallback: '',
+  command: ['sh', meson.project_source_root() / 'cli/build_commit.sh', meson.project_source_root()])
+executable('ottla', cli_sources, http_api_sources, console_sources, version_header, build_commit,
   dependencies: [cli_dep, takeover_dep, mirror_dep, registry_dep, broker_dep, yaml_headers],
   install: true)
 subdir('packaging')

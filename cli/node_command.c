@@ -14,6 +14,7 @@
 #include "broker/config/config.h"
 #include "broker/server/broker.h"
 #include "broker/version.h"
+#include "cli/build_commit.h"
 #include "cli/services.h"
 #include "services/mirror/service.h"
 #include "cli/format.h"
@@ -120,7 +121,11 @@ static int take_option(int option, struct arguments *arguments)
         arguments->print_help();
         return 0;
     case 'V':
-        puts("ottla " OTTLA_VERSION);
+        if (build_commit[0] != '\0') {
+            printf("ottla " OTTLA_VERSION " (commit %s)\n", build_commit);
+        } else {
+            puts("ottla " OTTLA_VERSION);
+        }
         return 0;
     default:
         return usage_error("invalid option", "");
