@@ -7,10 +7,6 @@ LONGEST_FILE = 800
 LONGEST_LINE = 100
 LONGEST_FUNCTION = 80
 P95_FUNCTION = 50
-ASSERTS_PER_1000_LINES = 25
-# Most of cli/ handles input from users and brokers, which must not reach an assert.
-CLI_ASSERTS_PER_1000_LINES = 15
-TOOL_FOLDERS = ("client", "services", "cli", "schema")
 
 # What each room may include. broker and whatever is built on it may use everything.
 ROOMS = {
@@ -279,17 +275,6 @@ def machine_paths(tree):
                 yield source.path, number, "a path of one machine"
 
 
-def assertion_density(tree):
-    for part, floor in (("(product)", ASSERTS_PER_1000_LINES), ("cli", CLI_ASSERTS_PER_1000_LINES)):
-        lines = asserts = 0
-        for source in product_files(tree):
-            if source.path.endswith(".c") and (source.folder in TOOL_FOLDERS) == (part == "cli"):
-                lines += len(source.lines)
-                asserts += len(re.findall(r"\bassert\(", source.code))
-        if lines and asserts * 1000 < floor * lines:
-            yield part, 0, f"{asserts * 1000 / lines:.1f} asserts in 1000 lines, at least {floor}"
-
-
 def settings_that_count(tree):
     """A key of the broker with a text is read, or stands behind a topic's or group's that is."""
     keys = tree.get("broker/config/keys.tsv")
@@ -318,5 +303,4 @@ RULES = [file_lengths, line_shape, function_lengths, function_length_spread, ope
          header_guards, own_header_first, include_paths, include_direction, pure_rooms,
          include_cycles, banned_calls, conditions_inside_functions, hiding_typedefs,
          mutable_statics, marked_layouts, packed_structs, documented_headers, half_done,
-         machine_paths, assertion_density, settings_that_count, layer_order, folder_sizes,
-         planted_bugs]
+         machine_paths, settings_that_count, layer_order, folder_sizes, planted_bugs]

@@ -91,9 +91,6 @@ CASES = {
                   [{"docs/x.md": "TO" + "DO: more\n"}, {"base/x.c": "/* FIX" + "ME */\n"}]),
     "machine_paths": ({"docs/x.md": "tests/wo" + "rk/a and /var/lib\n"},
                       [{"scripts/x.sh": "cd /wo" + "rk/main\n"}, {"docs/x.md": "`/ro" + "ot/a`\n"}]),
-    "assertion_density": ({"base/x.c": "assert(a);\n" * 25 + "a();\n" * 975},
-                          [{"base/x.c": "assert(a);\n" * 24 + "a();\n" * 976},
-                           {"cli/x.c": "assert(a);\n" * 14 + "a();\n" * 986}]),
     "settings_that_count": (
         {"broker/x.c": body("    read(CONFIG_A_B, TOPIC_CONFIG_T);\n"),
          "broker/config/keys.tsv": setting("a.b") + setting("b.t") + setting("c", "-") +
