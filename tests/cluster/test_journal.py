@@ -29,7 +29,7 @@ def write_much(client, topic):
 def values_of(cluster, topic, partition):
     leader = cluster.wait_leader(topic, partition)
     with cluster.connect(leader) as client:
-        found = read_batches(client.fetch(topic, partition, 0).records)
+        found = read_batches(client.fetch_to_end(topic, partition)["records"])
     return [value for one in found for value in one.values]
 
 

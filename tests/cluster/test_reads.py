@@ -30,6 +30,11 @@ def fetch(cluster, node):
         return client.fetch("t", 0, 0)
 
 
+def count_batches(cluster, node):
+    with cluster.connect(node, 10.0) as client:
+        return len(read_batches(client.fetch_to_end("t", 0)["records"]))
+
+
 def is_refused(cluster, node):
     """The connection ends, or an error comes."""
     try:
@@ -47,7 +52,7 @@ def test_a_leader_that_cannot_send_its_files_hands_over():
         log_says(cluster[leader], "ERROR", "Cannot read", "/t-0/", ".log at position")
         log_says(cluster[leader], "WARN", "log of t-0; transferring its leadership")
         now = cluster.wait_leader("t", other_than=leader)
-        assert len(read_batches(fetch(cluster, now).records)) == BATCHES
+        assert count_batches(cluster, now) == BATCHES
         cluster[leader].heal()
         cluster.produce("t", 0, batch([b"after"]))
 
@@ -69,7 +74,7 @@ def test_what_cannot_be_read_moves_away_with_its_files():
         wait_for("its files are gone",
                  lambda: "t-0" not in os.listdir(cluster[leaves].data_dir))
         cluster[leaves].heal()
-        assert len(read_batches(fetch(cluster, cluster.wait_leader("t")).records)) == BATCHES
+        assert count_batches(cluster, cluster.wait_leader("t")) == BATCHES
 
 
 if __name__ == "__main__":

@@ -367,7 +367,7 @@ def dead_letters(cluster, topic, count):
 
     def read():
         with cluster.connect() as client:
-            batches = wire.read_batches(client.fetch(topic, 0, 0).records)
+            batches = wire.read_batches(client.fetch_to_end(topic, 0)["records"])
         records = [record for batch in batches for record in batch["records"]]
         return len(records) >= count and records
 

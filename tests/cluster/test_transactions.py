@@ -142,12 +142,9 @@ def wait_state(cluster, state, name="app"):
 
 def read_committed(cluster, topic, partition=0):
     """(the values that a consumer gets, whether no transaction is open)"""
-    wanted = {"partition": partition, "fetchOffset": 0, "partitionMaxBytes": 1 << 24}
 
     def call(client):
-        topics = [{"topic": topic, "partitions": [wanted]}]
-        response = client.call("Fetch", 11, replicaId=-1, isolationLevel=1, topics=topics)
-        return response["responses"][0]["partitions"][0]
+        return client.fetch_to_end(topic, partition, committed=True)
 
     found = ask(cluster, topic, partition, call)
     assert found["errorCode"] == NONE, found

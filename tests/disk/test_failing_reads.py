@@ -76,7 +76,8 @@ def test_a_file_that_cannot_be_sent_is_named():
         log_says(broker, "ERROR", "Cannot read", "/t-0/00000000000000000000.log at position")
         assert "Closing the connection" not in log_of(broker), log_of(broker)
         broker.heal()
-        assert len(read_batches(fetch(broker, "t").records)) == 20
+        with Client(broker.port, 10) as client:
+            assert len(read_batches(client.fetch_to_end("t", 0)["records"])) == 20
 
 
 def cannot_be_sent(broker, topic):

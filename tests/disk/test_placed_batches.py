@@ -142,7 +142,7 @@ def test_a_segment_stays_until_a_checkpoint_covers_its_batches():
         broker.overrides["checkpoint.interval.ms"] = 1000
         broker.start()
         with Client(broker.port) as client:
-            assert split(client.fetch("t", 0, count).records) == last
+            assert split(client.fetch_to_end("t", 0, count)["records"]) == last
         wait_for("the deletion of the old segments", lambda: len(segments(broker)) == 1)
 
 

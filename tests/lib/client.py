@@ -268,6 +268,26 @@ class Client(wire.Conn):
     def fetch(self, topic, partition, offset, **options):
         return self.fetch_many([(topic, partition, offset)], **options)[topic, partition]
 
+    def fetch_to_end(self, topic, partition, offset=0, committed=False):
+        """A partition of a Fetch response, with the records and aborted transactions from the offset
+        to the end. One Fetch may stop earlier, as at the end of a segment. Stops at an error."""
+        records, aborted, deadline = b"", [], time.monotonic() + 60
+        while True:
+            wanted = {"partition": partition, "fetchOffset": offset, "partitionMaxBytes": 1 << 24}
+            response = self.call("Fetch", 11, replicaId=-1, isolationLevel=int(committed),
+                                 topics=[{"topic": topic, "partitions": [wanted]}])
+            part = response["responses"][0]["partitions"][0]
+            data, at = part["records"] or b"", 0
+            for one in read_batches(data):
+                at += 12 + struct.unpack_from(">i", data, at + 8)[0]
+                offset = one.base_offset + one.count
+            records += data[:at]
+            aborted += [one for one in part["abortedTransactions"] or [] if one not in aborted]
+            end = part["lastStableOffset" if committed else "highWatermark"]
+            if part["errorCode"] != NONE or offset >= end:
+                return part | {"records": records, "abortedTransactions": aborted}
+            assert time.monotonic() < deadline, "the read is at offset %d of %d" % (offset, end)
+
     def list_offset(self, topic, partition, timestamp=-1):
         """(error, timestamp, offset); -1 is the end, -2 the start"""
         answer = self.call("ListOffsets", 1, replicaId=-1, topics=[

@@ -40,9 +40,9 @@ class Stack(Cluster):
     def values(self, topic):
         self.wait_leader(topic)
         with self.connect() as client:
-            fetched = client.fetch(topic, 0, 0)
-        assert fetched.error == NONE, fetched
-        return [value for one in read_batches(fetched.records) for value in one.values]
+            fetched = client.fetch_to_end(topic, 0)
+        assert fetched["errorCode"] == NONE, fetched
+        return [value for one in read_batches(fetched["records"]) for value in one.values]
 
     def set_aside(self, nodes, name):
         for node in nodes:
