@@ -1,5 +1,5 @@
 /* Deliberate bugs, to see that the simulator of whole clusters finds them
- * (tests/sim/cluster/planted.py).
+ * (tests/sim/mutants/run.py).
  *
  * Only a build with -Dplanted=true has them, and there at most one is in force at a time; in every
  * other build planted() is the constant false and nothing is left of the lines that ask for it.

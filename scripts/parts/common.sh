@@ -3,15 +3,19 @@
 
 TOP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 BUILD=${OTTLA_BUILD:-$TOP/build}
-CACHE=${OTTLA_CACHE:-$HOME/.cache/ottla-test}
+CACHE=$(realpath -m "${OTTLA_CACHE:-$HOME/.cache/ottla-test}")
 PYTHON=/usr/bin/python3
 CONSOLE=${OTTLA_CONSOLE:-true}
 SETUP_LOG=$BUILD/setup.log
 
+# Meson finds ccache by itself and passes it relative paths, so all clones share the objects.
+export CCACHE_DIR=${CCACHE_DIR:-$CACHE/ccache} CCACHE_NOHASHDIR=1
+{ mkdir -p "$CCACHE_DIR" 2>/dev/null && [ -w "$CCACHE_DIR" ]; } || export CCACHE_DISABLE=1
+
 # What it takes to build the broker.
 BUILD_PACKAGES=(gcc libc6-dev meson ninja-build pkg-config python3 libevent-dev libjansson-dev
   liblz4-dev libzstd-dev libsnappy-dev zlib1g-dev libisal-dev libssl-dev libpcre2-dev uthash-dev
-  libxxhash-dev libcurl4-openssl-dev libkrb5-dev libyaml-dev libexpat1-dev libseccomp2 check)
+  libxxhash-dev libcurl4-openssl-dev libkrb5-dev libyaml-dev libexpat1-dev libseccomp2 check ccache)
 
 say() { echo "== $*" >&2; }
 die() { echo "$(basename "$0"): $*" >&2; exit 1; }

@@ -66,6 +66,7 @@ class Connect:
         return worker.wait_for(f"{count} lines", copied)
 
 
+@cases.tag("slow")
 def test_exactly_once_source():
     with new_broker() as broker, tempfile.TemporaryDirectory() as folder:
         connect = Connect(broker.bootstrap, folder)

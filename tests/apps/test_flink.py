@@ -8,6 +8,8 @@ import cases
 from harness import Application, read
 from ottla import new_broker
 
+TAGS = {"*": "slow"}
+
 RECORDS = 20000
 
 

@@ -53,6 +53,7 @@ def owned(application):
     return counts[0] - counts[1]
 
 
+@cases.tag("slow")
 def test_a_group_migrates_both_ways_and_reads_each_record_once():
     with (
         new_broker(overrides={"group.initial.rebalance.delay.ms": 0}) as broker,

@@ -8,6 +8,8 @@ import cases
 from harness import Application, read, wait_for_values
 from ottla import new_broker
 
+TAGS = {"*": "slow"}
+
 GOOD = [f"good{number}" for number in range(40)]
 FLAKY, POISON = ["flaky0", "flaky1", "flaky2"], ["poison0", "poison1"]
 ORDERS = [*GOOD[:10], *FLAKY, *GOOD[10:20], *POISON, *GOOD[20:]]

@@ -17,6 +17,8 @@ from cluster import Cluster
 from harness import Application, read
 from ottla import REFERENCE, new_broker
 
+TAGS = {"*": "jvm"}
+
 CHANGELOG = "wordcount-store-changelog"
 WORDS = [f"word{number}" for number in range(30)]
 # The defaults would delay compaction for a week, and a restarted instance for 45 s.
@@ -114,6 +116,7 @@ def check_files(broker):
     assert {*re.findall(r'"transactionStatus":"(\w+)"', states)} == STATES
 
 
+@cases.tag("ci")
 def test_word_count():
     with new_broker(overrides=BROKER_SETTINGS) as broker:
         harness.create_topics(broker, "lines", "counts")
@@ -123,6 +126,7 @@ def test_word_count():
         return note
 
 
+@cases.tag("slow")
 def test_word_count_with_the_streams_protocol():
     """The broker creates the internal topics, and assigns active and standby tasks (KIP-1071)."""
     own = ["group.protocol=streams", "statestore.cache.max.bytes=0"]
@@ -159,6 +163,7 @@ def test_word_count_with_the_streams_protocol():
         return f"{words.expected.total()} words"
 
 
+@cases.tag("slow")
 def test_word_count_on_three_nodes():
     if REFERENCE:
         raise cases.Skip("the reference is a single broker")

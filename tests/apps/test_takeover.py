@@ -24,6 +24,8 @@ from leash import on_leash
 from ottla import free_port
 from zookeeper import ZooKeeper
 
+TAGS = {"*": "slow"}
+
 KEY = "ottla.takeover.without.zookeeper"
 SNAPSHOTS = {**acls.AUTHORIZER, "metadata.log.max.record.bytes.between.snapshots": 4096}
 MEMBER = "member-of-both-groupsA"

@@ -26,6 +26,8 @@ from kafka_releases import BINARY, CLUSTER_ID, Kafka, assert_same, fingerprint
 from leash import on_leash
 from ottla import TOP, Broker, answers, free_port
 
+TAGS = {"*": "jvm"}
+
 # A question mark is before the calls that some architectures lack.
 CHANGES = "?mkdir,mkdirat,?link,linkat,?rename,?renameat,renameat2,"
 CHANGES += "?unlink,unlinkat,?rmdir,pwritev,pwrite64"
@@ -119,10 +121,12 @@ def check_interruptions(samples):
     print(runs, "interruptions")
 
 
+@cases.tag("slow")
 def test_some_steps_interrupted():
     check_interruptions(1)
 
 
+@cases.tag("slow")
 def test_every_rename_interrupted():
     check_interruptions(None)
 
@@ -191,6 +195,7 @@ def flip(path, position):
     path.write_bytes(data)
 
 
+@cases.tag("ci")
 def test_rejections_change_nothing():
     kafka = volume().reset()
     moved = {"partitionId": 0, "topicId": volume().view["topic orders"][0], "replicas": [7, 8]}
@@ -264,6 +269,7 @@ def test_a_start_script_may_format():
     volume().check_original()
 
 
+@cases.tag("slow")
 def test_a_cluster_grows_and_repairs_beside_the_originals():
     kafka = volume().reset()
     keys = ("controller.quorum.bootstrap.servers", "super.users", "authorizer.class.name")
@@ -307,6 +313,7 @@ def test_a_cluster_grows_and_repairs_beside_the_originals():
         assert_same(fingerprint(originals), before)
 
 
+@cases.tag("ci")
 def test_the_commands_of_the_manual():
     kafka = volume().reset()
     page = Path(TOP, "docs", "migrating.md").read_text()

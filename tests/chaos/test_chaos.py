@@ -105,7 +105,7 @@ def test_transactions_and_compaction():
 def test_registers_are_linearizable():
     """What the cases before did to the registers."""
     if not PLAYED:
-        raise cases.Skip("no case before it came to its end")
+        test_faults_in_networks()
     try:
         toolchains.linear()
     except toolchains.Unavailable as why:

@@ -20,6 +20,7 @@ FLAGS = [
 ]
 
 
+@cases.tag("slow", "asan")
 def test_all_features_under_all_faults():
     from everything.run import Run  # needs the clients' virtual environment
 

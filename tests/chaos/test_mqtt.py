@@ -131,6 +131,7 @@ def test_the_nodes_are_one_broker():
         assert sorted(one for member in members for one in member.payloads(3)) == list("012345678")
 
 
+@cases.tag("slow")
 def test_the_wills_of_a_dead_or_paused_node_are_published():
     with mqtt_cluster(node_timeout_ms=4000) as cluster:
         connect(cluster[1]).publish("first")
@@ -146,6 +147,7 @@ def test_the_wills_of_a_dead_or_paused_node_are_published():
             assert watcher.until() == watcher.disconnect() == []
 
 
+@cases.tag("slow")
 def test_nothing_is_acknowledged_without_a_majority():
     with mqtt_cluster(node_timeout_ms=3000) as cluster:
         connect(cluster[1]).publish("first")
@@ -159,6 +161,7 @@ def test_nothing_is_acknowledged_without_a_majority():
         connect(cluster[leader], version=4, reason=3)
 
 
+@cases.tag("slow")
 def test_a_qos_2_record_whose_node_died_before_its_pubrec_is_not_repeated():
     with mqtt_cluster() as cluster:
         cluster.create_on("mqtt", [3])
@@ -183,6 +186,7 @@ def test_a_qos_2_record_whose_node_died_before_its_pubrec_is_not_repeated():
         check(logged(cluster), writer, 2)
 
 
+@cases.tag("slow")
 def test_a_kill_of_each_role_at_each_step():
     with mqtt_cluster() as cluster:
         reader = Device(cluster, "reader", "#")
@@ -235,6 +239,7 @@ def inject_faults(cluster):
     return faults
 
 
+@cases.tag("slow")
 def test_qos_1_and_2_under_random_faults():
     written, finished = threading.Event(), threading.Event()
     with mqtt_cluster({"num.partitions": 3}) as cluster, ThreadPoolExecutor(16) as pool:

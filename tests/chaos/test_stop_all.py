@@ -46,6 +46,7 @@ def play(stop_signal, rounds):
     return f"{rounds} stops, {acknowledged} acknowledged changes"
 
 
+@cases.tag("slow")
 def test_sigterm_during_admin_requests():
     return play(signal.SIGTERM, OPTIONS.rounds)
 

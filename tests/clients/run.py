@@ -7,7 +7,7 @@ the offset it committed before and the records behind it.
 The last row compares the results with the table of clients in docs/compatibility.md.
 
 usage: run.py [--write] [CLIENT..]     e.g. run.py kcat sarama-2.8.0; --write updates the table
-       run.py --list                   the scenarios that the tier and the filter select
+       run.py --list                   the names of the scenarios
 """
 import os
 import sys
@@ -100,9 +100,9 @@ def job(client, command, broker, scenario, tag):
 def selected(client):
     """The client's rows in this run. The two halves of the restart scenario run together."""
     tests = ["%s:%s" % (client, scenario) for scenario in CLIENTS[client][1]]
-    tests = [test for test in tests if tiers.includes(LAYER, test)]
+    tests = [test for test in tests if tiers.includes(test)]
     halves = [client + ":committed_write", client + ":committed_read"]
-    if client != "kafka-tools" and any(tiers.includes(LAYER, test) for test in halves):
+    if client != "kafka-tools" and any(tiers.includes(test) for test in halves):
         tests += halves
     return tests
 
@@ -134,7 +134,10 @@ def main(words):
     with tempfile.NamedTemporaryFile(prefix="ottla-rows-") as own:
         results = os.environ.setdefault("OTTLA_RESULTS_TSV", own.name)
         run([word for word in words if word != "--write"] or list(CLIENTS))
-        if not REFERENCE and not tiers.name_filter():  # the table needs a client's every scenario
+        # The table needs a client's every scenario.
+        whole = [len(selected(name)) == len(CLIENTS[name][1]) + 2 for name in CLIENTS
+                 if selected(name) and name != "kafka-tools"]
+        if not REFERENCE and whole and all(whole):
             client_table.check(results, write="--write" in words)
 
 

@@ -19,6 +19,8 @@ import toolchains
 from certificates import JAVA_PASSWORD, Authority
 from ottla import Broker
 
+TAGS = {"*": "slow"}
+
 # The scenarios that Mosquitto 2.0.11 does not pass; docs/mqtt.md explains them.
 DIFFERENCES = {
     "a_group_keeps_the_messages_of_a_member_that_leaves",

@@ -55,6 +55,7 @@ def ask_avro(lines):
     return [line.split("\t") for line in output.split("\n")[:-1]]
 
 
+@cases.tag("jvm")
 def test_avro_text_and_verdicts_equal_javas():
     source, pairs = random.Random(OPTIONS.seed), []
     for _ in range(OPTIONS.count * 10):
@@ -462,11 +463,13 @@ def test_python_serializers():
         python_round_trips(api, api, "t", broker)
 
 
+@cases.tag("slow")
 def test_go_serializers():
     with one_node() as (_, api):
         go_round_trips(api, api, "t")
 
 
+@cases.tag("slow")
 def test_serializers_on_three_nodes_under_kill_9():
     with three_nodes() as (cluster, apis):
         apis[1].register("first", '"int"')

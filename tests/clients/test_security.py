@@ -24,6 +24,27 @@ from identity_providers import REALM, unsigned_token  # noqa: E402
 from leash import on_leash  # noqa: E402
 from secured import MECHANISMS, PASSWORD, PROTOCOLS, RENEWAL_S, secured  # noqa: E402
 
+TAGS = {
+    "java_revoked_acl": "slow",
+    "librdkafka_reauthentication": "slow",
+    "java_tls": "slow",
+    "java_sasl_plaintext": "slow",
+    "java_wrong_credentials": "slow",
+    "java_expired_certificates": "slow",
+    "java_sasl_ssl": "slow",
+    "java_reauthentication": "slow",
+    "kafkajs_sasl_plaintext": "slow",
+    "kafkajs_reauthentication": "slow",
+    "aiokafka_sasl_plaintext": "slow",
+    "librdkafka_sasl_plaintext": "slow",
+    "sarama_reauthentication": "slow",
+    "franz_reauthentication": "slow",
+    "franz_*": "go",
+    "sarama_*": "go",
+    "kafkajs_*": "node",
+    "java_*": "jvm",
+}
+
 TIMEOUT_S = 90
 numbers = itertools.count()
 

@@ -18,6 +18,16 @@ import toolchains  # noqa: E402
 from leash import on_leash  # noqa: E402
 from relay import Relay  # noqa: E402
 
+TAGS = {
+    "aiokafka": "slow",
+    "java": "slow",
+    "kafka_python": "slow",
+    "platformatic": "slow",
+    "sarama": "slow",
+    "*_go": "go",
+    "kafkajs": "node",
+}
+
 CLIENTS = (
     *("kcat", "confluent-kafka", "aiokafka", "kafka-python", "franz-go", "kafka-go", "sarama"),
     *("kafkajs", "platformatic", "java"),

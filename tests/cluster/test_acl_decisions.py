@@ -81,6 +81,7 @@ def output_of(command, text):
     return [int(line) for line in done.stdout.split()]
 
 
+@cases.tag("slow")
 def test_decisions_equal_kafkas():
     lines = [line for _ in range(WORLDS) for line in world()]
     text = "".join("\t".join(map(str, line)) + "\n" for line in lines)

@@ -230,6 +230,7 @@ def test_a_legacy_version_needs_the_rights_of_the_first_version_of_kafka_4():
     assert compared > 30 * len(sets)
 
 
+@cases.tag("slow")
 def test_every_api_needs_the_same_rights_as_in_kafka():
     with acls.users() as users:
         with users.secure(Broker(SETTINGS)) as broker:

@@ -304,6 +304,7 @@ def test_a_restore_does_not_guess_between_clusters():
             assert Log(new, "t").read() == numbered(0, 10)
 
 
+@cases.tag("slow")
 def test_a_dedicated_controller_backs_up_and_restores():
     def separated(settings):
         cluster = new_cluster(3, settings, voters=1)

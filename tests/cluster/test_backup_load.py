@@ -107,6 +107,7 @@ def take_backups(cluster):
     return sorted(draw.sample(names[1:-1], 6)) + names[-1:]
 
 
+@cases.tag("slow")
 def test_every_backup_is_consistent():
     with directory() as store:
         with new_cluster(3, store.settings | {"ottla.backup.interval.ms": 300}) as old:

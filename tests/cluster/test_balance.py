@@ -152,6 +152,7 @@ def test_self_balancing_fills_a_broker_and_replaces_it_when_it_is_dead():
         wait("its share", lambda: column(cluster, "replicas") == [6] * 4)
 
 
+@cases.tag("slow")
 def test_a_rebalance_evens_out_bytes_where_counts_are_even():
     with started({"ottla.balance.min.bytes": 100_000}) as (cluster, _):
         cluster.create_on("empty", *[[2], [3], [4]] * 4)
@@ -166,6 +167,7 @@ def test_a_rebalance_evens_out_bytes_where_counts_are_even():
         wait("a write rate", lambda: max(column(cluster, "write_rate_bytes")) > 0)
 
 
+@cases.tag("slow")
 def test_a_drain_is_throttled_and_survives_the_active_controller():
     with started({RATE: 1_000_000}) as (cluster, _):
         fill(cluster, [[4, 1, 2]], batches=40, size=200_000)
@@ -181,6 +183,7 @@ def test_a_drain_is_throttled_and_survives_the_active_controller():
         check_logs(cluster)
 
 
+@cases.tag("slow")
 def test_a_cancelled_command_fails():
     with started() as (cluster, api):
         fill(cluster, [[1, 2]] * 4)
@@ -194,6 +197,7 @@ def test_a_cancelled_command_fails():
         assert status(cluster)["moves"] == [] and replicas(cluster) == [[1, 2]] * 4
 
 
+@cases.tag("slow")
 def test_an_unregistered_broker_is_drained():
     with started() as (cluster, _):
         fill(cluster, [[4, 1, 2]])

@@ -166,6 +166,7 @@ def test_survivors_are_unchanged_for_stock_clients():
         )
 
 
+@cases.tag("slow")
 def test_kafka_finds_compacted_logs_sound():
     with started(1) as cluster:
         cluster.create_topic("t", **{**EAGER, "cleanup_policy": "delete"}, index_interval_bytes=100)
@@ -266,6 +267,7 @@ def test_new_replicas_copy_a_compacted_log():
             assert client.list_offset("t", 0, -2)[2] == 0, "compaction keeps the log start"
 
 
+@cases.tag("slow")
 def test_kills_during_cleanings_lose_nothing():
     with started(3, **{"log.cleaner.io.buffer.size": 4096}) as cluster:
         cluster.create_topic("t", **EAGER)
@@ -340,6 +342,7 @@ def test_a_corrupt_batch_stops_the_cleaner_of_its_log_only():
         wait_for("a cleaning", lambda: metric(cluster, 1, "ottla_cleaner_cleanings_total") > 0)
 
 
+@cases.tag("slow")
 def test_consumer_offsets_stay_small_with_default_settings():
     def size():
         logs = glob.glob(os.path.join(cluster[1].data_dir, "__consumer_offsets-0", "*.log"))

@@ -192,6 +192,7 @@ def test_clients_cannot_write_it_and_need_a_right_to_read_it():
         )
 
 
+@cases.tag("slow")
 def test_consumers_go_on_while_the_archive_is_down():
     source = random.Random(OPTIONS.seed)
     with three_nodes() as (cluster, _):
@@ -221,6 +222,7 @@ def test_consumers_go_on_while_the_archive_is_down():
         cluster.kill(3)
 
 
+@cases.tag("slow")
 def test_ranges_continue_under_a_new_coordinator():
     with three_nodes({"offsets.topic.num.partitions": 1}) as (cluster, _):
         fill(cluster)

@@ -88,6 +88,7 @@ def java_tool(cluster, name, *words, text=None):
     return done.stdout.split()
 
 
+@cases.tag("slow")
 def test_java_produces_and_consumes():
     with started() as cluster:
         lines = [f"{DELAY}:{HOUR_MS}\tfar", "other:1\tplain", f"{DELAY}:500\tsoon"]

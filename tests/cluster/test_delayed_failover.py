@@ -41,6 +41,7 @@ def assert_each_once(records, expected):
     delayed.assert_none_early(records)
 
 
+@cases.tag("slow")
 def test_each_record_once_through_kills_of_the_leader_and_of_all_nodes():
     generator = random.Random(globals()["OPTIONS"].seed)
     with started() as cluster:
@@ -135,12 +136,10 @@ def test_waiting_records_and_producers_move_with_the_partition():
 def test_followers_serve_delivered_records_only():
     with started() as cluster:
         delayed.Producer(cluster, "t").send([(b"far", after(HOUR_MS)), (b"due", after(100))])
-        wanted = [{"topic": "t", "partitions": [{"partition": 0, "partitionMaxBytes": 1 << 20}]}]
 
         def served(node):
             with cluster.connect(node) as client:
-                response = client.call("Fetch", 11, replicaId=-1, topics=wanted)
-            batches = wire.read_batches(response["responses"][0]["partitions"][0]["records"])
+                batches = wire.read_batches(client.fetch_to_end("t", 0)["records"])
             return [record["value"] for one in batches for record in one["records"]]
 
         for node in cluster:

@@ -27,21 +27,25 @@ def test_a_broker_with_a_longer_log():
         controllers_start_over(cluster, 5, 0, cluster.stop)
 
 
+@cases.tag("slow")
 def test_a_killed_broker_with_an_equally_long_log():
     with stack() as cluster:
         controllers_start_over(cluster, 3, 3, cluster.kill)
 
 
+@cases.tag("slow")
 def test_a_broker_with_a_shorter_log():
     with stack() as cluster:
         controllers_start_over(cluster, 1, 8, cluster.stop)
 
 
+@cases.tag("slow")
 def test_logs_that_do_not_overlap():
     with stack(SNAPSHOTS) as cluster:
         controllers_start_over(cluster, 8, 40, cluster.stop)
 
 
+@cases.tag("slow")
 def test_a_running_broker():
     with stack() as cluster:
         cluster.write(["old0"], b"old")
@@ -76,14 +80,17 @@ def controllers_are_restored(elections, new):
         check_kept(cluster, ["old", *names("old-", elections), *names("old", 5)])
 
 
+@cases.tag("slow")
 def test_controllers_from_a_backup():
     controllers_are_restored(0, 0)
 
 
+@cases.tag("slow")
 def test_controllers_from_a_backup_in_an_earlier_term():
     controllers_are_restored(2, 0)
 
 
+@cases.tag("slow")
 def test_controllers_from_a_backup_that_have_moved_on():
     controllers_are_restored(0, 12)
 

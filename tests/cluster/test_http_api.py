@@ -407,6 +407,7 @@ def test_a_response_and_a_batch_are_bounded():
         assert api.error("GET", "/topics/t/records", cursor=page["next"])[0] == 413
 
 
+@cases.tag("realtime")
 def test_responses_that_are_not_read_are_bounded():
     with alone() as broker, Client(broker.port) as client, ExitStack() as idle:
         api = Api(broker)

@@ -247,6 +247,7 @@ def test_dead_letters_are_replayed_once():
             assert api.error("POST", "/topics/dlq/replay", body) == INVALID, body
 
 
+@cases.tag("slow")
 def test_a_long_replay_takes_several_requests():
     """A quota makes it long. `again` must also rewind the partition that it does not reach."""
     with started({"quota.window.num": 2}) as (cluster, api), coordinator(cluster):

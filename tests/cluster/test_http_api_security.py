@@ -182,6 +182,7 @@ def test_a_users_quota_throttles_its_requests():
     assert admin.items("/quotas") == []
 
 
+@cases.tag("slow")
 def test_a_throttled_write_is_whole_and_later_requests_get_429():
     with Broker(metrics.listener()) as broker:
         api = Api(broker)
@@ -241,6 +242,7 @@ def test_only_a_node_may_act_as_another_user():
             assert line["request"] == {"user": "admin", "address": "127.0.0.9:1"}, line
 
 
+@cases.tag("slow")
 def test_an_expiring_login_between_nodes_is_replaced():
     own = f'username="node" password="{password_of("node")}"'
     users = plain_users("node", GUEST).replace(PLAIN_MODULE, f"{PLAIN_MODULE} {own}")

@@ -247,22 +247,27 @@ def compare(family):
     return f"{len(rows)} cases, {accepted} with a result"
 
 
+@cases.tag("slow")
 def test_generated_patterns():
     return compare(generated_patterns)
 
 
+@cases.tag("jvm")
 def test_rules_of_tutorials():
     return compare(tutorial_rules)
 
 
+@cases.tag("jvm")
 def test_rules_in_variables():
     return compare(rules_in_variables)
 
 
+@cases.tag("jvm")
 def test_properties_and_variables():
     return compare(properties_texts)
 
 
+@cases.tag("jvm")
 def test_jaas_texts():
     return compare(jaas_texts)
 

@@ -129,6 +129,7 @@ def test_max_connections_admits_nodes_on_a_shared_listener():
     locked_out_by("max.connections")
 
 
+@cases.tag("slow")
 def test_max_connections_per_ip_admits_nodes_on_a_shared_listener():
     locked_out_by("max.connections.per.ip")
 
@@ -148,6 +149,7 @@ def test_max_connections_exempts_a_separate_inter_broker_listener():
         assert len(fill(stack, internal, 15)) == 15
 
 
+@cases.tag("slow")
 def test_the_connection_rate_delays_clients_but_not_nodes():
     with Cluster(2, voters=1) as cluster, contextlib.ExitStack() as stack:
         early = stack.enter_context(cluster.connect(2))

@@ -225,6 +225,7 @@ def test_a_throttled_mirror_reports_its_lag():
         mirror.wait_end("t", 0, 3)
 
 
+@cases.tag("slow")
 def test_a_backlog_stays_within_the_memory_budget():
     budget = 64 << 20
     with pair(None, {"ottla.memory.bytes": budget}) as (source, target):

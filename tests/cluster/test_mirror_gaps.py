@@ -51,6 +51,7 @@ def test_placed_batches_behind_gaps_survive_a_kill():
             mirror.run("resume")
 
 
+@cases.tag("slow")
 def test_every_replica_has_the_gaps_after_kills_and_a_lost_disk():
     chance = random.Random(OPTIONS.seed)
     with ScriptedSource(start=12345) as source, Cluster(3, PLACING) as target:
@@ -94,6 +95,7 @@ def test_a_gap_at_the_end_of_a_compacted_log_is_kept():
         assert "configs of scripted: vendor.tier.enable" in target.log_tail()
 
 
+@cases.tag("slow")
 def test_corrupt_and_old_batches_are_not_copied():
     good = batch([b"value"])
     with ScriptedSource() as source, Broker() as target:

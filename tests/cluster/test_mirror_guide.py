@@ -72,6 +72,7 @@ def test_moving_in_and_back():
     move_in_and_back(Broker)
 
 
+@cases.tag("slow")
 def test_moving_in_from_kafka_and_back():
     move_in_and_back(KafkaBroker)
 

@@ -23,6 +23,8 @@ from leash import on_leash
 from mirroring import PRODUCER_ID_BASE, SMALL, Mirror, read_log, wait_equal
 from ottla import Broker
 
+TAGS = {"*": "slow"}
+
 TOPIC, PARTITIONS, WAIT_S = "orders", 6, 180
 CODECS = ("none", "zstd")
 CONTROL = 0x20

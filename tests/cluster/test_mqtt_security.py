@@ -103,6 +103,7 @@ def test_scram_runs_in_auth_packets_and_a_login_keeps_its_user():
                 client.publish("a")
 
 
+@cases.tag("slow")
 def test_a_connection_ends_with_its_login():
     with secured({"connections.max.reauth.ms": 3000}) as broker:
         assert connect(broker, login=ALICE).rest() == [(DISCONNECT, 0xA0)]
@@ -212,6 +213,7 @@ def test_acls_of_the_kafka_topics_apply_at_once():
         )
 
 
+@cases.tag("slow")
 def test_quotas_delay_a_client_and_lose_nothing():
     with mqtt.mqtt_broker({"quota.window.num": 2}) as broker:
         for key in ("producer_byte_rate", "consumer_byte_rate"):

@@ -49,6 +49,7 @@ def kill_and_wait(cluster, api):
     wait_for("fencing", lambda: api.get("/cluster")["brokers"][2]["state"] == "fenced", 60)
 
 
+@cases.tag("slow")
 def test_lists_say_that_a_coordinator_is_offline():
     with Deployment(has_login=True, settings=SPREAD) as cluster:
         admin, guest = Api(cluster[1], ADMIN), Api(cluster[1], GUEST)
@@ -68,6 +69,7 @@ def test_lists_say_that_a_coordinator_is_offline():
         wait_for("whole lists", lambda: all(completeness(admin)), 60)
 
 
+@cases.tag("slow")
 def test_replicated_coordinators_keep_the_lists_whole():
     with Deployment() as cluster:
         api = Api(cluster[1])

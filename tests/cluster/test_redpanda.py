@@ -119,6 +119,7 @@ def test_rpk_in_health_checks_and_init_containers():
         assert "topic create" in init.run("rpk", "transform", "list")[2]
 
 
+@cases.tag("slow")
 def test_nodes_join_their_seeds():
     with Stack() as stack:
         rpc = [f"127.0.0.1:{free_port()}" for _ in range(3)]

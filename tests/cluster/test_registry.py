@@ -79,6 +79,7 @@ def test_lookups_that_share_a_sync_see_earlier_deletions():
             list(pool.map(cycle, range(36)))
 
 
+@cases.tag("slow")
 def test_two_processes_race_on_kafka():
     with (
         KafkaBroker() as kafka,
@@ -88,6 +89,7 @@ def test_two_processes_race_on_kafka():
         check_log(kafka.bootstrap, race([one.api, two.api], 120))
 
 
+@cases.tag("slow")
 def test_ids_stay_unique_while_leaders_are_killed():
     acknowledged, done = {}, threading.Event()
 
@@ -338,6 +340,7 @@ def test_its_own_port_follows_the_http_apis_rules():
         assert api.error("GET", "/subjects") == 403
 
 
+@cases.tag("slow")
 def test_a_thousand_starting_clients_are_served():
     start = threading.Barrier(1000)
 

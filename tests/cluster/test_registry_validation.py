@@ -94,6 +94,7 @@ def test_a_new_schema_passes_on_another_node_and_order_is_kept():
         assert kcat(cluster.bootstrap, "-C", "-t", "t", "-e", "-q") == lines
 
 
+@cases.tag("slow")
 def test_a_deleted_schema_stops_passing():
     with one_node() as (broker, api), Client(broker.port) as client:
         client.create_topic("t", **VALIDATED)
@@ -102,6 +103,7 @@ def test_a_deleted_schema_stops_passing():
         wait_for("the rejection", lambda: send(client, "t", framed(1)) == INVALID_RECORD, 30, 0.2)
 
 
+@cases.tag("slow")
 def test_a_broker_stops_while_a_batch_waits_for_the_registry():
     with three_nodes() as (cluster, _):
         cluster.create_on("_schemas", [3])

@@ -105,6 +105,7 @@ def producing(bootstrap, options, sent):
     assert producer.returncode == 0
 
 
+@cases.tag("slow")
 def test_a_running_cluster_is_secured_under_load():
     with new_shell() as (shell, app):
         start, add_listeners, *rest = blocks_of("Secure a running cluster")

@@ -185,7 +185,7 @@ def test_dead_letters_reach_another_node():
             assert member.acknowledge((0, 2, REJECT)) == NONE
         queue.wait_start(3, partition=1)
         with cluster.connect(3) as client:
-            batches = wire.read_batches(client.fetch("dlq.t", 1, 0).records)
+            batches = wire.read_batches(client.fetch_to_end("dlq.t", 1)["records"])
         letters = [dict(record["headers"]) for batch in batches for record in batch["records"]]
         assert {letter["__dlq.errors.offset"] for letter in letters} == {b"0", b"1", b"2"}
 
@@ -233,6 +233,7 @@ def test_a_fetch_quota_throttles_and_keeps_the_records():
         wait_for("a throttled response with records", is_throttled, DEADLINE_S)
 
 
+@cases.tag("jvm")
 def test_the_worker_of_the_manual():
     """Runs the sh and java blocks of docs/queues.md as they are, but for the broker's port."""
     manual = Path(TOP, "docs", "queues.md").read_text()
@@ -258,7 +259,7 @@ def test_the_worker_of_the_manual():
                 with cluster.connect() as client:
 
                     def letters():
-                        batches = wire.read_batches(client.fetch("dlq.jobs", 0, 0).records)
+                        batches = wire.read_batches(client.fetch_to_end("dlq.jobs", 0)["records"])
                         found = {
                             one["value"]: dict(one["headers"])["__dlq.errors.delivery.count"]
                             for batch in batches

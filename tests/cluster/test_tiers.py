@@ -259,6 +259,7 @@ def replace_the_leaders_disk(cluster, log):
     return first
 
 
+@cases.tag("slow")
 def test_a_new_replica_knows_the_producers_of_remote_segments():
     with tiered(3) as (cluster, _):
         log = Log.create(cluster, "t")
@@ -307,6 +308,7 @@ def test_a_topic_that_was_compacted_keeps_its_gaps():
             assert log.read(start) == [one for one in before if one[0] >= start]
 
 
+@cases.tag("slow")
 def test_large_batches_and_many_partitions_pass_a_small_cache():
     with (
         tiered(1, {"ottla.remote.cache.bytes": 1, "ottla.shards": 1}) as (cluster, _),

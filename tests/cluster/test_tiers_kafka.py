@@ -15,6 +15,8 @@ import toolchains
 from client import Client, batch
 from tiering import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, Log, list_offset, ottla, tiered, until
 
+TAGS = {"*": "slow"}
+
 ON = {"remote.storage.enable": "true"}
 NOW = int(time.time() * 1000)
 PLUGIN = "org.apache.kafka.server.log.remote.storage.LocalTieredStorage"

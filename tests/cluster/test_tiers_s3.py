@@ -32,6 +32,8 @@ from tiering import (
     wait_log,
 )
 
+TAGS = {"*": "slow"}
+
 TIMED_OUT = 7
 STACK = ExitStack()
 

@@ -67,6 +67,7 @@ def own_tool(broker, *words, lines=""):
     return done.returncode, done.stdout, done.stderr
 
 
+@cases.tag("jvm")
 def test_every_store_format_serves_mutual_tls():
     with authority() as ca:
         own = Authority(ca.folder, "intermediate", ca).issue("broker")
@@ -115,6 +116,7 @@ def test_every_store_format_serves_mutual_tls():
                 assert not any(secret in log for secret in (PASSWORD, JAVA_PASSWORD, "sesame"))
 
 
+@cases.tag("jvm")
 def test_a_wrong_setting_stops_the_start_with_its_key_and_cause():
     with authority() as ca:
         own, other = ca.issue("broker"), ca.issue("other")
@@ -209,6 +211,7 @@ class Subjects {
 """
 
 
+@cases.tag("jvm")
 def test_a_subject_is_written_as_java_writes_it():
     subjects = (
         "/C=DE/ST=a/L=b/street=c/O=d/OU=e/DC=f/UID=g/CN=h/emailAddress=h@example.com",
@@ -260,6 +263,7 @@ def test_skipped_suites_and_versions_get_one_line_each():
             assert log.count("disabled or unknown: TLSv1.") == 1, log
 
 
+@cases.tag("slow")
 def test_weak_certificates_get_a_warning_and_one_key_makes_them_errors():
     strict = {"ottla.ssl.allow.weak.certificates": "false"}
     with workshop() as shop:
@@ -363,6 +367,7 @@ def test_pipelined_requests_of_any_size_arrive_whole():
     assert [batch["records"][0]["value"] for batch in batches] == values
 
 
+@cases.tag("slow")
 def test_kcat_java_and_the_own_tools_exchange_records():
     kcat.require()
     with authority() as ca:
@@ -441,7 +446,7 @@ def test_nodes_replicate_over_mutual_tls():
         cluster.start(4)
         cluster.give_lead("t", 0, 4)
         with cluster.connect(4) as client:
-            batches = wire.read_batches(client.fetch("t", 0, 0).records)
+            batches = wire.read_batches(client.fetch_to_end("t", 0)["records"])
         assert [batch["records"][0]["value"] for batch in batches] == values
         assert "is User:CN=node1 on listener INTERNAL" in cluster[4].log_tail(1000)
         assert "is User:CN=node4 on listener CONTROLLER" in cluster[1].log_tail(1000)

@@ -9,6 +9,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 from tls_workshop import AUTHORITY, NO_IDS, REJECTED, SECRET, store, trust, workshop
 
+TAGS = {"*": "slow"}
+
 REQUIRED = {"ssl.client.auth": "required"}
 REQUESTED = {"ssl.client.auth": "requested"}
 TLS_1_2 = {"ssl.enabled.protocols": "TLSv1.2"}

@@ -190,6 +190,7 @@ def test_a_cluster_moves_to_a_new_authority():
             assert wire.read_batches(client.fetch("t", 0, 0).records)
 
 
+@cases.tag("slow")
 def test_validation_is_that_of_kafka():
     names = "subjectAltName=DNS:a,DNS:b"
     with workshop() as shop:
@@ -225,6 +226,7 @@ def test_validation_is_that_of_kafka():
         assert accepted == 3
 
 
+@cases.tag("slow")
 def test_kafkas_own_tool_changes_and_removes_a_store():
     with authority() as ca:
         old, new = ca.issue("old", "/CN=broker"), ca.issue("new", "/CN=broker")

@@ -70,6 +70,7 @@ def start_all(nodes):
         node.start()
 
 
+@cases.tag("jvm")
 def test_brokers_that_start_together_form_one_cluster():
     connect = chroot()
     with Stack() as stack:
@@ -93,6 +94,7 @@ def test_brokers_that_start_together_form_one_cluster():
         assert one_cluster(nodes, [0, 1, 11]) == cluster_id and has_record(founder)
 
 
+@cases.tag("jvm")
 def test_internal_topics_wait_for_slow_brokers():
     connect = chroot()
     with Stack() as stack:
@@ -106,6 +108,7 @@ def test_internal_topics_wait_for_slow_brokers():
         assert "ReplicationFactor: 2" in first.output("kafka-topics", *words)
 
 
+@cases.tag("jvm")
 def test_empty_brokers_wait_for_the_one_with_data():
     connect = chroot()
     with Stack() as stack:
@@ -124,6 +127,7 @@ def test_empty_brokers_wait_for_the_one_with_data():
         assert one_cluster(nodes, [1, 2, 3]) != old
 
 
+@cases.tag("jvm")
 def test_ids_are_generated_and_never_shared():
     connect = chroot()
     with Stack() as stack:
@@ -146,6 +150,7 @@ def test_ids_are_generated_and_never_shared():
         one_cluster([moved.start()], [1001])
 
 
+@cases.tag("jvm")
 def test_all_brokers_change_their_addresses():
     connect = chroot()
     with Stack() as stack:
@@ -161,6 +166,7 @@ def test_all_brokers_change_their_addresses():
         assert one_cluster(nodes, [1, 2, 3]) == cluster_id and has_record(nodes[2])
 
 
+@cases.tag("slow")
 def test_zookeeper_starts_late_and_loses_its_data():
     with ZooKeeper() as server, Stack() as stack:
         # Broker 1 shows no sign of others, so it starts after its timeout; broker 2 waits.
@@ -177,6 +183,7 @@ def test_zookeeper_starts_late_and_loses_its_data():
         wait_for("the roster", lambda: members(server, server.address) == [1, 2, 3])
 
 
+@cases.tag("slow")
 def test_a_new_broker_outwaits_a_member_whose_connection_hangs():
     """As with a starting ZooKeeper, which accepts connections and never serves them."""
     with Stack() as stack:
@@ -203,6 +210,7 @@ def waits(node):
     return alone not in node.log()
 
 
+@cases.tag("slow")
 def test_brokers_outwait_a_zookeeper_that_does_not_serve_yet():
     with ZooKeeper() as server, Stack() as stack:
         env = {"KAFKA_ZOOKEEPER_CONNECTION_TIMEOUT_MS": 300}
@@ -237,6 +245,7 @@ def test_only_a_lone_broker_gives_up_on_a_zookeeper_of_another_host():
         assert found == list(expected.values()), found
 
 
+@cases.tag("jvm")
 def test_the_younger_of_two_clusters_stops():
     first, second = chroot(), chroot()
     with Stack() as stack:
@@ -252,6 +261,7 @@ def test_the_younger_of_two_clusters_stops():
         assert has_record(younger.start().ready())
 
 
+@cases.tag("jvm")
 def test_a_single_node_with_data_is_joined_after_a_restart():
     connect = chroot()
     with Stack() as stack:
@@ -297,6 +307,7 @@ def can_log_in(node, user, password):
     return login_error(node.port, user, password, "SCRAM-SHA-256") == NONE
 
 
+@cases.tag("jvm")
 def test_admin_tools_need_no_login_and_no_address():
     connect = chroot()
     with Stack() as stack:
@@ -334,6 +345,7 @@ def test_admin_tools_need_no_login_and_no_address():
         wait_for("no requests", lambda: roster(shared(), connect)["requests"] == [])
 
 
+@cases.tag("jvm")
 def test_only_admin_requests_are_relayed():
     connect, closed = chroot(), chroot()
     with Stack() as stack:
@@ -360,6 +372,7 @@ def test_only_admin_requests_are_relayed():
         assert node.view()[1] == [1]
 
 
+@cases.tag("slow")
 def test_zookeeper_with_a_login_and_with_tls():
     with tempfile.TemporaryDirectory() as folder, Stack() as stack:
         os.chmod(folder, 0o755)

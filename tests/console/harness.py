@@ -26,6 +26,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import cases
 import toolchains
+from cases import tag
 from jobs import log_path
 
 LAYER = "console"
@@ -52,7 +53,7 @@ from browser import MARKUP, Tab, chromium
 from deployment import ADMIN, GUEST, Deployment, segment
 from playwright.sync_api import Error, expect
 
-__all__ = ["ADMIN", "GUEST", "MARKUP", "expect", "segment"]
+__all__ = ["ADMIN", "GUEST", "MARKUP", "expect", "segment", "tag"]
 
 
 class Mode:

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """The console's backups, and the sizes of a tiered topic."""
 
-from harness import OPEN, Mode, expect, flow, main
+from harness import OPEN, Mode, expect, flow, main, tag
 
 import tiering
 
 SETTINGS = {"remote.log.storage.system.enable": "true", "remote.log.manager.task.interval.ms": 20}
 
 
+@tag("slow")
 @flow(Mode(count=1, settings=SETTINGS))
 def test_both_tiers_and_a_new_backup_are_shown(tab):
     tiering.Log.create(tab.cluster, "orders").fill(110).wait_remote(100)

@@ -1,11 +1,16 @@
 #!/usr/bin/env python3
 """The console's pages of the cluster: brokers, drains, rebalances and elections."""
 
-from harness import LOGIN, MARKUP, OPEN, Mode, expect, flow, main
+from harness import LOGIN, MARKUP, OPEN, Mode, expect, flow, main, tag
 
 import workload
 
 from client import wait_for
+
+TAGS = {
+    "a_drain_is_previewed_cancelled_and_completed": "slow",
+    "default_settings_reach_every_broker_with_login": "slow",
+}
 
 TOPIC, BROKER = 2, 4
 THROTTLE = "follower.replication.throttled.rate"
@@ -28,6 +33,7 @@ def cell(tab, broker, column):
     return tab.row(f"Broker {broker}").locator("td").nth(column)
 
 
+@tag("slow")
 @flow(WITH_RACKS)
 def test_brokers_are_cordoned_and_uncordoned(tab):
     page = tab.open("/cluster")
@@ -161,6 +167,7 @@ def test_a_rebalance_and_an_election_even_out_the_brokers(tab):
     expect(page.get_by_role("heading", name="The cluster is balanced")).to_be_visible()
 
 
+@tag("slow")
 @flow(TWO_RACKS)
 def test_balancing_is_paused_and_shows_its_plan(tab):
     tab.cluster.create_on("orders", [1], [2], [3])

@@ -4,7 +4,7 @@
 import re
 import subprocess
 
-from harness import GUEST, MARKUP, Mode, expect, flow, main
+from harness import GUEST, MARKUP, Mode, expect, flow, main, tag
 
 import workload
 from messages import expect_values, search, write
@@ -68,6 +68,7 @@ def test_lists_are_sorted_and_offsets_deleted(tab):
     assert cluster.request("DELETE", "/groups/g-c/offsets?topic=s-b")[0] == 404
 
 
+@tag("slow")
 @flow(ONE)
 def test_offsets_in_use_stay_and_those_of_a_share_group_go(tab):
     cluster = tab.cluster
@@ -103,6 +104,7 @@ def test_a_search_ignores_case(tab):
             assert [item["value"] for item in page["items"]] == found, (query, page)
 
 
+@tag("slow")
 @flow(ONE)
 def test_held_records_are_explained(tab):
     tab.cluster.create_topic("held", ottla_delayed_delivery_enable="true")
@@ -121,6 +123,7 @@ def test_held_records_are_explained(tab):
     producer.abort_transaction(workload.TIMEOUT_S)
 
 
+@tag("slow")
 @flow(ONE)
 def test_settings_are_explained_and_take_units(tab):
     tab.cluster.create_topic("tuned")
@@ -139,6 +142,7 @@ def test_settings_are_explained_and_take_units(tab):
     tab.screenshot("settings-explained")
 
 
+@tag("slow")
 @flow(ONE)
 def test_presets_grant_acls_and_the_buttons_follow_them(tab):
     tab.cluster.create_topic("shop.orders")
@@ -165,6 +169,7 @@ def test_presets_grant_acls_and_the_buttons_follow_them(tab):
     expect(tab.button("Produce")).to_be_enabled()
 
 
+@tag("slow")
 @flow(THREE)
 def test_charts_open_with_the_past_and_lead_to_the_findings(tab):
     cluster = tab.cluster
@@ -201,6 +206,7 @@ BROKER_LOGIN = {
 }
 
 
+@tag("slow")
 @flow(Mode(has_login=True, settings=BROKER_LOGIN))
 def test_the_brokers_own_user_is_guarded(tab):
     node = tab.cluster[1]
@@ -216,6 +222,7 @@ def test_the_brokers_own_user_is_guarded(tab):
     assert done.returncode == 1 and "--force" in done.stderr, done
 
 
+@tag("slow")
 @flow(Mode(count=1))
 def test_an_external_registry_is_shown_within_the_acls(tab):
     url = f"{tab.origin}/registry"

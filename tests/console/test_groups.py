@@ -4,13 +4,19 @@
 import re
 import time
 
-from harness import LOGIN, MARKUP, OPEN, expect, flow, main, segment
+from harness import LOGIN, MARKUP, OPEN, expect, flow, main, segment, tag
 
 import workload
 from confluent_kafka import AcknowledgeType
 
 import delayed
 import share
+
+TAGS = {
+    "a_reset_is_previewed_and_waits_for_the_members_with_login": "slow",
+    "dead_letters_are_listed_and_replayed": "slow",
+    "waiting_delayed_records_are_counted_with_login": "slow",
+}
 
 DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name"
 
@@ -23,6 +29,7 @@ def expect_column(table, index, texts):
     expect(table.locator(f"tbody td:nth-child({index})")).to_have_text(texts)
 
 
+@tag("slow")
 @flow(OPEN, LOGIN)
 def test_groups_of_every_type_show_their_members(tab):
     cluster, topic = tab.cluster, "orders"

@@ -6,7 +6,7 @@ import csv
 import json
 from urllib.parse import parse_qs, urlsplit
 
-from harness import LOGIN, MARKUP, OPEN, Mode, expect, flow, main
+from harness import LOGIN, MARKUP, OPEN, Mode, expect, flow, main, tag
 from messages import (
     EPOCH_MS,
     PAGE,
@@ -23,10 +23,18 @@ from workload import TIMEOUT_S, fill, open_transaction, produce
 
 import delayed
 
+TAGS = {
+    "an_export_spans_several_reads": "slow",
+    "each_kind_of_search_with_login": "slow",
+    "records_and_tombstones_are_produced": "slow",
+    "the_live_tail_follows_pauses_and_filters": "slow",
+}
+
 BINARY = b"\xff\x00ab"
 THROTTLED = Mode(count=1)
 
 
+@tag("slow")
 @flow(OPEN, LOGIN)
 def test_pages_merge_uneven_partitions_by_time(tab):
     values = [f"v{index}" for index in range(130)]
@@ -166,6 +174,7 @@ def test_the_live_tail_reconnects_and_skips_a_backlog(tab):
     expect_values(tab, ["fresh"] + ["backlog"] * 199)
 
 
+@tag("slow")
 @flow(OPEN)
 def test_more_partitions_than_one_read_takes(tab):
     count = 105
@@ -182,6 +191,7 @@ def test_more_partitions_than_one_read_takes(tab):
     expect_values(tab, ["last"])
 
 
+@tag("ci")
 @flow(OPEN)
 def test_a_record_is_shown_as_json_text_and_hex(tab):
     quoted = json.dumps(MARKUP)
@@ -256,6 +266,7 @@ def test_records_and_tombstones_are_produced(tab):
     ]
 
 
+@tag("slow")
 @flow(OPEN, LOGIN)
 def test_records_are_copied_to_another_topic(tab):
     cluster, dialog = tab.cluster, tab.dialog
@@ -291,6 +302,7 @@ def test_records_are_copied_to_another_topic(tab):
     assert stored(cluster, "bulk", "value") == [(record["value"],) for record in large]
 
 
+@tag("slow")
 @flow(THROTTLED)
 def test_a_copy_waits_for_its_quota(tab):
     """The first record exceeds the quota for longer than the API delays a response."""

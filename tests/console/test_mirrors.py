@@ -7,6 +7,8 @@ import workload
 from client import Client, batch
 from ottla import Broker
 
+TAGS = {"*_with_login": "slow"}
+
 
 @flow(OPEN, LOGIN)
 def test_a_mirror_is_created_paused_promoted_and_deleted(tab):

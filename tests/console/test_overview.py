@@ -4,10 +4,12 @@
 import re
 from pathlib import Path
 
-from harness import GUEST, LOGIN, MARKUP, OPEN, Mode, expect, flow, main
+from harness import GUEST, LOGIN, MARKUP, OPEN, Mode, expect, flow, main, tag
 from workload import produce
 
 from client import wait_for
+
+TAGS = {"a_healthy_cluster_with_traffic": "slow"}
 
 FAILING = Mode(
     settings={
@@ -23,6 +25,7 @@ def table(tab, name):
     return tab.page.get_by_role("table", name=name)
 
 
+@tag("slow")
 @flow(OPEN)
 def test_the_size_of_kafkas_original_files(tab):
     record = Path(tab.cluster[1].data_dir, "pinned.bytes")
@@ -75,6 +78,7 @@ def test_a_user_without_rights_sees_the_brokers(tab):
     tab.screenshot("overview-denied")
 
 
+@tag("ci")
 @flow(FAILING)
 def test_a_stopped_broker_shows_on_the_overview_and_on_its_topics(tab):
     cluster = tab.cluster

@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """The console's pages of users, delegation tokens, ACLs and quotas."""
 
-from harness import ADMIN, GUEST, LOGIN, MARKUP, OPEN, Mode, expect, flow, main
+from harness import ADMIN, GUEST, LOGIN, MARKUP, OPEN, Mode, expect, flow, main, tag
 
 import acls
 import sasl
 from client import NONE, wait_for
+
+TAGS = {"users_are_added_changed_and_deleted": "slow"}
 
 NO_TOKEN_SECRET = Mode(has_login=True, count=1, settings={"delegation.token.secret.key": ""})
 
@@ -59,6 +61,7 @@ def test_users_are_added_changed_and_deleted(tab):
     expect_logins(sasl.FAILED, MARKUP)
 
 
+@tag("slow")
 @flow(LOGIN)
 def test_a_token_is_added_viewed_and_expired(tab):
     page = tab.open("/security/tokens")
@@ -142,6 +145,7 @@ def test_acls_are_added_and_deleted(tab):
     expect(tab.row("Starts with shop.")).to_be_visible()
 
 
+@tag("slow")
 @flow(OPEN, LOGIN)
 def test_quotas_are_added_changed_and_deleted(tab):
     def wait_quotas(*expected):

@@ -3,7 +3,7 @@
 
 import re
 
-from harness import ADMIN, LOGIN, MARKUP, OPEN, READ_ONLY, Mode, expect, flow, main, segment
+from harness import ADMIN, LOGIN, MARKUP, OPEN, READ_ONLY, Mode, expect, flow, main, segment, tag
 from workload import produce
 
 from client import wait_for
@@ -27,6 +27,7 @@ def expect_heading(page, text):
     expect(page.get_by_role("heading", level=1)).to_have_text(text)
 
 
+@tag("ci")
 @flow(LOGIN)
 def test_a_login_lasts_for_the_tab_and_keeps_the_address(tab):
     page = tab.page
@@ -101,6 +102,7 @@ def test_the_theme_follows_the_system_until_one_is_chosen(tab):
     expect(body).to_have_css("background-color", dark)
 
 
+@tag("ci")
 @flow(OPEN)
 def test_the_keyboard_alone_creates_and_finds_a_topic(tab):
     page = tab.open("/")
@@ -175,6 +177,7 @@ def test_a_phone_shows_all_sections_and_the_values(tab):
     tab.screenshot("phone")
 
 
+@tag("slow")
 @flow(OPEN)
 def test_a_lost_connection_is_shown_and_recovers(tab):
     page = tab.open("/")

@@ -1,11 +1,17 @@
 #!/usr/bin/env python3
 """The Topics pages: list, creation, partitions, settings, truncation and deletion."""
 
-from harness import GUEST, LOGIN, MARKUP, OPEN, expect, flow, main
+from harness import GUEST, LOGIN, MARKUP, OPEN, expect, flow, main, tag
 from workload import commit, fill, produce
 
 import acls
 from client import wait_for
+
+TAGS = {
+    "a_setting_is_changed_and_reset_with_login": "slow",
+    "a_topic_is_created_extended_and_deleted": "slow",
+    "a_topic_is_truncated_with_login": "slow",
+}
 
 
 def confirm(tab, name, button):
@@ -61,6 +67,7 @@ def test_a_topic_is_created_extended_and_deleted(tab):
     wait_for("the deletion", lambda: cluster.request("GET", "/topics/orders")[0] == 404)
 
 
+@tag("slow")
 @flow(OPEN)
 def test_the_list_is_searched_and_paged(tab):
     names = [f"paged-{index:03}" for index in range(110)]

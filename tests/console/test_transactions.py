@@ -8,6 +8,8 @@ from harness import LOGIN, MARKUP, OPEN, expect, flow, main
 import workload
 from confluent_kafka import KafkaError, KafkaException
 
+TAGS = {"open_transactions_are_listed_and_aborted": "slow"}
+
 
 def assert_fenced(producer):
     try:

@@ -43,6 +43,7 @@ def folder_of(uid):
     return folder
 
 
+@cases.tag("ci")
 def test_bare_run_serves_the_host():
     with Container(*PORT).ready() as container:
         assert append_and_read("a") == ["a"]
@@ -118,6 +119,7 @@ def test_a_partial_kafka_volume_stays_untouched():
     assert run(*listing).stdout == before
 
 
+@cases.tag("ci")
 def test_every_tool_is_on_every_path():
     script = """for tool in $(ottla --list-tools); do
         for path in '' /usr/bin/ /opt/kafka/bin/ /opt/bitnami/kafka/bin/ /kafka/bin/ bin/ \\
@@ -191,6 +193,7 @@ def test_tools_as_commands():
         assert tool("cub", "kafka-ready", "-b", check=False).returncode == 2
 
 
+@cases.tag("ci")
 def test_the_health_check_follows_the_broker():
     """The listener is known only to the start script, and the container outlives its broker."""
     script = "/etc/confluent/docker/run KAFKA_LISTENERS=PLAINTEXT://:7001 & echo $! >/tmp/pid; "

@@ -42,7 +42,7 @@ def cycle(broker, load, moments, number):
     return took
 
 
-def run(overrides, kills, seed):
+def run(overrides, kills, seed, is_timed=True):
     moments = random.Random(seed)
     broker = Broker(overrides)
     try:
@@ -58,7 +58,7 @@ def run(overrides, kills, seed):
         broker.restart()
         assert load.verify() == total, "a clean restart changed something"
         broker.stop()
-        assert longest < RESTART_LIMIT_S, "a restart took %.1f s" % longest
+        assert longest < RESTART_LIMIT_S or not is_timed, "a restart took %.1f s" % longest
         assert all(p.next[0] > kills for p in load.producers), "a producer hardly got anywhere"
         assert all(c.acked > kills for c in load.committers), "a committer hardly got anywhere"
         print("%d values, longest restart %.2f s" % (total, longest))
@@ -76,6 +76,10 @@ def run(overrides, kills, seed):
 
 
 def test_acknowledged_is_there_with_small_journal_and_segments():
+    run(HURRIED, OPTIONS.kills or 22, OPTIONS.seed, is_timed=False)
+
+
+def test_a_restart_with_a_small_journal_is_quick():
     run(HURRIED, OPTIONS.kills or 22, OPTIONS.seed)
 
 

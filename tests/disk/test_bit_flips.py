@@ -92,6 +92,7 @@ def test_one_node():
                 assert broker.alive()
 
 
+@cases.tag("slow")
 def test_one_of_three_nodes():
     with KnownData(3) as data:
         for seed in seeds(2, 120):

@@ -165,6 +165,7 @@ def test_corrupt_indexes_are_rebuilt():
         )
 
 
+@cases.tag("slow")
 def test_a_corrupt_leader_steps_down_and_repairs_itself():
     data = known_data(3)
     broker = data.cluster[1]
@@ -208,6 +209,7 @@ def test_a_new_replica_does_not_copy_corruption():
     )
 
 
+@cases.tag("slow")
 def test_a_replica_that_cannot_open_is_copied_again_once_good_copies_exist():
     data = known_data(3)
     broker = data.cluster[1]

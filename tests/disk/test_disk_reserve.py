@@ -32,10 +32,12 @@ def test_deleting_a_topic():
     filled_by_producers("tmpfs", 120, LARGE, delete_topic)
 
 
+@cases.tag("slow")
 def test_deleting_records():
     filled_by_producers("ext4", 160, LARGE, delete_records)
 
 
+@cases.tag("slow")
 def test_lowering_the_retention():
     filled_by_producers("xfs", 320, SMALL, lower_retention)
 
@@ -61,18 +63,22 @@ def test_another_program_takes_the_space():
     filled_by_another_program("ext4", 200, LARGE, lower_retention)
 
 
+@cases.tag("slow")
 def test_another_program_takes_the_space_on_xfs():
     filled_by_another_program("xfs", 400, LARGE, delete_records)
 
 
+@cases.tag("slow")
 def test_without_a_reserve_a_topic_is_deleted():
     filled_by_another_program("ext4", 200, SMALL, delete_topic, reserve=False)
 
 
+@cases.tag("slow")
 def test_without_a_reserve_records_are_deleted():
     filled_by_another_program("tmpfs", 200, LARGE, delete_records, reserve=False)
 
 
+@cases.tag("slow")
 def test_a_restart_without_a_free_byte():
     with Mounted("ext4", 200) as disk, Broker(metrics.listener(), data_dir=disk.data) as broker:
         with Client(broker.port) as client:
@@ -96,6 +102,7 @@ def cluster_on(*sizes_mib):
         yield cluster, disks
 
 
+@cases.tag("slow")
 def test_two_replicas_go_on_without_a_full_leader():
     data = batch([b"j"], tail=full_disk.TAILS[LARGE])
     with cluster_on(100, 600, 600) as (cluster, disks):
@@ -130,6 +137,7 @@ def test_full_followers_stop_producers_until_they_have_space():
             wait_for("an acknowledgement", lambda: error() == NONE)
 
 
+@cases.tag("slow")
 def test_a_full_cluster_elects_leaders_and_deletes_records():
     data = batch([b"j"], tail=full_disk.TAILS[LARGE])
     with cluster_on(120, 120, 120) as (cluster, _):

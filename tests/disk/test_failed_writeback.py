@@ -67,6 +67,7 @@ def test_the_broker_restarts_itself():
     fail_writeback("ext4")
 
 
+@cases.tag("slow")
 def test_another_process_recovers():
     fail_writeback("ext4", kills=True)
 
@@ -75,6 +76,7 @@ def test_placed_batches_precede_the_failure():
     fail_writeback("ext4", sizes_before=(PLACED, 100, PLACED, PLACED), kills=True)
 
 
+@cases.tag("slow")
 def test_on_xfs():
     fail_writeback("xfs", sizes_before=(PLACED, 100), kills=True)
 

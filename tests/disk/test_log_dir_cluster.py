@@ -50,7 +50,7 @@ def check_values(cluster, node, topic, *values):
     """The node can lead the partition, and has these values."""
     cluster.give_lead(topic, 0, node)
     with cluster.connect(node) as client:
-        batches = read_batches(client.fetch(topic, 0, 0).records)
+        batches = read_batches(client.fetch_to_end(topic, 0)["records"])
     assert {value for one in batches for value in one.values} == set(values)
 
 
@@ -78,6 +78,7 @@ def test_the_replicas_of_a_failed_directory_are_rebuilt():
         check_values(cluster, 1, "busy", b"before", b"after")
 
 
+@cases.tag("slow")
 def test_nothing_is_rebuilt_without_a_majority():
     """The rebuilds of the two witnesses show that the nodes had the time."""
     with started() as cluster:
@@ -99,6 +100,7 @@ def test_nothing_is_rebuilt_without_a_majority():
         check_values(cluster, 2, "t", b"before")
 
 
+@cases.tag("slow")
 def test_one_of_two_replicas_is_rebuilt_once_its_directory_is_unlisted():
     with started() as cluster:
         create_in_second(cluster, "t", [1, 2])
@@ -123,6 +125,7 @@ def test_a_broker_is_cordoned_only_with_all_its_directories():
         assert response["topics"][0]["errorCode"] == INVALID_REPLICATION_FACTOR
 
 
+@cases.tag("slow")
 def test_a_full_directory_of_a_follower_affects_only_its_replicas():
     with Mounted("tmpfs", 80) as disk, started(disk.data) as cluster:
         for topic, path in (("full", disk.data), ("free", cluster[1].data_dir)):

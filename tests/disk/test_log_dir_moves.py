@@ -170,6 +170,7 @@ def test_a_move_survives_kills_at_some_syncs():
     kill_at_syncs(7)
 
 
+@cases.tag("slow")
 def test_a_move_survives_a_kill_at_every_sync():
     kill_at_syncs(1)
 

@@ -46,6 +46,7 @@ def check_all(broker, end_offset):
                 assert read_batches(part.records), name
 
 
+@cases.tag("slow")
 def test_more_partitions_than_descriptors():
     settings = {"ottla.shards": 2, "checkpoint.interval.ms": 3600000}
     broker = Broker(settings, prefix=["prlimit", "--nofile=%d" % OPTIONS.files])
@@ -65,6 +66,7 @@ def test_more_partitions_than_descriptors():
         assert not errors and "Out of file descriptors" not in log_of(broker), errors[:3]
 
 
+@cases.tag("slow")
 def test_a_slow_stop_leaves_queued_writes_to_the_journal():
     """Writing all 300 logs would take minutes, far longer than the test waits for the stop."""
     with Faulty({"checkpoint.interval.ms": 3600000}) as broker:

@@ -83,6 +83,7 @@ def test_small_batches_bypass_the_journal_only_under_load():
                 check_flood(client, partition, count)
 
 
+@cases.tag("slow")
 def test_followers_write_small_batches_once():
     with three() as cluster:
         cluster.create_topic("t", PARTITIONS, 3)
@@ -197,6 +198,7 @@ def test_an_uncommitted_run_is_not_recovered():
     lose_an_uncommitted_run(loses_journal=False)
 
 
+@cases.tag("slow")
 def test_an_uncommitted_run_is_not_recovered_without_the_journal():
     lose_an_uncommitted_run(loses_journal=True)
 

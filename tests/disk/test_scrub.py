@@ -131,6 +131,7 @@ def test_remote_segments_are_read_on_request():
         wait_log(cluster[1], corrupt.name)
 
 
+@cases.tag("slow")
 def test_compaction_retention_and_deletion_are_no_findings():
     settings = {
         INTERVAL: 1,

@@ -5,7 +5,7 @@ bootstrap address of a broker that all such cases share; one that takes none sta
 scripts in repro/ run as they are against the shared broker.
 
 usage: run.py [WORD..]     only the cases whose name holds one of the words, e.g. run.py g1 f4_
-       run.py --list       the cases that the tier and the filter select
+       run.py --list       the names of the cases
 """
 import importlib
 import inspect
@@ -58,7 +58,7 @@ def jobs(bootstrap, wanted):
 
 def main(words):
     def wanted(name):
-        return any(word in name for word in words) if words else tiers.includes(LAYER, name)
+        return any(word in name for word in words) if words else tiers.includes(name)
     with new_broker(overrides=SETTINGS, name="broker-field") as broker:
         run_jobs(LAYER, [job for job in jobs(broker.bootstrap, wanted) if wanted(job.test)],
                  parallel=3)
@@ -66,7 +66,7 @@ def main(words):
 
 def list_selected():
     names = [case[0] for case in cases()] + ["repro:" + name for name in (*REPRO, "t1_txn")]
-    sys.stdout.writelines(name + "\n" for name in names if tiers.includes(LAYER, name))
+    sys.stdout.writelines(name + "\n" for name in names)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,8 @@
 # Builds the fuzz targets with clang and runs each for SECONDS (60), with seeds from the golden
 # vectors; what is found stays under BUILD/corpus (new inputs) and BUILD/crashes.
 #   tests/fuzz/run.sh [BUILD [SECONDS [TARGET...]]]
+# SECONDS 0 replays the seed inputs, and "build" only builds. With OTTLA_FUZZ_SEED, a run has that
+# seed and starts from the seed inputs alone, so it can be repeated.
 set -eu
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 build=${1:-$tree/build-fuzz}
@@ -11,15 +13,23 @@ seconds=${2:-60}
 mkdir -p "$build"
 exec 9>"$build/run.lock"
 flock 9
-[ -e "$build/build.ninja" ] || CC=clang meson setup "$build" "$tree" -Dfuzz=true -Dtests=true \
+[ -e "$build/build.ninja" ] || CC="$(command -v ccache) clang" meson setup "$build" "$tree" \
+    -Dfuzz=true -Dtests=true \
     -Db_sanitize=address,undefined -Db_lundef=false -Doptimization=1 -Dconsole=false \
     -Dc_args='-fsanitize=fuzzer-no-link -fno-sanitize-recover=undefined' >/dev/null
 mkdir -p "$build/crashes"
+printf 'tests/fuzz/fuzz_%s\n' "$@" | xargs ninja -C "$build"
+flock -u 9
+[ "$seconds" != build ] || exit 0
+[ "$seconds" = 0 ] && limit=-runs=0 || limit=-max_total_time=$seconds
+corpus=$build/corpus
+if [ -n "${OTTLA_FUZZ_SEED:-}" ]; then
+    corpus=$(mktemp -d)
+    trap 'rm -rf "$corpus"' EXIT
+fi
 for target; do
-    flock 9
-    ninja --quiet -C "$build" "tests/fuzz/fuzz_$target"
-    flock -u 9
-    python3 "$tree/tests/fuzz/seeds.py" "$target" "$build/corpus/$target"
-    "$build/tests/fuzz/fuzz_$target" -max_total_time="$seconds" -max_len=16384 -rss_limit_mb=1024 \
-        -print_final_stats=1 -artifact_prefix="$build/crashes/$target-" "$build/corpus/$target"
+    python3 "$tree/tests/fuzz/seeds.py" "$target" "$corpus/$target"
+    "$build/tests/fuzz/fuzz_$target" "$limit" -seed="${OTTLA_FUZZ_SEED:-0}" -max_len=16384 \
+        -rss_limit_mb=1024 -print_final_stats=1 -artifact_prefix="$build/crashes/$target-" \
+        "$corpus/$target"
 done

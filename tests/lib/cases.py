@@ -2,7 +2,7 @@
 
 main(layer, module globals) runs them in order, or those named on the command line, and exits with 1
 when one failed. A case fails by raising; Skip("why") skips it. What it prints goes to the log.
-Options every script takes: --seed N, --list. Unless cases are named, tests/lib/tiers.py selects them.
+Options every script takes: --seed N, --list. Each case starts with `random` seeded.
 """
 import argparse
 import os
@@ -14,8 +14,6 @@ import traceback
 import tiers
 from results import add_row
 
-NONE_SELECTED = 78  # exit status: the tier, the phase and the filter leave no case
-
 
 class Skip(Exception):
     """A case that cannot be run here; says why."""
@@ -26,11 +24,9 @@ def stem_of(path):
     return os.path.splitext(os.path.basename(path))[0].replace("test_", "", 1)
 
 
-def selected(layer, stem, names):
-    """The cases of the tier and of scripts_layer.py's phase, which child processes do not inherit."""
-    phase = os.environ.pop("OTTLA_PHASE", None)
-    return [name for name in names if tiers.includes(layer, "%s:%s" % (stem, name))
-            and phase in (None, tiers.phase(layer, "%s:%s" % (stem, name)))]
+def tag(*_):
+    """Marks a case for scripts/test, which reads the tags from the source (tests/runner/tags.py)."""
+    return lambda case: case
 
 
 def skip_all(layer, why):
@@ -46,7 +42,8 @@ def place_of(error):
 
 
 def run_case(layer, name, case, seed):
-    start = time.monotonic()
+    start, details = time.monotonic(), ""
+    random.seed(seed)
     try:
         note = case()
         verdict = "PASS"
@@ -54,9 +51,9 @@ def run_case(layer, name, case, seed):
         verdict, note = "SKIP", str(why)
     except Exception as error:  # a case's failure of any kind is a row, the others still run
         traceback.print_exc()
-        verdict = "FAIL"
+        verdict, details = "FAIL", traceback.format_exc()
         note = "seed %d: %s: %s: %s" % (seed, place_of(error), type(error).__name__, error)
-    add_row(layer, name, verdict, time.monotonic() - start, note or "")
+    add_row(layer, name, verdict, time.monotonic() - start, note or "", details)
     return verdict != "FAIL"
 
 
@@ -65,7 +62,7 @@ def main(layer, scope, options=()):
     sys.stdout.reconfigure(line_buffering=True)
     parser = argparse.ArgumentParser(description=scope.get("__doc__"))
     parser.add_argument("cases", nargs="*")
-    parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 31))
+    parser.add_argument("--seed", type=int, default=tiers.seed())
     parser.add_argument("--list", action="store_true")
     for flag, kind, default, text in options:
         parser.add_argument(flag, type=kind, default=default, help=text)
@@ -79,12 +76,13 @@ def main(layer, scope, options=()):
     if chosen.list:
         print("\n".join(cases))
         return
+    listed = int(os.environ.pop("OTTLA_CASE_COUNT", len(cases)))
+    if listed != len(cases):
+        sys.exit("scripts/test found %d of %d cases: see tests/runner/catalog.py"
+                 % (listed, len(cases)))
     print("seed %d" % chosen.seed)
     stem = stem_of(sys.argv[0])
-    names = selected(layer, stem, cases)
-    if cases and not chosen.cases and not names:
-        sys.exit(NONE_SELECTED)
     good = [run_case(layer, "%s:%s" % (stem, name), cases[name], chosen.seed)
-            for name in chosen.cases or names]
+            for name in chosen.cases or cases]
     print("%d of %d cases failed" % (good.count(False), len(good)))
     sys.exit(0 if all(good) else 1)

@@ -7,6 +7,7 @@ time is over, so that no client is left behind.
 """
 import os
 import re
+import shlex
 import signal
 import subprocess
 import tempfile
@@ -14,6 +15,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
+import evidence
 from leash import on_leash
 from results import add_row
 
@@ -72,7 +74,8 @@ def run_job(layer, job):
         add_row(layer, job.test, "SKIP", seconds, last or "no reason printed")
     else:
         why = "over %g s" % job.timeout_s if status is None else "status %d" % status
-        add_row(layer, job.test, "FAIL", seconds, "%s: %s (%s)" % (why, last, path))
+        add_row(layer, job.test, "FAIL", seconds, "%s: %s" % (why, last),
+                "$ %s\n%s" % (shlex.join(map(str, job.argv)), evidence.tail(path, 25)))
     return status in (0, SKIP_STATUS)
 
 

@@ -24,7 +24,7 @@ def run(*words):
 
 def enter_namespace(layer="disk"):
     """Runs this script again in a new mount namespace."""
-    if NAMESPACE in os.environ or "--help" in sys.argv:
+    if NAMESPACE in os.environ or {"--help", "--list"} & set(sys.argv):
         return
     words = ["unshare", "--mount"] + ([] if os.geteuid() == 0 else ["--map-root-user", "--user"])
     probe = run(*words, "true")

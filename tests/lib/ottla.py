@@ -66,7 +66,7 @@ def free_ports(count, step):
     """The first of so many ports in a row, a multiple of `step`; likewise."""
     os.makedirs(PORT_LOCKS, exist_ok=True)
     for _ in range(1000):
-        first = random.randrange(12000, 32000 - count) // step * step
+        first = random.SystemRandom().randrange(12000, 32000 - count) // step * step
         locks = [hold_port(port) for port in range(first, first + count)]
         if None not in locks:
             _held_ports.extend(locks)

@@ -7,12 +7,16 @@ import os
 import re
 import sys
 
+import evidence
 
-def add_row(layer, test, verdict, seconds, note=""):
+
+def add_row(layer, test, verdict, seconds, note="", details=""):
     assert verdict in ("PASS", "FAIL", "SKIP"), verdict
     assert verdict != "SKIP" or note, "a skipped test says why"
     note = re.sub(r"\s+", " ", str(note)).strip()[:300]
     row = "%s\t%s\t%s\t%.1f\t%s\n" % (layer, test, verdict, seconds, note)
+    if verdict == "FAIL" and os.environ.get("OTTLA_LOG_DIR"):
+        evidence.save(os.environ["OTTLA_LOG_DIR"], test, seconds, details)
     path = os.environ.get("OTTLA_RESULTS_TSV")
     if path:
         with open(path, "a", encoding="utf-8") as rows:

@@ -1,7 +1,7 @@
 """What the stock clients are made with, brought by package name from the registries into the cache.
 
-python(), node() and go() give the interpreters of one virtual environment (requirements.txt has the
-Python clients and the wheels of Go and Node.js); go_program(), node_program(), java_classes() and
+python() is the interpreter of a virtual environment with the Python clients, and runtimes() one with
+the wheels of Go and Node.js; go_program(), node_program(), java_classes() and
 c_program() build the client programs in tests/clients, linear() the judge of tests/chaos. Everything is pinned, built once and kept in
 OTTLA_CACHE under a name made of its inputs' hash; a lock keeps two runs from building the same.
 
@@ -90,6 +90,12 @@ def venv(wanted=os.path.join(CLIENTS, "requirements.txt")):
     return folder
 
 
+def runtimes():
+    """The folder with go, node and npm."""
+    assert not os.environ.get("OTTLA_NO_RUNTIMES"), "the case needs the tag go or node"
+    return os.path.join(venv(os.path.join(TOP, "tests", "lib", "runtime-requirements.txt")), "bin")
+
+
 def debian_program(package, path):
     """A program, unpacked into the cache: installing its package would start a server."""
     with cached(os.path.basename(path), []) as (folder, new):
@@ -121,7 +127,7 @@ def environment():
     """Variables with which the venv's tools are found and keep their downloads in the cache."""
     cache = kafka_peer.cache_dir()
     return {
-        "PATH": os.path.join(venv(), "bin") + os.pathsep + os.environ["PATH"],
+        "PATH": runtimes() + os.pathsep + os.environ["PATH"],
         "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly", "GOROOT": "", "GO111MODULE": "on",
         "GOPATH": os.path.join(cache, "go"), "GOCACHE": os.path.join(cache, "go-build"),
         "npm_config_cache": os.path.join(cache, "npm"), "npm_config_update_notifier": "false",
@@ -139,7 +145,7 @@ def python():
 
 
 def node():
-    return os.path.join(venv(), "bin", "node")
+    return os.path.join(runtimes(), "node")
 
 
 def go_build(kind, source, *packages):

@@ -194,6 +194,4 @@ def test_any_request_to_a_voter():
 
 
 if __name__ == "__main__":
-    if "--seed" not in sys.argv:  # the same requests each time; others are looked for by hand
-        sys.argv += ["--seed", "1"]
     cases.main("limits", globals())

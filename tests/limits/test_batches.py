@@ -148,7 +148,8 @@ def test_batches_with_acks_0_survive_the_close_of_their_connection():
             for batch in (gzip_bomb(30), wire.batch([b"a"]), gzip_bomb(2)):
                 client.send_body(PRODUCE, 7, produce_body("t", 0, batch, acks=0), False)
         wait_for("all records", lambda: reader.list_offset("t", 0)[2] == 33)
-        assert [b["count"] for b in wire.read_batches(reader.fetch("t", 0, 30).records)] == [1, 2]
+        stored = wire.read_batches(reader.fetch_to_end("t", 0, 30)["records"])
+        assert [one["count"] for one in stored] == [1, 2]
 
 
 def test_shutdown_does_not_wait_for_a_validation():
@@ -211,6 +212,7 @@ def test_every_admitted_batch_fits_the_smallest_journal():
                 assert client.produce("t", 0, zero_batch(size))[0] == NONE
 
 
+@cases.tag("slow")
 def test_every_admitted_batch_fits_a_follower_with_lower_limits():
     lower = {"journal.size.bytes": 128 * MIB, "socket.request.max.bytes": 100000}
     with Cluster(3, {"message.max.bytes": 64 * MIB}, each={2: lower, 3: lower}) as cluster:

@@ -23,6 +23,8 @@ from client import LOST, Client, batch, wait_for
 from cluster import Cluster, new_cluster_id
 from ottla import TOP, Broker, answers, free_port
 
+TAGS = {"*": "asan"}
+
 FULL = os.environ.get("OTTLA_TIER") == "full"
 SANITIZERS = {
     "ASAN_OPTIONS": "detect_stack_use_after_return=1:detect_leaks=1",
@@ -315,6 +317,7 @@ def test_one_node():
     return served_note([run_valid(rng, 1) for rng in generators("one", 10, 100)])
 
 
+@cases.tag("slow")
 def test_three_nodes():
     return served_note([run_valid(rng, 3) for rng in generators("three", 4, 40)])
 
@@ -382,6 +385,7 @@ def test_edge_values_do_not_crash():
     return f"{len(values)} values"
 
 
+@cases.tag("slow")
 def test_edge_values_do_not_crash_a_cluster():
     values = [(key, value) for key, value in edge_values() if key in CLUSTER_KEYS]
     if not FULL:

@@ -188,6 +188,7 @@ def test_slow_readers_hold_a_bounded_number_of_scrapes():
             broker.stop()
 
 
+@cases.tag("slow")
 def test_a_request_that_trickles_is_cut_off():
     with Broker(listener()) as broker, connect(broker, b"GET /", 1) as sock:
         for _ in range(25):

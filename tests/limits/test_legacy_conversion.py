@@ -30,6 +30,7 @@ def bomb(mebibytes):
     return encode(0, Message(1, None, value), GZIP)
 
 
+@cases.tag("slow")
 def test_a_message_that_expands_to_200_mib():
     with Watched(memory_mib=100) as watched, Client(watched.port, 120) as client:
         client.create_topic("plain", compression_type="uncompressed")

@@ -85,6 +85,7 @@ def test_the_level_changes_on_one_node_until_it_restarts():
             assert level_of(client, 2) == "INFO"
 
 
+@cases.tag("slow")
 def test_kafka_configs_changes_the_level():
     with Broker() as broker:
         entity = ["--entity-type", "broker-loggers", "--entity-name", "1"]

@@ -43,6 +43,7 @@ def produce_from(producers, port_of, partitions):
     assert errors == [NONE] * (producers * IN_FLIGHT), set(errors)
 
 
+@cases.tag("slow")
 def test_200_producers_stay_within_the_budget_and_memory_is_returned():
     with Watched(BUDGET, memory_mib=BUDGET_MIB, slowest_s=30) as watched:
         with Client(watched.port) as client:
@@ -88,14 +89,17 @@ def check_peak_with_a_slow_disk(is_leader):
         return f"peak {peak} MiB"
 
 
+@cases.tag("slow")
 def test_a_leader_with_a_slow_disk_stays_within_the_budget():
     return check_peak_with_a_slow_disk(is_leader=True)
 
 
+@cases.tag("slow")
 def test_a_follower_with_a_slow_disk_stays_within_the_budget():
     return check_peak_with_a_slow_disk(is_leader=False)
 
 
+@cases.tag("slow")
 def test_memory_is_returned_after_topics_are_deleted():
     with Broker({"log.segment.delete.delay.ms": 0}) as broker, Client(broker.port) as client:
         names = [f"t{number}" for number in range(6000)]
@@ -109,6 +113,7 @@ def test_memory_is_returned_after_topics_are_deleted():
         wait_for("the memory", lambda: memory_mib(broker, "RssAnon") < full / 2, 20)
 
 
+@cases.tag("slow")
 def test_producers_wait_for_a_slow_log_writer():
     """The journal is fast and larger than the budget; only the partition logs are slow."""
     broker = Faulty({"ottla.memory.bytes": 96 * MIB, "journal.size.bytes": 1024 * MIB})

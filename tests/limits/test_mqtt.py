@@ -195,6 +195,7 @@ def test_a_stalled_subscriber_delays_no_other_and_loses_nothing():
         assert all(client.payloads(200) == payloads for client in (reader, stalled, silent))
 
 
+@cases.tag("slow")
 def test_packet_ids_wrap_around_one_that_is_in_use():
     with mqtt_broker() as broker:
         subscriber(broker, "a", "c", **STORED).disconnect()
@@ -206,6 +207,7 @@ def test_packet_ids_wrap_around_one_that_is_in_use():
             assert int(got.payload) == index and got.number not in (0, held.number), got
 
 
+@cases.tag("slow")
 def test_large_packets_stay_within_the_memory_budget():
     with mqtt_broker(BUDGET) as broker, ThreadPoolExecutor(100) as pool:
         strangers = [Connection(broker.mqtt["tcp"]) for _ in range(500)]
@@ -223,6 +225,7 @@ def test_large_packets_stay_within_the_memory_budget():
         return f"peak {peak_bytes(broker) >> 20} MiB"
 
 
+@cases.tag("slow")
 def test_ten_thousand_clients_reconnect_at_once():
     all_descriptors()
     with mqtt_broker() as broker:

@@ -17,6 +17,8 @@ from http_api import Api
 from sasl import password_of, sasl_broker
 from transactional import TransactionalProducer
 
+TAGS = {"*": "asan"}
+
 # A request that fits the schema may still name no topic, so it need not be accepted.
 CHECKS = (
     "not_a_server_error,status_code_conformance,content_type_conformance,"
@@ -68,6 +70,7 @@ def generate(config, *words):
         assert api.get("/cluster")["healthy"]
 
 
+@cases.tag("slow")
 def test_with_generated_names():
     generate("")
 

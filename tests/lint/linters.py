@@ -4,6 +4,8 @@ clang-format, clang-tidy and shellcheck are Debian 12's; ruff and mypy are pinne
 requirements.txt. Their settings are in the top directory, where editors find them too. ESLint and
 tsc check console/ as a whole, and are pinned and configured there.
 """
+import fcntl
+import functools
 import json
 import os
 import re
@@ -46,16 +48,25 @@ def linters_for(name, root=TOP):
     return by_language.get(language(os.path.join(root, name)), [])
 
 
+@functools.cache
 def python_tool(name):
     return os.path.join(toolchains.venv(os.path.join(HERE, "requirements.txt")), "bin", name)
 
 
+@functools.cache
+def compile_commands(build):
+    with open(os.path.join(build, "compile_commands.json")) as file:
+        return {os.path.realpath(os.path.join(entry["directory"], entry["file"])): entry["command"]
+                for entry in json.load(file)}
+
+
+def analysis_limit():
+    return [] if tiers.tier() == "full" else SHORT_ANALYSIS
+
+
 def compiler_arguments(path, build):
     """The build's flags for the file; common ones for headers and files that it does not build."""
-    with open(os.path.join(build, "compile_commands.json")) as file:
-        built = {os.path.realpath(os.path.join(entry["directory"], entry["file"]))
-                 for entry in json.load(file)}
-    if os.path.realpath(path) in built:
+    if os.path.realpath(path) in compile_commands(build):
         # Compiler warnings are the build's job, and its flags are gcc's.
         return ["-p", build, "--extra-arg=-w"]
     return ["--", "-xc", "-std=gnu17", "-D_GNU_SOURCE", "-w", "-I", TOP, "-I", build,
@@ -82,8 +93,8 @@ def check(linter, path, build):
     """The linter's report; empty if the file passes. Raises Missing without the linter."""
     program, *words = command(linter, path, build)
     # A short analysis sees some functions without their callers, so the full one judges a finding.
-    if linter == "clang-tidy" and tiers.tier() != "full":
-        if not report_of(linter, [program, *SHORT_ANALYSIS, *words]):
+    if linter == "clang-tidy" and analysis_limit():
+        if not report_of(linter, [program, *analysis_limit(), *words]):
             return ""
     return report_of(linter, [program, *words])
 
@@ -105,10 +116,12 @@ def check_console(linter, build, added=None):
     """Like check(), for a copy of console/. added: {path: text} of more files for the copy."""
     copy = Path(build, "console-lint")
     try:
-        workspace.install_checkers(copy)
-        for name, text in (added or {}).items():
-            (copy / name).write_text(text)
-        workspace.run(copy, "npm", "run", "--silent", NPM_SCRIPTS[linter])
+        with open(f"{copy}.lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            workspace.install_checkers(copy)
+            for name, text in (added or {}).items():
+                (copy / name).write_text(text)
+            workspace.run(copy, "npm", "run", "--silent", NPM_SCRIPTS[linter])
     except workspace.Failure as failure:
         return f"{failure}\n"
     return ""

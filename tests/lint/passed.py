@@ -1,40 +1,85 @@
-"""Remembers in a build directory which C files have passed clang-tidy.
+"""Remembers in OTTLA_CACHE which contents have passed a linter.
 
-A file counts as unchanged while it, the project's headers that it includes, and the linter's
-settings are. System headers are not compared, so the full tier does not use this.
+A stamp's name is a hash of the linter's version, settings and flags, and of the files that it
+reads. It holds no absolute path, so all clones share the stamps. System headers are not compared.
 """
 
 import functools
 import hashlib
 import re
+import subprocess
 from pathlib import Path
 
+import linters
+from kafka_peer import cache_dir
+from tree import tracked
+
 TOP = Path(__file__).resolve().parents[2]
-SETTINGS = (".clang-tidy", "meson.build", "tests/lint/linters.py")
+# The files with a linter's settings, and with its version unless it is Debian's.
+SETTINGS = {
+    "clang-format": [".clang-format"],
+    "clang-tidy": [".clang-tidy"],
+    "ruff": ["ruff.toml", "tests/lint/requirements.txt"],
+    "mypy": ["mypy.ini", "tests/lint/requirements.txt"],
+    "shellcheck": [".shellcheckrc"],
+}
+FROM_DEBIAN = ("clang-format", "clang-tidy", "shellcheck")
 
 
 @functools.cache
-def scan(path, build):
-    """(digest, included files); None stands for a header that was not found."""
-    text = path.read_bytes()
+def digest(path):
+    return hashlib.sha256(path.read_bytes()).hexdigest()
+
+
+@functools.cache
+def includes(path, build):
+    """The project's headers that a C file includes; None stands for one that was not found."""
     folders = (path.parent, TOP, build, build / "protocol")
-    included = [
+    return [
         next(((one / name).resolve() for one in folders if (one / name).is_file()), None)
-        for name in map(bytes.decode, re.findall(rb'^\s*#\s*include\s*"(.+?)"', text, re.M))
+        for name in re.findall(r'^\s*#\s*include\s*"(.+?)"', path.read_text(), re.M)
     ]
-    return hashlib.sha256(bytes(path) + text).digest(), included
 
 
-def stamp(path, build):
-    """The file that exists if this state has passed; None if the state is not known."""
-    digests, waiting = {}, [Path(path), *(TOP / name for name in SETTINGS)]
-    while waiting:
-        one = waiting.pop()
-        if one is None:
-            return None
-        if one not in digests:
-            digests[one], included = scan(one, Path(build))
-            waiting += included
-    folder = Path(build, "lint-passed")
-    folder.mkdir(exist_ok=True)
-    return folder / hashlib.sha256(b"".join(digests.values())).hexdigest()
+def with_headers(path, build):
+    found = [path]
+    for one in found:
+        found += [new for new in (includes(one, build) if one else []) if new not in found]
+    return found
+
+
+@functools.cache
+def shared_inputs(linter):
+    """The files that may affect the result for any other file."""
+    paths = [TOP / name for name in tracked(TOP) if (TOP / name).is_file()]
+    if linter in linters.NPM_SCRIPTS:
+        return [path for path in paths if path.is_relative_to(TOP / "console")]
+    suffix = {"mypy": ".py", "shellcheck": ".sh"}.get(linter)
+    imported = [one for one in paths if one.suffix == suffix and not one.name.startswith("test_")]
+    return [TOP / name for name in SETTINGS[linter]] + imported
+
+
+@functools.cache
+def version(program):
+    done = subprocess.run(["dpkg-query", "-W", program], capture_output=True, text=True)
+    return done.stdout
+
+
+def stamp(linter, path, build):
+    """The file that exists if this content has passed; None if an input is not known."""
+    words, paths = [linter], []
+    if linter not in linters.NPM_SCRIPTS:
+        program, *arguments = linters.command(linter, str(path), str(build))
+        words += [version(program) if linter in FROM_DEBIAN else "", *arguments]
+        paths = [Path(path)]
+    if linter == "clang-tidy":
+        flags = linters.compile_commands(build).get(str(Path(path).resolve()), "")
+        words += [*re.findall(r" -(?:[DU]|std=)\S+", flags), *linters.analysis_limit()]
+        paths = with_headers(Path(path), Path(build))
+    if None in paths:
+        return None
+    words += [f"{one} {digest(one)}" for one in paths + shared_inputs(linter)]
+    text = "\n".join(words).replace(str(build), "BUILD").replace(str(TOP), "TOP")
+    folder = Path(cache_dir(), "lint-passed")
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder / hashlib.sha256(text.encode()).hexdigest()

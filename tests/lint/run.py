@@ -1,7 +1,7 @@
 """Layer `lint`: runs the linters on every source file that exempt.txt does not list.
 
 usage: run.py BUILD_DIR [WORD..]     only the files whose path contains one of the words
-       run.py --list                 the checks that the filter selects
+       run.py --list                 the names of the checks
 """
 import os
 import subprocess
@@ -34,12 +34,11 @@ def generate_headers(build):
 
 def lint(linter, name, build):
     test, start = f"{linter}:{name}", time.monotonic()
-    may_be_known = linter == "clang-tidy" and tiers.tier() != "full"
-    stamp = passed.stamp(os.path.join(TOP, name), build) if may_be_known else None
-    if stamp is not None and stamp.exists():
-        add_row(LAYER, test, "PASS", 0, "unchanged since it passed")
-        return
     try:
+        stamp = passed.stamp(linter, os.path.join(TOP, name), build)
+        if stamp is not None and stamp.exists():
+            add_row(LAYER, test, "PASS", 0, "unchanged since it passed")
+            return
         if linter in linters.NPM_SCRIPTS:
             report = linters.check_console(linter, build)
         else:
@@ -50,9 +49,8 @@ def lint(linter, name, build):
     sys.stdout.write(report)
     if stamp is not None and not report:
         stamp.touch()
-    if report and linter == "clang-format":
-        report = f"run clang-format-14 -i {name}"
-    add_row(LAYER, test, "FAIL" if report else "PASS", time.monotonic() - start, report)
+    note = f"run clang-format-14 -i {name}" if report and linter == "clang-format" else report
+    add_row(LAYER, test, "FAIL" if report else "PASS", time.monotonic() - start, note, report)
 
 
 def read_files():
@@ -63,32 +61,30 @@ def read_files():
 
 
 def select(files, entries, words):
-    """[(linter, file)] by the words and the filter. The console's linters take it as a whole."""
+    """[(linter, file)] by the words and the selection. The console is checked as a whole."""
     new = sorted(name for name in files - {present for _, present in entries}
                  if not words or any(word in name for word in words))
-    work = [(linter, name) for name in new for linter in linters.linters_for(name)
-            if tiers.matches(LAYER, f"{linter}:{name}")]
-    console = [name for name in new if name.startswith("console/")]
-    return work + [(linter, "console") for linter in linters.NPM_SCRIPTS
-                   if any(tiers.matches(LAYER, f"{linter}:{name}") for name in console)]
+    work = [(linter, name) for name in new for linter in linters.linters_for(name)]
+    if any(name.startswith("console/") for name in new):
+        work += [(linter, "console") for linter in linters.NPM_SCRIPTS]
+    return [item for item in work if tiers.includes(":".join(item))]
 
 
 def list_selected():
-    names = ["exempt.txt"] if tiers.matches(LAYER, "exempt.txt") else []
-    names += [f"{linter}:{name}" for linter, name in select(*read_files(), [])]
+    names = ["exempt.txt", *map(":".join, select(*read_files(), []))]
     sys.stdout.writelines(name + "\n" for name in names)
 
 
 def main(build, words):
     files, entries = read_files()
-    if tiers.matches(LAYER, "exempt.txt"):
+    if tiers.includes("exempt.txt"):
         problems = "; ".join(exemptions.problems(entries, files))
         add_row(LAYER, "exempt.txt", "FAIL" if problems else "PASS", 0, problems)
     work = select(files, entries, words)
     generate_headers(build)
     # The runs of these share a directory, so they run one at a time.
     serial = {"mypy", *linters.NPM_SCRIPTS}
-    with ThreadPoolExecutor(tiers.jobs()) as pool:
+    with ThreadPoolExecutor(tiers.cores()) as pool:
         running = [pool.submit(lint, *item, build) for item in work if item[0] not in serial]
         for item in work:
             if item[0] in serial:

@@ -1,35 +1,41 @@
 #!/usr/bin/env python3
-"""The filter of scripts/test reaches every layer, and one that matches nothing is an error."""
+"""scripts/test selects by tier, filter and changed files; an empty selection is an error."""
 
 import os
 import re
 import subprocess
 import sys
 import tempfile
+from fnmatch import fnmatchcase
+from pathlib import Path
 
-LIB = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib")
-sys.path.insert(0, LIB)
+sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("lib", "tidy", "runner")]
 
 import cases
-from ottla import TOP
+import catalog
+import changes
+import inputs
+import options
+import prepare
+import selection
+import tags
+from layer_table import LAYERS, TOP
 
-BUILD = os.environ.get("OTTLA_BUILD") or os.path.join(TOP, "build")
 # (layer, filter, a test that it selects, one that it does not)
 EXAMPLES = (
     ("lint", "lib/tiers", "ruff:tests/lib/tiers.py", "exempt.txt"),
-    ("lint", "console/src", "eslint:console", "ruff:tests/lib/tiers.py"),
+    ("lint", "console", "eslint:console", "ruff:tests/lib/tiers.py"),
     ("unit", "arena", "arena", "tidy"),
     ("unit", "tidy:line_shape", "tidy", "arena"),
     ("unit", "survive_releases", "raft_window", "arena"),
     ("sanitize", "sanitize", "arena", "tidy"),
-    ("sanitize-targets", "arena", "tests/unit/base/test_arena", "ottla"),
     ("sim", "compaction", "sim_compaction", "sim_raft"),
-    ("planted", "vote", "VOTE_TWICE", "ACK_BEFORE_SYNC"),
-    ("planted_patches", "delay", "delay_delivers_early", "transaction_gate_stays_open"),
+    ("planted", "vote", "planted:VOTE_TWICE", "planted:ACK_BEFORE_SYNC"),
+    ("planted", "delay", "planted_patches:delay_delivers_early", "planted:VOTE_TWICE"),
     ("fuzz", "batch", "batch", "config"),
     ("field", "g7_", "g7_consumer_groups_tool", "repro:t1_txn"),
     ("clients", "transactions", "franz-go:transactions", "franz-go:headers"),
-    ("clients", "kcat:committed_read", "kcat:committed_write", "java:committed_write"),
+    ("clients", "kcat:committed_read", "kcat:committed_read", "java:committed_write"),
     ("clients", "java_tls", "security:java_tls", "java:headers"),
     ("suites", "txn", "franz-go:TestTxnEtl", "franz-go:TestGroupETL"),
     ("oracle", "transactions", "read_committed", "fetch"),
@@ -39,10 +45,16 @@ EXAMPLES = (
 )
 
 
+def select(*words):
+    return selection.select(options.parse(words))
+
+
+def names(tests):
+    return {f"{test.layer} {test.name}" for test in tests}
+
+
 def selected(layer, name_filter, tier="full"):
-    command = [sys.executable, "-B", os.path.join(LIB, "selection.py"), BUILD, layer]
-    env = {**os.environ, "OTTLA_TIER": tier, "OTTLA_FILTER": name_filter}
-    return subprocess.check_output(command, env=env, text=True, timeout=120).splitlines()
+    return [test.name for test in select(tier, layer, "--only", name_filter)]
 
 
 def scripts_test(*words):
@@ -69,16 +81,67 @@ def test_each_kind_of_runner_selects_by_name():
 
 
 def test_every_layer_has_tests_to_select():
-    with open(os.path.join(TOP, "scripts", "test")) as script:
-        layers = re.search(r"^ALL_LAYERS=\((.*?)\)", script.read(), re.M | re.S)[1].split()
-    assert len(layers) > 15, layers
-    assert [layer for layer in layers if not selected(layer, layer)] == []
+    described = re.findall(r"[\w-]+", scripts_test("--help")[1])
+    for layer in LAYERS:
+        assert layer in described and select(layer) and select("default", layer), layer
 
 
 def test_the_tier_applies_beside_the_filter():
-    assert selected("disk", "full_disk:full_tmpfs") == ["full_disk:full_tmpfs"]
-    assert selected("disk", "full_disk:full_tmpfs", "default") == []
-    assert selected("planted_patches", "delay", "default") == []
+    assert "full_disk:full_tmpfs" in selected("disk", "full_disk:")
+    assert "full_disk:full_tmpfs" not in selected("disk", "full_disk:", "default")
+
+
+def test_full_and_nightly_have_every_test():
+    quick, default, ci, full = (names(select(one)) for one in ("quick", "default", "ci", "full"))
+    every, nightly = names(select(*LAYERS)), names(select("nightly"))
+    assert quick < default < ci < full and full | nightly == every
+    assert {name.split()[0] for name in every - full} == {"oracle", "planted", "search"}
+    assert "disk bit_flips:one_node" in nightly
+    wanted = {"lint", "sanitize", "upgrade", "fuzz", "clients", "console", "containers"}
+    assert wanted <= {name.split()[0] for name in ci - default}
+
+
+def test_the_default_tier_needs_one_build_and_no_other_runtime():
+    heavy = re.compile("jdk|java|maven|chromium|node|golang|podman|clang")
+    assert not heavy.search(" ".join([prepare.PACKAGES, *prepare.packages_of(select())]))
+    assert "maven" in prepare.packages_of(select("ci"))
+    assert list(prepare.targets_of(select())) == [""]
+    one = prepare.targets_of(select("sanitize", "--only", "arena:"))
+    assert one == {"sanitize": {"tests/unit/base/test_arena"}}, one
+
+
+def test_rules_name_existing_scripts_and_cases():
+    for kind, layer, pattern, _ in tags.rules():
+        known = [one.program if kind == "args" else one.name for one in catalog.tests_of(layer)]
+        assert any(fnmatchcase(name, pattern) for name in known), f"tests/tiers.txt: {pattern}"
+
+
+def test_features_name_existing_paths_and_tests():
+    table, tests = changes.features(), select("full")
+    for prefix in table:
+        assert any(path.startswith(prefix) for path in inputs.all_files()), prefix
+    for text in {one for filters in table.values() for one in filters} - {changes.WHOLE_TIER}:
+        assert any(test.matches(text) for test in tests), text
+
+
+def test_a_change_selects_the_tests_of_its_feature():
+    unrelated = "disk full_disk:full_tmpfs"
+    for path, wanted in (
+        ("storage/compaction/new.c", "cluster compaction:kills_during_cleanings_lose_nothing"),
+        ("tests/cluster/test_moves.py", "cluster moves:moves_go_on_after_failures"),
+        ("tests/lib/mounts.py", "disk full_disk:full_ext4"),
+        ("tests/lib/mounts.py", "lint ruff:tests/lib/mounts.py"),
+        ("README.md", "smoke first_steps:readme_on_one_node"),
+        ("a_new_folder/a.c", "disk full_disk:full_ext4"),
+    ):
+        found = names(changes.affected(select("full"), {path}))
+        assert wanted in found and unrelated not in found, (path, wanted in found)
+
+
+def test_a_script_depends_on_its_imports_and_pages_only():
+    found = inputs.of(TOP / "tests/cluster/test_share_cluster.py")
+    assert {"tests/lib/ottla.py", "docs/queues.md", "tests/clients/requirements.txt"} <= found
+    assert not {"tests/oracle/groups.py", "tests/cluster/test_mqtt.py"} & found
 
 
 def test_mistakes_are_errors():
@@ -90,6 +153,11 @@ def test_mistakes_are_errors():
         (["quick", "a", "b"], "there is one filter"),
         (["full", "--only"], "--only needs a filter"),
         (["full", "--only", ""], "the filter is empty"),
+        (["--repeat", "0"], "--repeat is a number from 1"),
+        (["nightly", "soon"], "MINUTES is a number"),
+        (["crash", "full"], "the tier comes before"),
+        (["changed", "no-such-revision", "crash"], "cannot list the changed files"),
+        (["ci", "--after", "no-such-folder"], "a finished run"),
         (["--onyl", "x"], "no option '--onyl'"),
     ):
         status, output = scripts_test(*words)

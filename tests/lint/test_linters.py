@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Each linter accepts a correct file and reports a faulty one; the exemption list cannot grow."""
 import os
+import shutil
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("lib", "tidy")]
 
 import cases
 import exemptions
@@ -57,11 +59,13 @@ def test_shellcheck():
     expect("shellcheck", "a.sh", '#!/bin/sh\nls "$1"\n', {"SC2086": "#!/bin/sh\nls $1\n"})
 
 
+@cases.tag("slow")
 def test_eslint():
     found = linters.check_console("eslint", BUILD, {"src/faulty.ts": "export let a: any;\n"})
     assert "faulty.ts" in found and "no-explicit-any" in found, found
 
 
+@cases.tag("slow")
 def test_tsc_is_strict():
     faulty = {"src/faulty.ts": "export const a: string = null;\n"}
     found = linters.check_console("tsc", BUILD, faulty)
@@ -98,11 +102,29 @@ def test_a_changed_header_voids_an_earlier_pass():
 
         def stamp(text):
             Path(folder, "c.h").write_text(text)
-            passed.scan.cache_clear()
-            return passed.stamp(Path(folder, "a.c"), folder)
+            passed.digest.cache_clear()
+            passed.includes.cache_clear()
+            return passed.stamp("clang-tidy", Path(folder, "a.c"), BUILD)
 
         assert stamp("int x;") == stamp("int x;") != stamp("int y;")
         assert stamp('#include "missing.h"') is None
+
+
+def test_clones_share_a_pass_until_the_file_or_the_settings_change():
+    code = ("import sys; sys.path += ['../lib', '../tidy']; import passed; "
+            "print(passed.stamp('ruff', passed.TOP / 'a.py', passed.TOP / 'build'))")
+
+    def stamp(text, settings=""):
+        with tempfile.TemporaryDirectory() as clone:
+            for folder in ("tests/lib", "tests/lint", "tests/tidy", "console"):
+                shutil.copytree(Path(TOP, folder), Path(clone, folder),
+                                ignore=shutil.ignore_patterns("__pycache__", "node_modules"))
+            Path(clone, "a.py").write_text(text)
+            Path(clone, "ruff.toml").write_text(settings)
+            return subprocess.check_output([sys.executable, "-c", code], cwd=clone + "/tests/lint")
+
+    first = stamp("a = 1")
+    assert first == stamp("a = 1") and first not in (stamp("a = 2"), stamp("a = 1", "fix = true"))
 
 
 if __name__ == "__main__":

@@ -1,9 +1,9 @@
-"""Layer `nightly`: the searches for rare faults, with new seeds, for a given time.
+"""Layer `search`: the searches for rare faults, with new seeds, for a given time.
 
 A quarter of the time goes to the chaos run with every feature, a quarter to the cluster simulator
 and half to the fuzz targets. Each row names its seeds.
 
-usage: run.py BUILD_DIR MINUTES
+usage: run.py BUILD_DIR MINUTES everything|sim_cluster|fuzz
 """
 
 import itertools
@@ -21,13 +21,13 @@ sys.path.insert(0, str(TESTS / "lib"))
 import tiers
 from jobs import Job, run_job, run_jobs
 
-LAYER = "nightly"
+LAYER = "search"
 CHAOS_ROUND_S = 600
 SLACK_S = 900  # for a program's start and its checks
 
 
 def new_seed():
-    return random.SystemRandom().randrange(1 << 31)
+    return random.randrange(1 << 31)
 
 
 def chaos(build, seconds):
@@ -54,16 +54,16 @@ def simulate(build, seconds):
 def fuzz(build, seconds):
     names = sorted(path.stem.removeprefix("fuzz_") for path in TESTS.glob("fuzz/fuzz_*.c"))
     script = [TESTS / "fuzz" / "run.sh", f"{build}-fuzz"]
-    each_s = max(seconds // math.ceil(len(names) / tiers.jobs()), 1)
+    each_s = max(seconds // math.ceil(len(names) / tiers.cores()), 1)
     jobs = [Job(f"fuzz {name}", [*script, str(each_s), name], each_s + SLACK_S) for name in names]
-    run_jobs(LAYER, jobs, tiers.jobs())
+    run_jobs(LAYER, jobs, tiers.cores())
 
 
-def main(build, minutes):
-    seconds = int(minutes) * 60
-    chaos(build, seconds // 4)
-    simulate(build, seconds // 4)
-    fuzz(build, seconds // 2)
+def main(build, minutes, name):
+    searches = {"everything": (chaos, 4), "sim_cluster": (simulate, 4), "fuzz": (fuzz, 2)}
+    search, divisor = searches[name]
+    random.seed(tiers.seed())
+    search(build, int(minutes) * 60 // divisor)
 
 
 if __name__ == "__main__":

@@ -115,15 +115,14 @@ def play(scene, world, rounds, seed):
 
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--seed", type=int, default=random.randrange(10**6))
+    parser.add_argument("--seed", type=int, default=tiers.seed())
     parser.add_argument("scene", nargs="*")
     parser.add_argument("--list", action="store_true")
     words = parser.parse_args()
     words.scene = words.scene or [scene.__name__ for scene in SCENES
-                                  if tiers.matches(LAYER, scene.__name__)
-                                  or tiers.matches(LAYER, scene.__module__)]
+                                  if tiers.includes(scene.__name__)]
     if words.list:
-        sys.stdout.writelines(name + "\n" for name in words.scene)
+        sys.stdout.writelines("%s\t%s\n" % (scene.__name__, scene.__module__) for scene in SCENES)
         return
     print("seed %d" % words.seed)
     with KafkaBroker(overrides=SETTINGS, name="kafka-oracle") as kafka, \

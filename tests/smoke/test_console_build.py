@@ -46,6 +46,7 @@ def embed(home, programs, **env):
     return run(*words, cwd=home, env={**env, "PATH": home + "/bin"})
 
 
+@cases.tag("slow")
 def test_a_build_follows_the_sources():
     if os.environ.get("OTTLA_CONSOLE") == "false":
         raise cases.Skip("OTTLA_CONSOLE=false")
@@ -86,6 +87,7 @@ def test_a_build_follows_the_sources():
         assert status != 0 and "does not have the checksum" in output, output
 
 
+@cases.tag("slow")
 def test_the_console_builds_without_node():
     with tempfile.TemporaryDirectory() as home:
         programs = ("esbuild", "apt-get", "dpkg", "dpkg-deb", "tar")
@@ -103,6 +105,7 @@ def test_a_failed_download_names_the_option():
         assert "Traceback" not in output
 
 
+@cases.tag("slow")
 def test_a_build_without_the_console_needs_no_bundler():
     with tempfile.TemporaryDirectory() as home:
         env = failing_bundler(home) | {"OTTLA_BUILD": home + "/build", "OTTLA_CONSOLE": "false"}

@@ -157,6 +157,7 @@ def test_single_node_then_cluster_in_one_directory():
     alternate((), ("--cluster", "3"))
 
 
+@cases.tag("slow")
 def test_cluster_then_single_node_in_one_directory():
     alternate(("--cluster", "3"), ())
 

@@ -13,7 +13,7 @@ ACLs get a broker with an authorizer.
 usage: run.py [SUITE | NUMBER..]
 SUITE: librdkafka or franz-go, alone or with -3node, or librdkafka-consumer-3node
 NUMBER: librdkafka's, e.g. 0030; with a SUITE, only in that one
-run.py --list prints the tests that the tier and the filter select.
+run.py --list prints the names of the tests.
 """
 import csv
 import fcntl
@@ -125,7 +125,7 @@ class Suite:
         self.project = "librdkafka" if name.startswith("librdkafka") else "franz-go"
         rows = control(name)
         self.control = {test: row for test, row in rows.items()
-                        if tiers.includes(LAYER, "%s:%s" % (name, test))}
+                        if tiers.includes("%s:%s" % (name, test))}
         self.left_out = [test for test in rows if test not in self.control]
         self.results = {}
         self.lock = threading.Lock()

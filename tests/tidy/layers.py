@@ -120,5 +120,5 @@ def planted_bugs(tree: Tree) -> Iterator[Violation]:
         if source.is_product and source.folder != "base"
     )
     if uses > MOST_PLANTED_USES:
-        message = "write a new one as a patch, as in tests/sim/raft/mutate.py"
+        message = "write a new one as a patch, in tests/sim/mutants"
         yield "(product)", 0, f"{uses} planted bugs, at most {MOST_PLANTED_USES}: {message}"

@@ -237,5 +237,8 @@ def file_with(content):
     return path
 
 
+tag = cases.tag
+
+
 def main(scope):
     cases.main("tools", scope)

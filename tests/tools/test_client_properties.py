@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from harness import BINARY, connect, fails, file_with, main, ours, server, succeeds
+from harness import BINARY, connect, fails, file_with, main, ours, server, succeeds, tag
 from members import topic_with
 
 # isort: split
@@ -128,6 +128,7 @@ def test_assignment_strategies():
     assert " cooperative-sticky " in assigned_by("CooperativeSticky", False)
 
 
+@tag("slow")
 def test_sticky_assignors_beside_kafkas():
     assert " sticky " in assigned_by("Sticky", True)
     assert " cooperative-sticky " in assigned_by("CooperativeSticky", True)

@@ -5,6 +5,8 @@ import re
 
 from harness import file_with, main, same, server, succeeds
 
+TAGS = {"*": "jvm"}
+
 
 def without_progress(text):
     """Offsets and times in the metadata log move between two calls."""

@@ -27,6 +27,7 @@ def needs_kafka():
         raise cases.Skip("Ottla has only the root logger")
 
 
+@cases.tag("jvm")
 def test_topics():
     for name in ("java", "ours"):
         succeeds("kafka-topics", *server(), "--create", "--topic", f"tuned-{name}")
@@ -52,6 +53,7 @@ def test_topics():
     configs("--alter", *topic, "--add-config", "a b=c", code=1, err="Invalid character")
 
 
+@cases.tag("jvm")
 def test_brokers():
     configs("--alter", "--broker-defaults", "--add-config", "log.retention.ms=777000000")
     configs("--alter", "--broker", 1, "--add-config", "log.retention.ms=888000000")
@@ -66,6 +68,7 @@ def test_brokers():
         configs("--alter", *entity, "--delete-config", "log.retention.ms")
 
 
+@cases.tag("jvm")
 def test_usage_errors():
     for words in (
         ["--describe"],
@@ -93,6 +96,7 @@ def test_usage_errors():
     assert "secret" not in fails("Invalid credential", TOOL, *server(), *secret).err
 
 
+@cases.tag("jvm")
 def test_what_the_broker_lacks():
     if REFERENCE:
         raise cases.Skip("Kafka lacks nothing")
@@ -106,6 +110,7 @@ def test_loggers():
     configs("--alter", "--broker-logger", 1, "--add-config", "no.such.logger=WARN", code=1)
 
 
+@cases.tag("jvm")
 def test_quotas():
     def sorted_values(text):
         return re.sub(r"(?<= are ).*", lambda found: ", ".join(sorted(found[0].split(", "))), text)
@@ -128,6 +133,7 @@ def test_quotas():
     configs("--describe", "--entity-type", "ips")
 
 
+@cases.tag("jvm")
 def test_scram():
     user = ("--user", "scram-TWIN")
     configs("--alter", *user, "--add-config", "SCRAM-SHA-256=[iterations=8192,password=a,b=c]")
@@ -146,6 +152,7 @@ def test_scram():
     configs("--alter", *user, "--delete-config", "SCRAM-SHA-256", code=1)
 
 
+@cases.tag("jvm")
 def test_groups_and_client_metrics():
     entities = [("group", "consumer.session.timeout.ms=50000")]
     if REFERENCE:  # Ottla has no client metrics subscriptions

@@ -6,7 +6,19 @@ import signal
 import struct
 import subprocess
 
-from harness import BINARY, broker, connect, fails, file_with, java, main, ours, server, succeeds
+from harness import (
+    BINARY,
+    broker,
+    connect,
+    fails,
+    file_with,
+    java,
+    main,
+    ours,
+    server,
+    succeeds,
+    tag,
+)
 
 PRODUCER, CONSUMER = "kafka-console-producer", "kafka-console-consumer"
 SERIALIZATION = "org.apache.kafka.common.serialization."
@@ -50,6 +62,7 @@ def kcat_produce(topic, *values):
     subprocess.run(["kcat", "-b", broker().bootstrap, "-P", "-t", topic, *files], check=True)
 
 
+@tag("jvm")
 def test_both_producers_write_the_same_records_to_the_same_partitions():
     generator = random.Random(17)
     keys = ["".join(generator.choices("abcxyzäß€09", k=n % 13)) for n in range(120)]
@@ -69,6 +82,7 @@ def test_both_producers_write_the_same_records_to_the_same_partitions():
     assert any(line.endswith("NO_HEADERS\tgone\tnull") for line in seen[1])
 
 
+@tag("jvm")
 def test_every_compression_is_read_by_java():
     text = "".join(f"line {n} {'x' * (n % 200)}\n" for n in range(2000))
     for codec in ("gzip", "snappy", "lz4", "zstd"):
@@ -76,6 +90,7 @@ def test_every_compression_is_read_by_java():
         assert both_read("codec-" + codec, 2000) == text
 
 
+@tag("jvm")
 def test_formatter_properties_and_deserializers():
     produce("format", b"k\tv\nplain\n", *each("--property", "parse.key=true", "ignore.error=true"))
     settings = file_with("print.timestamp=true\r\nprint.key=TRUE\r\nnull.literal=<none>\r\n")
@@ -97,6 +112,7 @@ def test_formatter_properties_and_deserializers():
     fails("runs no Java code", CONSUMER, *from_start("format", 1, "--formatter", "my.Formatter"))
 
 
+@tag("jvm")
 def test_a_group_continues_where_either_consumer_stopped():
     produce("resume", "".join(f"{n}\n" for n in range(9)).encode())
     words = from_start("resume", 3, "--group", "resume")
@@ -141,6 +157,7 @@ def test_a_signal_commits_and_a_closed_pipe_ends_the_run():
         assert running.wait(30) == 0
 
 
+@tag("jvm")
 def test_partitions_offsets_and_patterns():
     produce("pick-a", b"0\n1\n2\n")
     one = (*server(), "--topic", "pick-a", "--partition", 0, "--max-messages", 1)

@@ -8,7 +8,7 @@ import socket
 import tempfile
 from pathlib import Path
 
-from harness import broker, connect, main, ottla, ours, scratch, succeeds
+from harness import broker, connect, main, ottla, ours, scratch, succeeds, tag
 
 import acls
 import metrics
@@ -213,6 +213,7 @@ def test_the_doctor_on_one_broker():
             assert f"the HTTP API on http://{http}" in node.log_tail(1000)
 
 
+@tag("slow")
 def test_the_doctor_on_a_cluster():
     racks = {node: {"broker.rack": rack} for node, rack in enumerate("aab", 1)}
     with Cluster(3, each=racks) as cluster:

@@ -4,7 +4,7 @@
 import functools
 import json
 
-from harness import connect, fails, main, same, server, sorted_lines, succeeds
+from harness import connect, fails, main, same, server, sorted_lines, succeeds, tag
 from members import TIMEOUT_S, consumer_member, rows, share_member, streams_member, topic_with
 
 from client import wait_for
@@ -74,6 +74,7 @@ def test_a_streams_application_is_reset_and_deleted():
     assert TOPIC in topics() and "app" not in succeeds(STREAMS, *server(), "--list").split()
 
 
+@tag("slow")
 def test_consumer_tools_beside_kafkas():
     one_of_each()
     groups = functools.partial(same, "kafka-consumer-groups", *server(), normal=[sorted_lines])
@@ -91,6 +92,7 @@ def streams(*words, normal=(sorted_lines,), **expected):
     return same(STREAMS, *server(), *words, normal=normal, **expected)
 
 
+@tag("slow")
 def test_streams_views_beside_kafkas():
     one_of_each()
     stopped_application("stopped")
@@ -106,6 +108,7 @@ def test_streams_views_beside_kafkas():
     streams("--delete", "--group", "stopped", "--dry-run", code=1)
 
 
+@tag("slow")
 def test_streams_changes_beside_kafkas():
     one_of_each()
     for name in ("java", "ours"):

@@ -16,6 +16,7 @@ from harness import (
     server,
     sorted_lines,
     succeeds,
+    tag,
 )
 
 import wire
@@ -94,6 +95,7 @@ def join(client, group, partitions, protocol_type="consumer", instance=None):
     assert synced["errorCode"] == 0, (joined, synced)
 
 
+@tag("jvm")
 def test_describe_and_list():
     commit("idle", p0=4, p1=10)
     commit("busy-group-with-a-long-name", p0=3, p2=0)
@@ -125,6 +127,7 @@ def test_describe_and_list():
     assert "Error" in groups("--delete-offsets", *busy, "--topic", f"{TOPIC}:0").out
 
 
+@tag("jvm")
 def test_every_reset():
     commit_twins("reset", p0=5, p1=6)
     reset = ("--reset-offsets", "--group", "reset-TWIN")
@@ -150,6 +153,7 @@ def test_every_reset():
     assert new_offsets(created) == [10, 10, 0]
 
 
+@tag("jvm")
 def test_export_and_import():
     odd = 'a,"b" c'
     commit("plain", p0=5)
@@ -177,6 +181,7 @@ def test_badly_written_times_change_nothing():
     assert new_offsets(ours(*reset, "--to-current")) == [5]
 
 
+@tag("jvm")
 def test_delete_groups_and_offsets():
     commit_twins("gone", p0=5, p1=6)
     group = ("--group", "gone-TWIN")
@@ -191,6 +196,7 @@ def test_delete_groups_and_offsets():
     assert "gone" not in groups("--list").out
 
 
+@tag("jvm")
 def test_consumer_protocol():
     commit("modern", p0=4)
     with wire.Conn(broker().bootstrap) as client:
@@ -215,6 +221,7 @@ def test_consumer_protocol():
     assert "modern" in groups("--list", "--type", "consumer").out
 
 
+@tag("jvm")
 def test_usage_and_patterns():
     for words in (
         ["--describe"],

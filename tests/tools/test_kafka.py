@@ -7,6 +7,8 @@ import sys
 
 from harness import HERE, main
 
+TAGS = {"*": "slow"}
+
 
 def against_kafka(script):
     env = {key: value for key, value in os.environ.items() if key != "OTTLA_RESULTS_TSV"}

@@ -9,7 +9,7 @@ import signal
 import subprocess
 import tempfile
 
-from harness import BINARY, fails, file_with, main, ours, same, scratch, server, succeeds
+from harness import BINARY, fails, file_with, main, ours, same, scratch, server, succeeds, tag
 
 import ottla
 from client import wait_for
@@ -53,6 +53,7 @@ def test_every_name_runs_its_tool():
     assert ours("kafka-topics.bat").code == 2
 
 
+@tag("jvm")
 def test_storage():
     cluster_id = succeeds("kafka-storage", "random-uuid").strip()
     assert re.fullmatch(r"[\w-]{22}", cluster_id)

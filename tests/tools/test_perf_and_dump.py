@@ -8,6 +8,8 @@ import shutil
 
 from harness import broker, fails, file_with, java, main, ours, same, scratch, server, succeeds
 
+TAGS = {"*": "jvm"}
+
 PRODUCER, CONSUMER, DUMP = "kafka-producer-perf-test", "kafka-consumer-perf-test", "kafka-dump-log"
 
 

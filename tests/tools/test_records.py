@@ -7,6 +7,8 @@ from harness import connect, fails, file_with, main, same, server, sorted_lines,
 
 from client import batch, wait_for
 
+TAGS = {"*": "jvm"}
+
 
 def fill(topic, partitions):
     """Partition p gets p % 4 records, with the timestamps 1000, 2000, ..."""

@@ -12,6 +12,8 @@ from harness import file_with, main, ours, same, sorted_lines, succeeds
 from client import batch, wait_for
 from cluster import Cluster
 
+TAGS = {"*": "jvm"}
+
 TOOL = "kafka-reassign-partitions"
 
 

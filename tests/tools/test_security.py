@@ -3,7 +3,7 @@
 
 import re
 
-from harness import fails, file_with, java, main, ours, same, sorted_lines, succeeds
+from harness import fails, file_with, java, main, ours, same, sorted_lines, succeeds, tag
 
 # isort: split
 from client import wait_for
@@ -128,6 +128,7 @@ def settled(number):
     wait_for("the change", lambda: count("User:a-java,") == count("User:a-ours,") == number)
 
 
+@tag("jvm")
 def test_acls():
     user, topic = ("--allow-principal", "User:a-TWIN"), ("--topic", "t-TWIN")
     acls("--add", *user, *topic, "--operation", "Read")
@@ -155,6 +156,7 @@ def test_acls():
     settled(6)
 
 
+@tag("jvm")
 def test_acl_errors():
     user = ("--allow-principal", "User:a")
     for message, *words in (
@@ -182,6 +184,7 @@ def without_secrets(text):
     return re.sub(r"(?m)(^|tokenId : )[\w-]{22}(?= HMAC|$)", "ID", text)
 
 
+@tag("jvm")
 def test_delegation_tokens():
     def tokens(*words, **expected):
         tool = ("kafka-delegation-tokens", *login("SCRAM-SHA-256"))

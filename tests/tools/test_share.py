@@ -6,7 +6,18 @@ import json
 import signal
 import subprocess
 
-from harness import BINARY, connect, fails, file_with, main, same, server, sorted_lines, succeeds
+from harness import (
+    BINARY,
+    connect,
+    fails,
+    file_with,
+    main,
+    same,
+    server,
+    sorted_lines,
+    succeeds,
+    tag,
+)
 from members import TIMEOUT_S, configure, rows, share_member, topic_with
 
 import wire
@@ -109,6 +120,7 @@ def groups(*words, normal=(sorted_lines,), **expected):
     return same(GROUPS, *server(), *words, normal=normal, **expected)
 
 
+@tag("slow")
 def test_consumer_beside_kafkas():
     fill()
     for name in ("java", "ours"):
@@ -121,6 +133,7 @@ def test_consumer_beside_kafkas():
     same(CONSUMER, *words, "--timeout-ms", 500, err="Processed a total of 0 messages")
 
 
+@tag("slow")
 def test_describe_and_list_beside_kafkas():
     fill()
     share_member("busy-group-with-a-long-name", TOPIC)
@@ -140,6 +153,7 @@ def test_describe_and_list_beside_kafkas():
     groups("--list", "--describe", "--group", "idle", code=1)
 
 
+@tag("slow")
 def test_reset_and_delete_beside_kafkas():
     fill()
     members = [share_member(f"reset-{name}", TOPIC) for name in ("java", "ours")]

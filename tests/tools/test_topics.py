@@ -5,6 +5,8 @@ import re
 
 from harness import fails, main, same, server, sorted_lines, succeeds, without_ids
 
+TAGS = {"*": "jvm"}
+
 
 def sorted_configs(text):
     return re.sub(r"(?<=Configs: ).*", lambda found: ",".join(sorted(found[0].split(","))), text)

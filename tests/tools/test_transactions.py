@@ -6,17 +6,7 @@ import os
 import re
 import shutil
 
-from harness import (
-    broker,
-    connect,
-    fails,
-    main,
-    same,
-    scratch,
-    server,
-    sorted_lines,
-    succeeds,
-)
+from harness import broker, connect, fails, main, same, scratch, server, sorted_lines, succeeds, tag
 
 # isort: split
 from client import Client, batch, wait_for
@@ -44,6 +34,7 @@ def committed(topic, count, bootstrap=None):
     return succeeds(CONSUMER, *address, *words, "--max-messages", count).split()
 
 
+@tag("jvm")
 def test_list_and_describe():
     with connect() as client:
         client.create_topic("shown", 2)
@@ -70,6 +61,7 @@ def test_list_and_describe():
     fails("32767 bytes", *describe, "x" * 40000)
 
 
+@tag("jvm")
 def test_force_terminate():
     with connect() as client:
         client.create_topic("fenced")
@@ -85,6 +77,7 @@ def test_force_terminate():
     assert committed("fenced", 1) == ["kept"]
 
 
+@tag("jvm")
 def test_abort():
     with connect() as client:
         client.create_topic("aborted")
@@ -104,6 +97,7 @@ def test_abort():
     assert committed("aborted", 1) == ["kept"]
 
 
+@tag("slow")
 def test_find_hanging_on_kafka():
     """Only Kafka can be made to take a write outside its transaction, which then hangs."""
     settings = {**SMALL, "transaction.partition.verification.enable": "false"}
@@ -148,6 +142,7 @@ def test_perf_test_commits_transactions():
     fails("greater than zero", *run, 1, "--transaction-duration-ms", 0)
 
 
+@tag("jvm")
 def test_logs_of_transactions_print_like_kafka():
     with type(broker())(overrides=SMALL) as own, Client(own.port) as client:
         client.create_topic("t")

@@ -36,7 +36,3 @@ test('sim_cluster_tiers', sim_cluster, args: ['--tiers', '1', '150'], suite: ['s
   timeout: 900)
 test('sim_cluster_balance', sim_cluster, args: ['--balance', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)
-if get_option('planted')
-  test('planted', python, args: [files('planted.py'), sim_cluster], suite: ['sim', 'planted'],
-    protocol: 'tap', timeout: 1800)
-endif

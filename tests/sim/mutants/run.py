@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Plants bugs in a copy of the tree, one at a time, and requires a test to find each. Prints TAP.
+"""Plants bugs in a copy of the tree, one at a time, and requires a test to find each.
 
-    run.py [--work DIRECTORY] [NAME...]     the patches whose name contains a NAME; default: all
-    run.py --check                          only whether every patch still applies
+    run.py [--work DIRECTORY] [NAME...]     the bugs whose name contains a NAME; default: all
+    run.py --check                          only whether every patch still applies; prints TAP
+    run.py --list
 
 A bug is a file NAME.patch in this folder: a description, then
 
@@ -11,6 +12,7 @@ A bug is a file NAME.patch in this folder: a description, then
 
 and a unified diff (`git diff -U1`). Line numbers are ignored: the old text of each hunk must occur
 exactly once in its file. A bug counts as found only if the command passes without it.
+The bugs of base/planted.h are branches instead, which the cluster simulator must find.
 --work keeps the copy and its build between runs.
 """
 
@@ -22,12 +24,21 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from dataclasses import dataclass
+import time
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
+sys.path.insert(0, str(ROOT / "tests" / "lib"))
+
+import tiers
+from results import add_row
+
 TIMEOUT_S = 900
+SIMULATOR = "tests/sim/cluster/sim_cluster"
+OF_THE_RUN = ("OTTLA_RESULTS_TSV", "OTTLA_SEED")
+SEEDS = 1000  # to find a bug of base/planted.h
 
 
 @dataclass
@@ -35,7 +46,11 @@ class Mutant:
     name: str
     targets: tuple
     command: str
-    hunks: list  # (path, old text, new text)
+    hunks: list  # (path, old text, new text); none for a branch
+
+    @property
+    def test(self):
+        return ("planted_patches:" if self.hunks else "planted:") + self.name
 
 
 def parse(path):
@@ -52,6 +67,14 @@ def parse(path):
             hunks[-1][1] += rest if kind in " -" else ""
             hunks[-1][2] += rest if kind in " +" else ""
     return Mutant(path.stem, tuple(fields["Build"].split()), fields["Run"], hunks)
+
+
+def all_mutants():
+    branches = re.findall(r"BUG\((\w+), ", (ROOT / "base" / "planted.h").read_text())
+    return [parse(path) for path in sorted(HERE.glob("*.patch"))] + [
+        Mutant(name, (SIMULATOR,), f"build/{SIMULATOR} --plant {name} 1 {SEEDS}", [])
+        for name in branches
+    ]
 
 
 def patched(mutant, tree):
@@ -83,6 +106,7 @@ def prepare(tree):
     shutil.copytree(ROOT, tree, ignore=skipped, copy_function=copy_if_changed, dirs_exist_ok=True)
     if not (tree / "build" / "build.ninja").exists():
         setup = ["meson", "setup", "--buildtype=release", "-Dwerror=false", "-Dconsole=false"]
+        setup.append("-Dplanted=true")
         subprocess.run([*setup, "build"], cwd=tree, check=True, stdout=subprocess.DEVNULL)
 
 
@@ -93,8 +117,8 @@ def failure(mutant, tree):
     )
     if build.returncode != 0:
         raise ValueError("it does not build: " + " ".join(build.stdout.splitlines()[-8:]))
-    # The failures that a planted bug causes are not results of the run.
-    env = {key: value for key, value in os.environ.items() if key != "OTTLA_RESULTS_TSV"}
+    # A planted bug's failures are not results of the run, and its seed is fixed.
+    env = {key: value for key, value in os.environ.items() if key not in OF_THE_RUN}
     done = subprocess.run(
         shlex.split(mutant.command),
         cwd=tree,
@@ -104,12 +128,27 @@ def failure(mutant, tree):
         errors="replace",
         timeout=TIMEOUT_S,
     )
-    reasons = re.findall(r"^.*(?:fails|^not ok|Assertion).*$", done.stdout + done.stderr, re.M)
+    reasons = re.findall(r"^.*(?:fails|FAILED|^not ok|Assertion).*$", done.stdout + done.stderr, re.M)
+    reasons.sort(key=lambda line: not re.search(r"seed \d+ fails", line))
     return None if done.returncode == 0 else (reasons or [f"exit status {done.returncode}"])[0]
+
+
+def hunt_branch(mutant, tree):
+    reason = failure(mutant, tree)
+    if reason is None:
+        raise ValueError(f"survived {SEEDS} seeds")
+    seed = re.search(r"seed (\d+) fails", reason)
+    if seed and failure(replace(mutant, command=f"build/{SIMULATOR} {seed[1]} 1"), tree):
+        raise ValueError(f"seed {seed[1]} also fails without the bug")
+    if re.fullmatch(r"exit status \d+", reason):  # a check ends the simulator with a signal
+        raise ValueError(f"the simulator did not run: {reason}")
+    return reason[:200]
 
 
 def hunt(mutant, tree, passing):
     """What found the bug; raises ValueError if nothing did."""
+    if not mutant.hunks:
+        return hunt_branch(mutant, tree)
     contents = patched(mutant, tree)
     if mutant.command not in passing and (reason := failure(mutant, tree)):
         raise ValueError(f"the command fails without the bug: {reason}")
@@ -127,38 +166,52 @@ def hunt(mutant, tree, passing):
     return reason[:200]
 
 
-def report(mutants, judge):
-    print(f"1..{len(mutants)}", flush=True)
+def check(mutants):
+    print(f"1..{len(mutants)}")
     failed = 0
     for number, mutant in enumerate(mutants, 1):
         try:
-            print(f"ok {number} - {mutant.name}: {judge(mutant)}", flush=True)
-        except (ValueError, OSError, subprocess.TimeoutExpired) as error:
-            print(f"not ok {number} - {mutant.name}: {error}", flush=True)
+            print(f"ok {number} - {mutant.name}: applies to {', '.join(patched(mutant, ROOT))}")
+        except (ValueError, OSError) as error:
+            print(f"not ok {number} - {mutant.name}: {error}")
             failed += 1
     return 1 if failed else 0
+
+
+def hunt_all(mutants, tree):
+    prepare(tree)
+    passing, status = set(), 0
+    for mutant in mutants:
+        start = time.monotonic()
+        try:
+            verdict, note = "PASS", hunt(mutant, tree, passing)
+        except (ValueError, OSError, subprocess.TimeoutExpired) as error:
+            verdict, note, status = "FAIL", error, 1
+        add_row("planted", mutant.test, verdict, time.monotonic() - start, note)
+    return status
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--check", action="store_true")
+    parser.add_argument("--list", action="store_true")
     parser.add_argument("--work", type=Path)
-    parser.add_argument("names", nargs="*")
+    parser.add_argument("names", nargs="*", default=[""])
     options = parser.parse_args()
     mutants = [
-        parse(path)
-        for path in sorted(HERE.glob("*.patch"))
-        if not options.names or any(name in path.stem for name in options.names)
+        mutant
+        for mutant in all_mutants()
+        if tiers.includes(mutant.test) and any(name in mutant.name for name in options.names)
     ]
     if not mutants:
-        parser.error("no patch has such a name")
+        parser.error("no planted bug has such a name")
+    if options.list:
+        print("\n".join(mutant.test for mutant in mutants))
+        return 0
     if options.check:
-        return report(mutants, lambda mutant: "applies to " + ", ".join(patched(mutant, ROOT)))
+        return check([mutant for mutant in mutants if mutant.hunks])
     with tempfile.TemporaryDirectory() as temporary:
-        tree = (options.work or Path(temporary)).resolve()
-        passing = set()
-        prepare(tree)
-        return report(mutants, lambda mutant: hunt(mutant, tree, passing))
+        return hunt_all(mutants, (options.work or Path(temporary)).resolve())
 
 
 if __name__ == "__main__":

@@ -2,10 +2,15 @@
  * the invariants of check.c after every step and that a seed run twice is the same run bit for bit.
  * A failure names its seed; `sim_raft SEED 1 trace` shows every event and action of it.
  *
- * mutate.py breaks the core on purpose: votes and acknowledgements before they are durable,
+ * ../mutants/raft_*.patch break the core: votes and acknowledgements before they are durable,
  * forgotten votes and terms, uncompared logs, commits by counting old entries, wrong majorities,
  * lost joint configurations, stale reads, snapshots, releases, rests. Each is caught, most of them
  * within 30 seeds, all within 1,000.
+ *
+ * Five bugs need several rare faults in a row, and are left to unit tests and tests/scripts/raft: a
+ * commit beyond the matching prefix (test_follower.c), a stale journal tail that a start does not
+ * void (test_snapshot.c), quiescing without a majority (gone.txt), counting the votes of two
+ * recovering replicas (forgetful_even.txt), and one that blocks an election (forgetful.txt).
  */
 #include <inttypes.h>
 #include <stdio.h>

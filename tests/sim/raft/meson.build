@@ -2,5 +2,3 @@ sim_raft = executable('sim_raft',
   'main.c', 'cluster.c', 'network.c', 'disk.c', 'node.c', 'check.c', 'faults.c', 'clients.c',
   dependencies: raft_dep, include_directories: root)
 test('sim_raft', sim_raft, args: ['1', '1000'], suite: ['sim', 'raft'], timeout: 600)
-test('mutations', python, args: [files('mutate.py'), '--check'], suite: ['unit', 'raft'],
-  protocol: 'tap')

@@ -1,0 +1,230 @@
+#!/usr/bin/env python3
+"""scripts/test and .ci/run select, schedule, resume and report, in a small tree with made-up cases.
+
+The tree has the real runner. Its layer `crash` has the cases, and its build steps do nothing.
+"""
+
+import contextlib
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+from client import wait_for
+from ottla import TOP
+
+BINARY = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
+NO_BUILD = "".join(
+    f"{name}() {{ :; }}\n"
+    for name in ("install_packages", "build_product", "build_broker", "logged")
+)
+SCRIPT = """
+import os, random, subprocess, sys, time
+sys.path.insert(0, "tests/lib")
+import cases, client, ottla, toolchains
+{}
+cases.main("crash", globals(), [("--count", int, 9, "")])
+"""
+TAGGED = """
+TAGS = {"java*": "jvm"}
+def test_new(): return OPTIONS.count
+def test_java(): pass
+def test_listed(): pass
+@cases.tag("slow")
+def test_slow(): pass
+@cases.tag("realtime")
+def test_timed(): pass
+"""
+
+
+class Tree:
+    def __init__(self, home):
+        self.home = Path(home)
+        for folder in ("tests/lib", "tests/runner", "tests/tidy", "scripts", ".ci"):
+            ignored = shutil.ignore_patterns("__pycache__")
+            shutil.copytree(Path(TOP, folder), self.home / folder, ignore=ignored)
+        (self.home / "protocol").symlink_to(Path(TOP, "protocol"))
+        self.append("scripts/parts/common.sh", NO_BUILD)
+        self.append("tests/runner/layer_table.py", 'LAYERS = {"crash": LAYERS["crash"]}\n')
+        self.append("tests/tiers.txt", "slow crash a:listed\nargs crash a --count 2\n")
+        for name in ("tests", "targets"):
+            self.append(f"build/meson-info/intro-{name}.json", "[]")
+        self.append("build-sanitize/ottla", "")
+        shutil.copy(BINARY, self.home / "build/ottla")
+        self.env = {"PATH": os.environ["PATH"], "HOME": home, "OTTLA_RESULTS": "build/results"}
+
+    def append(self, name, text):
+        (self.home / name).parent.mkdir(parents=True, exist_ok=True)
+        with open(self.home / name, "a") as file:
+            file.write(text)
+
+    def start(self, command, **env):
+        pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+        return subprocess.Popen(command.split(), cwd=self.home, env=self.env | env, **pipes)
+
+    def run(self, words="", status=0, program="./scripts/test", **env):
+        """[(test, verdict, note)] in the order of their ends."""
+        process = self.start(f"{program} {words}", **env)
+        self.output = process.communicate(timeout=300)[0]
+        assert process.returncode == status, self.output
+        path = self.home / "build/results/results.tsv"
+        rows = [line.split("\t") for line in path.read_text().splitlines()] if path.exists() else []
+        return [(test, verdict, note) for _, test, verdict, _, note in rows]
+
+
+@contextlib.contextmanager
+def tree_with(**scripts):
+    with tempfile.TemporaryDirectory() as home:
+        tree = Tree(home)
+        for stem, body in scripts.items():
+            tree.append(f"tests/crash/test_{stem}.py", SCRIPT.format(body))
+        yield tree
+
+
+def test_the_default_tier_has_every_case_without_a_tag():
+    with tree_with(a=TAGGED) as tree:
+        assert tree.run() == [("a:new", "PASS", "2")]
+        assert re.search(r"\nTime: \d+:\d\d.*\n1 passed, 0 failed, 0 skipped\n$", tree.output)
+
+
+def test_the_full_tier_runs_each_case_once_and_realtime_ones_last():
+    with tree_with(a=TAGGED) as tree:
+        rest = [(f"a:{name}", "PASS", "") for name in ("java", "listed", "slow", "timed")]
+        assert tree.run("full") == [("a:new", "PASS", "9"), *rest]
+
+
+def test_scripts_run_side_by_side_but_realtime_cases_do_not():
+    meet = (
+        "def test_meet():\n"
+        " open('{}', 'w'); client.wait_for('', lambda: os.path.exists('{}'), 60)\n"
+        "@cases.tag('realtime')\n"
+        "def test_alone():\n os.mkdir('taken'); time.sleep(1); os.rmdir('taken')"
+    )
+    with tree_with(a=meet.format("a", "b"), b=meet.format("b", "a")) as tree:
+        assert len(tree.run("full")) == 4
+
+
+def test_the_filter_selects_by_name():
+    with tree_with(a=TAGGED) as tree:
+        assert tree.run("crash time") == [("a:timed", "PASS", "")]
+
+
+def test_the_filter_ignores_case_and_starts_no_other_script():
+    with tree_with(a=TAGGED, b="def test_never(): pass\nsys.exit(3)") as tree:
+        assert tree.run("full --only A:Slow") == [("a:slow", "PASS", "")]
+
+
+def test_a_wrong_tag_is_an_error():
+    for body, message in (
+        ("@cases.tag('sloow')\ndef test_x(): pass", "no tag 'sloow'"),
+        ("TAGS = {'y': 'slow'}\ndef test_x(): pass", "no case matches 'y'"),
+    ):
+        with tree_with(a=body) as tree:
+            assert not tree.run(status=1) and message in tree.output, tree.output
+
+
+def test_a_missing_toolchain_fails_only_in_ci():
+    body = (
+        "def test_tool():\n try: toolchains.run(['/no/such/tool'])\n"
+        " except toolchains.Unavailable as why: raise cases.Skip(why)"
+    )
+    with tree_with(a=body) as tree:
+        assert tree.run()[0][1] == "SKIP" and "SKIP crash a:tool: " in tree.output
+        assert tree.run(status=1, CI="true")[0][1] == "FAIL"
+
+
+def test_a_case_without_a_tag_cannot_start_java_or_go():
+    body = "def test_a(): toolchains.run(['java', '-version'])\ndef test_b(): toolchains.linear()"
+    with tree_with(a=body) as tree:
+        assert ["needs the tag" in row[2] for row in tree.run(status=1)] == [True, True]
+
+
+def test_only_tagged_cases_get_the_asan_broker():
+    case = "def test_{}(): return os.environ['OTTLA_BIN'].split('/')[-2]\n"
+    with tree_with(a=case.format("a") + "@cases.tag('asan')\n" + case.format("b")) as tree:
+        assert [row[2] for row in sorted(tree.run("ci"))] == ["build", "build-sanitize"]
+
+
+def test_a_script_that_dies_or_leaves_out_a_case_is_a_failure():
+    scripts = {
+        "a": "def test_x(): pass\nsys.exit(3)",
+        "b": "def test_x(): pass\ndef test_y(): os._exit(0)",
+        "c": "def test_x(): pass\ntest_hidden = test_x",
+    }
+    with tree_with(**scripts) as tree:
+        failed = {name: note for name, verdict, note in tree.run(status=1) if verdict == "FAIL"}
+        assert "status 3" in failed["a"] and "b:y" in failed["b"] and "1 of 2" in failed["c"]
+
+
+def test_a_failure_prints_the_brokers_log_and_a_command_that_repeats_it():
+    body = "def test_ok(): pass\n"
+    body += "def test_x():\n ottla.Broker().start().close(); assert 0, random.random()"
+    with tree_with(a=body) as tree:
+        first = tree.run("--seed 7", 1)
+        assert "Starting Ottla" in tree.output and "Traceback" in tree.output, tree.output
+        command = re.search(r"repeat: (.*)", tree.output)[1]
+        assert tree.run(status=1, program=command) == first[1:]
+
+
+def test_only_nightly_has_new_seeds():
+    with tree_with(a="def test_x(): return OPTIONS.seed, random.random()") as tree:
+        assert tree.run() == tree.run() != tree.run("nightly") != tree.run("nightly")
+
+
+def test_repeats_run_beside_busy_processes():
+    body = "def test_x(): return subprocess.getoutput(f'pgrep -c -P {os.getppid()} -f while')"
+    with tree_with(a=body) as tree:
+        assert tree.run() == [("a:x", "PASS", "0")]
+        busy = str(len(os.sched_getaffinity(0)))
+        assert tree.run("--repeat 3 --stress") == 3 * [("a:x", "PASS", busy)]
+
+
+def test_the_full_tier_resumes_until_the_test_or_the_binary_changes():
+    body = "def test_x(): assert not os.path.exists('{}')"
+    with tree_with(a=body.format("a"), b=body.format("b")) as tree:
+
+        def ran(words="full", status=0):
+            assert len(tree.run(words, status)) == 2
+            return "".join(sorted(re.findall(r"\] \w+ +crash (\w) ", tree.output)))
+
+        assert (ran(), ran(), ran("crash")) == ("ab", "", "ab")
+        tree.append("b", "")
+        assert (ran("full --fresh", 1), ran(status=1)) == ("ab", "b")
+        (tree.home / "b").unlink()
+        assert (ran(), ran()) == ("b", "")
+        for path, again in (("crash/test_a.py", "a"), ("lib/wire.py", "ab"), ("lib/mqtt.py", "")):
+            tree.append("tests/" + path, "\n")
+            assert ran() == again, path
+        binary = tree.home / "build/ottla"
+        for commit in re.findall(rb"commit (\w+)", subprocess.check_output([binary, "--version"])):
+            binary.write_bytes(binary.read_bytes().replace(commit, b"c0ffee42"))
+        assert ran() == ""
+        tree.append("build/ottla", "\0")
+        assert ran() == "ab"
+
+
+def test_ci_runs_each_case_once_and_counts_both_runs():
+    with tree_with(a=TAGGED, b="def test_x(): assert not os.path.exists('b')") as tree:
+        assert sorted(row[0] for row in tree.run(program=".ci/run")) == ["a:java", "a:new", "b:x"]
+        tree.append("b", "")
+        tree.run(status=1, program=".ci/run")
+        assert tree.output.endswith("\n2 passed, 1 failed, 0 skipped\n"), tree.output
+
+
+def test_an_interrupted_run_fails_and_leaves_no_process():
+    body = "def test_x(): os.system('echo $$ > new; mv new pid; exec sleep 600')"
+    with tree_with(a=body) as tree, tree.start("./scripts/test") as process:
+        pid = wait_for("the case", (tree.home / "pid").read_text, 120).strip()
+        process.terminate()
+        assert process.wait(60) == 130
+        wait_for("the end of its child", lambda: not Path("/proc", pid, "exe").exists())
+
+
+if __name__ == "__main__":
+    cases.main("lint", globals())

@@ -1,0 +1,66 @@
+"""The tiers, and the layers with the fastest tier that runs each and the packages that it needs."""
+
+import os
+from dataclasses import dataclass
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[2]
+TESTS = TOP / "tests"
+BUILD = Path(os.environ.get("OTTLA_BUILD") or TOP / "build").resolve()
+
+# Each tier contains those before it, except nightly.
+TIERS = ("quick", "default", "ci", "full", "nightly")
+
+KERBEROS = "krb5-kdc krb5-admin-server krb5-user python3-gssapi libsasl2-modules-gssapi-mit"
+CLIENTS = "librdkafka-dev libdlt2 libwrap0"
+CLANG = "clang libclang-rt-14-dev"
+PODMAN = "podman buildah runc netavark aardvark-dns iptables debootstrap systemd dpkg-dev"
+
+
+@dataclass(frozen=True)
+class Layer:
+    tier: str
+    packages: str = ""
+    variant: str = ""  # the build of the programs under test, if not the release build
+    uses_java: bool = True  # in tests beyond the default tier
+
+
+LAYERS = {
+    "lint": Layer("ci", "clang-tidy-14 clang-format-14 shellcheck", uses_java=False),
+    "unit": Layer("quick", uses_java=False),
+    "smoke": Layer("quick"),
+    "sanitize": Layer("ci", variant="sanitize", uses_java=False),
+    "sim": Layer("default", uses_java=False),
+    "threads": Layer("full", variant="threads", uses_java=False),
+    "crash": Layer("default"),
+    "disk": Layer("default"),
+    "cluster": Layer("default", f"{CLIENTS} {KERBEROS}"),
+    "upgrade": Layer("ci", uses_java=False),
+    "chaos": Layer("default", CLIENTS),
+    "limits": Layer("default", CLIENTS),
+    "fuzz": Layer("ci", CLANG, uses_java=False),
+    "field": Layer("default", CLIENTS),
+    "field-san": Layer("full", CLIENTS, variant="sanitize"),
+    "clients": Layer("default", f"{CLIENTS} {KERBEROS}"),
+    "apps": Layer("full", f"{CLIENTS} strace"),
+    "tools": Layer("default", f"{CLIENTS} {KERBEROS}"),
+    "console": Layer("full", "chromium fonts-liberation", uses_java=False),
+    "suites": Layer("full", f"{CLIENTS} g++ make rapidjson-dev"),
+    "containers": Layer("full", f"{PODMAN} {KERBEROS}"),
+    "oracle": Layer("nightly", CLIENTS),
+    "planted": Layer("nightly", CLIENTS, uses_java=False),
+    "search": Layer("nightly", f"{CLIENTS} {CLANG}"),
+}
+WITH_REFERENCE = ("field", "clients", "apps", "suites")
+
+
+def is_within(tier, limit):
+    return TIERS.index(tier) <= TIERS.index(limit)
+
+
+def build_dir(variant):
+    return Path(f"{BUILD}-{variant}") if variant else BUILD
+
+
+class UsageError(Exception):
+    """The run cannot start; the text says why."""

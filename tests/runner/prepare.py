@@ -1,0 +1,88 @@
+"""Installs and builds what the selected tests need, and no more."""
+
+import os
+import subprocess
+import sys
+
+import catalog
+from layer_table import BUILD, LAYERS, TESTS, TOP, build_dir, is_within
+from plan import variant_of
+
+PACKAGES = (
+    "python3-venv python3-yaml procps git util-linux iproute2 e2fsprogs xfsprogs kcat openssl curl "
+    "mosquitto-clients ca-certificates"
+)
+JAVA = "openjdk-17-jdk-headless maven libzookeeper-java"
+SANITIZERS = {"sanitize": "address,undefined", "threads": "thread"}
+RUNTIMES = {"java": "jvm", "javac": "jvm", "keytool": "jvm", "mvn": "jvm", "go": "go"}
+
+
+def shell(*words):
+    """Calls a function of scripts/parts/common.sh, which explains its own failure."""
+    script = 'set -euo pipefail; . "$1"; shift; "$@"'
+    if subprocess.call(["bash", "-c", script, "test", TOP / "scripts/parts/common.sh", *words]):
+        sys.exit(1)
+
+
+def configure():
+    shell("install_build_packages", *PACKAGES.split())
+    shell("build_product", BUILD, "build.ninja", "--buildtype=release")
+
+
+def packages_of(tests):
+    names = {LAYERS[test.layer].packages for test in tests}
+    if any(LAYERS[one.layer].uses_java and not is_within(one.tier, "default") for one in tests):
+        names.add(JAVA)
+    return sorted(set(" ".join(names).split()))
+
+
+def targets_of(tests):
+    """{build variant: ninja targets}"""
+    entries = catalog.introspect(BUILD, "tests", "name")
+    targets = catalog.introspect(BUILD, "targets", "id")
+    found = {}
+    for test in tests:
+        if test.layer in ("fuzz", "planted") or (test.layer, test.kind) == ("lint", "runner"):
+            continue
+        keys = entries[test.name]["depends"] if test.name in entries else []
+        paths = [os.path.relpath(targets[key]["filename"][0], BUILD) for key in keys]
+        found.setdefault(variant_of(test), set()).update(paths or ["ottla"])
+    return found
+
+
+def build(variant, targets):
+    if variant:
+        settings = ["--buildtype=debugoptimized", "-Db_lundef=false", "-Dconsole=false"]
+        settings.append("-Db_sanitize=" + SANITIZERS[variant])
+        shell("build_broker", build_dir(variant), "build.ninja", *settings)
+    shell("logged", "ninja", "-C", build_dir(variant), *sorted(targets))
+
+
+def prepare(tests):
+    layers = {test.layer for test in tests}
+    shell("install_packages", *packages_of(tests))
+    if "lint" in layers:
+        shell("install_node")
+    for variant, targets in sorted(targets_of(tests).items()):
+        build(variant, targets)
+    fuzzed = [test.name for test in tests if test.layer == "fuzz"]
+    if fuzzed or any((test.layer, test.name) == ("search", "fuzz") for test in tests):
+        shell("say", "building the fuzz targets")
+        shell("logged", TESTS / "fuzz" / "run.sh", build_dir("fuzz"), "build", *fuzzed)
+    if "upgrade" in layers:
+        shell("say", "building the releases, unless they are cached")
+        # If that fails, each case says why.
+        subprocess.call([sys.executable, TESTS / "upgrade/releases.py"], stdout=subprocess.DEVNULL)
+
+
+def hide_runtimes(tasks, folder):
+    """Makes a test of the default tier fail if it starts a runtime that the tier does not install,
+    also on a machine that has it."""
+    folder.mkdir(exist_ok=True)
+    for program, tag in RUNTIMES.items():
+        message = f"a case that runs {program} needs the tag {tag}"
+        (folder / program).write_text(f"#!/bin/sh\necho '{message}' >&2\nexit 127\n")
+        (folder / program).chmod(0o755)
+    for task in tasks:
+        if all(is_within(test.tier, "default") for test in task.tests):
+            task.env |= {"PATH": f"{folder}:{os.environ['PATH']}", "OTTLA_NO_RUNTIMES": "1"}
