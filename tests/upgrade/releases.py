@@ -6,6 +6,7 @@ A binary is built once and kept in OTTLA_CACHE. If it is not there and the histo
 usage: releases.py      builds them all
 """
 import functools
+import math
 import os
 import shutil
 import subprocess
@@ -20,9 +21,15 @@ import toolchains
 from ottla import TOP
 
 
-def commits():
+def levels():
+    """{commit: its highest format level}, the oldest first."""
     with open(os.path.join(HERE, "releases.txt")) as lines:
-        return [line.strip() for line in lines if line.strip() and not line.startswith("#")]
+        rows = [line.split() for line in lines if line.strip() and not line.startswith("#")]
+    return {commit: int(level) for commit, level in rows}
+
+
+def commits():
+    return list(levels())
 
 
 def build(commit, folder):
@@ -67,6 +74,7 @@ class Release(str):
 
     is_first = False  # 0.1.0, which has format level 1 and none of the later features
     commit = ""
+    level = 0
 
     @staticmethod
     def git(*words):
@@ -79,7 +87,7 @@ class Release(str):
 def run_case(scenario, commit):
     try:
         release = Release(binary(commit))
-        release.commit = commit
+        release.commit, release.level = commit, levels()[commit]
         release.is_first = commit == commits()[0]
         return scenario(release)
     except toolchains.Unavailable as why:
@@ -103,6 +111,11 @@ def for_first(**scenarios):
 
 def for_later(**scenarios):
     return cases_for(commits()[1:], scenarios)
+
+
+def for_levels(first, last=math.inf, /, **scenarios):
+    """For the releases whose highest format level is in this inclusive range."""
+    return cases_for([one for one, level in levels().items() if first <= level <= last], scenarios)
 
 
 if __name__ == "__main__":

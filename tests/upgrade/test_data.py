@@ -58,6 +58,7 @@ def rollback(release):
     new_state = features.install(cluster, release)
     with cluster:
         states, level = [new_state(cluster, 0).write()], stored_level(cluster[1])
+        assert level == release.level, f"releases.txt must have level {level}"
         restart_all(cluster, Cluster.stop, None)
         states.append(new_state(cluster, 1).write())
         if level < FORMAT_LEVEL:

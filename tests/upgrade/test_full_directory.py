@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""A release has filled its disk to the last byte, and has no reserve. This build gets out."""
+"""A release has filled its disk to the last byte, and this build gets out.
+
+Release 0.2.0 leaves no reserve. Later ones leave the part of theirs that they have not used.
+"""
 
 import functools
 import os

@@ -25,6 +25,7 @@ CURRENT = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
 KEYS = "broker/config/keys.tsv"
 STATUSES = ("rejected", "ignored", "supported")
 # Corrections that CHANGELOG.md lists: values that never worked, and updates that had no effect.
+# They apply only to releases before 0.3.0.
 CORRECTED = {
     "valid": ("*num.partitions", "offset.metadata.max.bytes", "max.connections.per.ip.overrides"),
     "update": (
@@ -46,9 +47,9 @@ def key_table(text):
     return {(row["scope"], row["name"]): row for row in rows}
 
 
-def key_changes(old, new):
+def key_changes(old, new, corrected):
     for column in ("type", "default", "valid", "update", "broker_synonyms"):
-        is_corrected = any(fnmatch.fnmatch(old["name"], one) for one in CORRECTED.get(column, ()))
+        is_corrected = any(fnmatch.fnmatch(old["name"], one) for one in corrected.get(column, ()))
         if old[column] != new[column] and not is_corrected:
             yield f"{old['name']}: {column} {old[column]} is now {new[column]}"
     if STATUSES.index(new["status"]) < STATUSES.index(old.get("status", "rejected")):
@@ -59,7 +60,8 @@ def keys(release):
     old = key_table(release.git("show", f"{release.commit}:{KEYS}"))
     new = key_table(Path(TOP, KEYS).read_text())
     assert len(old) > 400 and not old.keys() - new.keys(), old.keys() - new.keys()
-    changes = [change for key in old for change in key_changes(old[key], new[key])]
+    corrected = CORRECTED if release.level < 6 else {}
+    changes = [change for key in old for change in key_changes(old[key], new[key], corrected)]
     assert not changes, changes
     return f"{len(old)} keys"
 
@@ -92,7 +94,8 @@ def scripts(release):
             usage = release.git("show", f"{release.commit}:{path}").partition("\nset -")[0]
             text = Path(TOP, path).read_text()
             words = re.findall(r"--[a-z-]+|OTTLA_\w+", usage)
-            assert not [word for word in words if word not in text], path
+            missing = [word for word in words if word not in text]
+            assert not missing, (path, missing)
 
 
 def ask_both(release, ask):
@@ -177,7 +180,8 @@ def routes(release):
     old, new = ask_both(release, ask)
     found = list(breaks(old, new, ("paths",)))
     assert len(old) > 20 and not found, "\n".join(found)
-    assert list(breaks(new, old, ("paths",))) or old == new, "the comparison sees no difference"
+    for path, methods in old.items():
+        assert list(breaks(methods, {}, ("paths", path))), f"the removal of {path} would pass"
     return f"{len(old)} paths"
 
 

@@ -32,7 +32,8 @@ def data_links(release):
                 cluster.wait_brokers(3)
                 old = set(cluster) - set(range(1, node + 1))
                 text = replicate(cluster, 1, node)
-                assert carried(cluster.controller, text) <= old, (node, text)
+                without_data_links = old if release.level < 6 else set()
+                assert carried(cluster.controller, text) <= without_data_links, (node, text)
                 if old:
                     replicate(cluster, 3, node)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The releases used one of several log.dirs. They open a node until its data may be spread."""
+"""Releases up to 0.2.0 use one of log.dirs. They open a node until its data may be spread."""
 
 import os
 import sys
@@ -58,7 +58,10 @@ def a_node_goes_back_during_a_rolling_upgrade(release):
 
 
 if __name__ == "__main__":
-    scenarios = releases.for_each(
-        spread=spread_data_keeps_the_release_out, back=a_node_goes_back_during_a_rolling_upgrade
+    scenarios = releases.for_levels(
+        1,
+        5,
+        spread=spread_data_keeps_the_release_out,
+        back=a_node_goes_back_during_a_rolling_upgrade,
     )
     cases.main("upgrade", scenarios)

@@ -21,11 +21,12 @@ def upgrade(cluster, node):
     cluster.start(node)
 
 
-def attempts(cluster):
+def attempts(cluster, prefix):
     with cluster.connect(1) as client:
         for key in KEYS:
             setting = {"name": key, "value": "true"}
-            topic = {"name": key, "numPartitions": 1, "replicationFactor": 1, "configs": [setting]}
+            name = prefix + key
+            topic = {"name": name, "numPartitions": 1, "replicationFactor": 1, "configs": [setting]}
             yield client.call("CreateTopics", 7, topics=[topic], timeoutMs=30000)["topics"][0]
             change = {"resourceType": 2, "resourceName": "t", "configs": [setting]}
             yield client.call("IncrementalAlterConfigs", 1, resources=[change])["responses"][0]
@@ -39,11 +40,14 @@ def rolling_upgrade(release):
         cluster.create_on("t", [1])
         upgrade(cluster, 1)
         cluster.wait_brokers(2)
-        for result in attempts(cluster):
-            assert "format level 6" in result["errorMessage"], result
+        for result in attempts(cluster, "mixed."):
+            if release.level < 6:
+                assert "format level 6" in result["errorMessage"], result
+            else:
+                assert result["errorCode"] == NONE, result
         upgrade(cluster, 2)
         wait_for("the format level", lambda: level_of(cluster, 1) == FORMAT_LEVEL, 60)
-        assert {result["errorCode"] for result in attempts(cluster)} == {NONE}
+        assert {result["errorCode"] for result in attempts(cluster, "upgraded.")} == {NONE}
 
 
 if __name__ == "__main__":
