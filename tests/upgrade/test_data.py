@@ -17,6 +17,13 @@ from format_level import FORMAT_LEVEL, stored_level
 from ottla import Broker
 from state import SETTINGS
 
+TAGS = {
+    "*_stopped_*": "slow",
+    "a_rollback_*": "slow",
+    "three_*_84aa620": "slow",
+    "three_*_dd67d65": "slow",
+}
+
 
 class SingleNode(Cluster):
     """A broker in single-node mode, with Cluster's interface."""

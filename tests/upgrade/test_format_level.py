@@ -17,6 +17,8 @@ from format_level import FORMAT_LEVEL, PEER_VERSIONS, level_of, stored_level
 from ottla import Broker
 from state import read_log, values
 
+TAGS = {"a_dead_broker_*_8ff5503": "slow", "an_old_controller_*": "slow"}
+
 UNSUPPORTED_VERSION = 35
 TOO_OLD = (f"the cluster format level is {FORMAT_LEVEL}, but node 3 reads levels up to 1: "
            "upgrade that node")

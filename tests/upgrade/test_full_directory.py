@@ -19,6 +19,8 @@ from full_disk import LARGE, SMALL
 from mounts import Mounted, enter_namespace
 from ottla import Broker
 
+TAGS = {"*_on_ext4_*": "slow", "*_on_xfs_*": "slow", "*_on_tmpfs_from_84aa620": "slow"}
+
 
 def get_out(kind, mib, size, way_out, release):
     with Mounted(kind, mib) as disk:

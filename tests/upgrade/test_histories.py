@@ -10,6 +10,8 @@ import cases
 import releases
 from histories import SNAPSHOTS, controllers_start_over, stack
 
+TAGS = {"after_snapshots_*": "slow"}
+
 
 def killed(release):
     with stack(binary=release) as cluster:

@@ -12,6 +12,8 @@ from client import NONE, wait_for
 from cluster import Cluster
 from message_sets import GZIP, Message, consume, message_set, produce
 
+TAGS = {"*_from_8ff5503": "slow"}
+
 
 def beside_an_old_controller(release):
     cluster = Cluster(2, voters=1)

@@ -25,6 +25,8 @@ from test_data import SingleNode, restart_all
 from test_rolling import wait_in_sync
 from tiering import Log, until
 
+TAGS = {"*_stopped_*": "slow", "three_nodes_*": "slow", "balancer_*": "slow"}
+
 # The contents of a backup, beside topics and group offsets.
 OLDER_KINDS = (features.Security, features.Compaction, features.ShareState, features.DelayedRecords)
 NEWER_KINDS = (level6.TopicKeys, level6.Schemas, level6.Mqtt, level6.ConsumptionArchive)

@@ -11,6 +11,8 @@ import releases
 from client import batch
 from tapped import carried, tapped_cluster, wait_replicated
 
+TAGS = {"data_links_*_8ff5503": "slow", "*_84aa620": "slow"}
+
 
 def replicate(cluster, leader, step):
     text = b"step %d, leader %d" % (step, leader)

@@ -13,6 +13,8 @@ from cluster import Cluster
 from log_dirs import alter, move, places, spread, use
 from ottla import Broker
 
+TAGS = {"*_from_8ff5503": "slow"}
+
 UNSUPPORTED_VERSION = 35
 
 

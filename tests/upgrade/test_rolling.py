@@ -22,6 +22,8 @@ from kcat import kcat
 from leash import on_leash
 from state import SETTINGS, at_leader
 
+TAGS = {"one_node_at_a_time_*_8ff5503": "slow", "*_84aa620": "slow"}
+
 TOPIC, PARTITIONS, STEP_RECORDS = "load", 3, 50
 COMPACTED, VERSIONS = "compacted", [f"key:{number}" for number in range(20)]
 

@@ -12,6 +12,8 @@ from client import NONE, wait_for
 from cluster import Cluster
 from format_level import FORMAT_LEVEL, level_of
 
+TAGS = {"*": "slow"}
+
 KEYS = ("confluent.value.schema.validation", "ottla.consumption.archive.enable")
 
 
