@@ -128,7 +128,8 @@ def failure(mutant, tree):
         errors="replace",
         timeout=TIMEOUT_S,
     )
-    reasons = re.findall(r"^.*(?:fails|FAILED|^not ok|Assertion).*$", done.stdout + done.stderr, re.M)
+    output = done.stdout + done.stderr
+    reasons = re.findall(r"^.*(?:fails|FAILED|^not ok|Assertion).*$", output, re.M)
     reasons.sort(key=lambda line: not re.search(r"seed \d+ fails", line))
     return None if done.returncode == 0 else (reasons or [f"exit status {done.returncode}"])[0]
 
