@@ -32,6 +32,8 @@ struct format {
 struct place {
     char *path;
     bool is_used;                /* it is the metadata directory */
+    bool is_formatted;           /* before this command */
+    bool has_voters;
     bool is_changed;
 };
 
@@ -57,14 +59,18 @@ static const struct quorum_voter *own_entry(const struct format *format)
 static bool becomes_first(const struct format *format, const struct place *place)
 {
     return format->settings->voters == FORMAT_VOTERS_SELF && format->voters.count > 0 &&
-           place->is_used && log_dir_is_formatted(place->path) && !quorum_file_exists(place->path);
+           place->is_used && place->is_formatted && !place->has_voters;
 }
 
 /* A lone broker's directory keeps what it has, and nobody else has more of it. */
 static enum status make_first(const struct format *format, struct log_dir *dir)
 {
     const char *path = log_dir_path(dir);
-    enum history history = history_of(dir);
+    enum history history;
+    enum status status = history_of(dir, &history);
+    if (status != STATUS_OK) {
+        return status;
+    }
     if (history == HISTORY_MEMBER) {
         fprintf(stderr, "ottla: %s has the data of a member of a cluster, so it cannot become the "
                 "first node of a new cluster. Use an empty directory.\n", path);
@@ -75,7 +81,7 @@ static enum status make_first(const struct format *format, struct log_dir *dir)
                 "once more with its old properties, stop it, and format again.\n", path);
         return STATUS_INVALID;
     }
-    enum status status = log_dir_complete(dir);
+    status = log_dir_complete(dir);
     status = status == STATUS_OK ? quorum_file_write(path, format->voters, format->voters) : status;
     if (status == STATUS_OK) {
         printf("%s keeps its data; its node is the first node of cluster %s.\n", path,
@@ -141,7 +147,7 @@ static bool check_all(const struct format *format, const struct place *places, u
     bool is_free = true;
     assert(places != NULL);
     for (uint32_t i = 0; i < count && is_free; i++) {
-        is_free = !log_dir_is_formatted(places[i].path) || becomes_first(format, &places[i]) ||
+        is_free = !places[i].is_formatted || becomes_first(format, &places[i]) ||
                   refuse(places[i].path) == 0;
     }
     return is_free;
@@ -162,12 +168,30 @@ static bool make_all(const struct format *format, struct place *places, uint32_t
     return status == STATUS_OK;
 }
 
+static bool inspect_all(struct place *places, uint32_t count)
+{
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+        struct log_dir_state state;
+        status = log_dir_inspect(places[i].path, &state);
+        places[i].is_formatted = state.is_formatted;
+        if (status == STATUS_OK) {
+            status = quorum_file_exists(places[i].path, &places[i].has_voters);
+        }
+    }
+    return status == STATUS_OK;
+}
+
 static bool format_directories(const struct format *format)
 {
     uint32_t count;
     uint32_t used;
     const struct view *paths = config_data_directories(format->config, &count);
-    if (takeover_is_pending(format->config)) {
+    bool is_pending;
+    if (takeover_is_pending(format->config, &is_pending) != STATUS_OK) {
+        return false;
+    }
+    if (is_pending) {
         fputs("The log directories are already formatted, by Kafka; the broker takes them over "
               "when it starts.\n", format->settings->ignore_formatted ? stdout : stderr);
         return format->settings->ignore_formatted;
@@ -180,7 +204,8 @@ static bool format_directories(const struct format *format)
     for (uint32_t i = 0; i < count; i++) {
         places[i] = (struct place){.path = view_copy_text(paths[i]), .is_used = i == used};
     }
-    bool is_done = (format->settings->ignore_formatted || check_all(format, places, count)) &&
+    bool is_done = inspect_all(places, count) &&
+                   (format->settings->ignore_formatted || check_all(format, places, count)) &&
                    make_all(format, places, count);
     for (uint32_t i = 0; i < count; i++) {
         free(places[i].path);

@@ -16,6 +16,7 @@
 #include "broker/version.h"
 #include "cli/build_commit.h"
 #include "cli/services.h"
+#include "io/config_file.h"
 #include "services/mirror/service.h"
 #include "cli/format.h"
 #include "cli/container/container.h"
@@ -174,7 +175,7 @@ static int take_words(int count, char **words, struct arguments *arguments)
     int max_words = command == COMMAND_RANDOM_UUID ? 1 : 2;
     /* Scripts that start a broker pass their arguments on, as in `scripts/run topic list`. */
     if (command == COMMAND_SERVER && count > 1 && strpbrk(words[1], "./") == NULL &&
-        access(words[1], F_OK) != 0) {
+        config_file_is_absent(words[1])) {
         return usage_error("server takes a properties file, not a command, and this is no file",
                            words[1]);
     }

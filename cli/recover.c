@@ -132,7 +132,8 @@ static bool find_end(struct recovery *recovery, struct journal_boot *part,
     struct raft *raft = raft_create(&config);
     bool fits = boot_restore(part, raft) == STATUS_OK;
     /* The broker would truncate a torn run, and the new membership with it. */
-    uint64_t torn = placed_boot_find_torn(part, raft, log_dir_path(recovery->dir));
+    uint64_t torn;
+    status = placed_boot_find_torn(part, raft, log_dir_path(recovery->dir), &torn);
     *index = torn > 0 ? torn - 1 : raft_last_index(raft);
     *term = raft_term(raft) > config.start_term ? raft_term(raft) : config.start_term;
     if (part->group == METADATA_GROUP_ID) {
@@ -140,7 +141,7 @@ static bool find_end(struct recovery *recovery, struct journal_boot *part,
         recovery->metadata_term = raft_last_term(raft);
     }
     raft_free(raft);
-    return fits;
+    return fits && status == STATUS_OK;
 }
 
 static void written(struct journal_op *op, enum status status)
@@ -248,7 +249,11 @@ static bool open_secondary(struct recovery *recovery, struct uuid id)
                   log_dir_open(&settings, &recovery->dir) == STATUS_OK;
         free(path);
     }
-    return is_open && file_exists(log_dir_journal_path(recovery->dir)) && open_journal(recovery);
+    bool has_journal;
+    if (!is_open || file_exists(log_dir_journal_path(recovery->dir), &has_journal) != STATUS_OK) {
+        return false;
+    }
+    return has_journal && open_journal(recovery);
 }
 
 static enum status change_cluster(const struct recovery *recovery, struct log_dir *dir)
@@ -300,8 +305,10 @@ static bool open_directory(struct recovery *recovery)
     const struct log_dir_settings settings = {
         .path = path, .node_id = config_int(recovery->config, CONFIG_NODE_ID), .has_peers = true};
     assert(recovery->dir == NULL && used < count);
-    bool is_there = log_dir_has_data(path);
-    if (!is_there) {
+    struct log_dir_state state;
+    enum status status = log_dir_inspect(path, &state);
+    bool is_there = status == STATUS_OK && state.has_data;
+    if (status == STATUS_OK && !is_there) {
         fprintf(stderr, "ottla: %s has no broker data; check log.dirs\n", path);
     }
     is_there = is_there && log_dir_open(&settings, &recovery->dir) == STATUS_OK &&
@@ -315,6 +322,8 @@ static bool open_directory(struct recovery *recovery)
 
 static void explain(const struct recovery *recovery)
 {
+    int dir_count;
+    dir_table_dirs(recovery->table, &dir_count);
     printf("Node %d can become the only node of cluster %s, with the %d partition groups in %s%s; "
            "%d of them had not caught up with their leaders, and %d more are corrupt.\n"
            "Its metadata log ends in term %" PRIu64 " at index %" PRIu64 ". If several nodes still "
@@ -324,7 +333,7 @@ static void explain(const struct recovery *recovery)
            "Nothing was changed. To proceed, add --accept-loss.\n",
            recovery->self.voters[0].node_id, recovery->settings->cluster_id, recovery->taken,
            log_dir_path(recovery->dir),
-           dir_table_exists(log_dir_path(recovery->dir)) ? " and its other directories" : "",
+           dir_count > 0 ? " and its other directories" : "",
            recovery->incomplete, recovery->damaged,
            recovery->metadata_term, recovery->metadata_index);
 }

@@ -20,9 +20,12 @@ static bool find_voters(const struct config *config, struct arena *arena,
 
 int takeover_command(const struct config *config, struct takeover_options options)
 {
+    bool is_pending = false;
+    if (options.action <= TAKEOVER_RUN && takeover_is_pending(config, &is_pending) != STATUS_OK) {
+        return 1;
+    }
     /* Kafka keeps its data if Ottla would not start with these settings. */
-    if (options.action <= TAKEOVER_RUN && takeover_is_pending(config) &&
-        config_check_rejected(config) != STATUS_OK) {
+    if (is_pending && config_check_rejected(config) != STATUS_OK) {
         return 1;
     }
     options.find_voters = find_voters;

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "client/login.h"
+#include "io/config_file.h"
 #include "io/java_options.h"
 #include "security/tls_context.h"
 
@@ -112,7 +113,8 @@ static void use_java_trust_store(struct arena *arena, struct props *props)
     const struct java_property *properties = java_options_read(environ, false, arena);
     const char *path = java_options_value(properties, JAVA_TRUST_STORE);
     const char *password = java_options_value(properties, JAVA_TRUST_STORE_PASSWORD);
-    if (path == NULL || access(path, F_OK) != 0 || props_take(props, "ssl.truststore.location") ||
+    if (path == NULL || config_file_is_absent(path) ||
+        props_take(props, "ssl.truststore.location") ||
         props_take(props, "ssl.truststore.certificates")) {
         return;
     }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/memory.h"
 #include "io/kept_files.h"
@@ -82,6 +83,12 @@ struct view config_file_utf8(struct view text, struct arena *arena)
         status = convert(text, "ISO-8859-1", arena, &converted);
     }
     return status == STATUS_OK ? converted : status == STATUS_LIMIT ? VIEW_NULL : text;
+}
+
+bool config_file_is_absent(const char *path)
+{
+    return access(path, F_OK) != 0 &&
+           (errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG || errno == EACCES);
 }
 
 enum status config_file_read(const char *path, struct arena *arena, struct view *text,

@@ -23,4 +23,9 @@ MUST_USE enum status config_file_decode(struct view bytes, struct arena *arena, 
  * server.properties. The null view when the arena is full. */
 struct view config_file_utf8(struct view text, struct arena *arena);
 
+/* Whether to go on without an optional file: it is missing or, as for Java and the shell, in a
+ * directory that this user may not enter. After any other error the caller reads the file, and so
+ * gets either its content or the error. */
+bool config_file_is_absent(const char *path);
+
 #endif

@@ -75,6 +75,29 @@ static enum status failure(const char *action, const char *path)
     return status;
 }
 
+/* For a call that changes nothing. FUSE and network file systems may fail it with any errno, which
+ * a caller could mistake for the end of a log or for invalid content. */
+static enum status read_failure(const char *action, const char *path)
+{
+    log_error("file", "Cannot %s %s: %s.", action, path, strerror(errno));
+    return STATUS_IO;
+}
+
+/* For an open that changes nothing. */
+static enum status lookup_failure(const char *action, const char *path)
+{
+    enum status status = status_of_errno(errno);
+    return status == STATUS_NOT_FOUND || status == STATUS_NO_FILES ? failure(action, path)
+                                                                   : read_failure(action, path);
+}
+
+/* For a change to an open file, which cannot be missing. */
+static enum status write_failure(const char *action, const char *path)
+{
+    return status_of_errno(errno) == STATUS_NOT_FOUND ? read_failure(action, path)
+                                                      : failure(action, path);
+}
+
 static enum status sync_failure(const char *action, const char *path)
 {
     int error = errno;
@@ -166,7 +189,9 @@ enum status file_open(const char *path, unsigned flags, struct file **file)
         return STATUS_UNSUPPORTED;
     }
     if (descriptor < 0) {
-        return failure("open", path);
+        bool is_cache_miss = (flags & FILE_CACHED_PATH) != 0 && errno == EAGAIN;
+        return is_cache_miss || (flags & FILE_WRITE) != 0 ? failure("open", path)
+                                                          : lookup_failure("open", path);
     }
     size_t direct_unit = (flags & FILE_DIRECT) != 0 ? ask_direct_unit(descriptor) : 1;
     if (direct_unit == 0) {
@@ -244,7 +269,7 @@ enum status file_read(struct file *file, uint64_t position, void *bytes, size_t 
             continue;
         }
         if (n < 0) {
-            return failure("read", file->path);
+            return read_failure("read", file->path);
         }
         if (n == 0) {
             break;
@@ -352,7 +377,7 @@ static enum status write_some(struct file *file, uint64_t *position, const struc
             continue;
         }
         if (n < 0) {
-            return failure("write", file->path);
+            return write_failure("write", file->path);
         }
         *position += (uint64_t)n;
         skip_parts(left, &first, count, (size_t)n);
@@ -411,7 +436,7 @@ enum status file_size(struct file *file, uint64_t *size_bytes)
 {
     struct stat info;
     if (fstat(file->descriptor, &info) != 0) {
-        return failure("stat", file->path);
+        return read_failure("stat", file->path);
     }
     assert(info.st_size >= 0);
     *size_bytes = (uint64_t)info.st_size;
@@ -422,9 +447,19 @@ enum status file_modified_ms(struct file *file, int64_t *time_ms)
 {
     struct stat info;
     if (fstat(file->descriptor, &info) != 0) {
-        return failure("stat", file->path);
+        return read_failure("stat", file->path);
     }
     *time_ms = (int64_t)info.st_mtim.tv_sec * 1000 + info.st_mtim.tv_nsec / 1000000;
+    return STATUS_OK;
+}
+
+enum status file_link_count(struct file *file, uint64_t *count)
+{
+    struct stat info;
+    if (fstat(file->descriptor, &info) != 0) {
+        return read_failure("stat", file->path);
+    }
+    *count = info.st_nlink;
     return STATUS_OK;
 }
 
@@ -432,7 +467,7 @@ enum status file_truncate(struct file *file, uint64_t size_bytes)
 {
     assert(size_bytes <= INT64_MAX);
     if (ftruncate(file->descriptor, (off_t)size_bytes) != 0) {
-        return failure("truncate", file->path);
+        return write_failure("truncate", file->path);
     }
     return STATUS_OK;
 }
@@ -446,13 +481,15 @@ enum status file_reserve(struct file *file, uint64_t size_bytes)
     if (errno == EOPNOTSUPP || errno == ENOSYS) {
         return file_truncate(file, size_bytes);
     }
-    return failure("reserve space for", file->path);
+    return write_failure("reserve space for", file->path);
 }
 
-bool file_exists(const char *path)
+enum status file_exists(const char *path, bool *exists)
 {
     struct stat info;
-    return lstat(path, &info) == 0;
+    *exists = lstat(path, &info) == 0;
+    bool is_known = *exists || errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG;
+    return is_known ? STATUS_OK : read_failure("stat", path);
 }
 
 enum status file_make_directory(const char *path)
@@ -460,24 +497,35 @@ enum status file_make_directory(const char *path)
     if (mkdir(path, 0755) == 0) {
         return STATUS_OK;
     }
-    int error = errno;
     struct stat info;
-    if (error == EEXIST && stat(path, &info) == 0 && S_ISDIR(info.st_mode)) {
+    if (errno == EEXIST && stat(path, &info) == 0 && S_ISDIR(info.st_mode)) {
         return STATUS_OK;
     }
-    errno = error;
     return failure("create directory", path);
 }
 
-/* Whether the entry is a directory; asks the file system when the listing does not say. */
-static bool entry_is_directory(int directory, const struct dirent *entry)
+static enum status list_entries(DIR *directory, const char *path,
+    bool (*each)(void *context, const char *name, bool is_directory), void *context)
 {
-    if (entry->d_type != DT_UNKNOWN) {
-        return entry->d_type == DT_DIR;
+    for (;;) {
+        errno = 0; /* only this tells an error from the end */
+        const struct dirent *entry = readdir(directory);
+        if (entry == NULL) {
+            return errno == 0 ? STATUS_OK : read_failure("list", path);
+        }
+        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0) {
+            continue;
+        }
+        struct stat info = {.st_mode = (mode_t)DTTOIF(entry->d_type)};
+        if (entry->d_type == DT_UNKNOWN
+            && fstatat(dirfd(directory), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0) {
+            if (errno != ENOENT) {
+                return read_failure("list", path);
+            }
+        } else if (!each(context, entry->d_name, S_ISDIR(info.st_mode))) {
+            return STATUS_OK;
+        }
     }
-    struct stat info;
-    return fstatat(directory, entry->d_name, &info, AT_SYMLINK_NOFOLLOW) == 0
-        && S_ISDIR(info.st_mode);
 }
 
 enum status file_list(const char *path,
@@ -488,19 +536,11 @@ enum status file_list(const char *path,
         directory = opendir(path);
     } while (directory == NULL && should_retry_open());
     if (directory == NULL) {
-        return failure("list", path);
+        return lookup_failure("list", path);
     }
-    struct dirent *entry;
-    while ((entry = readdir(directory)) != NULL) {
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0) {
-            continue;
-        }
-        if (!each(context, entry->d_name, entry_is_directory(dirfd(directory), entry))) {
-            break;
-        }
-    }
+    enum status status = list_entries(directory, path, each, context);
     closedir(directory);
-    return STATUS_OK;
+    return status;
 }
 
 enum status file_rename(const char *from, const char *to)

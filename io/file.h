@@ -12,6 +12,9 @@
  *
  * STATUS_NO_SPACE is not logged, and the operation may be repeated. A sync or writeback that finds
  * no space has dropped data, so it returns STATUS_IO.
+ *
+ * Only STATUS_NOT_FOUND means that a file is missing, and only a call with a path returns it. A
+ * failed read or lookup is STATUS_IO whatever its errno, and says nothing about the content.
  */
 #ifndef OTTLA_IO_FILE_H
 #define OTTLA_IO_FILE_H
@@ -108,6 +111,9 @@ MUST_USE enum status file_size(struct file *file, uint64_t *size_bytes);
 /* The time of the last write (mtime), in milliseconds since the epoch. */
 MUST_USE enum status file_modified_ms(struct file *file, int64_t *time_ms);
 
+/* The number of hard links to the file. */
+MUST_USE enum status file_link_count(struct file *file, uint64_t *count);
+
 /* Cuts or extends (with zeroes) to this length. */
 MUST_USE enum status file_truncate(struct file *file, uint64_t size_bytes);
 
@@ -115,14 +121,16 @@ MUST_USE enum status file_truncate(struct file *file, uint64_t size_bytes);
  * the file system cannot reserve, only the length is set. */
 MUST_USE enum status file_reserve(struct file *file, uint64_t size_bytes);
 
-/* Whether there is something under this path. */
-bool file_exists(const char *path);
+/* Whether there is something under this path. A missing path is STATUS_OK; after any other status
+ * the answer is unknown. */
+MUST_USE enum status file_exists(const char *path, bool *exists);
 
 /* Makes the directory; ok when it is already there. The parent must exist. */
 MUST_USE enum status file_make_directory(const char *path);
 
 /* Calls `each` for every entry but . and .., in no order; stops early when it returns false.
- * Entries may be renamed or removed while listing. */
+ * Entries may be renamed or removed while listing. After a failure, `each` may have seen only some
+ * of them. */
 MUST_USE enum status file_list(const char *path,
     bool (*each)(void *context, const char *name, bool is_directory), void *context);
 

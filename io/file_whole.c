@@ -16,6 +16,21 @@ static void join(char out[FILE_PATH_MAX], const char *path, const char *between,
     assert(length > 0 && length < FILE_PATH_MAX);
 }
 
+enum status file_exists_in(const char *directory, const char *name, bool *exists)
+{
+    char path[FILE_PATH_MAX];
+    *exists = false;
+    int length = snprintf(path, sizeof path, "%s/%s", directory, name);
+    return directory[0] != '\0' && length < FILE_PATH_MAX ? file_exists(path, exists) : STATUS_OK;
+}
+
+enum status file_list_if_present(const char *path,
+    bool (*each)(void *context, const char *name, bool is_directory), void *context)
+{
+    enum status status = file_list(path, each, context);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 enum status file_read_whole(const char *path, size_t limit_bytes, struct buffer *content)
 {
     struct file *file;
@@ -134,20 +149,28 @@ enum status file_sync_parent(const char *path)
 
 enum status file_make_path(const char *path)
 {
-    if (file_exists(path)) {
-        return file_make_directory(path);
+    bool exists;
+    enum status status = file_exists(path, &exists);
+    if (status != STATUS_OK || exists) {
+        return status == STATUS_OK ? file_make_directory(path) : status;
     }
     char parent[FILE_PATH_MAX];
     parent_of(parent, path);
-    enum status status = STATUS_OK;
-    if (!file_exists(parent)) {
+    status = file_exists(parent, &exists);
+    if (status == STATUS_OK && !exists) {
         status = file_make_path(parent);
     }
     if (status == STATUS_OK) {
         status = file_make_directory(path);
     }
-    if (status == STATUS_OK) {
-        status = file_sync_directory(parent);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    status = file_sync_directory(parent);
+    if (status != STATUS_OK) {
+        /* The next call would find the directory, and not sync its name. */
+        enum status removed = file_remove(path);
+        (void)removed; /* logged */
     }
     return status;
 }

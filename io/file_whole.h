@@ -12,6 +12,13 @@
 
 enum { FILE_PATH_MAX = 4096 };
 
+/* file_exists for DIRECTORY/NAME. Nothing exists under a path that is empty or too long. */
+MUST_USE enum status file_exists_in(const char *directory, const char *name, bool *exists);
+
+/* file_list, for which a missing directory is an empty one. */
+MUST_USE enum status file_list_if_present(const char *path,
+    bool (*each)(void *context, const char *name, bool is_directory), void *context);
+
 /* Appends the file's bytes to the buffer. STATUS_LIMIT when it is longer than `limit_bytes`. */
 MUST_USE enum status file_read_whole(const char *path, size_t limit_bytes, struct buffer *content);
 

@@ -277,5 +277,5 @@ const char *java_options_jaas_file(const struct java_property *properties, struc
         return path;
     }
     path = java_options_expand(properties, "${user.home}/.java.login.config", arena);
-    return path != NULL && access(path, F_OK) == 0 ? path : NULL;
+    return path != NULL && !config_file_is_absent(path) ? path : NULL;
 }

@@ -100,10 +100,7 @@ enum status checkpoint_write(const char *groups_directory, const struct checkpoi
     char path[FILE_PATH_MAX];
     assert(checkpoint->index <= INT64_MAX && checkpoint->term <= INT64_MAX);
     checkpoint_path(groups_directory, checkpoint->group, "", path);
-    enum status status = STATUS_OK;
-    if (!file_exists(path)) {
-        status = file_make_path(path);
-    }
+    enum status status = file_make_path(path);
     if (status == STATUS_OK) {
         char *text = checkpoint_text(checkpoint);
         checkpoint_path(groups_directory, checkpoint->group, "/checkpoint", path);
@@ -268,11 +265,9 @@ enum status checkpoint_remove(const char *groups_directory, uint64_t group)
 {
     char path[FILE_PATH_MAX];
     checkpoint_path(groups_directory, group, "", path);
-    if (!file_exists(groups_directory)) {
-        return STATUS_OK;
-    }
     enum status status = file_remove_tree(path);
-    return status == STATUS_OK ? file_sync_directory(groups_directory) : status;
+    status = status == STATUS_OK ? file_sync_directory(groups_directory) : status;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 void checkpoint_free(struct checkpoint *checkpoint)

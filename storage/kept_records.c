@@ -119,7 +119,7 @@ enum status kept_records_write(const char *groups_directory, const struct kept_r
     char beside[FILE_PATH_MAX];
     struct file *file = NULL;
     checkpoint_path(groups_directory, kept->group, "", path);
-    enum status status = file_exists(path) ? STATUS_OK : file_make_path(path);
+    enum status status = file_make_path(path);
     checkpoint_path(groups_directory, kept->group, "/records", path);
     checkpoint_path(groups_directory, kept->group, "/records.tmp", beside);
     if (status == STATUS_OK) {
@@ -214,10 +214,10 @@ enum status kept_records_read(const char *groups_directory, uint64_t group,
     struct block *block = NULL;
     *kept = (struct kept_records){.group = group};
     checkpoint_path(groups_directory, group, "/records", path);
-    if (!file_exists(path)) {
-        return STATUS_NOT_FOUND; /* as nearly always; nothing is logged */
-    }
     enum status status = read_block(path, &block);
+    if (status == STATUS_NOT_FOUND) {
+        return status; /* as nearly always; nothing is logged */
+    }
     if (status == STATUS_OK) {
         status = take(block, group, kept);
     }
@@ -239,10 +239,12 @@ enum status kept_records_remove(const char *groups_directory, uint64_t group)
 {
     char path[FILE_PATH_MAX];
     checkpoint_path(groups_directory, group, "/records", path);
-    if (!file_exists(path)) {
-        return STATUS_OK;
+    bool exists;
+    enum status status = file_exists(path, &exists);
+    if (status != STATUS_OK || !exists) {
+        return status;
     }
-    enum status status = file_remove(path);
+    status = file_remove(path);
     return status == STATUS_OK ? file_sync_parent(path) : status;
 }
 

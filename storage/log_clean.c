@@ -337,10 +337,12 @@ static enum status run_restart(struct log_job *job)
     struct restart *restart = container_of(job, struct restart, job);
     char path[FILE_PATH_MAX];
     struct file *file;
-    if (!file_exists(restart->directory)) {
-        return STATUS_OK; /* nothing was written */
+    bool is_written;
+    enum status status = file_exists(restart->directory, &is_written);
+    if (status != STATUS_OK || !is_written) {
+        return status;
     }
-    enum status status = sync_last(restart);
+    status = sync_last(restart);
     if (status == STATUS_OK) {
         log_file_path(restart->directory, restart->start_offset, LOG_FILE_LOG, path);
         status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
@@ -451,10 +453,16 @@ struct log_deletion {
     void *context;
 };
 
-/* The log could not be opened for that, or not at all. */
+/* The log could not be opened for that, or not at all. An unreadable log is deleted all the same:
+ * the metadata has given up its name, so the next start would remove it as stray with any id. */
 static bool is_anothers(const struct log_deletion *deletion)
 {
-    struct uuid found = log_dir_topic_id(deletion->directory);
+    struct uuid found;
+    if (log_dir_topic_id(deletion->directory, &found) != STATUS_OK) {
+        log_warn("log", "Cannot read the topic id of %s; deleting it as requested.",
+                 deletion->directory);
+        return false;
+    }
     return !uuid_is_zero(found) && !uuid_is_zero(deletion->topic_id)
         && !uuid_equal(found, deletion->topic_id);
 }

@@ -278,20 +278,26 @@ static void count_partition(void *context, const struct log_dir_partition *parti
  * would seem to be left over from deleted topics. */
 static enum status count_foreign(const char *path, int *count)
 {
+    bool is_own;
+    enum status status = file_exists_in(path, JOURNAL_NAME, &is_own);
+    if (status == STATUS_OK && !is_own) {
+        status = file_exists_in(path, OWNER_NAME, &is_own);
+    }
+    if (status != STATUS_OK || is_own) {
+        return status;
+    }
     struct log_dir dir = {.path = memory_copy_text(path)};
-    char owner[FILE_PATH_MAX];
-    inside(path, OWNER_NAME, owner);
-    enum status status = !file_exists(path) || log_dir_has_data(path) || file_exists(owner)
-                             ? STATUS_OK
-                             : log_dir_each_partition(&dir, count_partition, count);
+    status = log_dir_each_partition(&dir, count_partition, count);
     free(dir.path);
-    return status;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-bool log_dir_is_foreign(const char *path)
+enum status log_dir_is_foreign(const char *path, bool *is_foreign)
 {
     int count = 0;
-    return is_usable_path(path) && count_foreign(path, &count) == STATUS_OK && count > 0;
+    enum status status = is_usable_path(path) ? count_foreign(path, &count) : STATUS_OK;
+    *is_foreign = count > 0;
+    return status;
 }
 
 static enum status check_author(const char *path)
@@ -340,9 +346,11 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
     }
     if (status == STATUS_OK) {
         status = load_identity(dir, settings);
-        char mark[FILE_PATH_MAX];
-        inside(dir->path, INCOMPLETE_NAME, mark);
-        dir->is_incomplete = settings->has_peers && file_exists(mark);
+    }
+    if (status == STATUS_OK && settings->has_peers) {
+        bool is_marked;
+        status = file_exists_in(dir->path, INCOMPLETE_NAME, &is_marked);
+        dir->is_incomplete = is_marked;
     }
     if (status != STATUS_OK) {
         log_dir_close(dir);
@@ -352,24 +360,14 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
     return STATUS_OK;
 }
 
-bool log_dir_is_formatted(const char *path)
+enum status log_dir_inspect(const char *path, struct log_dir_state *state)
 {
-    char properties[FILE_PATH_MAX];
+    *state = (struct log_dir_state){0};
     if (!is_usable_path(path)) {
-        return false;
+        return STATUS_OK;
     }
-    inside(path, "meta.properties", properties);
-    return file_exists(properties);
-}
-
-bool log_dir_has_data(const char *path)
-{
-    char journal[FILE_PATH_MAX];
-    if (!is_usable_path(path)) {
-        return false;
-    }
-    inside(path, JOURNAL_NAME, journal);
-    return file_exists(journal);
+    enum status status = file_exists_in(path, "meta.properties", &state->is_formatted);
+    return status == STATUS_OK ? file_exists_in(path, JOURNAL_NAME, &state->has_data) : status;
 }
 
 enum status log_dir_read_owner(const char *path, struct uuid *owner)
@@ -380,8 +378,7 @@ enum status log_dir_read_owner(const char *path, struct uuid *owner)
         return STATUS_NOT_FOUND;
     }
     inside(path, OWNER_NAME, file);
-    enum status status =
-        file_exists(file) ? sealed_text_read(file, PROPERTIES_MAX, &text) : STATUS_NOT_FOUND;
+    enum status status = sealed_text_read(file, PROPERTIES_MAX, &text);
     if (status == STATUS_OK && (text.length < UUID_TEXT_LENGTH ||
         uuid_parse((struct view){text.data, UUID_TEXT_LENGTH}, owner) != STATUS_OK)) {
         status = STATUS_CORRUPT;
@@ -398,7 +395,9 @@ enum status log_dir_set_owner(struct log_dir *dir, struct uuid owner)
     inside(dir->path, OWNER_NAME, file);
     uuid_text(owner, line);
     line[UUID_TEXT_LENGTH] = '\n';
-    return file_exists(file) ? STATUS_OK : sealed_text_write(file, view_text(line));
+    bool exists;
+    enum status status = file_exists(file, &exists);
+    return status != STATUS_OK || exists ? status : sealed_text_write(file, view_text(line));
 }
 
 void log_dir_close(struct log_dir *dir)
@@ -487,17 +486,18 @@ static bool visit_file(void *context, const char *name, bool is_directory)
 }
 
 /* Whether there are records, or were to be: what else has such a name is somebody's own. */
-static bool holds_partition(const char *path, bool *is_empty)
+static enum status holds_partition(const char *path, bool *holds, bool *is_empty)
 {
-    char metadata[FILE_PATH_MAX];
     struct contents contents = {0};
-    inside(path, "partition.metadata", metadata);
     *is_empty = false;
-    if (file_exists(metadata)) {
-        return true;
+    enum status status = file_exists_in(path, "partition.metadata", holds);
+    if (status != STATUS_OK || *holds) {
+        return status;
     }
-    *is_empty = file_list(path, visit_file, &contents) == STATUS_OK && !contents.has_any;
-    return *is_empty || contents.has_log;
+    status = file_list(path, visit_file, &contents);
+    *is_empty = status == STATUS_OK && !contents.has_any;
+    *holds = *is_empty || contents.has_log;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 /* Splits TOPIC-PARTITION; false when the name is not one. */
@@ -518,23 +518,24 @@ static bool split_name(const char *name, char topic[TOPIC_NAME_MAX + 1], int32_t
     return true;
 }
 
-struct uuid log_dir_topic_id(const char *directory)
+enum status log_dir_topic_id(const char *directory, struct uuid *topic_id)
 {
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
-    struct uuid topic_id = {0};
+    *topic_id = (struct uuid){0};
     inside(directory, "partition.metadata", path);
-    if (file_read_whole(path, PROPERTIES_MAX, &bytes) == STATUS_OK) {
+    enum status status = file_read_whole(path, PROPERTIES_MAX, &bytes);
+    if (status == STATUS_OK) {
         char *text = view_copy_text(buffer_view(&bytes));
         char *value = property(text, "topic_id");
-        if (value != NULL && uuid_parse(view_text(value), &topic_id) != STATUS_OK) {
-            topic_id = (struct uuid){0};
+        if (value != NULL && uuid_parse(view_text(value), topic_id) != STATUS_OK) {
+            *topic_id = (struct uuid){0};
         }
         free(value);
         free(text);
     }
     buffer_free(&bytes);
-    return topic_id;
+    return status == STATUS_NOT_FOUND || status == STATUS_LIMIT ? STATUS_OK : status;
 }
 
 struct visit {
@@ -554,10 +555,13 @@ static bool visit_partition(void *context, const char *name, bool is_directory)
         return true;
     }
     inside(visit->dir->path, name, path);
-    if (holds_partition(path, &partition.is_empty)) {
-        partition.topic_id = log_dir_topic_id(path);
+    bool holds;
+    enum status status = holds_partition(path, &holds, &partition.is_empty);
+    if (status == STATUS_OK && holds) {
+        status = log_dir_topic_id(path, &partition.topic_id);
         visit->each(visit->context, &partition);
     }
+    visit->status = visit->status == STATUS_OK ? status : visit->status;
     return true;
 }
 
@@ -565,7 +569,8 @@ enum status log_dir_each_partition(struct log_dir *dir,
     void (*each)(void *context, const struct log_dir_partition *partition), void *context)
 {
     struct visit visit = {dir, each, context, STATUS_OK};
-    return file_list(dir->path, visit_partition, &visit);
+    enum status status = file_list(dir->path, visit_partition, &visit);
+    return status == STATUS_OK ? visit.status : status;
 }
 
 static bool is_unique_id(const char *text, size_t length)

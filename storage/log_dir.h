@@ -48,8 +48,13 @@ struct log_dir_settings {
  * belongs to another node or cluster, or meta.properties cannot be read. Else as io/file.h. */
 MUST_USE enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir **dir);
 
-/* Whether the path is a directory with meta.properties. */
-bool log_dir_is_formatted(const char *path);
+struct log_dir_state {
+    bool is_formatted; /* it has meta.properties */
+    bool has_data;     /* a broker ran with this as its metadata directory */
+};
+
+/* Looks at a directory, which may be missing, without opening it. */
+MUST_USE enum status log_dir_inspect(const char *path, struct log_dir_state *state);
 
 /* The id of the metadata directory that a secondary directory belongs to. STATUS_NOT_FOUND: it was
  * never used as one. */
@@ -58,16 +63,13 @@ MUST_USE enum status log_dir_read_owner(const char *path, struct uuid *owner);
 /* Records that id, unless there is one. Durable. */
 MUST_USE enum status log_dir_set_owner(struct log_dir *dir, struct uuid owner);
 
-/* Whether a broker ran with this as its metadata directory. */
-bool log_dir_has_data(const char *path);
-
 /* What log_dir_open says of an existing directory's owner, without opening it: STATUS_OK with its
  * identity, or with `identity` as it was when the directory is not formatted. */
 MUST_USE enum status log_dir_check(const struct log_dir_settings *wanted,
     struct log_dir_identity *identity);
 
 /* Whether the directory holds partitions that another broker, such as Kafka, wrote. */
-bool log_dir_is_foreign(const char *path);
+MUST_USE enum status log_dir_is_foreign(const char *path, bool *is_foreign);
 
 /* Reads the identity of a directory without opening it; `identity` stays as it was when the
  * directory is not formatted. STATUS_INVALID, logged, when it is foreign or cannot be parsed. */
@@ -101,7 +103,7 @@ MUST_USE enum status log_dir_change_cluster(struct log_dir *dir, const char *clu
 struct log_dir_partition {
     const char *topic; /* valid during the call */
     int32_t partition;
-    struct uuid topic_id; /* from partition.metadata; zero when it has none */
+    struct uuid topic_id; /* from partition.metadata; zero when it is unknown */
     bool is_empty;       /* nothing was written yet, not even whose it is */
 };
 
@@ -109,11 +111,12 @@ struct log_dir_partition {
  * logs an error if not. A file without a version has version 0, as in Kafka. */
 bool log_dir_check_version(const char *path, const char *text, int32_t max_version);
 
-/* The topic id in the partition.metadata of a partition's directory; zero when there is none, or it
- * cannot be read. */
-struct uuid log_dir_topic_id(const char *directory);
+/* The topic id in the partition.metadata of a partition's directory; zero when the file is missing
+ * or invalid. */
+MUST_USE enum status log_dir_topic_id(const char *directory, struct uuid *topic_id);
 
-/* Calls `each` for every partition directory that is not being deleted. */
+/* Calls `each` for every partition directory that is not being deleted. It goes on after one that
+ * cannot be read, and returns that error. */
 MUST_USE enum status log_dir_each_partition(struct log_dir *dir,
     void (*each)(void *context, const struct log_dir_partition *partition), void *context);
 

@@ -254,8 +254,10 @@ static enum status stat_segment(const char *path, struct log_segment *segment)
     struct file *file;
     enum status status = file_open(path, FILE_READ, &file);
     if (status == STATUS_OK) {
-        status = file_size(file, &segment->size_bytes);
+        uint64_t size_bytes = 0;
+        status = file_size(file, &size_bytes);
         status = status == STATUS_OK ? file_modified_ms(file, &segment->touched_ms) : status;
+        segment->size_bytes = status == STATUS_OK ? size_bytes : 0; /* as the log counts it */
         file_unref(file);
     }
     return status;
@@ -282,7 +284,7 @@ static enum status load_segments(struct partition_log *log, const struct listing
     return STATUS_OK;
 }
 
-static void remove_segment_files(const struct listing *listing, int64_t base_offset)
+static enum status remove_segment_files(const struct listing *listing, int64_t base_offset)
 {
     enum log_file_kind kinds[] = {LOG_FILE_LOG, LOG_FILE_INDEX, LOG_FILE_TIME_INDEX,
         LOG_FILE_TXN_INDEX};
@@ -290,21 +292,20 @@ static void remove_segment_files(const struct listing *listing, int64_t base_off
         char path[FILE_PATH_MAX];
         log_file_path(listing->directory, base_offset, kinds[i], path);
         enum status status = file_remove(path);
-        (void)status; /* logged; an empty segment does no harm */
+        if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+            return status;
+        }
     }
+    return STATUS_OK;
 }
 
-/* Takes segments from `keep` on out of memory; with `files`, off the disk too. */
-static void drop_behind(struct partition_log *log, const struct listing *listing, size_t keep,
-    bool files)
+/* Takes segments from `keep` on out of memory. */
+static void drop_behind(struct partition_log *log, size_t keep)
 {
     struct log_content *content = log->content;
     while (content->segment_count > keep) {
         struct log_segment *segment = content->segments[--content->segment_count];
         content->size_bytes -= segment->size_bytes;
-        if (files) {
-            remove_segment_files(listing, segment->base_offset);
-        }
         log_segment_free(log->shard, segment);
     }
 }
@@ -316,8 +317,12 @@ static enum status remove_behind(struct partition_log *log, const struct listing
     if (log->content->segment_count <= keep) {
         return STATUS_OK;
     }
-    drop_behind(log, listing, keep, true);
-    return file_sync_directory(listing->directory);
+    enum status status = STATUS_OK;
+    for (size_t i = log->content->segment_count; i > keep && status == STATUS_OK; i--) {
+        status = remove_segment_files(listing, log->content->segments[i - 1]->base_offset);
+    }
+    drop_behind(log, keep);
+    return status == STATUS_OK ? file_sync_directory(listing->directory) : status;
 }
 
 /* Whether the segments end with the empty one that a log makes which starts anew, and those before
@@ -379,7 +384,7 @@ static enum status stop_behind(struct log_recover *recover, const struct listing
     size_t number, enum log_recover_case result)
 {
     if (result == LOG_RECOVER_LOST || result == LOG_RECOVER_CORRUPT) {
-        drop_behind(recover->log, listing, number + 1, false);
+        drop_behind(recover->log, number + 1);
         return STATUS_OK;
     }
     return remove_behind(recover->log, listing, number + 1);
@@ -414,7 +419,7 @@ static enum status recover_segments(struct log_recover *recover, const struct li
             return remove_behind(recover->log, listing, i + 1);
         }
         if (note_gap(recover, i, recover->expected)) {
-            drop_behind(recover->log, listing, i + 1, false);
+            drop_behind(recover->log, i + 1);
             return STATUS_OK;
         }
     }
@@ -656,10 +661,7 @@ static enum status try_load(struct partition_log *log, const struct log_recovery
 {
     struct listing listing = {.rebuilds_producers = rebuilds_producers};
     log_directory_path(&log->identity, listing.directory);
-    enum status status = STATUS_OK;
-    if (file_exists(listing.directory)) {
-        status = file_list(listing.directory, list_entry, &listing);
-    }
+    enum status status = file_list_if_present(listing.directory, list_entry, &listing);
     if (status == STATUS_OK && listing.has_swap) {
         status = cleaned_segment_recover(listing.directory);
         listing.segments.count = 0;
@@ -730,16 +732,13 @@ enum status partition_log_cut_damage(struct partition_log *log)
     struct log_recovery recovery = {content->damage.offset, log->start_offset};
     struct listing listing = {0};
     log_directory_path(&log->identity, listing.directory);
-    enum status status = STATUS_OK;
-    if (file_exists(listing.directory)) {
-        status = file_list(listing.directory, list_entry, &listing);
-    }
+    enum status status = file_list_if_present(listing.directory, list_entry, &listing);
     log_warn("log", "Truncating the corrupt log of %s-%d to offset %" PRId64 ", to restore the "
              "rest from the journal or the leader.", log->identity.topic,
              (int)log->identity.partition, recovery.next_offset);
     for (size_t i = 0; i < listing.segments.count && status == STATUS_OK; i++) {
         if (listing.segments.values[i] >= recovery.next_offset) {
-            remove_segment_files(&listing, listing.segments.values[i]);
+            status = remove_segment_files(&listing, listing.segments.values[i]);
         }
     }
     free_listing(&listing);

@@ -564,17 +564,19 @@ uint64_t partition_log_bytes_above(const struct partition_log *log, int64_t offs
     return bytes;
 }
 
-bool partition_log_has_subdirectory(const struct partition_log *log, const char *name)
+enum status partition_log_has_subdirectory(const struct partition_log *log, const char *name,
+    bool *exists)
 {
     char path[FILE_PATH_MAX];
     struct log_identity nested = log->identity;
     assert(name != NULL && nested.subdirectory == NULL);
     if (!log->has_subdirectories) {
-        return false;
+        *exists = false;
+        return STATUS_OK;
     }
     nested.subdirectory = name;
     log_directory_path(&nested, path);
-    return file_exists(path);
+    return file_exists(path, exists);
 }
 
 uint64_t partition_log_position(const struct partition_log *log)

@@ -131,7 +131,8 @@ void log_deletion_begin_batch(struct log_deletion *const *deletions, size_t coun
 MUST_USE enum status log_subdirectory_remove(const struct log_identity *identity);
 
 /* Whether the log's directory had subdirectories when it was opened, and has this one. */
-bool partition_log_has_subdirectory(const struct partition_log *log, const char *name);
+MUST_USE enum status partition_log_has_subdirectory(const struct partition_log *log,
+    const char *name, bool *exists);
 
 /* Takes other settings from now on. */
 void partition_log_configure(struct partition_log *log, const struct log_settings *settings);

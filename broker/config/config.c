@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -249,7 +248,7 @@ static enum status check_literal_directories(struct config *config, struct view 
         struct view file =
             arena_format(&config->arena, "%.*s/meta.properties", VIEW_PRINT(paths[i]));
         if (file.data != NULL && strstr((const char *)file.data, "${") != NULL &&
-            access((const char *)file.data, F_OK) == 0) {
+            !config_file_is_absent((const char *)file.data)) {
             *why = arena_format(&config->arena, "a directory literally named %.*s holds data; move "
                                 "it to the path that the reference stands for",
                                 VIEW_PRINT(paths[i]));

@@ -5,9 +5,9 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/properties.h"
+#include "io/config_file.h"
 #include "security/setting.h"
 
 enum kind {
@@ -66,7 +66,7 @@ static bool exists_literally(struct view paths)
     bool found = false;
     for (struct view item; !found && setting_take_item(&paths, ',', &item);) {
         char *path = view_copy_text(item);
-        found = strchr(path, '\\') != NULL && access(path, F_OK) == 0;
+        found = strchr(path, '\\') != NULL && !config_file_is_absent(path);
         free(path);
     }
     return found;

@@ -20,7 +20,7 @@ static void path_of(const struct broker *broker, char path[FILE_PATH_MAX])
     (void)length;
 }
 
-static struct uuid read_known(const struct broker *broker)
+static enum status read_known(const struct broker *broker)
 {
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
@@ -31,11 +31,15 @@ static struct uuid read_known(const struct broker *broker)
         status = uuid_parse(buffer_view(&bytes), &directory);
     }
     buffer_free(&bytes);
+    if (status == STATUS_IO || status == STATUS_NO_FILES) {
+        return status;
+    }
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
         log_warn("cluster", "Cannot read %s: %s. The directory id of the only voter is unknown "
                  "until it connects.", path, status_text(status));
     }
-    return status == STATUS_OK ? directory : (struct uuid){0};
+    broker->only_voter->directory = status == STATUS_OK ? directory : (struct uuid){0};
+    return STATUS_OK;
 }
 
 static void keep(const struct broker *broker, struct uuid directory)
@@ -50,11 +54,11 @@ static void keep(const struct broker *broker, struct uuid directory)
     }
 }
 
-void only_voter_open(struct broker *broker)
+enum status only_voter_open(struct broker *broker)
 {
     assert(broker->log_dir != NULL);
     pthread_mutex_init(&broker->only_voter->lock, NULL);
-    broker->only_voter->directory = read_known(broker);
+    return read_known(broker);
 }
 
 bool only_voter_is_known(struct broker *broker, int32_t node, struct uuid directory)

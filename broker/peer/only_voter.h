@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/status.h"
 #include "base/uuid.h"
 
 struct broker;
@@ -28,7 +29,7 @@ struct only_voter {
 };
 
 /* Reads what is known. Before the shards run; the data directory is open. */
-void only_voter_open(struct broker *broker);
+MUST_USE enum status only_voter_open(struct broker *broker);
 
 /* The node says at hello that this is its directory. False when it is the only voter, and this node
  * knows it by another one. Blocks at the first meeting. Any thread. */

@@ -9,7 +9,6 @@
 #include "base/log.h"
 #include "broker/config/endpoint.h"
 #include "broker/node.h"
-#include "broker/peer/only_voter.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/quorum_file.h"
@@ -95,12 +94,12 @@ bool cluster_asks_others(const struct config *config, const struct listeners *li
 
 /* A node whose bootstrap servers are itself alone, and that was not formatted as the first one of a
  * cluster, stands alone: nobody could be meant. */
-static bool has_quorum_elsewhere(const struct broker *broker)
+static bool has_quorum_elsewhere(const struct broker *broker, bool has_quorum_file)
 {
     uint32_t count;
     config_list(broker->config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS, &count);
     return cluster_asks_others(broker->config, &broker->listeners) ||
-           (count > 0 && quorum_file_exists(broker->data_path));
+           (count > 0 && has_quorum_file);
 }
 
 bool cluster_may_be_joined(const struct broker *broker)
@@ -115,14 +114,16 @@ static enum status keep_itself(const struct broker *broker)
 {
     const struct quorum_list self = {broker->voters, broker->voter_count};
     assert(cluster_may_be_joined(broker));
-    return quorum_file_exists(broker->data_path) ? STATUS_OK
-                                                 : quorum_file_write(broker->data_path, self, self);
+    bool exists;
+    enum status status = quorum_file_exists(broker->data_path, &exists);
+    return status != STATUS_OK || exists ? status
+                                         : quorum_file_write(broker->data_path, self, self);
 }
 
-static bool has_brokers_around(const struct broker *broker)
+static bool has_brokers_around(const struct broker *broker, bool has_quorum_file)
 {
     assert(cluster_may_be_joined(broker));
-    return !config_has_role(broker->config, "broker") || quorum_file_exists(broker->data_path);
+    return !config_has_role(broker->config, "broker") || has_quorum_file;
 }
 
 bool cluster_is_joined(const struct broker *broker)
@@ -260,9 +261,14 @@ enum status cluster_read_voters(struct broker *broker)
         log_error("config", "%.*s.", VIEW_PRINT(why));
         return status;
     }
-    broker->in_cluster = cluster_may_be_joined(broker) ? has_brokers_around(broker)
+    bool has_file;
+    status = quorum_file_exists(broker->data_path, &has_file);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    broker->in_cluster = cluster_may_be_joined(broker) ? has_brokers_around(broker, has_file)
                                                        : broker->voter_count > 0;
-    broker->changes_voters = broker->voter_count == 0 && has_quorum_elsewhere(broker);
+    broker->changes_voters = broker->voter_count == 0 && has_quorum_elsewhere(broker, has_file);
     const char *wrong = broker->in_cluster ? check_voters(broker) : NULL;
     broker->in_cluster |= broker->changes_voters;
     wrong = wrong != NULL ? wrong : check_roles(broker);
@@ -320,7 +326,6 @@ void cluster_open_links(struct broker *broker)
     assert(broker->cluster_id != NULL);
     *broker->own_place = own_place(broker);
     *broker->meeting_places = meeting_places(broker);
-    only_voter_open(broker);
     if (config_has_role(broker->config, "controller")) {
         broker->controller_directory = log_dir_identity(broker->log_dir)->directory_id;
     }

@@ -11,21 +11,28 @@
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 
-enum history history_of(const struct log_dir *dir)
+/* A checkpoint that is missing or invalid is not an error here. */
+static enum status read_error_of(enum status status)
+{
+    return status == STATUS_IO || status == STATUS_NO_FILES ? status : STATUS_OK;
+}
+
+enum status history_of(const struct log_dir *dir, enum history *history)
 {
     struct checkpoint checkpoint;
-    assert(dir != NULL);
-    if (!log_dir_has_data(log_dir_path(dir))) {
-        return HISTORY_NONE;
+    struct log_dir_state state;
+    enum status status = log_dir_inspect(log_dir_path(dir), &state);
+    *history = state.has_data ? HISTORY_UNTOLD : HISTORY_NONE;
+    if (status != STATUS_OK || !state.has_data) {
+        return status;
     }
-    enum status status =
-        checkpoint_read(log_dir_groups_path(dir), METADATA_GROUP_ID, &checkpoint);
+    status = checkpoint_read(log_dir_groups_path(dir), METADATA_GROUP_ID, &checkpoint);
     if (status != STATUS_OK) {
-        return HISTORY_UNTOLD;
+        return read_error_of(status);
     }
-    enum history history = checkpoint.member_count == 0 ? HISTORY_ALONE : HISTORY_MEMBER;
+    *history = checkpoint.member_count == 0 ? HISTORY_ALONE : HISTORY_MEMBER;
     checkpoint_free(&checkpoint);
-    return history;
+    return STATUS_OK;
 }
 
 enum status history_check(const struct broker *broker)
@@ -33,10 +40,16 @@ enum status history_check(const struct broker *broker)
     const char *path = log_dir_path(broker->log_dir);
     bool votes_alone = broker->voter_count == 1 && broker->voters[0].node_id == broker->node_id;
     assert(broker->cluster_id != NULL);
-    if (!broker->in_cluster || votes_alone || quorum_file_exists(path)) {
+    if (!broker->in_cluster || votes_alone) {
         return STATUS_OK;
     }
-    bool was_alone = history_of(broker->log_dir) == HISTORY_ALONE;
+    bool has_file;
+    enum history history = HISTORY_MEMBER;
+    enum status status = quorum_file_exists(path, &has_file);
+    if (status == STATUS_OK && !has_file) {
+        status = history_of(broker->log_dir, &history);
+    }
+    bool was_alone = history == HISTORY_ALONE;
     if (was_alone) {
         log_error("cluster", "%s has the data of a broker in single-node mode, which the other "
                   "nodes lack. To make it the first node of a cluster, set "
@@ -45,24 +58,24 @@ enum status history_check(const struct broker *broker)
                   "properties, and start the others with empty directories (docs/quorum.md, "
                   "From one broker to a cluster).", path, broker->cluster_id);
     }
-    return was_alone ? STATUS_INVALID : STATUS_OK;
+    return was_alone ? STATUS_INVALID : status;
 }
 
 /* Whether it voted on metadata, by its last checkpoint. */
-static bool has_voted(const struct broker *broker)
+static enum status has_voted(const struct broker *broker, bool *found)
 {
     struct checkpoint checkpoint;
-    bool found = false;
-    if (checkpoint_read(log_dir_groups_path(broker->log_dir), METADATA_GROUP_ID, &checkpoint) !=
-        STATUS_OK) {
-        return false;
+    enum status status =
+        checkpoint_read(log_dir_groups_path(broker->log_dir), METADATA_GROUP_ID, &checkpoint);
+    if (status != STATUS_OK) {
+        return read_error_of(status);
     }
     for (size_t i = 0; i < checkpoint.member_count; i++) {
         const struct checkpoint_member *member = &checkpoint.members[i];
-        found |= member->id == broker->node_id && (member->flags & RAFT_VOTER) != 0;
+        *found |= member->id == broker->node_id && (member->flags & RAFT_VOTER) != 0;
     }
     checkpoint_free(&checkpoint);
-    return found;
+    return STATUS_OK;
 }
 
 enum status history_fits(const struct broker *broker, struct quorum_list found)
@@ -72,8 +85,10 @@ enum status history_fits(const struct broker *broker, struct quorum_list found)
     for (int i = 0; i < found.count; i++) {
         votes |= found.voters[i].node_id == broker->node_id;
     }
-    if (votes || !has_voted(broker)) {
-        return STATUS_OK;
+    bool was_voter = false;
+    enum status status = votes ? STATUS_OK : has_voted(broker, &was_voter);
+    if (!was_voter) {
+        return status;
     }
     log_error("cluster", "%s has the data of a voter of a static quorum, but the quorum at "
               "controller.quorum.bootstrap.servers does not list this node, so it has a different "

@@ -17,7 +17,8 @@ enum history {
     HISTORY_UNTOLD,             /* it was killed so soon that no checkpoint says which */
 };
 
-enum history history_of(const struct log_dir *dir);
+/* Fails if the directory or its checkpoint cannot be read. */
+MUST_USE enum status history_of(const struct log_dir *dir, enum history *history);
 
 /* At the start of a node among others, with its data directory open: STATUS_INVALID, with a line in
  * the log that says what to do, when the broker of this directory stood alone until now. */

@@ -12,6 +12,7 @@
 #include "broker/peer/histories.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/recovery/unread.h"
 #include "io/file_whole.h"
 #include "messages/errors.h"
 #include "protocol/crc32c.h"
@@ -60,7 +61,7 @@ static void path_of(const struct history_guard *guard, char path[FILE_PATH_MAX])
     assert(length > 0 && length < FILE_PATH_MAX);
 }
 
-static void read_file(struct history_guard *guard)
+static void read_file(struct history_guard *guard, struct group *group)
 {
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
@@ -71,6 +72,9 @@ static void read_file(struct history_guard *guard)
         guard->stored =
             (struct history_mark){0, (int64_t)load_be64(bytes.data), load_be32(bytes.data + 8)};
         histories_set_first(guard->broker->histories, guard->stored);
+    } else if (status == STATUS_IO || status == STATUS_NO_FILES) {
+        guard->retry_ms = UINT64_MAX; /* the file stays as it is until the node has restarted */
+        unread_metadata(group, status);
     } else if (status != STATUS_NOT_FOUND) {
         log_warn("cluster", "Cannot read %s: %s. It is rebuilt from the metadata log.", path,
                  status_text(status == STATUS_OK ? STATUS_CORRUPT : status));
@@ -174,7 +178,7 @@ void history_guard_update(struct history_guard *guard, struct group *group)
 void history_guard_open(struct history_guard *guard, struct group *group)
 {
     if (guard != NULL) {
-        read_file(guard);
+        read_file(guard, group);
         history_guard_update(guard, group);
         read_raft_log(guard, group->raft);
         histories_set_loaded(guard->broker->histories);

@@ -22,11 +22,9 @@ static void path_of(const char *directory, char path[FILE_PATH_MAX])
     assert(length > 0 && length < FILE_PATH_MAX);
 }
 
-bool quorum_file_exists(const char *directory)
+enum status quorum_file_exists(const char *directory, bool *exists)
 {
-    char path[FILE_PATH_MAX];
-    path_of(directory, path);
-    return file_exists(path);
+    return file_exists_in(directory, QUORUM_FILE, exists);
 }
 
 /* The rest of the line that begins so; the null view without one. */

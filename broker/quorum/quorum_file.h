@@ -25,7 +25,7 @@ struct quorum_list {
 };
 
 /* Whether the data directory has one: the node was formatted as the first, or found others. */
-bool quorum_file_exists(const char *directory);
+MUST_USE enum status quorum_file_exists(const char *directory, bool *exists);
 
 /* Reads both lists into the arena. STATUS_NOT_FOUND without a file, STATUS_CORRUPT when it cannot
  * be read. */

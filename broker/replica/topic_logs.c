@@ -197,13 +197,16 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
                                                     &partition->log, damage);
 }
 
-bool topic_log_exists(const struct partition *owner, int role, const struct checkpoint *checkpoint)
+enum status topic_log_exists(const struct partition *owner, int role,
+                             const struct checkpoint *checkpoint, bool *exists)
 {
     int32_t number = owner->number | role << 24;
     assert(owner->log != NULL && role != LOG_RECORDS);
-    return owner->group->topic != NULL &&
-           (checkpoint_find(checkpoint, topic_log_id(owner->group), number) != NULL ||
-            partition_log_has_subdirectory(owner->log, delay_log_name(number)));
+    bool has_topic = owner->group->topic != NULL;
+    *exists = has_topic && checkpoint_find(checkpoint, topic_log_id(owner->group), number) != NULL;
+    return has_topic && !*exists
+               ? partition_log_has_subdirectory(owner->log, delay_log_name(number), exists)
+               : STATUS_OK;
 }
 
 size_t topic_log_count(const struct group *group)

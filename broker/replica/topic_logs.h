@@ -42,6 +42,7 @@ size_t topic_log_checkpoint_partitions(const struct group *group,
                                        struct checkpoint_partition **partitions);
 
 /* At startup: whether the checkpoint or the disk has the partition's log of this role. */
-bool topic_log_exists(const struct partition *owner, int role, const struct checkpoint *checkpoint);
+MUST_USE enum status topic_log_exists(const struct partition *owner, int role,
+                                      const struct checkpoint *checkpoint, bool *exists);
 
 #endif

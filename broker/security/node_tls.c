@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -14,6 +13,7 @@
 #include "broker/config/process_settings.h"
 #include "broker/config/value.h"
 #include "broker/security/dynamic_stores.h"
+#include "io/config_file.h"
 
 struct entry {
     struct tls_use use;
@@ -91,7 +91,7 @@ static void use_java_trust_store(const struct config *config, struct tls_setting
         is_set(settings[TLS_TRUSTSTORE_CERTIFICATES])) {
         return;
     }
-    if (access(path, F_OK) != 0) {
+    if (config_file_is_absent(path)) {
         log_warn("security", "-D%s: %s does not exist, so the system's authorities are trusted.",
                  JAVA_TRUST_STORE, path);
         return;

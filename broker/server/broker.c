@@ -352,10 +352,10 @@ static enum status open_directory(struct broker *broker)
     }
     if (status == STATUS_OK) {
         broker->cluster_id = log_dir_identity(broker->log_dir)->cluster_id;
-        data_dirs_begin(broker);
-        status = node_level_open(broker);
+        status = data_dirs_begin(broker);
     }
-    return status;
+    status = status == STATUS_OK ? node_level_open(broker) : status;
+    return status == STATUS_OK ? only_voter_open(broker) : status;
 }
 
 struct journal_settings broker_journal_settings(const struct config *config, const char *directory,

@@ -85,9 +85,13 @@ enum status cluster_id_find(struct broker *broker, const char *path, const char 
 {
     *id = config_string(broker->config, CONFIG_CLUSTER_ID);
     bool is_set = *id != NULL && (*id)[0] != '\0';
-    if (is_set || !broker->in_cluster || log_dir_is_formatted(path) ||
-        cluster_may_be_joined(broker)) {
+    if (is_set || !broker->in_cluster || cluster_may_be_joined(broker)) {
         return STATUS_OK;
+    }
+    struct log_dir_state state;
+    enum status status = log_dir_inspect(path, &state);
+    if (status != STATUS_OK || state.is_formatted) {
+        return status;
     }
     if (!config_has_role(broker->config, "controller")) {
         return learn(broker, id);

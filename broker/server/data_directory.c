@@ -8,30 +8,36 @@
 #include "base/log.h"
 #include "broker/data_dir.h"
 #include "broker/quorum/quorum_file.h"
+#include "io/file_whole.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 
 /* The more there is in a directory, the higher. */
 enum worth { WORTH_NOTHING, WORTH_FORMATTED, WORTH_VOTERS, WORTH_DATA };
 
-static enum worth worth_of(const char *path)
+static enum status worth_of(const char *path, enum worth *worth)
 {
-    if (log_dir_has_data(path)) {
-        return WORTH_DATA;
+    struct log_dir_state state;
+    bool has_voters = false;
+    enum status status = log_dir_inspect(path, &state);
+    if (status == STATUS_OK && state.is_formatted && !state.has_data) {
+        status = quorum_file_exists(path, &has_voters);
     }
-    if (!log_dir_is_formatted(path)) {
-        return WORTH_NOTHING;
-    }
-    return quorum_file_exists(path) ? WORTH_VOTERS : WORTH_FORMATTED;
+    *worth = state.has_data       ? WORTH_DATA
+             : has_voters         ? WORTH_VOTERS
+             : state.is_formatted ? WORTH_FORMATTED
+                                  : WORTH_NOTHING;
+    return status;
 }
 
 /* Without its metadata directory, all data in a secondary directory would look stray. */
 static enum status check_owner(const char *path, struct uuid owner, const char *chosen)
 {
     struct log_dir_identity identity = {0};
+    bool has_table = false;
     enum status status = log_dir_read(chosen, &identity);
-    if (status == STATUS_OK &&
-        (!uuid_equal(owner, identity.directory_id) || !dir_table_exists(chosen))) {
+    status = status == STATUS_OK ? file_exists_in(chosen, DIR_TABLE_NAME, &has_table) : status;
+    if (status == STATUS_OK && (!uuid_equal(owner, identity.directory_id) || !has_table)) {
         char id[UUID_TEXT_LENGTH + 1];
         uuid_text(owner, id);
         log_error("storage", "%s belongs with the metadata directory %s, which is not in log.dirs "
@@ -53,7 +59,10 @@ static enum status check_other(const struct log_dir_settings *wanted, const char
         return check_owner(wanted->path, owner, chosen);
     }
     status = status == STATUS_NOT_FOUND ? log_dir_check(wanted, &identity) : status;
-    if (status != STATUS_INVALID && log_dir_has_data(wanted->path)) {
+    struct log_dir_state state;
+    enum status inspected = log_dir_inspect(wanted->path, &state);
+    status = status == STATUS_OK ? inspected : status;
+    if (status != STATUS_INVALID && state.has_data) {
         log_error("storage", "%s and %s both have data of this broker, each with a metadata log. "
                   "Name only one of them in log.dirs.", chosen, wanted->path);
         return STATUS_INVALID;
@@ -63,7 +72,8 @@ static enum status check_other(const struct log_dir_settings *wanted, const char
     }
     log_error("storage", "Cannot read the identity of %s: %s. Check the disk.", wanted->path,
               status_text(status));
-    return log_dir_has_data(chosen) ? STATUS_OK : status;
+    inspected = log_dir_inspect(chosen, &state);
+    return inspected == STATUS_OK && state.has_data ? STATUS_OK : status;
 }
 
 static enum status check_all(const struct config *config, const char *cluster_id,
@@ -76,9 +86,11 @@ static enum status check_all(const struct config *config, const char *cluster_id
         .path = chosen, .node_id = config_int(config, CONFIG_NODE_ID), .cluster_id = cluster_id};
     struct uuid owner = {0};
     enum status status = count > 1 ? log_dir_check(&wanted, &identity) : STATUS_OK;
-    if (status == STATUS_OK && log_dir_read_owner(chosen, &owner) != STATUS_NOT_FOUND) {
+    status = status == STATUS_OK ? log_dir_read_owner(chosen, &owner) : status;
+    if (status == STATUS_OK || status == STATUS_CORRUPT) {
         status = check_owner(chosen, owner, chosen);
     }
+    status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
     wanted.cluster_id = identity.cluster_id[0] != '\0' ? identity.cluster_id : cluster_id;
     for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
         char *path = view_copy_text(paths[i]);
@@ -95,6 +107,7 @@ enum status data_directory_choose(const struct config *config, const char *clust
     uint32_t count;
     const struct view *paths = config_data_directories(config, &count);
     enum worth most = WORTH_NOTHING;
+    enum status failure = STATUS_OK;
     assert(count > 0);
     *place = 0;
     if (count > DATA_DIRS_MAX) {
@@ -103,10 +116,15 @@ enum status data_directory_choose(const struct config *config, const char *clust
     }
     for (uint32_t i = 0; i < count && count > 1; i++) {
         char *path = view_copy_text(paths[i]);
-        enum worth worth = worth_of(path);
+        enum worth worth;
+        enum status status = worth_of(path, &worth);
+        failure = status != STATUS_OK ? status : failure;
         *place = worth > most ? i : *place;
         most = worth > most ? worth : most;
         free(path);
+    }
+    if (failure != STATUS_OK && most != WORTH_DATA) {
+        return failure; /* the unreadable directory may have the metadata log */
     }
     char *chosen = view_copy_text(paths[*place]);
     enum status status = check_all(config, cluster_id, chosen);

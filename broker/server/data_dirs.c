@@ -37,23 +37,21 @@ static void note_opened(struct data_dir *dir)
     dir->disk_space = disk_space_new(dir->path, (uint64_t)reserve_bytes);
 }
 
-static bool needs_table(const struct broker *broker)
-{
-    uint32_t count;
-    config_data_directories(broker->config, &count);
-    return count > 1 || dir_table_exists(broker->data_path);
-}
-
-void data_dirs_begin(struct broker *broker)
+enum status data_dirs_begin(struct broker *broker)
 {
     assert(broker->dirs == NULL);
-    server_of(broker)->has_several_dirs = needs_table(broker);
+    uint32_t count;
+    bool has_table;
+    config_data_directories(broker->config, &count);
+    enum status status = file_exists_in(broker->data_path, DIR_TABLE_NAME, &has_table);
+    server_of(broker)->has_several_dirs = count > 1 || has_table;
     broker->dirs = memory_new_zero(server_of(broker)->has_several_dirs ? DIR_TABLE_MAX_DIRS : 1,
                                    sizeof *broker->dirs);
     struct data_dir *dir = add_dir(broker, view_text(broker->data_path));
     dir->is_listed = true;
     dir->log_dir = broker->log_dir;
     note_opened(dir);
+    return status;
 }
 
 static void set_offline(struct data_dir *dir, enum status status, const char *reason)
@@ -92,8 +90,12 @@ static enum status identify(struct data_dir *dir)
     struct log_dir_identity identity = {0};
     struct uuid owner;
     assert(uuid_is_zero(dir->id));
-    enum status status = log_dir_read_owner(dir->path, &owner);
-    if (status == STATUS_OK && !log_dir_is_formatted(dir->path)) {
+    struct log_dir_state state;
+    enum status status = log_dir_inspect(dir->path, &state);
+    status = status == STATUS_OK ? log_dir_read_owner(dir->path, &owner) : status;
+    bool is_foreign = status == STATUS_OK ? !uuid_equal(owner, dir->broker->dirs[METADATA_DIR].id)
+                                          : state.has_data;
+    if (status == STATUS_OK && !state.is_formatted) {
         set_offline(dir, STATUS_CORRUPT, "it has lost its meta.properties");
         return STATUS_OK;
     }
@@ -111,6 +113,11 @@ static enum status identify(struct data_dir *dir)
                   "one is a copy. Name only one of them in log.dirs.",
                   twin->path, dir->path);
         return STATUS_INVALID;
+    }
+    /* data_directory_choose rejects such a directory, unless it could not read it. */
+    if (is_foreign) {
+        set_offline(dir, STATUS_INVALID, "it belongs with another metadata log");
+        return STATUS_OK;
     }
     dir->id = identity.directory_id;
     return STATUS_OK;
@@ -249,16 +256,19 @@ static void open_secondary_journal(struct data_dir *dir)
 {
     const struct broker *broker = dir->broker;
     const char *groups_path = log_dir_groups_path(dir->log_dir);
-    if (dir_table_count(broker->dir_table, dir->index) > 0 &&
-        !file_exists(log_dir_journal_path(dir->log_dir))) {
+    bool has_journal;
+    enum status status = file_exists(log_dir_journal_path(dir->log_dir), &has_journal);
+    if (status == STATUS_OK && !has_journal && dir_table_count(broker->dir_table, dir->index) > 0) {
         set_offline(dir, STATUS_CORRUPT, "it has lost its journal");
         return;
     }
-    enum status status = log_dir_set_owner(dir->log_dir, broker->dirs[METADATA_DIR].id);
+    if (status == STATUS_OK) {
+        status = log_dir_set_owner(dir->log_dir, broker->dirs[METADATA_DIR].id);
+    }
     status = status == STATUS_OK ? replica_copy_remove_all(dir->path) : status;
     status = status == STATUS_OK ? open_journal(dir) : status;
-    if (status == STATUS_OK && dir->boot->groups == NULL && file_exists(groups_path)) {
-        status = file_list(groups_path, note_checkpoint, dir);
+    if (status == STATUS_OK && dir->boot->groups == NULL) {
+        status = file_list_if_present(groups_path, note_checkpoint, dir);
     }
     if (status != STATUS_OK) {
         if (dir->journal != NULL) {

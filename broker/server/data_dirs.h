@@ -7,7 +7,7 @@
 struct broker;
 
 /* After broker->log_dir is open: makes it the metadata directory. */
-void data_dirs_begin(struct broker *broker);
+MUST_USE enum status data_dirs_begin(struct broker *broker);
 
 /* Opens the secondary directories and replays all journals. A secondary directory that cannot be
  * opened is offline, which is no failure. A failure is logged. */

@@ -164,6 +164,14 @@ static bool takes_writes(const struct data_dir *dir)
     return status == STATUS_OK;
 }
 
+/* A mount point without its disk takes writes too. */
+static bool is_back(const struct data_dir *dir)
+{
+    struct log_dir_state state;
+    enum status status = log_dir_inspect(dir->path, &state);
+    return status == STATUS_OK && state.is_formatted && takes_writes(dir);
+}
+
 /* If only the log writer has failed, operations could wait in a full journal for ever. */
 static void close_journal(struct data_dir *dir)
 {
@@ -186,8 +194,7 @@ bool storage_watch_secondaries(struct broker *broker, bool may_restart)
         }
         close_journal(dir);
         if (may_restart && dir->may_recover && atomic_load(&broker->storage_failure) == STATUS_OK &&
-            dir_table_count(broker->dir_table, i) > 0 && log_dir_is_formatted(dir->path) &&
-            takes_writes(dir)) {
+            dir_table_count(broker->dir_table, i) > 0 && is_back(dir)) {
             log_info("storage", "%s is writable again; restarting from the data on disk.",
                      dir->path);
             return true;

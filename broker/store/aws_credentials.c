@@ -166,8 +166,9 @@ static enum status from_file(struct lookup *lookup)
     const char *path = aws_variable("AWS_SHARED_CREDENTIALS_FILE", usual);
     const char *profile = aws_variable("AWS_PROFILE", "default");
     struct view text;
-    enum status status =
-        path == usual && !file_exists(path) ? STATUS_NOT_FOUND : read_file(lookup, path, &text);
+    enum status status = path == usual && config_file_is_absent(path)
+                             ? STATUS_NOT_FOUND
+                             : read_file(lookup, path, &text);
     if (status == STATUS_OK && !aws_credentials_parse(text, profile, &lookup->found)) {
         return store_fail(&lookup->error, STATUS_INVALID, "%s has no aws_access_key_id in [%s]",
                           path, profile);

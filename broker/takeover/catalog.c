@@ -36,7 +36,11 @@ bool catalog_read_dirs(struct catalog *catalog, struct strings paths)
                              DATA_DIRS_MAX);
     }
     EACH(path, paths) {
-        if (!kafka_dir_exists(*path)) {
+        bool is_kafkas;
+        if (!files_check(kafka_dir_exists(*path, &is_kafkas), "read", *path)) {
+            return false;
+        }
+        if (!is_kafkas) {
             catalog->empty_dir = *path;
             continue;
         }
@@ -105,7 +109,11 @@ static bool assign_folder(struct catalog *catalog, const struct kafka_dir *dir,
                           struct kafka_folder *folder)
 {
     const struct catalog_topic *topic = ARRAY_FIND(catalog->topics, folder->topic);
-    struct uuid id = log_dir_topic_id(PATH_IN(dir->path, folder->name));
+    struct uuid id;
+    const struct path path = files_join(dir->path, folder->name);
+    if (!files_check(log_dir_topic_id(path.text, &id), "read", path.text)) {
+        return false;
+    }
     bool is_other = topic != NULL && !uuid_is_zero(id) && !uuid_equal(id, topic->id);
     assert(folder->partition >= 0);
     if (is_other && dir->uses_zookeeper) {

@@ -5,13 +5,13 @@
 #include <errno.h>
 #include <fts.h>
 #include <stdio.h>
-#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/memory.h"
+#include "io/file_copy.h"
 
-enum { MAX_FILE_BYTES = 256 * 1024 * 1024, COPY_BYTES = 1024 * 1024 };
+enum { MAX_FILE_BYTES = 256 * 1024 * 1024 };
 
 struct path files_join(const char *directory, const char *name)
 {
@@ -29,6 +29,24 @@ bool files_check(enum status status, const char *action, const char *path)
     return status == STATUS_OK ||
            TAKEOVER_FAIL("Cannot %s %s: %s.%s", action, path, status_text(status),
                          status == STATUS_NO_SPACE ? " Free some space, and try again." : "");
+}
+
+bool files_look_up(const char *directory, const char *name, bool *exists)
+{
+    return files_check(file_exists_in(directory, name, exists), "read", directory);
+}
+
+bool files_stat(const char *path, bool follows_links, struct stat *info)
+{
+    return (follows_links ? stat(path, info) : lstat(path, info)) == 0 ||
+           TAKEOVER_FAIL("Cannot read %s: %s.", path, strerror(errno));
+}
+
+bool files_check_new(const char *path)
+{
+    bool exists;
+    return files_check(file_exists(path, &exists), "create", path) &&
+           (!exists || TAKEOVER_FAIL("Cannot create %s: it exists.", path));
 }
 
 struct listing {
@@ -75,26 +93,14 @@ bool files_make_directory(const char *path)
     return files_check(file_make_directory(path), "create", path);
 }
 
-static enum status copy_bytes(struct file *from, struct file *to, uint64_t length_bytes)
-{
-    struct iovec part = {memory_new(COPY_BYTES), 0};
-    enum status status = STATUS_OK;
-    for (uint64_t at = 0; at < length_bytes && status == STATUS_OK; at += part.iov_len) {
-        size_t wanted = length_bytes - at < COPY_BYTES ? length_bytes - at : COPY_BYTES;
-        status = file_read(from, at, part.iov_base, wanted, &part.iov_len);
-        if (status == STATUS_OK) {
-            status = part.iov_len == wanted ? file_write(to, at, &part, 1) : STATUS_TRUNCATED;
-        }
-    }
-    free(part.iov_base);
-    return status;
-}
-
 bool files_link(const char *from, const char *to, uint64_t length_bytes, int64_t *copied_bytes)
 {
-    struct stat info = {0};
-    if (lstat(from, &info) == 0 && S_ISREG(info.st_mode) && length_bytes > 0 &&
-        (uint64_t)info.st_size == length_bytes && access(from, W_OK) == 0) {
+    struct stat info;
+    if (!files_stat(from, false, &info)) {
+        return false;
+    }
+    if (S_ISREG(info.st_mode) && length_bytes > 0 && (uint64_t)info.st_size == length_bytes &&
+        access(from, W_OK) == 0) {
         if (link(from, to) == 0) {
             return true;
         }
@@ -104,10 +110,12 @@ bool files_link(const char *from, const char *to, uint64_t length_bytes, int64_t
     }
     struct file *source = NULL;
     struct file *target = NULL;
-    assert(!file_exists(to));
+    if (!files_check_new(to)) {
+        return false;
+    }
     enum status status = file_open(from, FILE_READ, &source);
     status = status == STATUS_OK ? file_open(to, FILE_WRITE | FILE_CREATE, &target) : status;
-    status = status == STATUS_OK ? copy_bytes(source, target, length_bytes) : status;
+    status = status == STATUS_OK ? file_copy_range(source, target, 0, length_bytes) : status;
     if (status == STATUS_OK) {
         /* Retention goes by this time if the records have none. */
         (void)futimens(file_descriptor(target), (struct timespec[]){info.st_atim, info.st_mtim});
@@ -123,20 +131,37 @@ static FTS *open_tree(const char *path)
     return fts_open((char *[]){(char *)(uintptr_t)path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
 }
 
+struct tree_sync {
+    const char *directory;
+    enum status status;
+};
+
+static enum status sync_tree(const char *directory);
+
+/* file_sync_directory is an fsync by path, which serves for files too. */
+static bool sync_entry(void *context, const char *name, bool is_directory)
+{
+    struct tree_sync *tree = context;
+    const struct path path = files_join(tree->directory, name);
+    tree->status = is_directory ? sync_tree(path.text) : file_sync_directory(path.text);
+    return tree->status == STATUS_OK;
+}
+
+static enum status sync_tree(const char *directory)
+{
+    struct tree_sync tree = {directory, STATUS_OK};
+    enum status status = file_list(directory, sync_entry, &tree);
+    status = status == STATUS_OK ? tree.status : status;
+    return status == STATUS_OK ? file_sync_directory(directory) : status;
+}
+
 bool files_sync_tree(const char *directory, struct file *file_system)
 {
     if (file_system != NULL) {
         return files_check(file_sync_all(file_system), "sync", directory);
     }
-    FTS *tree = open_tree(directory);
-    enum status status = tree != NULL ? file_sync_parent(directory) : STATUS_IO;
-    for (const FTSENT *entry; status == STATUS_OK && (entry = fts_read(tree)) != NULL;) {
-        /* This is an fsync by path, which serves for files too. */
-        status = entry->fts_info == FTS_D ? STATUS_OK : file_sync_directory(entry->fts_path);
-    }
-    if (tree != NULL) {
-        fts_close(tree);
-    }
+    enum status status = file_sync_parent(directory);
+    status = status == STATUS_OK ? sync_tree(directory) : status;
     return files_check(status, "sync", directory);
 }
 

@@ -3,6 +3,8 @@
 #ifndef OTTLA_BROKER_TAKEOVER_FILES_H
 #define OTTLA_BROKER_TAKEOVER_FILES_H
 
+#include <sys/stat.h>
+
 #include "base/log.h"
 #include "client/util/text.h"
 #include "io/file.h"
@@ -32,18 +34,27 @@ struct path files_join(const char *directory, const char *name);
 /* Whether the status is STATUS_OK. `action` is a verb. */
 bool files_check(enum status status, const char *action, const char *path);
 
+/* Finds out whether DIRECTORY/NAME exists. */
+MUST_USE bool files_look_up(const char *directory, const char *name, bool *exists);
+
+/* stat, or lstat, of a path that must exist. */
+MUST_USE bool files_stat(const char *path, bool follows_links, struct stat *info);
+
+/* Fails if the path exists: it may be a hard link to one of Kafka's files. */
+MUST_USE bool files_check_new(const char *path);
+
 /* The sorted names in a directory; none if it does not exist. */
-bool files_list(const char *directory, struct arena *arena, struct strings *names);
+MUST_USE bool files_list(const char *directory, struct arena *arena, struct strings *names);
 
 /* Replaces the buffer's content with a file of at most 256 MiB. A missing file is empty. */
-bool files_read(const char *path, struct buffer *content);
+MUST_USE bool files_read(const char *path, struct buffer *content);
 
 /* Create a file, and a directory. */
 bool files_write(const char *path, struct view content);
 bool files_make_directory(const char *path);
 
 /* Gives `to` the first bytes of `from`: as a hard link if that is the whole file and the file
- * system allows it, else as a copy, whose size is added to *copied_bytes. */
+ * system allows it, else as a verified copy, whose size is added to *copied_bytes. */
 bool files_link(const char *from, const char *to, uint64_t length_bytes, int64_t *copied_bytes);
 
 /* Syncs everything below a directory: with one call if `file_system` is not null, which must have

@@ -13,13 +13,26 @@
 #define RECOVERY_POINTS "recovery-point-offset-checkpoint"
 #define LOG_STARTS "log-start-offset-checkpoint"
 
-bool kafka_dir_exists(const char *path)
+static enum status has_either(const char *path, const char *one, const char *other, bool *exists)
 {
-    return !log_dir_has_data(path) && log_dir_is_formatted(path) &&
-           !file_exists(PATH_IN(path, "groups")) &&
-           !file_exists(PATH_IN(path, "metadata.directory")) &&
-           (file_exists(PATH_IN(path, RECOVERY_POINTS)) ||
-            file_exists(PATH_IN(path, KAFKA_METADATA_FOLDER "/quorum-state")));
+    enum status status = file_exists_in(path, one, exists);
+    return status != STATUS_OK || *exists ? status : file_exists_in(path, other, exists);
+}
+
+enum status kafka_dir_exists(const char *path, bool *exists)
+{
+    struct log_dir_state state;
+    bool is_ottlas;
+    *exists = false;
+    enum status status = log_dir_inspect(path, &state);
+    if (status != STATUS_OK || state.has_data || !state.is_formatted) {
+        return status;
+    }
+    status = has_either(path, "groups", "metadata.directory", &is_ottlas);
+    if (status != STATUS_OK || is_ottlas) {
+        return status;
+    }
+    return has_either(path, RECOVERY_POINTS, KAFKA_METADATA_FOLDER "/quorum-state", exists);
 }
 
 bool kafka_dir_parse_name(struct arena *arena, const char *name, struct kafka_folder *folder,
@@ -140,8 +153,13 @@ bool kafka_dir_read(struct arena *arena, struct kafka_dir *dir)
         struct kafka_folder folder;
         struct stat info;
         const char *state;
-        if (!kafka_dir_parse_name(arena, *name, &folder, &state) ||
-            lstat(PATH_IN(dir->path, *name), &info) != 0 || S_ISREG(info.st_mode)) {
+        if (!kafka_dir_parse_name(arena, *name, &folder, &state)) {
+            continue;
+        }
+        if (!files_stat(PATH_IN(dir->path, *name), false, &info)) {
+            return false;
+        }
+        if (S_ISREG(info.st_mode)) {
             continue;
         }
         if (!S_ISDIR(info.st_mode)) {

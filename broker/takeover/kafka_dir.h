@@ -34,7 +34,7 @@ struct kafka_dirs {
 };
 
 /* Whether Kafka has run in the directory, and Ottla has not. */
-bool kafka_dir_exists(const char *path);
+MUST_USE enum status kafka_dir_exists(const char *path, bool *exists);
 
 /* Splits TOPIC-PARTITION, which may end in .ID-delete, .ID-future or .ID-stray. *state is that last
  * word, or empty. False for any other name. */

@@ -142,8 +142,10 @@ static bool read_snapshot(struct reader *reader, struct arena *arena, const stru
         return true;
     }
     struct stat info;
-    struct kafka_segment snapshot = {.path = reader->path};
-    snapshot.size_bytes = stat(snapshot.path, &info) == 0 ? (uint64_t)info.st_size : 0;
+    if (!files_stat(reader->path, true, &info)) {
+        return false;
+    }
+    struct kafka_segment snapshot = {.path = reader->path, .size_bytes = (uint64_t)info.st_size};
     bool is_read = segment_read_records(&snapshot, false, read_record, reader) &&
                    (reader->has_footer || TAKEOVER_FAIL("%s is incomplete.", snapshot.path));
     reader->next_offset = end_offset;

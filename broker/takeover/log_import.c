@@ -50,8 +50,9 @@ static bool write_active(const char *to, int64_t base_offset, struct view batche
                          const struct log_epochs *epochs)
 {
     struct buffer text = {0};
-    /* It would be a link to Kafka's file. */
-    assert(!file_exists(segment_path(to, base_offset, ".log").text));
+    if (!files_check_new(segment_path(to, base_offset, ".log").text)) {
+        return false;
+    }
     log_epochs_save(epochs, &text);
     bool is_written = write_file(to, base_offset, ".log", batches) &&
                       write_file(to, base_offset, ".index", VIEW_EMPTY) &&
@@ -226,8 +227,9 @@ static bool import_segment(struct import *import, struct kafka_segment *segment,
         return false;
     }
     assert((segment->end_offset > base) == (segment->size_bytes > 0));
-    bool has_index =
-        segment->is_swap || file_exists(segment_path(import->log.path, base, ".index").text);
+    char index[64];
+    snprintf(index, sizeof index, "%020" PRId64 ".index", base);
+    bool has_index = segment->is_swap || ARRAY_FIND(import->log.names, index) != NULL;
     if ((!is_synced || !has_index) && base < import->replay_from) {
         import->replay_from = base; /* Kafka rebuilds the .txnindex in both cases */
     }

@@ -67,18 +67,21 @@ bool manifest_check_dirs(const struct workspace *workspace)
                count, workspace->dirs.count);
 }
 
-/* An unreadable log is logged and counts as empty: it must not prevent the way back. */
-static int64_t end_offset_of(const char *path)
+/* Clears *is_known if the log cannot be read. */
+static int64_t end_offset_of(const char *path, bool *is_known)
 {
     struct arena arena;
     struct kafka_log log;
     int64_t end_offset = 0;
     array_arena_init(&arena);
-    if (segments_list(&arena, path, &log) && log.segments.count > 0) {
+    bool is_read = segments_list(&arena, path, &log);
+    if (is_read && log.segments.count > 0) {
         struct kafka_segment *last = &log.segments.items[log.segments.count - 1];
-        end_offset = segment_walk(last, &(struct segment_walk){0}) ? last->end_offset : 0;
+        is_read = segment_walk(last, &(struct segment_walk){0});
+        end_offset = is_read ? last->end_offset : 0;
     }
     arena_free(&arena);
+    *is_known = *is_known && is_read;
     return end_offset;
 }
 
@@ -91,14 +94,17 @@ static void add_change(json_t *changes, const char *subject, int64_t count)
     }
 }
 
-static void compare_folder(struct arena *arena, const json_t *topics, const char *path,
+/* False if a file cannot be read. */
+static bool compare_folder(struct arena *arena, const json_t *topics, const char *path,
                            const struct kafka_folder *folder, json_t *changes)
 {
     assert(folder->partition >= 0);
     const json_t *topic = json_object_get(topics, folder->topic);
     const char *id = json_string_value(json_object_get(topic, "id"));
+    struct uuid found;
+    bool is_known = files_check(log_dir_topic_id(path, &found), "read", path);
     bool is_new =
-        topic == NULL || (id != NULL && strcmp(id, text_uuid(arena, log_dir_topic_id(path))) != 0);
+        topic == NULL || (is_known && id != NULL && strcmp(id, text_uuid(arena, found)) != 0);
     json_int_t before = json_integer_value(
         json_array_get(json_object_get(topic, "end_offsets"), (size_t)folder->partition));
     const char *note =
@@ -107,9 +113,10 @@ static void compare_folder(struct arena *arena, const json_t *topics, const char
         : is_new                                             ? " (new topic)"
                                                              : "";
     add_change(changes, text_format(arena, "%s%s", folder->topic, note),
-               end_offset_of(path) - (is_new || before < 0 ? 0 : before));
+               end_offset_of(path, &is_known) - (is_new || before < 0 ? 0 : before));
     add_change(changes, text_format(arena, "%s (delayed)", folder->topic),
-               end_offset_of(PATH_IN(path, "delay-intake")));
+               end_offset_of(PATH_IN(path, "delay-intake"), &is_known));
+    return is_known;
 }
 
 bool manifest_print_changes(const struct workspace *workspace)
@@ -118,6 +125,7 @@ bool manifest_print_changes(const struct workspace *workspace)
     json_t *manifest = load(workspace);
     json_t *changes = json_object();
     bool is_read = manifest != NULL;
+    bool is_complete = true; /* an unreadable log must not prevent an undo */
     EACH(dir, workspace->listed) {
         struct strings names = {0};
         is_read = is_read && files_list(*dir, workspace->arena, &names);
@@ -126,20 +134,23 @@ bool manifest_print_changes(const struct workspace *workspace)
             const char *state;
             if (kafka_dir_parse_name(workspace->arena, *name, &folder, &state) &&
                 state[0] == '\0') {
-                compare_folder(workspace->arena, json_object_get(manifest, "topics"),
-                               PATH_IN(*dir, *name), &folder, changes);
+                is_complete &= compare_folder(workspace->arena, json_object_get(manifest, "topics"),
+                                              PATH_IN(*dir, *name), &folder, changes);
             }
         }
     }
     if (is_read) {
         const char *subject;
         json_t *count;
-        puts(json_object_size(changes) == 0
+        puts(json_object_size(changes) == 0 && is_complete
                  ? "Nothing was written since the takeover."
                  : "Records written since the takeover, which an undo discards:");
         json_object_foreach(changes, subject, count)
         {
             printf("%12lld  %s\n", json_integer_value(count), subject);
+        }
+        if (!is_complete) {
+            puts("     unknown  the logs that cannot be read");
         }
         fflush(stdout);
     }

@@ -36,25 +36,27 @@ struct path segment_path(const char *directory, int64_t offset, const char *suff
 }
 
 /* The checksum tells such a message from a torn tail, whose magic is often 0 too. */
-static bool is_old_message(struct file *file, uint64_t position)
+static enum status find_old_message(struct file *file, uint64_t position, bool *is_old)
 {
     uint8_t bytes[LOG_SCAN_WINDOW_BYTES];
     size_t got = 0;
-    if (file_read(file, position, bytes, MESSAGE_ATTRIBUTES_AT, &got) != STATUS_OK ||
-        !is_message_set((struct view){bytes, got})) {
-        return false;
+    enum status status = file_read(file, position, bytes, MESSAGE_ATTRIBUTES_AT, &got);
+    if (status != STATUS_OK || !is_message_set((struct view){bytes, got})) {
+        return status;
     }
     uint32_t expected = load_be32(bytes + MESSAGE_CRC_AT);
     uint64_t end = position + MESSAGE_CRC_AT + load_be32(bytes + MESSAGE_SIZE_AT);
     uint32_t crc = 0;
     for (uint64_t at = position + MESSAGE_MAGIC_AT; at < end; at += got) {
         size_t wanted = end - at < sizeof bytes ? end - at : sizeof bytes;
-        if (file_read(file, at, bytes, wanted, &got) != STATUS_OK || got < wanted) {
-            return false;
+        status = file_read(file, at, bytes, wanted, &got);
+        if (status != STATUS_OK || got < wanted) {
+            return status;
         }
         crc = message_crc(crc, (struct view){bytes, got});
     }
-    return end > position + MESSAGE_TIMESTAMP_AT && crc == expected;
+    *is_old = end > position + MESSAGE_TIMESTAMP_AT && crc == expected;
+    return STATUS_OK;
 }
 
 static enum status read_batch(const struct kafka_segment *segment, struct log_scan *scan,
@@ -99,8 +101,10 @@ bool segment_walk(struct kafka_segment *segment, struct segment_walk *walk)
         log_scan_skip(&scan, &header);
         walk->position = scan.position;
     }
-    bool is_old =
-        status != STATUS_OK && status != STATUS_NOT_FOUND && is_old_message(file, scan.position);
+    bool is_old = false;
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND && status != STATUS_IO) {
+        status = find_old_message(file, scan.position, &is_old);
+    }
     log_scan_free(&scan);
     file_unref(file);
     if (is_old) {
@@ -139,7 +143,7 @@ bool segments_list(struct arena *arena, const char *path, struct kafka_log *log)
             continue;
         }
         const char *file = text_format(arena, "%s/%s", path, *name);
-        if (stat(file, &info) != 0 || !S_ISREG(info.st_mode) || info.st_size > INT32_MAX) {
+        if (!files_stat(file, true, &info) || !S_ISREG(info.st_mode) || info.st_size > INT32_MAX) {
             return TAKEOVER_FAIL("%s is not a readable segment of at most 2 GiB.", file);
         }
         int32_t last = log->segments.count - 1;

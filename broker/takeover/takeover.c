@@ -34,21 +34,22 @@ static void report(const struct takeover *takeover, const char *line)
 
 #define REPORT(takeover, ...) report((takeover), text_format(&(takeover)->arena, __VA_ARGS__))
 
-static bool has_kafka_data(const struct workspace *workspace)
+/* Beside Ottla's metadata directory, an unreadable one is only offline. */
+static bool find_kafka_data(const struct workspace *workspace, bool *is_found)
 {
-    bool has_kafkas = false;
+    enum status failure = STATUS_OK;
+    *is_found = false;
     EACH(path, workspace->listed) {
-        if (log_dir_has_data(*path)) {
-            return false;
+        struct log_dir_state state;
+        enum status status = log_dir_inspect(*path, &state);
+        if (status == STATUS_OK && state.has_data) {
+            *is_found = false;
+            return true;
         }
-        has_kafkas = has_kafkas || kafka_dir_exists(*path);
+        status = status == STATUS_OK && !*is_found ? kafka_dir_exists(*path, is_found) : status;
+        failure = status != STATUS_OK ? status : failure;
     }
-    return has_kafkas;
-}
-
-static bool is_interrupted(const struct workspace *workspace)
-{
-    return workspace->dirs.count > 0 && workspace->phase != PHASE_SERVING;
+    return files_check(failure, "read", "a directory of log.dirs");
 }
 
 static bool check_single_node(const struct config *config)
@@ -73,9 +74,11 @@ static bool read_kraft(struct catalog *catalog)
     struct kafka_dir home = {.path = given != NULL && given[0] != '\0' ? given : NULL};
     assert(catalog->cluster_id != NULL);
     EACH(dir, catalog->dirs) {
-        if (home.path == NULL && file_exists(PATH_IN(dir->path, KAFKA_METADATA_FOLDER))) {
-            home.path = dir->path;
+        bool has_log = false;
+        if (home.path == NULL && !files_look_up(dir->path, KAFKA_METADATA_FOLDER, &has_log)) {
+            return false;
         }
+        home.path = has_log ? dir->path : home.path;
     }
     if (home.path == NULL) {
         return TAKEOVER_FAIL("No directory has " KAFKA_METADATA_FOLDER ". Set log.dirs and "
@@ -250,7 +253,12 @@ static bool undo(struct takeover *takeover)
     struct workspace *workspace = &takeover->workspace;
     bool is_dry_run = takeover->options->is_dry_run;
     EACH(dir, workspace->dirs) {
-        if (!kafka_dir_exists(PATH_IN(*dir, WORKSPACE_ORIGINAL))) {
+        bool exists;
+        if (!files_check(kafka_dir_exists(PATH_IN(*dir, WORKSPACE_ORIGINAL), &exists), "read",
+                         *dir)) {
+            return false;
+        }
+        if (!exists) {
             return TAKEOVER_FAIL("%s/" WORKSPACE_ORIGINAL " has lost Kafka's files.", *dir);
         }
     }
@@ -296,7 +304,7 @@ static bool finish(struct takeover *takeover)
 static bool resume(struct takeover *takeover)
 {
     struct workspace *workspace = &takeover->workspace;
-    assert(is_interrupted(workspace));
+    assert(workspace_is_interrupted(workspace));
     bool moves = workspace->phase != PHASE_NONE && workspace->phase != PHASE_REMOVING;
     if (takeover->options->is_dry_run) {
         return workspace->phase == PHASE_NONE ||
@@ -311,12 +319,15 @@ static bool run_action(struct takeover *takeover)
 {
     struct workspace *workspace = &takeover->workspace;
     enum takeover_action action = takeover->options->action;
-    bool was_interrupted = is_interrupted(workspace);
+    bool was_interrupted = workspace_is_interrupted(workspace);
     if (was_interrupted && !resume(takeover)) {
         return false;
     }
     const char *dirs = strings_join(&takeover->arena, workspace->listed, ", ");
-    bool is_kafkas = workspace->phase == PHASE_NONE && has_kafka_data(workspace);
+    bool is_kafkas = false;
+    if (workspace->phase == PHASE_NONE && !find_kafka_data(workspace, &is_kafkas)) {
+        return false;
+    }
     if (action == TAKEOVER_UNDO || action == TAKEOVER_FINISH) {
         if (workspace->phase == PHASE_SERVING) {
             return action == TAKEOVER_UNDO ? undo(takeover) : finish(takeover);
@@ -339,10 +350,10 @@ bool takeover_run(const struct config *config, const struct takeover_options *op
     struct workspace *workspace = &takeover.workspace;
     assert(options->action != TAKEOVER_START || !options->is_dry_run);
     array_arena_init(&takeover.arena);
-    workspace_open(workspace, &takeover.arena, config);
-    bool has_work =
-        options->action != TAKEOVER_START || workspace->dirs.count > 0 || has_kafka_data(workspace);
-    bool is_done = !has_work || (workspace_lock(workspace) && run_action(&takeover));
+    bool is_done = workspace_open(workspace, &takeover.arena, config);
+    bool has_work = options->action != TAKEOVER_START || workspace->dirs.count > 0;
+    is_done = is_done && (has_work || find_kafka_data(workspace, &has_work));
+    is_done = is_done && (!has_work || (workspace_lock(workspace) && run_action(&takeover)));
     if (is_done && workspace->phase == PHASE_SERVING && options->action <= TAKEOVER_RUN) {
         report_originals(&takeover);
     }
@@ -351,27 +362,35 @@ bool takeover_run(const struct config *config, const struct takeover_options *op
     return is_done;
 }
 
-bool takeover_is_pending(const struct config *config)
+enum status takeover_is_pending(const struct config *config, bool *is_pending)
 {
     struct arena arena;
     struct workspace workspace;
     array_arena_init(&arena);
-    workspace_open(&workspace, &arena, config);
-    bool is_pending = is_interrupted(&workspace) || has_kafka_data(&workspace);
+    bool is_known = workspace_open(&workspace, &arena, config);
+    *is_pending = workspace_is_interrupted(&workspace);
+    is_known = is_known && (*is_pending || find_kafka_data(&workspace, is_pending));
     arena_free(&arena);
-    return is_pending;
+    return is_known ? STATUS_OK : STATUS_IO;
 }
 
-bool takeover_applies_to(const char *path)
+enum status takeover_applies_to(const char *path, bool *applies)
 {
-    return file_exists(PATH_IN(path, WORKSPACE_NAME)) ||
-           file_exists(PATH_IN(path, WORKSPACE_ORIGIN)) || kafka_dir_exists(path);
+    enum status status = file_exists_in(path, WORKSPACE_NAME, applies);
+    if (status == STATUS_OK && !*applies) {
+        status = file_exists_in(path, WORKSPACE_ORIGIN, applies);
+    }
+    return status == STATUS_OK && !*applies ? kafka_dir_exists(path, applies) : status;
 }
 
 bool takeover_read_identity(const char *path, struct log_dir_identity *identity)
 {
     const struct path original = files_join(path, WORKSPACE_ORIGINAL);
-    struct kafka_dir dir = {.path = log_dir_is_formatted(path) ? path : original.text};
+    struct log_dir_state state;
+    if (!files_check(log_dir_inspect(path, &state), "read", path)) {
+        return false;
+    }
+    struct kafka_dir dir = {.path = state.is_formatted ? path : original.text};
     bool is_read = kafka_dir_identify(&dir);
     *identity = dir.identity;
     return is_read;

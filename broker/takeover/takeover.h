@@ -31,11 +31,11 @@ struct takeover_options {
 MUST_USE bool takeover_run(const struct config *config, const struct takeover_options *options);
 
 /* Whether log.dirs has Kafka's data, or an interrupted takeover or undo. */
-bool takeover_is_pending(const struct config *config);
+MUST_USE enum status takeover_is_pending(const struct config *config, bool *is_pending);
 
 /* Whether the directory is Kafka's, is being taken over, or became a metadata directory that
  * way. */
-bool takeover_applies_to(const char *path);
+MUST_USE enum status takeover_applies_to(const char *path, bool *applies);
 
 /* The ids of such a directory. The cluster id is empty if only ZooKeeper has it. */
 MUST_USE bool takeover_read_identity(const char *path, struct log_dir_identity *identity);

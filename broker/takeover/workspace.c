@@ -55,44 +55,76 @@ static bool note_entry(void *context, const char *name, bool is_directory)
     return !contents->has_log_file;
 }
 
-static bool is_broker_entry(struct arena *arena, const char *directory, const char *name)
+static bool classify(struct arena *arena, const char *directory, const char *name, bool *is_brokers)
 {
+    *is_brokers = false;
     for (size_t i = 0; i < sizeof broker_files / sizeof *broker_files; i++) {
         size_t length = strlen(broker_files[i]);
         if (text_starts_with(name, broker_files[i]) &&
             (name[length] == '\0' || strcmp(name + length, ".tmp") == 0)) {
+            *is_brokers = true;
             return true;
         }
     }
     struct kafka_folder folder;
     struct contents contents = {0};
     const char *state;
-    return kafka_dir_parse_name(arena, name, &folder, &state) &&
-           file_list(PATH_IN(directory, name), note_entry, &contents) != STATUS_NOT_FOUND &&
-           (contents.has_log_file || !contents.has_other || state[0] != '\0');
+    if (!kafka_dir_parse_name(arena, name, &folder, &state)) {
+        return true;
+    }
+    const struct path path = files_join(directory, name);
+    enum status status = file_list(path.text, note_entry, &contents);
+    *is_brokers =
+        status == STATUS_OK && (contents.has_log_file || !contents.has_other || state[0] != '\0');
+    return status == STATUS_NOT_FOUND || files_check(status, "list", path.text);
 }
 
-static void find_phase(struct workspace *workspace)
+static enum status find_phase_in(struct workspace *workspace, const char *path)
 {
-    workspace->dirs = (struct strings){0};
-    workspace->phase = PHASE_NONE;
-    EACH(path, workspace->listed) {
-        if (!file_exists(PATH_IN(*path, WORKSPACE_NAME))) {
-            continue;
-        }
-        strings_add(workspace->arena, &workspace->dirs, *path);
-        for (int phase = PHASE_SAVING; phase < PHASE_COUNT && workspace->phase == PHASE_NONE;
-             phase++) {
-            if (file_exists(PATH_IN(*path, phase_files[phase]))) {
-                workspace->phase = (enum takeover_phase)phase;
-                workspace->dirs.items[workspace->dirs.count - 1] = workspace->dirs.items[0];
-                workspace->dirs.items[0] = *path;
-            }
+    bool exists;
+    enum status status = file_exists_in(path, WORKSPACE_NAME, &exists);
+    if (status != STATUS_OK || !exists) {
+        return status;
+    }
+    strings_add(workspace->arena, &workspace->dirs, path);
+    for (int phase = PHASE_SAVING;
+         phase < PHASE_COUNT && workspace->phase == PHASE_NONE && status == STATUS_OK; phase++) {
+        status = file_exists_in(path, phase_files[phase], &exists);
+        if (status == STATUS_OK && exists) {
+            workspace->phase = (enum takeover_phase)phase;
+            workspace->dirs.items[workspace->dirs.count - 1] = workspace->dirs.items[0];
+            workspace->dirs.items[0] = path;
         }
     }
+    return status;
 }
 
-void workspace_open(struct workspace *workspace, struct arena *arena, const struct config *config)
+/* The directory with Ottla's metadata log also has the phase. */
+static bool find_phase(struct workspace *workspace)
+{
+    const char *unreadable = NULL;
+    workspace->dirs = (struct strings){0};
+    workspace->phase = PHASE_NONE;
+    bool has_metadata_dir = false;
+    EACH(path, workspace->listed) {
+        struct log_dir_state state;
+        enum status status = log_dir_inspect(*path, &state);
+        status = status == STATUS_OK ? find_phase_in(workspace, *path) : status;
+        unreadable = status != STATUS_OK ? *path : unreadable;
+        has_metadata_dir |= status == STATUS_OK && state.has_data;
+    }
+    return unreadable == NULL || (has_metadata_dir && !workspace_is_interrupted(workspace)) ||
+           TAKEOVER_FAIL(
+               "Cannot read the data directory %s. Check log.dirs, the permissions and the disk.",
+               unreadable);
+}
+
+bool workspace_is_interrupted(const struct workspace *workspace)
+{
+    return workspace->dirs.count > 0 && workspace->phase != PHASE_SERVING;
+}
+
+bool workspace_open(struct workspace *workspace, struct arena *arena, const struct config *config)
 {
     uint32_t count;
     const struct view *paths = config_data_directories(config, &count);
@@ -103,7 +135,7 @@ void workspace_open(struct workspace *workspace, struct arena *arena, const stru
             strings_add(arena, &workspace->listed, path);
         }
     }
-    find_phase(workspace);
+    return find_phase(workspace);
 }
 
 void workspace_close(struct workspace *workspace)
@@ -118,6 +150,10 @@ bool workspace_lock(struct workspace *workspace)
     assert(workspace->locks.count == 0);
     EACH(path, workspace->listed) {
         int descriptor = open(*path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        if (descriptor < 0 && errno != ENOENT && errno != ENOTDIR &&
+            workspace->phase != PHASE_SERVING) {
+            return TAKEOVER_FAIL("Cannot lock %s: %s.", *path, strerror(errno));
+        }
         if (descriptor < 0) {
             continue;
         }
@@ -126,8 +162,7 @@ bool workspace_lock(struct workspace *workspace)
             return TAKEOVER_FAIL("%s is in use by another takeover, or twice in log.dirs.", *path);
         }
     }
-    find_phase(workspace);
-    return true;
+    return find_phase(workspace);
 }
 
 /* Kafka takes a record lock on the file, and Ottla a flock. */
@@ -136,6 +171,10 @@ bool workspace_check_stopped(const struct workspace *workspace)
     EACH(path, workspace->listed) {
         struct flock lock = {.l_type = F_WRLCK};
         int descriptor = open(PATH_IN(*path, ".lock"), O_RDONLY | O_CLOEXEC);
+        if (descriptor < 0 && errno != ENOENT && errno != ENOTDIR) {
+            return TAKEOVER_FAIL("Cannot open %s/.lock to see whether a broker runs: %s.", *path,
+                                 strerror(errno));
+        }
         if (descriptor < 0) {
             continue;
         }
@@ -164,7 +203,11 @@ bool workspace_measure(struct arena *arena, const char *directory, struct tree_s
     bool is_listed = files_list(directory, arena, &names);
     EACH(name, names) {
         const struct path path = files_join(directory, *name);
-        if (!is_broker_entry(arena, directory, *name)) {
+        bool is_brokers;
+        if (!classify(arena, directory, *name, &is_brokers)) {
+            return false;
+        }
+        if (!is_brokers) {
             continue;
         }
         if (access(PATH_IN(path.text, "."), W_OK) != 0 && errno == EACCES) {
@@ -198,8 +241,9 @@ static bool move_entries(struct arena *arena, const char *from, const char *to)
     bool is_moved = files_list(from, arena, &names);
     EACH(name, names) {
         const struct path source = files_join(from, *name);
-        is_moved = is_moved &&
-                   (!is_broker_entry(arena, from, *name) ||
+        bool is_brokers;
+        is_moved = is_moved && classify(arena, from, *name, &is_brokers) &&
+                   (!is_brokers ||
                     files_check(file_rename(source.text, PATH_IN(to, *name)), "move", source.text));
     }
     return is_moved && files_check(file_sync_directory(to), "sync", to) &&
@@ -243,8 +287,10 @@ static bool check_no_originals(const struct workspace *workspace)
     assert(workspace->phase == PHASE_NONE);
     EACH(dir, workspace->dirs) {
         struct strings names;
-        if (!files_list(PATH_IN(*dir, WORKSPACE_ORIGINAL), workspace->arena, &names) ||
-            names.count > 0) {
+        if (!files_list(PATH_IN(*dir, WORKSPACE_ORIGINAL), workspace->arena, &names)) {
+            return false;
+        }
+        if (names.count > 0) {
             return TAKEOVER_FAIL("%s was taken over from Kafka together with a directory that is "
                                  "missing. Mount all of them, and name them in log.dirs.",
                                  *dir);
@@ -260,7 +306,11 @@ static bool remove_all(struct workspace *workspace)
     for (int32_t i = workspace->dirs.count - 1; i >= 0; i--) {
         const char *dir = workspace->dirs.items[i];
         const struct path folder = files_join(dir, WORKSPACE_NAME);
-        if (file_exists(folder.text) &&
+        bool exists;
+        if (!files_look_up(dir, WORKSPACE_NAME, &exists)) {
+            return false;
+        }
+        if (exists &&
             !(remove_path(PATH_IN(dir, PINNED_BYTES_NAME)) &&
               remove_tree(PATH_IN(dir, WORKSPACE_ORIGINAL)) &&
               files_check(file_sync_directory(folder.text), "sync", folder.text) &&

@@ -40,8 +40,13 @@ struct workspace {
     struct ints locks;
 };
 
-/* Finds the folders and the phase. Changes nothing. */
-void workspace_open(struct workspace *workspace, struct arena *arena, const struct config *config);
+/* Finds the folders and the phase. Changes nothing. An unreadable directory is an error, unless it
+ * is a secondary one of a node that needs no takeover step. */
+MUST_USE bool workspace_open(struct workspace *workspace, struct arena *arena,
+                             const struct config *config);
+
+/* Whether an earlier command has left steps undone. */
+bool workspace_is_interrupted(const struct workspace *workspace);
 
 /* Releases the locks. */
 void workspace_close(struct workspace *workspace);

@@ -141,9 +141,13 @@ static bool read_folders(struct catalog *catalog)
     } found = {0};
     EACH(dir, catalog->dirs) {
         EACH(folder, dir->folders) {
+            struct uuid id;
+            const struct path path = files_join(dir->path, folder->name);
+            if (!files_check(log_dir_topic_id(path.text, &id), "read", path.text)) {
+                return false;
+            }
             *ARRAY_PUSH(catalog->arena, found) =
-                (struct found_partition){folder->topic, folder->partition,
-                                         log_dir_topic_id(PATH_IN(dir->path, folder->name))};
+                (struct found_partition){folder->topic, folder->partition, id};
         }
     }
     ARRAY_SORT(found, compare_found);

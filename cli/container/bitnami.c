@@ -62,10 +62,10 @@ static const char *mounted(struct plan *plan, const char *name)
     const char *path = directory != NULL
                            ? plan_text(plan, "%s/%s", directory, name)
                            : plan_text(plan, "%s/bitnami/kafka/config/%s", plan->root, name);
-    if (access(path, F_OK) != 0) {
+    if (config_file_is_absent(path)) {
         path = plan_text(plan, "%s" CONFIG_DIRECTORY "/%s", plan->root, name);
     }
-    return access(path, F_OK) == 0 ? path : NULL;
+    return !config_file_is_absent(path) ? path : NULL;
 }
 
 static bool names_jaas_file(struct plan *plan)

@@ -78,7 +78,7 @@ static bool is_blank(struct plan *plan, const char *path)
 
 static bool has_settings(struct plan *plan, const char *path)
 {
-    return access(path, F_OK) == 0 && !is_blank(plan, path);
+    return !config_file_is_absent(path) && !is_blank(plan, path);
 }
 
 static const char *find_properties(struct plan *plan)

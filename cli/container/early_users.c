@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "cli/container/health.h"
 #include "cli/container/variables.h"
+#include "io/config_file.h"
 #include "io/file_whole.h"
 
 #define SUFFIX ".users"
@@ -47,12 +48,13 @@ void early_users_take(struct plan *plan)
     char path[PATH_MAX];
     struct buffer content = {0};
     health_state_path(plan->root, SUFFIX, path);
-    if (access(path, F_OK) != 0) {
+    if (config_file_is_absent(path)) {
         return;
     }
     if (file_read_whole(path, MAX_BYTES, &content) != STATUS_OK) {
         log_warn(PLAN_LOG, "Cannot read the users of kafka-configs --zookeeper from %s.", path);
-        content.length = 0;
+        buffer_free(&content);
+        return;
     }
     buffer_append(&content, "", 1);
     for (const char *at = (const char *)content.data; *at != '\0'; at += strlen(at) + 1) {

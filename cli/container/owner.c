@@ -46,9 +46,10 @@ static void create_directory(const char *path)
 static void hand_over(const char *path, uid_t secrets_user)
 {
     struct stat info;
+    bool is_fresh;
     uid_t user = secrets_user != 0 ? secrets_user : IMAGE_USER;
     if (stat(path, &info) != 0 || (info.st_uid != 0 && info.st_uid != IMAGE_USER) ||
-        info.st_uid == user || !volume_is_fresh(path)) {
+        info.st_uid == user || volume_is_fresh(path, &is_fresh) != STATUS_OK || !is_fresh) {
         return;
     }
     if (chown(path, user, info.st_gid == 0 ? IMAGE_USER : info.st_gid) != 0) {

@@ -3,6 +3,7 @@
 #include "cli/container/volume.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <fnmatch.h>
 #include <glob.h>
 #include <libgen.h>
@@ -66,6 +67,13 @@ struct survey {
     const char *mounted; /* the first known path that the user mounted */
     const char *foreign; /* a directory with Kafka's data on such a mount, or taken over there */
     const char *other_foreign; /* a second one with Kafka's data */
+    const char *unreadable;    /* a directory whose content is unknown after an I/O error */
+};
+
+struct contents {
+    struct log_dir_state state;
+    bool is_foreign;
+    bool is_kafkas; /* see takeover_applies_to */
 };
 
 static bool note_entry(void *is_fresh, const char *name, bool is_directory)
@@ -74,16 +82,53 @@ static bool note_entry(void *is_fresh, const char *name, bool is_directory)
     return *(bool *)is_fresh;
 }
 
-bool volume_is_fresh(const char *path)
+enum status volume_is_fresh(const char *path, bool *is_fresh)
 {
-    bool is_fresh = true;
-    return file_list(path, note_entry, &is_fresh) == STATUS_OK && is_fresh;
+    *is_fresh = true;
+    return file_list(path, note_entry, is_fresh);
 }
 
-static bool holds_data(const char *path)
+/* Such a directory is no candidate for holding this user's data. If it is chosen all the same,
+ * opening it fails. */
+static bool is_denied(const char *path)
 {
-    return log_dir_has_data(path) ? log_dir_is_formatted(path)
-                                  : log_dir_is_formatted(path) && !log_dir_is_foreign(path);
+    return access(path, R_OK | X_OK) != 0 && (errno == EACCES || errno == ELOOP);
+}
+
+static struct contents inspect(struct survey *survey, const char *path)
+{
+    struct contents found = {0};
+    if (is_denied(path)) {
+        return found;
+    }
+    enum status status = log_dir_inspect(path, &found.state);
+    status = status == STATUS_OK ? takeover_applies_to(path, &found.is_kafkas) : status;
+    if (status == STATUS_OK && found.state.is_formatted) {
+        status = log_dir_is_foreign(path, &found.is_foreign);
+    }
+    survey->unreadable = status != STATUS_OK ? path : survey->unreadable;
+    return found;
+}
+
+static bool holds_data(struct survey *survey, const char *path)
+{
+    const struct contents found = inspect(survey, path);
+    return found.state.is_formatted && !found.is_foreign;
+}
+
+static bool is_empty(struct survey *survey, const char *path)
+{
+    bool is_fresh = false;
+    if (!is_denied(path) && volume_is_fresh(path, &is_fresh) != STATUS_OK) {
+        survey->unreadable = path;
+    }
+    return is_fresh;
+}
+
+static int is_disk_error(const char *path, int error)
+{
+    (void)path;
+    return error != ENOENT && error != ENOTDIR && error != EACCES && error != ELOOP;
 }
 
 static bool is_same_directory(const char *a, const char *b)
@@ -99,15 +144,22 @@ static bool is_same_directory(const char *a, const char *b)
 static void find_foreign(struct plan *plan, const char *point, struct survey *survey)
 {
     glob_t found = {0};
-    const char *pattern =
-        plan_text(plan, "%s{,/*,/*/*}/{meta.properties," WORKSPACE_NAME "}", point);
-    (void)glob(pattern, GLOB_BRACE, NULL, &found);
+    const char *pattern = plan_text(plan, "%s{,/*,/*/*}", point);
+    if (glob(pattern, GLOB_BRACE | GLOB_ONLYDIR, is_disk_error, &found) == GLOB_ABORTED) {
+        survey->unreadable = point;
+        return; /* glob has freed the paths */
+    }
     for (size_t i = 0; i < found.gl_pathc; i++) {
-        const char *path = plan_text(plan, "%s", dirname(found.gl_pathv[i]));
-        if (strstr(path, "/" WORKSPACE_NAME "/") != NULL ||
-            !(takeover_applies_to(path) || log_dir_is_foreign(path))) {
+        if (strstr(found.gl_pathv[i], "/" WORKSPACE_NAME "/") != NULL) {
             continue;
         }
+        struct survey below = {0};
+        const struct contents contents = inspect(&below, found.gl_pathv[i]);
+        survey->unreadable = below.unreadable != NULL ? point : survey->unreadable;
+        if (!contents.is_kafkas && !contents.is_foreign) {
+            continue;
+        }
+        const char *path = plan_text(plan, "%s", found.gl_pathv[i]);
         if (survey->foreign == NULL) {
             survey->foreign = path;
         } else if (!is_same_directory(path, survey->foreign)) {
@@ -119,17 +171,18 @@ static void find_foreign(struct plan *plan, const char *point, struct survey *su
 
 /* A volume that was first mounted at another known path has its data at another depth. */
 static struct candidate rank_mount(struct plan *plan, const struct known_path *known,
-                                   const struct mount *mount)
+                                   const struct mount *mount, struct survey *survey)
 {
     const char *const places[] = {known->below, "", "/data", "/kafka/data"};
     for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
         const char *path = plan_text(plan, "%s%s", mount->point, places[i]);
-        if (holds_data(path)) {
+        if (holds_data(survey, path)) {
             return (struct candidate){path, mount,
                                       mount->is_anonymous ? RANK_ANONYMOUS_DATA : RANK_DATA};
         }
     }
-    bool is_usable = !mount->is_read_only && (!known->is_doubtful || volume_is_fresh(mount->point));
+    bool is_usable =
+        !mount->is_read_only && (!known->is_doubtful || is_empty(survey, mount->point));
     return (struct candidate){plan_text(plan, "%s%s", mount->point, known->below), mount,
                               !is_usable            ? RANK_NONE
                               : mount->is_anonymous ? RANK_ANONYMOUS
@@ -140,10 +193,14 @@ static void consider(struct plan *plan, const struct known_path *known, const st
                      struct survey *survey)
 {
     struct stat info;
-    if (stat(mount->point, &info) != 0 || !S_ISDIR(info.st_mode)) {
+    if (stat(mount->point, &info) != 0) {
+        survey->unreadable = is_disk_error(mount->point, errno) ? mount->point : survey->unreadable;
         return;
     }
-    struct candidate candidate = rank_mount(plan, known, mount);
+    if (!S_ISDIR(info.st_mode)) {
+        return;
+    }
+    struct candidate candidate = rank_mount(plan, known, mount, survey);
     if (candidate.rank < RANK_ANONYMOUS_DATA) {
         find_foreign(plan, mount->point, survey);
     }
@@ -208,7 +265,8 @@ static const struct mount *mount_of(const struct mounts *mounts, const char *pat
 }
 
 /* The user's directory: of several, the one with the metadata log. Null when none is given. */
-static const char *given_directory(struct plan *plan, const struct config *config)
+static const char *given_directory(struct plan *plan, const struct config *config,
+                                   struct survey *survey)
 {
     if (!plan_is_given(config, CONFIG_LOG_DIRS) && !plan_is_given(config, CONFIG_LOG_DIR)) {
         return NULL;
@@ -216,14 +274,20 @@ static const char *given_directory(struct plan *plan, const struct config *confi
     uint32_t count = 0;
     const struct view *paths = config_data_directories(config, &count);
     const char *chosen = NULL;
+    struct contents best = {0};
     assert(count > 0);
+    survey->unreadable = NULL; /* the other mounts do not matter */
     for (uint32_t i = 0; i < count; i++) {
         const char *path = plan_text(plan, "%.*s", (int)paths[i].length, paths[i].data);
-        chosen = chosen == NULL || log_dir_has_data(path) ||
-                         (!log_dir_is_formatted(chosen) && !takeover_applies_to(chosen) &&
-                          takeover_applies_to(path))
-                     ? path
-                     : chosen;
+        const struct contents found = inspect(survey, path);
+        if (chosen == NULL || found.state.has_data ||
+            (!best.state.is_formatted && !best.is_kafkas && found.is_kafkas)) {
+            chosen = path;
+            best = found;
+        }
+    }
+    if (best.state.has_data) {
+        survey->unreadable = NULL; /* a secondary directory is only offline */
     }
     return chosen;
 }
@@ -254,11 +318,12 @@ static void log_choice(const struct survey *survey, const char *path, bool is_gi
 
 /* Release 0.1.0's image set KAFKA_LOG_DIRS=/data, which won over a file's log.dirs and any
  * log.dir. Its data must not be left behind. */
-static bool is_overruled(struct plan *plan, const struct config *config, const char *given)
+static bool is_overruled(struct plan *plan, const struct config *config, const char *given,
+                         struct survey *survey)
 {
     const char *old = plan_text(plan, "%s" IMAGE_VOLUME, plan->root);
-    if (config_origin(config, CONFIG_LOG_DIRS) > CONFIG_ORIGIN_FILE || holds_data(given) ||
-        !holds_data(old)) {
+    if (config_origin(config, CONFIG_LOG_DIRS) > CONFIG_ORIGIN_FILE || holds_data(survey, given) ||
+        !holds_data(survey, old)) {
         return false;
     }
     log_warn(PLAN_LOG,
@@ -297,9 +362,14 @@ static enum status choose_mounted(struct plan *plan, const struct survey *survey
 static enum status read_identity(struct plan *plan, const struct config *config)
 {
     const char *path = plan->data_path;
-    bool is_ottlas = log_dir_has_data(path) && log_dir_is_formatted(path);
-    if (is_ottlas || !takeover_applies_to(path)) {
-        return log_dir_read(path, &plan->stored);
+    struct log_dir_state state;
+    bool is_kafkas = false;
+    enum status status = log_dir_inspect(path, &state);
+    if (status == STATUS_OK && !(state.has_data && state.is_formatted)) {
+        status = takeover_applies_to(path, &is_kafkas);
+    }
+    if (status != STATUS_OK || !is_kafkas) {
+        return status == STATUS_OK ? log_dir_read(path, &plan->stored) : status;
     }
     if (!takeover_read_identity(path, &plan->stored)) {
         return STATUS_INVALID;
@@ -317,8 +387,13 @@ enum status volume_choose(struct plan *plan, const struct config *config)
 {
     assert(plan->data_path == NULL);
     struct survey survey = survey_mounts(plan);
-    const char *given = given_directory(plan, config);
-    bool is_given = given != NULL && !is_overruled(plan, config, given);
+    const char *given = given_directory(plan, config, &survey);
+    bool is_given = given != NULL && !is_overruled(plan, config, given, &survey);
+    if (survey.unreadable != NULL) {
+        log_error(PLAN_LOG, "Cannot read %s, which may hold the broker's data. Check the volume.",
+                  survey.unreadable);
+        return STATUS_IO;
+    }
     enum status status = given == NULL ? choose_mounted(plan, &survey) : STATUS_OK;
     if (status != STATUS_OK) {
         return status;
@@ -328,13 +403,15 @@ enum status volume_choose(struct plan *plan, const struct config *config)
     } else {
         plan_set(plan, CONFIG_LOG_DIRS, plan->data_path);
     }
-    if (access(plan_text(plan, "%s/redpanda/controller", plan->data_path), F_OK) == 0) {
+    bool is_redpandas;
+    status = file_exists_in(plan->data_path, "redpanda/controller", &is_redpandas);
+    if (status == STATUS_OK && is_redpandas) {
         log_error(PLAN_LOG,
                   "%s holds Redpanda's data, which Ottla cannot read. Use an empty volume.",
                   plan->data_path);
         return STATUS_INVALID;
     }
-    status = read_identity(plan, config);
+    status = status == STATUS_OK ? read_identity(plan, config) : status;
     if (status == STATUS_OK) {
         log_choice(&survey, plan->data_path, is_given);
     }

@@ -9,10 +9,11 @@
 
 /* Sets the plan's data_path and stored identity, and log.dirs unless the user's value holds. Logs
  * the choice, and a warning when the data will not outlive the container. Changes no file.
- * STATUS_INVALID, logged, when a volume holds Kafka's data or two hold Ottla's. */
+ * STATUS_INVALID, logged, when a volume holds Kafka's data or two hold Ottla's. An I/O error
+ * fails it too, if the directory that cannot be read might change the choice. */
 MUST_USE enum status volume_choose(struct plan *plan, const struct config *config);
 
 /* Whether the directory is empty, apart from lost+found. */
-bool volume_is_fresh(const char *path);
+MUST_USE enum status volume_is_fresh(const char *path, bool *is_fresh);
 
 #endif

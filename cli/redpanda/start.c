@@ -17,6 +17,7 @@
 #include "cli/redpanda/broker_keys.h"
 #include "cli/redpanda/start_flags.h"
 #include "cli/redpanda/yaml_props.h"
+#include "io/config_file.h"
 
 #define LOG "redpanda"
 #define SERVER_SUFFIX ".rpk"
@@ -26,7 +27,7 @@ static const char *add_file(struct arena *arena, const char *path, const char *r
                             struct props *props)
 {
     const char *text = NULL;
-    if (access(path, F_OK) != 0) {
+    if (config_file_is_absent(path)) {
         return NULL;
     }
     const char *error = props_read_text(arena, path, &text);

@@ -29,7 +29,10 @@ static int list(struct command *command)
     if (!people_expect_words(command, 0, 0, "profile")) {
         return 2;
     }
-    struct strings names = profile_names(command->arena);
+    struct strings names;
+    if (!profile_names(command->arena, &names)) {
+        return 1;
+    }
     const char *current = profile_current(command->arena);
     json_t *rows = json_array();
     int code = 0;
@@ -179,7 +182,9 @@ static int set(struct command *command)
     const char *name = command->options->words.items[0];
     const char *file = options_value(command->options, "command-config");
     const char *user = options_value(command->options, "user");
-    if (strings_contain(profile_names(arena), name) && !profile_load(arena, name, &settings)) {
+    struct strings names;
+    if (!profile_names(arena, &names) ||
+        (strings_contain(names, name) && !profile_load(arena, name, &settings))) {
         return 1;
     }
     const char *error = file != NULL ? props_load(arena, file, &settings) : NULL;

@@ -83,15 +83,17 @@ static bool add_name(void *context, const char *file, bool is_directory)
     return true;
 }
 
-struct strings profile_names(struct arena *arena)
+bool profile_names(struct arena *arena, struct strings *names)
 {
     struct listing listing = {arena};
     const char *folder = directory(arena);
-    if (folder == NULL || file_list(folder, add_name, &listing) != STATUS_OK) {
-        return (struct strings){0};
+    if (folder != NULL && file_list_if_present(folder, add_name, &listing) != STATUS_OK) {
+        fprintf(stderr, "ottla: cannot list the profiles in %s\n", folder);
+        return false;
     }
     strings_sort_unique(&listing.names);
-    return listing.names;
+    *names = listing.names;
+    return true;
 }
 
 const char *profile_current(struct arena *arena)

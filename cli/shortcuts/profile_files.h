@@ -5,8 +5,8 @@
 
 #include "cli/command/command.h"
 
-/* The names of all profiles, sorted. */
-struct strings profile_names(struct arena *arena);
+/* The names of all profiles, sorted. False, with a message, if they cannot be listed. */
+bool profile_names(struct arena *arena, struct strings *names);
 
 /* The name of the profile in use; "" if there is none. */
 const char *profile_current(struct arena *arena);

@@ -16,9 +16,9 @@ enum status log_place_read(const struct log_identity *identity, struct log_locat
     assert(length >= known_bytes && location.segment >= 0);
     log_directory_path(identity, directory);
     log_file_path(directory, location.segment, LOG_FILE_LOG, path);
-    enum status status = file_exists(path) ? file_open(path, FILE_READ, &file) : STATUS_CORRUPT;
+    enum status status = file_open(path, FILE_READ, &file);
     if (status != STATUS_OK) {
-        return status;
+        return status == STATUS_NOT_FOUND ? STATUS_CORRUPT : status;
     }
     status = file_read(file, location.position + known_bytes, batch + known_bytes,
                        length - known_bytes, &got);

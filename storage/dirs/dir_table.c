@@ -121,13 +121,6 @@ static bool parse(struct dir_table *table, char *text)
     return false;
 }
 
-bool dir_table_exists(const char *directory)
-{
-    char path[FILE_PATH_MAX];
-    return snprintf(path, sizeof path, "%s/" DIR_TABLE_NAME, directory) < FILE_PATH_MAX &&
-           file_exists(path);
-}
-
 enum status dir_table_read(const char *directory, struct dir_table **table)
 {
     struct dir_table *made = memory_new_zero(1, sizeof *made);

@@ -30,9 +30,6 @@ struct dir_entry {
     bool is_rebuilt; /* an earlier replica, with its votes, was lost with its directory */
 };
 
-/* Whether the directory has a table. */
-bool dir_table_exists(const char *directory);
-
 /* Reads the table; without a file it is empty. A failure is logged. Blocks. */
 MUST_USE enum status dir_table_read(const char *directory, struct dir_table **table);
 

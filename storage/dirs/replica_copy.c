@@ -1,4 +1,5 @@
-/* A pass visits folders in turn. It lists one, then copies its files one after another. */
+/* A pass visits folders in turn. It lists one, then copies its files one after another. The final
+ * pass then compares the copy with the segments that the open log has, which needs no listing. */
 #include "storage/dirs/replica_copy.h"
 
 #include <assert.h>
@@ -8,19 +9,30 @@
 #include <string.h>
 
 #include "base/buffer.h"
+#include "base/log.h"
 #include "base/memory.h"
+#include "io/file_copy.h"
 #include "io/file_whole.h"
+#include "storage/log_content.h"
 
 #define STAGING_NAME "moving"
 #define GROUPS_NAME "groups"
 
-enum { CHUNK_BYTES = 1024 * 1024, STEP_MAX_FILES = 64, OFFSET_DIGITS = 20 };
+enum { STEP_MAX_FILES = 64, OFFSET_DIGITS = 20 };
+
+struct expected_segment {
+    int64_t base_offset;
+    uint64_t size_bytes;
+};
 
 struct folder {
     char *name; /* relative to the data directory */
     bool is_nested;
     int64_t active_segment; /* its base offset; -1: there is none */
     uint64_t active_bytes;
+    struct expected_segment *segments; /* those with batches */
+    size_t segment_count;
+    bool is_absent; /* from the source, because it was never written */
 };
 
 struct replica_copy {
@@ -66,6 +78,7 @@ static void clear_folders(struct replica_copy *copy)
 {
     while (copy->folder_count > 0) {
         free(copy->folders[--copy->folder_count].name);
+        free(copy->folders[copy->folder_count].segments);
     }
 }
 
@@ -112,6 +125,14 @@ void replica_copy_add_log(struct replica_copy *copy, const struct log_identity *
     if (segment_count > 0) {
         folder->active_segment = partition_log_segment_info(log, segment_count - 1).base_offset;
         folder->active_bytes = partition_log_position(log);
+        folder->segments = memory_new_zero(segment_count, sizeof *folder->segments);
+    }
+    for (size_t i = 0; i < segment_count; i++) {
+        const struct log_segment *segment = log->content->segments[i];
+        if (segment->size_bytes > 0) {
+            folder->segments[folder->segment_count++] =
+                (struct expected_segment){segment->base_offset, segment->size_bytes};
+        }
     }
 }
 
@@ -163,8 +184,9 @@ static bool prune(void *context, const char *name, bool is_directory)
 {
     struct replica_copy *copy = context;
     char path[FILE_PATH_MAX];
-    join(copy->from, name, path);
-    if (!is_directory && !file_exists(path)) {
+    bool has_source = true;
+    copy->prune_status = is_directory ? STATUS_OK : file_exists_in(copy->from, name, &has_source);
+    if (copy->prune_status == STATUS_OK && !has_source) {
         join(copy->to, name, path);
         copy->prune_status = file_remove(path);
     }
@@ -173,7 +195,7 @@ static bool prune(void *context, const char *name, bool is_directory)
 
 static enum status list_folder(struct replica_copy *copy)
 {
-    const struct folder *folder = &copy->folders[copy->folder];
+    struct folder *folder = &copy->folders[copy->folder];
     join(copy->source, folder->name, copy->from);
     join(copy->staging, folder->name, copy->to);
     copy->names.length = 0;
@@ -181,7 +203,8 @@ static enum status list_folder(struct replica_copy *copy)
     copy->prune_status = STATUS_OK;
     enum status status = file_list(copy->from, add_name, copy);
     if (status == STATUS_NOT_FOUND && folder->active_segment <= 0 && folder->active_bytes == 0) {
-        copy->folder++; /* never written */
+        folder->is_absent = true;
+        copy->folder++;
         return STATUS_OK;
     }
     status = status == STATUS_OK ? file_make_path(copy->to) : status;
@@ -192,17 +215,8 @@ static enum status list_folder(struct replica_copy *copy)
 
 static enum status copy_range(struct file *from, struct file *to, uint64_t position, uint64_t end)
 {
-    assert(position <= end);
-    size_t capacity = end - position < CHUNK_BYTES ? (size_t)(end - position) : CHUNK_BYTES;
-    struct iovec chunk = {.iov_base = memory_new(capacity + 1)};
-    enum status status = STATUS_OK;
-    for (; position < end && status == STATUS_OK; position += chunk.iov_len) {
-        size_t wanted = end - position < capacity ? (size_t)(end - position) : capacity;
-        status = file_read(from, position, chunk.iov_base, wanted, &chunk.iov_len);
-        status = status == STATUS_OK && chunk.iov_len < wanted ? STATUS_NOT_FOUND : status;
-        status = status == STATUS_OK ? file_write(to, position, &chunk, 1) : status;
-    }
-    free(chunk.iov_base);
+    enum status status = file_copy_range(from, to, position, end);
+    status = status == STATUS_TRUNCATED ? STATUS_NOT_FOUND : status;
     return status == STATUS_OK ? file_sync(to) : status;
 }
 
@@ -250,6 +264,39 @@ static enum status copy_file(struct replica_copy *copy, size_t *budget)
     return status;
 }
 
+static enum status check_file(const char *path, uint64_t min_bytes)
+{
+    struct file *file = NULL;
+    uint64_t size_bytes = 0;
+    enum status status = file_open(path, FILE_READ, &file);
+    status = status == STATUS_OK ? file_size(file, &size_bytes) : status;
+    file_unref(file);
+    if (status == STATUS_NOT_FOUND || (status == STATUS_OK && size_bytes < min_bytes)) {
+        log_error("storage", "The copy %s is missing or incomplete.", path);
+        return STATUS_CORRUPT;
+    }
+    return status;
+}
+
+/* A log with batches also needs the checkpoint, whose folder was copied first. */
+static enum status finish_folder(const struct replica_copy *copy)
+{
+    char path[FILE_PATH_MAX];
+    const struct folder *folder = &copy->folders[copy->folder];
+    enum status status = STATUS_OK;
+    if (folder->segment_count > 0) {
+        char group[FILE_PATH_MAX];
+        join(copy->staging, copy->folders[0].name, group);
+        join(group, "checkpoint", path);
+        status = check_file(path, 1);
+    }
+    for (size_t i = 0; i < folder->segment_count && status == STATUS_OK; i++) {
+        log_file_path(copy->to, folder->segments[i].base_offset, LOG_FILE_LOG, path);
+        status = check_file(path, folder->segments[i].size_bytes);
+    }
+    return status == STATUS_OK ? file_sync_directory(copy->to) : status;
+}
+
 enum status replica_copy_step(struct replica_copy *copy, size_t max_bytes, size_t *copied_bytes)
 {
     assert(max_bytes > 0 && !replica_copy_is_done(copy));
@@ -264,7 +311,7 @@ enum status replica_copy_step(struct replica_copy *copy, size_t max_bytes, size_
         } else if (copy->name_position < copy->names.length) {
             status = copy_file(copy, &budget);
         } else {
-            status = copy->is_final ? file_sync_directory(copy->to) : STATUS_OK;
+            status = copy->is_final ? finish_folder(copy) : STATUS_OK;
             copy->is_listed = false;
             copy->folder++;
         }
@@ -287,7 +334,7 @@ static enum status install_folder(const struct replica_copy *copy, const struct 
     enum status status = file_remove_tree(to);
     status = status == STATUS_OK ? file_rename(from, to) : status;
     status = status == STATUS_OK ? file_sync_parent(from) : status;
-    return status == STATUS_NOT_FOUND && folder->active_bytes == 0 ? STATUS_OK : status;
+    return status == STATUS_NOT_FOUND && folder->is_absent ? STATUS_OK : status;
 }
 
 enum status replica_copy_install(const struct replica_copy *copy)
@@ -322,5 +369,5 @@ enum status replica_copy_remove_all(const char *directory)
 {
     char path[FILE_PATH_MAX];
     join(directory, STAGING_NAME, path);
-    return file_exists(path) ? file_list(path, remove_numbered, path) : STATUS_OK;
+    return file_list_if_present(path, remove_numbered, path);
 }

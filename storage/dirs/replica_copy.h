@@ -30,8 +30,9 @@ void replica_copy_begin_pass(struct replica_copy *copy, bool is_final);
 void replica_copy_add_log(struct replica_copy *copy, const struct log_identity *identity,
                           const struct partition_log *log);
 
-/* Copies and syncs at most `max_bytes`. STATUS_NOT_FOUND: a source file has been removed, and the
- * pass must be started again. Blocks. */
+/* Copies, verifies and syncs at most `max_bytes`. STATUS_NOT_FOUND: a source file has been removed,
+ * and the pass must be started again. STATUS_CORRUPT: the copy differs from the source, or the
+ * final pass has missed a segment or the checkpoint. Blocks. */
 MUST_USE enum status replica_copy_step(struct replica_copy *copy, size_t max_bytes,
                                        size_t *copied_bytes);
 

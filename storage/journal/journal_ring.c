@@ -294,8 +294,9 @@ enum status journal_ring_open(struct journal_ring *ring, const struct journal_se
     ring->file_bytes = effective_file_bytes(configured, size_bytes);
     int length = snprintf(ring->directory, sizeof ring->directory, "%s", settings->directory);
     assert(length > 0 && (size_t)length < sizeof ring->directory);
-    enum status status = STATUS_OK;
-    if (!file_exists(ring->directory)) {
+    bool exists;
+    enum status status = file_exists(ring->directory, &exists);
+    if (status == STATUS_OK && !exists) {
         status = file_make_directory(ring->directory);
         if (status == STATUS_OK) {
             status = file_sync_parent(ring->directory);

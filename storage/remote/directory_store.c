@@ -40,7 +40,7 @@ static enum status put(struct object_store *store, const char *name, struct view
     char *slash = strrchr(path, '/');
     assert(slash != NULL);
     *slash = '\0';
-    enum status status = file_exists(path) ? STATUS_OK : file_make_path(path);
+    enum status status = file_make_path(path);
     *slash = '/';
     return result(status == STATUS_OK ? file_replace(path, bytes, true) : status, error);
 }
@@ -78,8 +78,7 @@ static enum status list(struct object_store *store, const char *folder, const ch
 {
     char path[FILE_PATH_MAX];
     path_of(store, folder, path);
-    enum status status = file_list(path, add_entry, &(struct listing){names, before});
-    return result(status == STATUS_NOT_FOUND ? STATUS_OK : status, error);
+    return result(file_list_if_present(path, add_entry, &(struct listing){names, before}), error);
 }
 
 /* The sync keeps removals in order: a manifest must not return after its objects are gone. */

@@ -225,7 +225,7 @@ enum status batch_check_run(struct batch_check *check, uint64_t stop, struct log
                                        : STATUS_CORRUPT;
 }
 
-bool batch_check_is_last(const struct batch_check *check)
+enum status batch_check_last(const struct batch_check *check)
 {
     assert(check->position <= check->end);
     struct window window = window_new(check, check->end - check->position);
@@ -238,5 +238,5 @@ bool batch_check_is_last(const struct batch_check *check)
                   has_crc(&window, check->position, check->end, crc);
     }
     free(window.memory);
-    return is_last;
+    return window.failure != STATUS_OK ? window.failure : is_last ? STATUS_OK : STATUS_CORRUPT;
 }

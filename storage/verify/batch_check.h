@@ -39,9 +39,9 @@ struct batch_check {
 MUST_USE enum status batch_check_run(struct batch_check *check, uint64_t stop,
                                      struct log_corruption *found);
 
-/* Whether the bytes at the check's position, up to its end, are one batch by either its length or
- * its CRC. That tells a corrupt last batch from a truncated file. */
-bool batch_check_is_last(const struct batch_check *check);
+/* STATUS_CORRUPT unless the bytes at the check's position, up to its end, are one batch by either
+ * its length or its CRC. That tells a corrupt last batch from a truncated file. */
+MUST_USE enum status batch_check_last(const struct batch_check *check);
 
 /* Whether the batch has the leader epoch that `epochs` has for its offset, if they have one. */
 bool batch_has_epoch(const struct log_epochs *epochs, const struct batch_header *header);

@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -159,12 +158,13 @@ static void repair_done(struct log_job *job, enum status status)
 }
 
 /* A write would also change the file under its other names, such as a backup's. */
-static bool has_hard_links(struct partition_log *log, struct log_segment *segment)
+static enum status check_no_hard_links(struct partition_log *log, struct log_segment *segment)
 {
     struct file *file;
-    struct stat info;
-    return log_segment_file(log, segment, &file) == STATUS_OK &&
-           fstat(file_descriptor(file), &info) == 0 && info.st_nlink > 1;
+    uint64_t count = 0;
+    enum status status = log_segment_file(log, segment, &file);
+    status = status == STATUS_OK ? file_link_count(file, &count) : status;
+    return status == STATUS_OK && count > 1 ? STATUS_INVALID : status;
 }
 
 enum status log_repair(struct partition_log *log, const struct log_corruption *corruption,
@@ -187,9 +187,12 @@ enum status log_repair(struct partition_log *log, const struct log_corruption *c
     bool have_epochs;
     if (batches.length == 0 || batches.length != corruption->length_bytes ||
         !are_valid(log, batches, &offset, &have_epochs) || offset > corruption->next_offset ||
-        (offset < corruption->next_offset && !log_may_have_gaps(log)) ||
-        has_hard_links(log, segment)) {
+        (offset < corruption->next_offset && !log_may_have_gaps(log))) {
         return STATUS_INVALID;
+    }
+    enum status status = check_no_hard_links(log, segment);
+    if (status != STATUS_OK) {
+        return status == STATUS_NOT_FOUND ? STATUS_INVALID : status;
     }
     content->has_unordered_epochs |= !have_epochs; /* the other replica has verified them */
     struct repair *repair = memory_new_zero(1, sizeof *repair);

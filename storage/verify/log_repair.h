@@ -45,7 +45,7 @@ bool log_find_corruption(const struct partition_log *log, int64_t offset,
  * With STATUS_OK, `done` runs later, also if the log is closed meanwhile.
  * STATUS_INVALID: they are not valid batches of the same total size, as when the replicas have
  * compacted differently, or the segment has hard links.
- * STATUS_NOT_FOUND: the range is gone. STATUS_BUSY: the cleaner runs. */
+ * STATUS_NOT_FOUND: the range is gone. STATUS_BUSY: the cleaner runs. Else as io/file.h. */
 MUST_USE enum status log_repair(struct partition_log *log, const struct log_corruption *corruption,
                                 struct view batches,
                                 void (*done)(void *context, enum status status), void *context);

@@ -31,13 +31,14 @@ static int64_t next_base_offset(const struct log_content *content,
     return next < content->segment_count ? content->segments[next]->base_offset : INT64_MAX;
 }
 
-/* Such a batch may be a newer release's, so the log must not open around it. */
-static bool has_next_magic(struct file *file, uint64_t position)
+/* STATUS_UNSUPPORTED: the batch may be a newer release's, so the log must not open around it. */
+static enum status check_magic(struct file *file, uint64_t position)
 {
     uint8_t magic = 0;
     size_t got = 0;
     position += offsetof(struct batch_layout, magic);
-    return file_read(file, position, &magic, 1, &got) == STATUS_OK && magic == BATCH_MAGIC + 1;
+    enum status status = file_read(file, position, &magic, 1, &got);
+    return status == STATUS_OK && magic == BATCH_MAGIC + 1 ? STATUS_UNSUPPORTED : status;
 }
 
 enum status open_check_batches(struct log_recover *recover, struct log_segment *segment,
@@ -72,22 +73,25 @@ enum status open_check_batches(struct log_recover *recover, struct log_segment *
     while (status == STATUS_OK &&
            (status = batch_check_run(&check, check.end, &found)) == STATUS_CORRUPT) {
         bool reaches_end = found.position + found.length_bytes == check.end;
-        if (found.length_bytes == 0 || has_next_magic(check.file, found.position) ||
-            (reaches_end && next_base != check.end_offset && !batch_check_is_last(&check))) {
+        status = found.length_bytes == 0 ? STATUS_CORRUPT : check_magic(check.file, found.position);
+        if (status == STATUS_OK && reaches_end && next_base != check.end_offset) {
+            status = batch_check_last(&check);
+        }
+        if (status != STATUS_OK) {
             recover->unknown_from = found.position;
-            return STATUS_OK;
+            break;
         }
         segment_add_corruption(log, segment, &found);
         segment->check->lacks_timestamps = true;
         check.position += found.length_bytes;
         check.offset = found.next_offset;
-        status = STATUS_OK;
     }
     return unless_invalid(status);
 }
 
 /* No corruption turns a producer id and epoch into ten bytes of -1. */
-static bool is_one_batch_without_producer(struct file *file, const struct log_corruption *range)
+static enum status check_one_batch_without_producer(struct file *file,
+                                                    const struct log_corruption *range)
 {
     struct batch_check check = {
         .file = file, .position = range->position, .end = range->position + range->length_bytes};
@@ -96,11 +100,14 @@ static bool is_one_batch_without_producer(struct file *file, const struct log_co
     enum status status =
         file_read(file, range->position + offsetof(struct batch_layout, producer_id), bytes,
                   sizeof bytes, &got);
-    bool has_none = status == STATUS_OK && got == sizeof bytes;
+    if (status != STATUS_OK) {
+        return status;
+    }
+    bool has_none = got == sizeof bytes;
     for (size_t i = 0; i < got; i++) {
         has_none = has_none && bytes[i] == UINT8_MAX;
     }
-    return has_none && batch_check_is_last(&check);
+    return has_none ? batch_check_last(&check) : STATUS_CORRUPT;
 }
 
 enum status open_check_skip(struct log_recover *recover, struct log_segment *segment,
@@ -110,9 +117,11 @@ enum status open_check_skip(struct log_recover *recover, struct log_segment *seg
     const struct log_corruption *range = segment_corruption_from(segment, scan->position);
     if (range != NULL && range->position == scan->position) {
         recover->expected = range->offset;
-        if (range->next_offset > recover->producers_from &&
-            !is_one_batch_without_producer(scan->file, range)) {
-            return STATUS_CORRUPT;
+        enum status status = range->next_offset > recover->producers_from
+                                 ? check_one_batch_without_producer(scan->file, range)
+                                 : STATUS_OK;
+        if (status != STATUS_OK) {
+            return status;
         }
         scan->position += range->length_bytes;
         segment->bytes_since_index += range->length_bytes;
@@ -122,7 +131,8 @@ enum status open_check_skip(struct log_recover *recover, struct log_segment *seg
     if (scan->position < recover->unknown_from) {
         return STATUS_OK;
     }
-    return has_next_magic(scan->file, scan->position) ? STATUS_UNSUPPORTED : STATUS_CORRUPT;
+    enum status status = check_magic(scan->file, scan->position);
+    return status == STATUS_OK ? STATUS_CORRUPT : status;
 }
 
 enum status open_check_entry(struct partition_log *log, struct log_segment *segment,

@@ -71,6 +71,8 @@ struct sim_disk {
     bool keeps_cache; /* at the next restart */
     int64_t crash_after;
     int64_t fail_sync;
+    uint64_t calls;        /* that can fail, since sim_disk_fail_call */
+    uint64_t failing_call; /* 0: none */
 };
 
 /* The disk in use. */

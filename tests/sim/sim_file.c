@@ -28,6 +28,22 @@ static bool is_dead(const struct file *file)
     return sim_disk->crashed || file->incarnation != sim_disk->incarnation;
 }
 
+void sim_disk_fail_call(uint64_t number)
+{
+    sim_disk->calls = 0;
+    sim_disk->failing_call = number;
+}
+
+bool sim_disk_has_failed_call(void)
+{
+    return sim_disk->failing_call > 0 && sim_disk->calls >= sim_disk->failing_call;
+}
+
+static bool call_fails(void)
+{
+    return ++sim_disk->calls == sim_disk->failing_call;
+}
+
 static struct sim_inode *new_inode(const char *path, bool is_directory)
 {
     struct sim_inode *inode = memory_new_zero(1, sizeof *inode);
@@ -40,7 +56,7 @@ static struct sim_inode *new_inode(const char *path, bool is_directory)
 enum status file_open(const char *path, unsigned flags, struct file **file)
 {
     *file = NULL;
-    if (sim_disk->crashed) {
+    if (call_fails() || sim_disk->crashed) {
         return STATUS_IO;
     }
     struct sim_inode *inode = sim_tree_find(&sim_disk->seen, path);
@@ -130,7 +146,7 @@ enum status file_read(struct file *file, uint64_t position, void *bytes, size_t 
     size_t *got)
 {
     *got = 0;
-    if (is_dead(file) || is_unreadable(file, position, length)) {
+    if (call_fails() || is_dead(file) || is_unreadable(file, position, length)) {
         return STATUS_IO;
     }
     struct sim_image *seen = &file->inode->seen;
@@ -156,7 +172,8 @@ enum status file_read_cached(struct file *file, uint64_t position, void *bytes, 
 enum status file_load(struct file *file, uint64_t position, size_t length, size_t readahead_bytes)
 {
     (void)readahead_bytes;
-    return is_dead(file) || is_unreadable(file, position, length) ? STATUS_IO : STATUS_OK;
+    bool fails = call_fails() || is_dead(file) || is_unreadable(file, position, length);
+    return fails ? STATUS_IO : STATUS_OK;
 }
 
 static void put(struct file *file, uint64_t position, const uint8_t *bytes, uint64_t length)
@@ -204,7 +221,7 @@ static enum status write_part(struct file *file, uint64_t position, const struct
 /* Counts a sync towards sim_disk_fail_sync. */
 static bool sync_fails(void)
 {
-    bool fails = sim_disk->failing || sim_disk->fail_sync == 0;
+    bool fails = call_fails() || sim_disk->failing || sim_disk->fail_sync == 0;
     sim_disk->fail_sync -= sim_disk->fail_sync >= 0 ? 1 : 0;
     return fails;
 }
@@ -224,7 +241,7 @@ enum status file_write(struct file *file, uint64_t position, const struct iovec 
     if (sim_disk->read_only) {
         return STATUS_READ_ONLY;
     }
-    if (sim_disk->failing) {
+    if (call_fails() || sim_disk->failing) {
         torn = true;
         begun = STATUS_IO;
     }
@@ -273,7 +290,7 @@ enum status file_write_back(struct file *file, uint64_t position, size_t length,
 {
     (void)waits;
     assert(length > 0 && position + length <= file->inode->seen.size);
-    return is_dead(file) ? STATUS_IO : STATUS_OK;
+    return call_fails() || is_dead(file) ? STATUS_IO : STATUS_OK;
 }
 
 bool file_is_orphan(struct file *file)
@@ -285,19 +302,19 @@ bool file_is_orphan(struct file *file)
 enum status file_size(struct file *file, uint64_t *size_bytes)
 {
     *size_bytes = file->inode->seen.size;
-    return is_dead(file) ? STATUS_IO : STATUS_OK;
+    return call_fails() || is_dead(file) ? STATUS_IO : STATUS_OK;
 }
 
 /* The simulated disk keeps no times: every file was written just now. */
 enum status file_modified_ms(struct file *file, int64_t *time_ms)
 {
     *time_ms = clock_wall_ms();
-    return is_dead(file) ? STATUS_IO : STATUS_OK;
+    return call_fails() || is_dead(file) ? STATUS_IO : STATUS_OK;
 }
 
 enum status file_truncate(struct file *file, uint64_t size_bytes)
 {
-    enum status status = is_dead(file) ? STATUS_IO : sim_disk_begin_change();
+    enum status status = call_fails() || is_dead(file) ? STATUS_IO : sim_disk_begin_change();
     if (status == STATUS_OK && !sim_inode_resize(file->inode, size_bytes)) {
         status = STATUS_NO_SPACE;
     }
@@ -309,14 +326,25 @@ enum status file_reserve(struct file *file, uint64_t size_bytes)
     return size_bytes > file->inode->seen.size ? file_truncate(file, size_bytes) : STATUS_OK;
 }
 
-bool file_exists(const char *path)
+enum status file_link_count(struct file *file, uint64_t *count)
 {
-    return sim_tree_find(&sim_disk->seen, path) != NULL;
+    *count = 1;
+    return call_fails() || is_dead(file) ? STATUS_IO : STATUS_OK;
+}
+
+enum status file_exists(const char *path, bool *exists)
+{
+    bool fails = call_fails() || sim_disk->crashed || sim_disk->reads_fail;
+    *exists = !fails && sim_tree_find(&sim_disk->seen, path) != NULL;
+    return fails ? STATUS_IO : STATUS_OK;
 }
 
 enum status file_make_directory(const char *path)
 {
     struct sim_inode *inode = sim_tree_find(&sim_disk->seen, path);
+    if (call_fails()) {
+        return STATUS_IO;
+    }
     if (inode != NULL) {
         return inode->is_directory ? STATUS_OK : STATUS_IO;
     }
@@ -334,7 +362,7 @@ enum status file_list(const char *path,
     bool (*each)(void *context, const char *name, bool is_directory), void *context)
 {
     struct sim_inode *inode = sim_tree_find(&sim_disk->seen, path);
-    if (sim_disk->crashed) {
+    if (call_fails() || sim_disk->crashed || sim_disk->reads_fail) {
         return STATUS_IO;
     }
     if (inode == NULL || !inode->is_directory) {
@@ -353,19 +381,21 @@ enum status file_list(const char *path,
         }
     }
     bool go_on = true;
+    bool has_failed = false;
     for (size_t i = 0; i < count; i++) {
-        go_on = go_on && each(context, names[i], directories[i]);
+        has_failed = has_failed || (go_on && call_fails());
+        go_on = go_on && !has_failed && each(context, names[i], directories[i]);
         free(names[i]);
     }
     free(names);
     free(directories);
-    return STATUS_OK;
+    return has_failed ? STATUS_IO : STATUS_OK;
 }
 
 enum status file_rename(const char *from, const char *to)
 {
     struct sim_inode *inode = sim_tree_find(&sim_disk->seen, from);
-    if (sim_disk->crashed) {
+    if (call_fails() || sim_disk->crashed) {
         return STATUS_IO;
     }
     if (inode == NULL) {
@@ -381,7 +411,7 @@ enum status file_rename(const char *from, const char *to)
 
 enum status file_remove(const char *path)
 {
-    if (sim_disk->crashed) {
+    if (call_fails() || sim_disk->crashed) {
         return STATUS_IO;
     }
     if (sim_tree_find(&sim_disk->seen, path) == NULL) {
@@ -403,7 +433,7 @@ enum status file_sync_directory(const char *path)
         return sim_disk->crashed ? STATUS_IO : STATUS_NOT_FOUND;
     }
     enum status status = sim_disk_begin(&torn);
-    if (status == STATUS_OK && sim_disk->failing) {
+    if (status == STATUS_OK && (call_fails() || sim_disk->failing)) {
         return STATUS_IO;
     }
     if (status == STATUS_OK) {
@@ -417,6 +447,10 @@ enum status file_open_file_system(const char *directory, struct file **file_syst
 {
     struct sim_inode *root = sim_tree_find(&sim_disk->seen, "/");
     (void)directory;
+    *file_system = NULL;
+    if (call_fails()) {
+        return STATUS_IO;
+    }
     root->references++;
     *file_system = memory_new_zero(1, sizeof **file_system + 1);
     **file_system = (struct file){1, sim_disk->incarnation, FILE_READ, false, root};
@@ -461,5 +495,5 @@ enum status file_space(const char *path, uint64_t *free_bytes, uint64_t *total_b
     (void)path;
     *total_bytes = sim_disk->capacity == 0 ? UINT64_C(1) << 40 : sim_disk->capacity;
     *free_bytes = *total_bytes > sim_disk->used ? *total_bytes - sim_disk->used : 0;
-    return sim_disk->crashed ? STATUS_IO : STATUS_OK;
+    return call_fails() || sim_disk->crashed ? STATUS_IO : STATUS_OK;
 }

@@ -47,7 +47,8 @@ void sim_disk_set_read_only(bool read_only);
  * taken back; a restart of the machine does not mend it. */
 void sim_disk_set_failing(bool failing);
 
-/* From now on every read of a file fails with STATUS_IO, until this is taken back. */
+/* From now on every read, listing and file_exists fails with STATUS_IO, until this is taken
+ * back. */
 void sim_disk_set_reads_failing(bool failing);
 
 /* From now on reads of this file that touch the bytes from `from` up to `to` fail with STATUS_IO,
@@ -59,6 +60,13 @@ uint64_t sim_disk_used(void);
 
 /* The sync or durable write after `count` more ends with STATUS_IO; -1: none. */
 void sim_disk_fail_sync(int64_t count);
+
+/* Counts the calls of io/file.h that return a status from 1 again, and fails the one with this
+ * number with STATUS_IO; 0: none. Each entry of a listing counts as a call. */
+void sim_disk_fail_call(uint64_t number);
+
+/* Whether that call has been made. */
+bool sim_disk_has_failed_call(void);
 
 /* The machine loses power in the middle of the operation after `count` more: that one and all
  * later ones fail with STATUS_IO, until sim_disk_restart. -1: it does not. */

@@ -197,7 +197,7 @@ void placed_boot_settle(struct group *group, const struct journal_boot *boot)
 struct search {
     const struct journal_record *record;
     struct log_identity identity;
-    bool may_exist;
+    enum status status; /* STATUS_CORRUPT until a log has the batch or cannot be read */
 };
 
 static bool search_in(void *context, const char *name, bool is_directory)
@@ -212,16 +212,16 @@ static bool search_in(void *context, const char *name, bool is_directory)
         struct slice payload = {0};
         snprintf(topic, sizeof topic, "%.*s", (int)(dash - name), name);
         identity.topic = topic;
-        search->may_exist =
-            run_reference_read(search->record, &identity, &payload) != STATUS_CORRUPT;
+        search->status = run_reference_read(search->record, &identity, &payload);
         block_unref(payload.block);
     }
-    return !search->may_exist;
+    return search->status == STATUS_CORRUPT;
 }
 
-uint64_t placed_boot_find_torn(const struct journal_boot *boot, const struct raft *raft,
-                               const char *data_path)
+enum status placed_boot_find_torn(const struct journal_boot *boot, const struct raft *raft,
+                                  const char *data_path, uint64_t *index)
 {
+    *index = 0;
     for (size_t i = 0; i < boot->count; i++) {
         const struct journal_record *record = &boot->records[i];
         struct run_reference reference;
@@ -229,10 +229,14 @@ uint64_t placed_boot_find_torn(const struct journal_boot *boot, const struct raf
             !run_reference_load(record, &reference)) {
             continue;
         }
-        struct search search = {record, {.data_path = data_path, .partition = reference.partition}};
-        if (file_list(data_path, search_in, &search) == STATUS_OK && !search.may_exist) {
-            return record->index;
+        struct search search = {
+            record, {.data_path = data_path, .partition = reference.partition}, STATUS_CORRUPT};
+        enum status status = file_list(data_path, search_in, &search);
+        status = status == STATUS_OK ? search.status : status;
+        if (status != STATUS_OK) {
+            *index = record->index;
+            return status == STATUS_CORRUPT ? STATUS_OK : status;
         }
     }
-    return 0;
+    return STATUS_OK;
 }

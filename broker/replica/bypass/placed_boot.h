@@ -27,7 +27,7 @@ void placed_boot_settle(struct group *group, const struct journal_boot *boot);
 
 /* For a stopped node, whose topics are unknown: the index of the first torn entry of the restored
  * Raft log, or 0. Searches the partition logs below `data_path`. Blocks. */
-uint64_t placed_boot_find_torn(const struct journal_boot *boot, const struct raft *raft,
-                               const char *data_path);
+MUST_USE enum status placed_boot_find_torn(const struct journal_boot *boot, const struct raft *raft,
+                                           const char *data_path, uint64_t *index);
 
 #endif

@@ -110,10 +110,12 @@ enum status delay_store_recover(struct partition *partition, const struct checkp
                                 bool comes_again)
 {
     assert(partition->log != NULL);
-    return topic_log_exists(partition, LOG_INTAKE, checkpoint) ||
-                   topic_log_exists(partition, LOG_SCHEDULE, checkpoint)
-               ? open_store(partition, checkpoint, comes_again)
-               : STATUS_OK;
+    bool exists;
+    enum status status = topic_log_exists(partition, LOG_INTAKE, checkpoint, &exists);
+    if (status == STATUS_OK && !exists) {
+        status = topic_log_exists(partition, LOG_SCHEDULE, checkpoint, &exists);
+    }
+    return status == STATUS_OK && exists ? open_store(partition, checkpoint, comes_again) : status;
 }
 
 enum status delay_store_create(struct partition *partition)

@@ -81,20 +81,23 @@ struct shard_dir *dir_assign_choose(const struct replicas *replicas)
     return &replicas->dirs[best];
 }
 
-/* Replicas from before the node had a table are in the metadata directory. */
-static bool has_data(const struct data_dir *dir, const struct topic_image *topic, uint64_t group)
+/* Replicas from before the node had a table are in the metadata directory. After an I/O error the
+ * replica is assigned there too: any other choice would make its logs stray. */
+static bool may_have_data(const struct data_dir *dir, const struct topic_image *topic,
+                          uint64_t group)
 {
     char path[FILE_PATH_MAX];
     assert(dir->index == METADATA_DIR);
     checkpoint_path(log_dir_groups_path(dir->log_dir), group, "", path);
-    bool found = boot_find(dir->boot, group) != NULL || file_exists(path);
-    for (int32_t i = 0; i < topic->partition_count && !found; i++) {
+    bool found = boot_find(dir->boot, group) != NULL;
+    enum status status = found ? STATUS_OK : file_exists(path, &found);
+    for (int32_t i = 0; i < topic->partition_count && !found && status == STATUS_OK; i++) {
         if (topic_image_group(topic, i)->id == group) {
             snprintf(path, sizeof path, "%s/%.*s-%d", dir->path, VIEW_PRINT(topic->name), (int)i);
-            found = file_exists(path);
+            status = file_exists(path, &found);
         }
     }
-    return found;
+    return found || status != STATUS_OK;
 }
 
 static bool assign(struct replicas *replicas, const struct topic_image *topic, uint64_t group)
@@ -102,7 +105,7 @@ static bool assign(struct replicas *replicas, const struct topic_image *topic, u
     const struct broker *broker = replicas->shard->broker;
     struct dir_entry entry;
     if (!dir_table_get(broker->dir_table, group, &entry) &&
-        (replicas->has_image || !has_data(&broker->dirs[METADATA_DIR], topic, group))) {
+        (replicas->has_image || !may_have_data(&broker->dirs[METADATA_DIR], topic, group))) {
         entry.dir = dir_assign_choose(replicas)->data->index;
     }
     dir_table_set(broker->dir_table, group, entry);

@@ -195,8 +195,12 @@ static void list_logs(struct source_check *check, const struct group *group, boo
 {
     struct checkpoint checkpoint;
     const char *groups_path = log_dir_groups_path(group->dir->data->log_dir);
-    if (group->storage != STATUS_OK &&
-        checkpoint_read(groups_path, group->id, &checkpoint) == STATUS_OK) {
+    enum status status = group->storage != STATUS_OK
+                             ? checkpoint_read(groups_path, group->id, &checkpoint)
+                             : STATUS_NOT_FOUND;
+    if (status == STATUS_IO || status == STATUS_NO_FILES) {
+        check->voter_count = 0; /* the offsets are unknown, so no voter can show that it has them */
+    } else if (status == STATUS_OK) {
         for (size_t i = 0; i < checkpoint.partition_count; i++) {
             const struct checkpoint_partition *known = &checkpoint.partitions[i];
             want(check,

@@ -115,10 +115,12 @@ static enum status open_log(struct partition *partition, const struct checkpoint
 enum status tier_log_recover(struct partition *partition, const struct checkpoint *checkpoint,
                              bool comes_again)
 {
-    if (!topic_log_exists(partition, LOG_TIERS, checkpoint)) {
-        return STATUS_OK;
+    bool exists;
+    enum status status = topic_log_exists(partition, LOG_TIERS, checkpoint, &exists);
+    if (status != STATUS_OK || !exists) {
+        return status;
     }
-    enum status status = open_log(partition, checkpoint, comes_again);
+    status = open_log(partition, checkpoint, comes_again);
     if (status == STATUS_OK) {
         partition->tiers->sweep = SWEEP_ALL; /* a crash may have interrupted an upload or a sweep */
     }

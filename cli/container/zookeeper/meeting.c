@@ -19,6 +19,7 @@
 #include "client/zookeeper/jaas_login.h"
 #include "client/zookeeper/relay.h"
 #include "io/clock.h"
+#include "io/file.h"
 #include "io/random.h"
 #include "security/tls_context.h"
 
@@ -121,9 +122,15 @@ enum status meeting_prepare(struct plan *plan, const struct config *config, stru
     const char *path = plan_text(plan, "%s/" MEMBER_FILE, plan->data_path);
     bool is_formatted = plan->stored.cluster_id[0] != '\0';
     if (config_trim(config_extra(config, "zookeeper.connect")).length == 0 ||
-        rules_has_quorum(config) || plan_is_given(config, CONFIG_PROCESS_ROLES) ||
-        (quorum_file_exists(plan->data_path) && access(path, F_OK) != 0)) {
+        rules_has_quorum(config) || plan_is_given(config, CONFIG_PROCESS_ROLES)) {
         return STATUS_OK;
+    }
+    bool has_voters;
+    bool has_roster = false;
+    enum status status = quorum_file_exists(plan->data_path, &has_voters);
+    status = status == STATUS_OK ? file_exists(path, &has_roster) : status;
+    if (status != STATUS_OK || (has_voters && !has_roster)) {
+        return status;
     }
     struct member *member = member_new();
     member->path = text_of(&member->arena, view_text(path));
@@ -133,7 +140,7 @@ enum status meeting_prepare(struct plan *plan, const struct config *config, stru
     const char *error = open_session(plan, config, member);
     if (error != NULL) {
         /* A lone broker of release 0.2.0 started with any value. */
-        bool is_needed = member->sign != NULL || access(path, F_OK) == 0;
+        bool is_needed = member->sign != NULL || has_roster;
         log_at(is_needed ? LOG_ERROR : LOG_WARN, MEMBER_LOG, "%s.%s", error,
                is_needed ? "" : " Running as a single node.");
         member_release(member);
@@ -321,7 +328,11 @@ int meeting_format(struct plan *plan, const struct config *config, struct member
     if (is_new && !member_store(member)) {
         return 1;
     }
-    if (member->origin != MEMBER_FOUNDER || quorum_file_exists(plan->data_path)) {
+    bool has_voters;
+    if (quorum_file_exists(plan->data_path, &has_voters) != STATUS_OK) {
+        return 1;
+    }
+    if (member->origin != MEMBER_FOUNDER || has_voters) {
         return 0; /* a joiner formats its directory itself */
     }
     const struct format_settings settings = {

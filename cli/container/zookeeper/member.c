@@ -37,11 +37,11 @@ bool member_load(struct member *member)
     struct buffer text = {0};
     struct roster known = {.origin = ""};
     assert(member->origin == MEMBER_NEW);
-    if (access(member->path, F_OK) != 0) {
+    enum status status = file_read_whole(member->path, ROSTER_MAX_BYTES, &text);
+    if (status == STATUS_NOT_FOUND) {
         return true;
     }
-    bool is_read = file_read_whole(member->path, ROSTER_MAX_BYTES, &text) == STATUS_OK &&
-                   roster_parse(&member->arena, buffer_view(&text), &known);
+    bool is_read = status == STATUS_OK && roster_parse(&member->arena, buffer_view(&text), &known);
     for (int i = MEMBER_FOUNDER; i <= MEMBER_SINGLE && is_read; i++) {
         member->origin =
             strcmp(known.origin, origin_names[i]) == 0 ? (enum member_origin)i : member->origin;

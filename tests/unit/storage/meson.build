@@ -21,6 +21,10 @@ test('log_direct', executable('test_log_direct', 'test_log_direct.c', '../../sim
   '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
   dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write']),
   suite: ['unit', 'storage'], protocol: 'tap')
+test('io_errors', executable('test_io_errors', 'test_io_errors.c', '../../sim/sim_disk.c',
+  '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
+  dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write']),
+  suite: ['unit', 'storage'], protocol: 'tap', timeout: 120)
 test('write_pacer', executable('test_write_pacer', 'test_write_pacer.c', '../../sim/sim_disk.c',
   '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
   dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write_back']),

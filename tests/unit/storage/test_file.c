@@ -7,6 +7,7 @@
 
 #include "io/file_whole.h"
 #include "tests/unit/runner.h"
+#include "tests/unit/storage/path_exists.h"
 #include "tests/unit/storage/support.h"
 
 enum { MANY_PARTS = 200 };
@@ -81,10 +82,10 @@ START_TEST(what_is_missing_is_an_answer)
         STATUS_NOT_FOUND);
     ck_assert_int_eq(file_make_directory(support_path(directory, "a/b")), STATUS_NOT_FOUND);
     ck_assert_int_eq(file_remove_tree(support_path(directory, "a")), STATUS_OK);
-    ck_assert(!file_exists(support_path(directory, "a")));
+    ck_assert(!path_exists(support_path(directory, "a")));
     ck_assert_int_eq(file_make_path(support_path(directory, "a/b/c")), STATUS_OK);
     ck_assert_int_eq(file_make_path(support_path(directory, "a/b/c")), STATUS_OK);
-    ck_assert(file_exists(support_path(directory, "a/b/c")));
+    ck_assert(path_exists(support_path(directory, "a/b/c")));
     support_clean(directory);
 }
 END_TEST
@@ -100,7 +101,7 @@ START_TEST(replacement_is_whole_and_limited_in_reading)
     ck_assert(view_is(buffer_view(&content), "second"));
     ck_assert_int_eq(file_read_whole(path, 5, &content), STATUS_LIMIT);
     ck_assert_uint_eq(content.length, 6);
-    ck_assert(!file_exists(support_path(directory, "f.tmp")));
+    ck_assert(!path_exists(support_path(directory, "f.tmp")));
     buffer_free(&content);
     support_clean(directory);
 }

@@ -8,7 +8,15 @@
 #include "io/file.h"
 #include "io/file_whole.h"
 #include "tests/unit/runner.h"
+#include "tests/unit/storage/path_exists.h"
 #include "tests/unit/storage/support.h"
+
+static struct log_dir_state state_of(const char *path)
+{
+    struct log_dir_state state;
+    ck_assert_int_eq(log_dir_inspect(path, &state), STATUS_OK);
+    return state;
+}
 
 START_TEST(identity_is_made_once_in_kafkas_format)
 {
@@ -68,10 +76,10 @@ START_TEST(formatted_or_not)
     const char *path = support_path(directory, "d");
     struct log_dir *dir;
     struct log_dir_settings settings = {path, 3, "c"};
-    ck_assert(!log_dir_is_formatted(path));
+    ck_assert(!state_of(path).is_formatted);
     ck_assert_int_eq(log_dir_open(&settings, &dir), STATUS_OK);
     log_dir_close(dir);
-    ck_assert(log_dir_is_formatted(path));
+    ck_assert(state_of(path).is_formatted);
     support_clean(directory);
 }
 END_TEST
@@ -170,7 +178,7 @@ START_TEST(partitions_are_found_and_leftovers_removed)
     ck_assert_int_eq(found.partitions, 12);
     ck_assert(found.dashed);
     ck_assert_int_eq(log_dir_remove_leftovers(dir), STATUS_OK);
-    ck_assert(file_exists(support_path(directory, "t-0")));
+    ck_assert(path_exists(support_path(directory, "t-0")));
     ck_assert_int_eq(log_dir_probe(dir, 1), STATUS_OK);
     ck_assert_int_eq(log_dir_probe(dir, UINT64_MAX), STATUS_NO_SPACE);
     log_dir_close(dir);
@@ -186,11 +194,11 @@ START_TEST(the_owner_is_told_without_opening)
     struct log_dir_settings settings = {support_path(directory, "a"), 3, "c"};
     ck_assert_int_eq(log_dir_check(&settings, &identity), STATUS_OK);
     ck_assert_int_eq(identity.node_id, 9);
-    ck_assert(!file_exists(settings.path));
+    ck_assert(!path_exists(settings.path));
     ck_assert_int_eq(log_dir_open(&settings, &dir), STATUS_OK);
-    ck_assert(!log_dir_has_data(settings.path));
+    ck_assert(!state_of(settings.path).has_data);
     ck_assert_int_eq(file_make_path(log_dir_journal_path(dir)), STATUS_OK);
-    ck_assert(log_dir_has_data(settings.path));
+    ck_assert(state_of(settings.path).has_data);
     ck_assert_int_eq(log_dir_check(&settings, &identity), STATUS_OK);
     ck_assert_int_eq(identity.node_id, 3);
     settings.node_id = 4;
@@ -225,7 +233,7 @@ START_TEST(only_deleted_partitions_are_removed)
         const char *path = support_path(directory, cases[i].name);
         ck_assert_int_eq(file_make_directory(path), STATUS_OK);
         ck_assert_int_eq(log_dir_remove_leftovers(dir), STATUS_OK);
-        ck_assert_msg(file_exists(path) != cases[i].is_removed, "%s", cases[i].name);
+        ck_assert_msg(path_exists(path) != cases[i].is_removed, "%s", cases[i].name);
     }
     log_dir_close(dir);
     support_clean(directory);

@@ -10,6 +10,7 @@
 #include "storage/log_recover.h"
 #include "storage/partition_log.h"
 #include "tests/unit/runner.h"
+#include "tests/unit/storage/path_exists.h"
 #include "tests/unit/storage/support.h"
 
 enum { BATCHES = 60, RECORDS = 3, VALUE_BYTES = 300, END = BATCHES * RECORDS };
@@ -367,8 +368,8 @@ START_TEST(leftovers_of_a_crash_are_removed)
     ck_assert_int_eq(file_replace(support_path(f.directory,
         "t-0/00000000000000000000.log.deleted"), VIEW_EMPTY, false), STATUS_OK);
     open_at(&f, END);
-    ck_assert(!file_exists(support_path(f.directory, "t-0/x.tmp")));
-    ck_assert(!file_exists(support_path(f.directory, "t-0/00000000000000000000.log.deleted")));
+    ck_assert(!path_exists(support_path(f.directory, "t-0/x.tmp")));
+    ck_assert(!path_exists(support_path(f.directory, "t-0/00000000000000000000.log.deleted")));
     check_content(&f);
     stop(&f);
 }

@@ -6,6 +6,7 @@
 #include "protocol/records.h"
 #include "storage/partition_log.h"
 #include "tests/unit/runner.h"
+#include "tests/unit/storage/path_exists.h"
 #include "tests/unit/storage/support.h"
 
 struct fixture {
@@ -133,7 +134,7 @@ START_TEST(old_segments_leave_by_time)
     ck_assert_int_eq(partition_log_start(f.log), 3000);
     ck_assert_int_eq(partition_log_end(f.log), 3000);
     ck_assert_uint_eq(partition_log_size_bytes(f.log), 0);
-    ck_assert(file_exists(support_path(f.directory, "t-0/00000000000000003000.log")));
+    ck_assert(path_exists(support_path(f.directory, "t-0/00000000000000003000.log")));
     append(&f, 1, 1, 0);
     ck_assert_int_eq(partition_log_end(f.log), 3001);
     stop(&f);

@@ -6,6 +6,7 @@
 
 #include "io/file.h"
 #include "tests/unit/runner.h"
+#include "tests/unit/storage/path_exists.h"
 #include "tests/unit/storage/support.h"
 
 enum { STEP = PACED_REMOVAL_STEP_BYTES, SIZE = 3 * STEP + 5 };
@@ -32,7 +33,7 @@ enum status __wrap_file_truncate(struct file *file, uint64_t size_bytes)
 
 enum status __wrap_file_sync_directory(const char *name)
 {
-    is_synced = !file_exists(path);
+    is_synced = !path_exists(path);
     return __real_file_sync_directory(name);
 }
 
@@ -49,7 +50,7 @@ static void set_up(void)
 
 static void tear_down(void)
 {
-    ck_assert(!file_exists(path));
+    ck_assert(!path_exists(path));
     support_clean(directory);
 }
 
@@ -65,7 +66,7 @@ START_TEST(a_deleted_partition_shrinks_in_steps)
 {
     ck_assert_int_eq(paced_removal_remove_log(&pacer, directory), STATUS_OK);
     ck_assert_uint_eq(truncations, 3);
-    ck_assert(!file_exists(directory));
+    ck_assert(!path_exists(directory));
     ck_assert_int_eq(file_make_directory(directory), STATUS_OK);
 }
 END_TEST

@@ -2,6 +2,7 @@
 #include "io/file.h"
 #include "tests/sim/sim_file.h"
 #include "tests/unit/runner.h"
+#include "tests/unit/storage/path_exists.h"
 
 enum { WAYS = 50 };
 
@@ -36,8 +37,8 @@ START_TEST(names_of_a_synced_directory_are_kept)
     ck_assert_int_eq(file_rename("/data/t-0", "/data/t-1"), STATUS_OK);
     ck_assert_int_eq(file_sync_directory("/data"), STATUS_OK);
     cut_power();
-    ck_assert(!file_exists("/data/t-0"));
-    ck_assert(file_exists("/data/t-1/a"));
+    ck_assert(!path_exists("/data/t-0"));
+    ck_assert(path_exists("/data/t-1/a"));
     sim_disk_reset(0);
 }
 END_TEST
@@ -53,8 +54,8 @@ START_TEST(directory_has_nothing_of_one_that_had_its_name)
     ck_assert_int_eq(file_sync_directory("/data/t-0"), STATUS_OK);
     ck_assert_int_eq(file_sync_directory("/data"), STATUS_OK);
     cut_power();
-    ck_assert(file_exists("/data/t-0/b"));
-    ck_assert(!file_exists("/data/t-0/a"));
+    ck_assert(path_exists("/data/t-0/b"));
+    ck_assert(!path_exists("/data/t-0/a"));
     sim_disk_reset(0);
 }
 END_TEST
@@ -66,7 +67,7 @@ START_TEST(sync_behind_a_rename_reaches_the_renamed_directory)
     ck_assert_int_eq(file_rename("/data/t-0", "/data/t-1"), STATUS_OK);
     ck_assert_int_eq(file_sync_directory("/data/t-1"), STATUS_OK);
     cut_power();
-    ck_assert(file_exists("/data/t-0/a") || file_exists("/data/t-1/a"));
+    ck_assert(path_exists("/data/t-0/a") || path_exists("/data/t-1/a"));
     sim_disk_reset(0);
 }
 END_TEST
@@ -86,7 +87,7 @@ START_TEST(removed_directory_leaves_nothing_on_the_disk)
     ck_assert_int_eq(file_sync_directory("/data"), STATUS_OK);
     ck_assert_uint_eq(sim_disk_used(), 0);
     cut_power();
-    ck_assert(!file_exists("/data/t-0"));
+    ck_assert(!path_exists("/data/t-0"));
     sim_disk_reset(0);
 }
 END_TEST
