@@ -1,6 +1,7 @@
 """The rules of style. Each takes the tree ({path: Source}) and yields (path, line, message)."""
 import re
 
+from file_errors import direct_file_lookups, folded_file_errors
 from layers import folder_sizes, layer_order, planted_bugs
 
 LONGEST_FILE = 800
@@ -303,4 +304,5 @@ RULES = [file_lengths, line_shape, function_lengths, function_length_spread, ope
          header_guards, own_header_first, include_paths, include_direction, pure_rooms,
          include_cycles, banned_calls, conditions_inside_functions, hiding_typedefs,
          mutable_statics, marked_layouts, packed_structs, documented_headers, half_done,
-         machine_paths, settings_that_count, layer_order, folder_sizes, planted_bugs]
+         machine_paths, settings_that_count, layer_order, folder_sizes, planted_bugs,
+         direct_file_lookups, folded_file_errors]

@@ -54,6 +54,15 @@ CASES = {
     "include_cycles": ({"base/a.h": '#include "base/b.h"\n', "base/b.h": ""},
                        [{"base/a.h": '#include "base/b.h"\n', "base/b.h": '#include "base/a.h"\n'},
                         {"base/a.h": '#include "base/a.h"\n'}]),
+    "direct_file_lookups": (
+        {"io/file.c": body("    readdir(a);\n"), "cli/x.c": body("    a->access(b);\n"),
+         "cli/tools/server_start.c": body("    access(a, R_OK);\n")},
+        [{"storage/x.c": body("    return stat(a, &b) == 0;\n")},
+         {"cli/tools/server_start.c": body("    readdir(a);\n")}]),
+    "folded_file_errors": (
+        {"storage/x.c": body("    s = s == STATUS_OK ? file_exists(f(a), &b) : s;\n")},
+        [{"storage/x.c": body("    return file_exists(f(a),\n &b) == STATUS_OK && b;\n")},
+         {"cli/x.c": body("    return file_list(a, b, c) != STATUS_NOT_FOUND;\n")}]),
     "banned_calls": (
         {"base/x.c": body('    my_strcpy(a, "strcpy(b)"); /* rand() */\n    a->time(b);\n'),
          "base/memory.c": body("    malloc(1);\n"), "tests/x.c": body("    time(NULL);\n")},

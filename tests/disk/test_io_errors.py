@@ -1,0 +1,262 @@
+#!/usr/bin/env python3
+"""One failed file call loses no record and causes no wrong response, whichever call it is.
+
+The full tier fails every call of each operation, and the other tiers a sample.
+"""
+
+import contextlib
+import errno
+import os
+import shutil
+import subprocess
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import kafka_files
+import log_dirs
+from client import LOST, NONE, STORAGE_ERROR, Client, batch, read_batches, wait_for
+from sweep import Fault, Node, sweep
+
+PARTITIONS = (0, 1)
+COUNT = 5
+PRODUCER = (0, 0)
+DEADLINE_S = 120
+
+
+def until(what, check):
+    return wait_for(what, check, DEADLINE_S)
+
+
+def values(count=COUNT):
+    return [b"%0200d" % offset for offset in range(count)]
+
+
+def produce(node, offsets):
+    with Client(node.port) as client:
+        for offset in offsets:
+            data = batch(values(offset + 1)[-1:], PRODUCER, offset)
+            for partition in PARTITIONS:
+                assert client.produce("t", partition, data) == (NONE, offset)
+
+
+def read(node, count=COUNT):
+    """The error codes of the partitions. One without an error must have all its records."""
+    with Client(node.port) as client:
+        parts = [client.fetch_to_end("t", partition) for partition in PARTITIONS]
+    for part in parts:
+        found = [value for one in read_batches(part["records"]) for value in one.values]
+        assert part["errorCode"] != NONE or found == values(count), f"{len(found)} records"
+    return {part["errorCode"] for part in parts}
+
+
+def serve(node, count=COUNT):
+    node.start()
+    until("all records", lambda: read(node, count) == {NONE})
+
+
+def check_after_restart(node, count=COUNT):
+    serve(node, count)
+    until("the end of a resumed move", lambda: not log_dirs.places(node, "t", future=True))
+    until("all records", lambda: read(node, count) == {NONE})
+    produce(node, [count - 1, count])  # a duplicate, and a new batch
+    node.kill9()
+
+
+@contextlib.contextmanager
+def disks(prepare=lambda node: None):
+    """Of a killed broker. Each directory has a log of two segments, and a batch in its journal."""
+    with Node() as node:
+        node.start()
+        with Client(node.port) as client:
+            client.create_topic("t", len(PARTITIONS), internal_segment_bytes=1000)
+            assert client.init_producer_id() == (NONE, *PRODUCER)
+        log_dirs.move(node, "t", dict(enumerate(node.dirs)))
+        until("the topic", lambda: read(node, 0) == {NONE})
+        produce(node, range(COUNT - 1))
+        node.stop()
+        prepare(node)
+        serve(node, COUNT - 1)
+        produce(node, [COUNT - 1])
+        node.kill9()
+        yield node.disks
+
+
+def start(node):
+    def has_settled():
+        return not node.alive() or read(node) <= {NONE, STORAGE_ERROR}
+
+    with node.faults():
+        node.spawn()
+        until("the start", has_settled)
+        before_stop = node.trace.read_text()
+        node.shut_down()  # this makes a wrong state durable
+        node.trace.write_text(before_stop)
+    assert not node.has_logged("corrupt", "has lost", "is stray")
+    check_after_restart(node)
+
+
+def test_each_call_of_a_start():
+    with disks() as template:
+        sweep(template, start)
+
+
+def test_a_read_error_is_not_the_end_of_a_log_whatever_its_errno():
+    with disks() as template:
+        for error in (errno.ENOENT, errno.EAGAIN, errno.ENOSPC):
+            with Node(template, Fault("pread64", "a/t-0/*.log", error=error)) as node:
+                start(node)
+                assert node.hit.exists()
+
+
+def test_an_unreadable_secondary_directory_is_only_offline():
+    with disks() as template, Node(template, Fault("lstat64", "b/*")) as node:
+        with node.faults():
+            node.start()
+            until("one partition", lambda: read(node) == {NONE, STORAGE_ERROR})
+            node.shut_down()
+        check_after_restart(node)
+
+
+def checkpoint(node):
+    serve(node)
+    with node.faults():
+        node.shut_down()
+    check_after_restart(node)
+
+
+def test_each_call_of_a_checkpoint():
+    with disks() as template:
+        sweep(template, checkpoint)
+
+
+def move(node):
+    def has_ended():
+        return node.has_logged("Moved the", "Cannot move", "offline", "Cannot write to the data")
+
+    serve(node)
+    with node.faults():
+        with contextlib.suppress(*LOST):
+            log_dirs.alter(node, "t", {0: node.dirs[1]})
+        until("the end of the move", has_ended)
+        until("the removal", lambda: node.hit.exists() or not (node.disks / "a/t-0").exists())
+        before_stop = node.trace.read_text()
+        node.shut_down()
+        node.trace.write_text(before_stop)
+    check_after_restart(node)
+
+
+def test_each_call_of_a_move():
+    with disks() as template:
+        sweep(template, move)
+
+
+def test_a_move_keeps_a_source_whose_listing_fails_or_is_wrongly_empty():
+    with disks() as template:
+        for error in (errno.EIO, 0):
+            with Node(template, Fault("readdir64", "a/t-0", error=error)) as node:
+                move(node)
+                assert node.has_logged("Cannot move")
+
+
+def command(node, *words):
+    """Whether the command succeeds. Only the fault may fail it."""
+    may_fail = node.trace.exists()
+    with open(node.log_path, "ab") as log:
+        words = [node.command()[0], *words]
+        code = subprocess.call(words, env=os.environ | node.env, stdout=log, stderr=log)
+    assert code == 0 or (code == 1 and may_fail and node.hit.exists()), (words[1:3], code)
+    return code == 0
+
+
+def takeover(node, *words):
+    return command(node, "takeover", *words, *node.command()[2:])
+
+
+@contextlib.contextmanager
+def kafka_disks():
+    with Node() as node:
+        kafka_files.write(node.dirs[0], {"t": [values(), values()]})
+        os.mkdir(node.dirs[1])
+        shutil.move(node.disks / "a/t-1", node.dirs[1])
+        for name in ("meta.properties", "recovery-point-offset-checkpoint"):
+            shutil.copy(node.disks / "a" / name, node.dirs[1])
+        yield node.disks
+
+
+def test_each_call_of_a_takeover():
+    def scenario(node):
+        originals = kafka_files.contents(node.disks)
+        with node.faults():
+            takeover(node)
+        serve(node)
+        node.kill9()
+        takeover(node, "--undo")
+        assert kafka_files.contents(node.disks) == originals
+
+    with kafka_disks() as template:
+        sweep(template, scenario)
+
+
+def test_each_call_of_the_undo_of_a_takeover():
+    def scenario(node):
+        originals = kafka_files.contents(node.disks)
+        takeover(node)
+        with node.faults():
+            is_undone = takeover(node, "--undo")
+        if not is_undone and any(node.disks.glob("*/kafka.takeover")):
+            takeover(node, "--undo")
+        assert kafka_files.contents(node.disks) == originals
+
+    with kafka_disks() as template:
+        sweep(template, scenario)
+
+
+def serve_with_store(node, count=COUNT):
+    node.overrides["ottla.remote.url"] = f"file://{node.disks}/store"
+    node.overrides["remote.log.manager.task.interval.ms"] = 20
+    node.overrides["remote.log.manager.task.retry.backoff.ms"] = 1
+    serve(node, count)
+
+
+def first_backup(node):
+    serve_with_store(node, COUNT - 1)
+    command(node, "backup", "create", "-b", node.bootstrap)
+    node.stop()
+
+
+def backup(node):
+    """A backup that reports success is enough to restore the cluster."""
+    serve_with_store(node)
+    with node.faults():
+        is_made = command(node, "backup", "create", "-b", node.bootstrap)
+    if not is_made:
+        node.kill9()
+        serve(node)
+        command(node, "backup", "create", "-b", node.bootstrap)
+    node.kill9()
+    for path in node.dirs:
+        shutil.rmtree(path)
+    node.overrides["ottla.restore.url"] = node.overrides.pop("ottla.remote.url")
+    serve(node)
+    node.kill9()
+
+
+def test_each_call_of_a_first_backup():
+    def claim_store(node):
+        first_backup(node)
+        for name in ("backups", "topics"):
+            shutil.rmtree(next(node.disks.glob(f"store/*/*/{name}")))
+
+    with disks(claim_store) as template:
+        sweep(template, backup)
+
+
+def test_each_call_of_an_incremental_backup():
+    with disks(first_backup) as template:
+        sweep(template, backup)
+
+
+if __name__ == "__main__":
+    cases.main("disk", globals())
