@@ -55,6 +55,7 @@ struct log_segment {
     int64_t last_time_entry;   /* timestamp of the last time entry; -1 without one */
     int64_t touched_ms;        /* last append (file mtime); stands in for a missing timestamp */
     bool on_disk;              /* its files exist */
+    bool is_in_move;           /* a move has seen it, and no repair has changed it since */
     bool finished;             /* it takes no more, and is written and synced */
 };
 

@@ -114,7 +114,7 @@ static enum status apply_payload(struct group *group, struct slice payload, int6
 static void apply_up_to(struct group *group, uint64_t last)
 {
     int64_t now_ms = clock_wall_ms();
-    if (group->installing) {
+    if (claims_is_held(&group->claims, CLAIM_CATCH_UP)) {
         return; /* goes on when its logs are up to date */
     }
     last = placing_apply_limit(group, last);

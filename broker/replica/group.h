@@ -22,6 +22,7 @@
 #include "broker/metadata/partition_label.h"
 #include "broker/net/shard.h"
 #include "broker/replica/bypass/placing.h"
+#include "broker/replica/claims/claims.h"
 #include "broker/replica/dirs/shard_dir.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
@@ -140,10 +141,7 @@ struct group {
     bool checkpoint_again;            /* asked for while one was under way */
     bool copying;                     /* in the journal: what it has and no checkpoint can cover */
     bool damaged;                     /* stored bytes are lost: offline until repaired */
-    bool installing;                  /* applies nothing: its logs are brought up to date */
-    bool is_draining;                 /* rejects producers, before it changes its directory */
-    bool is_paused;                   /* its Raft state and files must not change (dir_move.h) */
-    uint8_t cleanings;                /* running compactions of its logs */
+    struct claims claims;             /* on its files */
     bool is_restoring;                /* serves no client (tiering/restore_source.h) */
     struct remote_leader *remote;     /* tiering/remote_leader.h; null as a rule */
     struct full_members *full;        /* space/full_disk.h; null: none */

@@ -429,7 +429,8 @@ void partition_append(struct partition *partition, struct append *append)
 {
     assert(append->done != NULL);
     assert(append->payload.length > GROUP_PAYLOAD_PREFIX);
-    bool is_draining = partition->group->is_draining && append->is_client;
+    bool is_draining = append->is_client &&
+                       claims_must_wait(&partition->group->claims, CLAIM_PROPOSE);
     int16_t error = is_draining ? KAFKA_NOT_LEADER_OR_FOLLOWER : append_error(partition, append);
     append->partition = partition;
     append->append_time_ms = -1;
@@ -537,7 +538,7 @@ static enum status append_to_log(struct partition *partition, struct slice batch
 
 enum status partition_take(struct partition *partition, struct slice batch)
 {
-    assert(partition->log != NULL && partition->group->installing);
+    assert(partition->log != NULL && claims_is_held(&partition->group->claims, CLAIM_CATCH_UP));
     return append_to_log(partition, batch, clock_wall_ms());
 }
 

@@ -76,7 +76,8 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         return;
     }
     full_disk_note(group, message);
-    if (group->takes_no_part || group->is_paused || !group_loss_lets_pass(group, message)) {
+    if (group->takes_no_part || claims_is_held(&group->claims, CLAIM_FROZEN) ||
+        !group_loss_lets_pass(group, message)) {
         return;
     }
     struct raft_message answer;

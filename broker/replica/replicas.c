@@ -494,7 +494,8 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
     replicas->next_retention_ms = now_ms + (uint64_t)every_ms;
     int64_t wall_ms = clock_wall_ms();
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-        bool may_delete = group->storage == STATUS_OK && !group->is_paused;
+        bool may_delete =
+            group->storage == STATUS_OK && !claims_must_wait(&group->claims, CLAIM_TRIM);
         for (int32_t i = 0; i < group->partition_count && may_delete; i++) {
             for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
                 tier_retention_run(at, wall_ms);

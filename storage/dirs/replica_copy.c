@@ -47,6 +47,7 @@ struct replica_copy {
     bool is_listed;
     struct buffer names; /* of the folder's files, each with its final zero */
     size_t name_position;
+    struct buffer stale; /* paths of copies to remove, each with its final zero */
     bool is_inside_file; /* the previous step ended there */
     enum status prune_status;
     char staging[FILE_PATH_MAX];
@@ -87,6 +88,7 @@ void replica_copy_free(struct replica_copy *copy)
     clear_folders(copy);
     free(copy->folders);
     buffer_free(&copy->names);
+    buffer_free(&copy->stale);
     free(copy);
 }
 
@@ -112,8 +114,32 @@ void replica_copy_begin_pass(struct replica_copy *copy, bool is_final)
     add_folder(copy, name);
 }
 
+static void add_stale(struct replica_copy *copy, const char *folder, int64_t base_offset)
+{
+    char directory[FILE_PATH_MAX];
+    char path[FILE_PATH_MAX];
+    join(copy->staging, folder, directory);
+    for (int kind = 0; kind < LOG_SEGMENT_FILES; kind++) {
+        log_file_path(directory, base_offset, (enum log_file_kind)kind, path);
+        buffer_append(&copy->stale, path, strlen(path) + 1);
+    }
+}
+
+static enum status remove_stale(struct replica_copy *copy)
+{
+    const char *paths = (const char *)copy->stale.data;
+    for (size_t at = 0; at < copy->stale.length; at += strlen(paths + at) + 1) {
+        enum status status = file_remove(paths + at);
+        if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+            return status;
+        }
+    }
+    copy->stale.length = 0;
+    return STATUS_OK;
+}
+
 void replica_copy_add_log(struct replica_copy *copy, const struct log_identity *identity,
-                          const struct partition_log *log)
+                          struct partition_log *log)
 {
     char name[FILE_PATH_MAX];
     bool is_nested = identity->subdirectory != NULL;
@@ -128,7 +154,11 @@ void replica_copy_add_log(struct replica_copy *copy, const struct log_identity *
         folder->segments = memory_new_zero(segment_count, sizeof *folder->segments);
     }
     for (size_t i = 0; i < segment_count; i++) {
-        const struct log_segment *segment = log->content->segments[i];
+        struct log_segment *segment = log->content->segments[i];
+        if (copy->has_started && !segment->is_in_move) {
+            add_stale(copy, name, segment->base_offset);
+        }
+        segment->is_in_move = true;
         if (segment->size_bytes > 0) {
             folder->segments[folder->segment_count++] =
                 (struct expected_segment){segment->base_offset, segment->size_bytes};
@@ -301,7 +331,7 @@ enum status replica_copy_step(struct replica_copy *copy, size_t max_bytes, size_
 {
     assert(max_bytes > 0 && !replica_copy_is_done(copy));
     size_t budget = max_bytes;
-    enum status status = copy->has_started ? STATUS_OK : replica_copy_remove(copy);
+    enum status status = copy->has_started ? remove_stale(copy) : replica_copy_remove(copy);
     copy->has_started = status == STATUS_OK;
     for (int i = 0;
          i < STEP_MAX_FILES && status == STATUS_OK && budget > 0 && !replica_copy_is_done(copy);

@@ -3,6 +3,7 @@
  * The copy grows in TARGET/moving/GROUP, in passes. While the replica is in use, a pass copies only
  * bytes that no longer change, so the size of a copied file says where to continue. The logs must
  * not be compacted meanwhile. The final pass copies the rest, and needs logs that do not change.
+ * A segment that was repaired, or replaced under its name, is copied again by the next pass.
  * One thread at a time may use a copy. */
 #ifndef OTTLA_STORAGE_DIRS_REPLICA_COPY_H
 #define OTTLA_STORAGE_DIRS_REPLICA_COPY_H
@@ -28,7 +29,7 @@ void replica_copy_begin_pass(struct replica_copy *copy, bool is_final);
 /* Adds a log to the pass, up to its current end; a nested log comes after its parent. On the log's
  * shard. The log must be flushed before the first step. */
 void replica_copy_add_log(struct replica_copy *copy, const struct log_identity *identity,
-                          const struct partition_log *log);
+                          struct partition_log *log);
 
 /* Copies, verifies and syncs at most `max_bytes`. STATUS_NOT_FOUND: a source file has been removed,
  * and the pass must be started again. STATUS_CORRUPT: the copy differs from the source, or the

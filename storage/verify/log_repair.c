@@ -149,6 +149,9 @@ static void repair_done(struct log_job *job, enum status status)
 {
     struct repair *repair = container_of(job, struct repair, job);
     struct log_segment *segment = segment_user_remove(&repair->user);
+    if (segment != NULL) {
+        segment->is_in_move = false;
+    }
     if (status == STATUS_OK && segment != NULL && is_recorded(segment, &repair->range)) {
         note_repaired(repair->user.log, segment, repair);
     }

@@ -4,19 +4,24 @@
 import contextlib
 import os
 import shutil
+import subprocess
 import sys
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import log_dirs
 import metrics
 from account import log_says
 from client import NONE, STORAGE_ERROR, batch, read_batches, wait_for
 from cluster import Cluster
 from faulty import Faulty
 from format_level import FORMAT_LEVEL, level_of
+from known_data import flip
 from log_dirs import configure, describe, move, places, spread, use, wait_no_copy, wait_places
 from mounts import Mounted, enter_namespace
+from secured import BINARY
 
 INVALID_REPLICATION_FACTOR = 38
 
@@ -52,6 +57,31 @@ def check_values(cluster, node, topic, *values):
     with cluster.connect(node) as client:
         batches = read_batches(client.fetch_to_end(topic, 0)["records"])
     assert {value for one in batches for value in one.values} == set(values)
+
+
+def test_a_segment_that_is_repaired_during_its_move_arrives_repaired():
+    with started() as cluster:
+        broker, name = cluster[1], f"t-0/{0:020}.log"
+        create_in_second(cluster, "t", [2, 1, 3])
+        data, source = batch([b"x" * 100000]), Path(second(broker), name)
+        for _ in range(20):
+            cluster.produce("t", 0, data)
+        wait_for("the log", lambda: source.exists() and source.stat().st_size > 20 * len(data))
+        good = source.read_bytes()
+        flip(source, 30, 0)
+        configure(broker, log_dirs.RATE, "1000")
+        assert log_dirs.alter(broker, "t", {0: broker.data_dir}) == [NONE]
+        target = Path(broker.data_dir)
+        wait_for(
+            "a copy of the corrupt byte",
+            lambda: any(one.stat().st_size > 30 for one in target.glob(f"moving/*/{name}")),
+        )
+        subprocess.run([BINARY, "scrub", "start", "-b", broker.bootstrap], check=True)
+        log_says(broker, "Repaired offsets")
+        assert places(broker, "t", future=True) == {0: broker.data_dir}
+        configure(broker, log_dirs.RATE, None)
+        wait_places(broker, "t", {0: broker.data_dir})
+        assert (target / name).read_bytes()[: len(good)] == good
 
 
 def test_the_replicas_of_a_failed_directory_are_rebuilt():

@@ -139,11 +139,11 @@ def include_direction(tree):
 
 def pure_rooms(tree):
     for source in c_files(tree):
-        is_coordinator = source.path.startswith(PURE_COORDINATORS)
-        for number, path in source.includes() if is_coordinator else ():
+        is_pure = source.path.startswith((*PURE_COORDINATORS, "broker/replica/claims/"))
+        for number, path in source.includes() if is_pure else ():
             if path.startswith(("io/", "storage/", "security/", "broker/security/")):
-                yield source.path, number, f"a coordinator is pure, {path} is not"
-        if source.folder in PURE_ROOMS or is_coordinator:
+                yield source.path, number, f"this folder is pure, {path} is not"
+        if source.folder in PURE_ROOMS or is_pure:
             for number, path in source.system_includes():
                 if IMPURE_HEADERS.fullmatch(path):
                     yield source.path, number, f"this folder is pure, <{path}> is not"

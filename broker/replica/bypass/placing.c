@@ -100,8 +100,9 @@ bool placing_is_possible(const struct group *group)
 {
     return group->machine == NULL && group->topic != NULL && group->partition_count > 0 &&
            !group->log_settings.compact && group->storage == STATUS_OK && !group->closed &&
-           !group->installing && !group->copying && group->loss == NULL &&
-           group->placing.truncations == 0 && group->placing.failure == STATUS_OK &&
+           !claims_is_held(&group->claims, CLAIM_CATCH_UP) && !group->copying &&
+           group->loss == NULL && group->placing.truncations == 0 &&
+           group->placing.failure == STATUS_OK &&
            group->shard->replicas->cluster->format_level >= FORMAT_LEVEL_RUNS;
 }
 

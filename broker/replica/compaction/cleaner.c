@@ -12,7 +12,6 @@
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/compaction/purge_poll.h"
-#include "broker/replica/dirs/dir_move.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
@@ -100,7 +99,7 @@ static void cleaned(void *context, const struct cleaning_result *result)
     } else {
         log_writer_release_cleaning(slot_keeper(replicas));
     }
-    run->group->cleanings--;
+    claims_release(&run->group->claims, CLAIM_COMPACTION);
     group_io_done(run->group);
     free(run);
     if (result->status != STATUS_OK || (!is_internal && now_ms >= cleaner->turn_end_ms)) {
@@ -157,7 +156,7 @@ static void start(const struct candidate *candidate, bool is_internal)
     *run = (struct run){group, partition->number, is_internal, now_ms,
                         partition_log_size_bytes(partition->log)};
     struct cleaner_limits limits = limits_of(settings, is_internal);
-    group->cleanings++;
+    claims_take(&group->claims, CLAIM_COMPACTION);
     group->io_pending++;
     log_cleaner_start(partition->log, &candidate->plan, &limits, cleaned, run);
 }
@@ -215,7 +214,7 @@ static void scan(struct replicas *replicas, unsigned scope)
         scan_after(cleaner, (uint64_t)settings->cleaner_backoff_ms);
         bool is_covered = (scope & (is_internal ? SCAN_INTERNAL : SCAN_OTHERS)) != 0;
         bool is_enabled = (is_internal || settings->cleaner_threads > 0) &&
-                          !dir_move_is_active(replicas, group->id);
+                          !claims_must_wait(&group->claims, CLAIM_COMPACTION);
         for (int32_t i = 0;
              i < group->partition_count && is_covered && is_enabled && group->storage == STATUS_OK;
              i++) {

@@ -52,6 +52,7 @@ struct move {
     struct shard_dir *target;
     struct replica_copy *copy;
     enum phase phase;
+    enum claim claim;  /* the one that it holds */
     uint64_t since_ms; /* the start of the phase or pass */
     uint64_t pass_bytes;
     uint64_t total_bytes;
@@ -93,6 +94,13 @@ static void enter(struct move *move, enum phase phase)
     assert(phase > move->phase);
     move->phase = phase;
     move->since_ms = clock_monotonic_ms();
+}
+
+static void change_claim(struct move *move, enum claim claim)
+{
+    claims_release(&move->group->claims, move->claim);
+    claims_take(&move->group->claims, claim);
+    move->claim = claim;
 }
 
 static void timer_fired(struct shard_timer *timer)
@@ -156,8 +164,7 @@ static void abandon(struct move *move, enum status status)
             set_target(group, DIR_NONE);
             dir_assign_save(move->replicas, NULL, NULL);
         }
-        group->is_draining = false;
-        group->is_paused = false;
+        claims_release(&group->claims, move->claim);
         if (move->phase >= PHASE_CHECKPOINT && group->storage == STATUS_OK) {
             group_step(group, &(struct raft_event){.kind = RAFT_EVENT_REJOIN});
         }
@@ -311,10 +318,9 @@ static void begin_pass(struct move *move)
     flushed(move, STATUS_OK, 0);
 }
 
-static bool may_pause(const struct group *group)
+static bool is_settled(const struct group *group)
 {
-    return group->storage == STATUS_OK && !group->is_paused && !group->installing &&
-           group->loss == NULL && !group->is_rejoining;
+    return group->storage == STATUS_OK && group->loss == NULL && !group->is_rejoining;
 }
 
 static void end_pass(struct move *move)
@@ -325,9 +331,10 @@ static void end_pass(struct move *move)
     move->restarts = 0;
     if (move->phase == PHASE_FINAL_PASS) {
         begin_commit(move);
-    } else if (is_near && may_pause(move->group)) {
+    } else if (is_near && is_settled(move->group) &&
+               !claims_must_wait(&move->group->claims, CLAIM_DRAIN)) {
         enter(move, PHASE_DRAIN);
-        move->group->is_draining = true;
+        change_claim(move, CLAIM_DRAIN);
         advance_after(move, 1);
     } else {
         advance_after(move, is_near ? SHORT_PASS_MS : 1);
@@ -339,12 +346,13 @@ static void drain(struct move *move)
     struct group *group = move->group;
     bool is_busy = group->leads && (group->applied_index < raft_last_index(group->raft) ||
                                     !list_is_empty(&group->copy_waits));
-    if (!may_pause(group)) {
-        group->is_draining = false;
+    if (claims_renew(&group->claims, CLAIM_DRAIN) || !is_settled(group) ||
+        claims_must_wait(&group->claims, CLAIM_FROZEN)) {
+        change_claim(move, CLAIM_STABLE);
         move->phase = PHASE_COPY;
     } else if (!is_busy || clock_monotonic_ms() - move->since_ms >= DRAIN_MS) {
         enter(move, PHASE_CHECKPOINT);
-        group->is_paused = true;
+        change_claim(move, CLAIM_FROZEN);
         group_step(group, &(struct raft_event){.kind = RAFT_EVENT_WITHDRAW});
         group_checkpoint(group);
     }
@@ -354,7 +362,7 @@ static void drain(struct move *move)
 static void await_checkpoint(struct move *move)
 {
     struct group *group = move->group;
-    assert(group->is_paused && !group->leads);
+    assert(move->claim == CLAIM_FROZEN && !group->leads);
     if (clock_monotonic_ms() - move->since_ms >= CHECKPOINT_MS) {
         abandon(move, STATUS_TIMEOUT);
         return;
@@ -390,13 +398,13 @@ static void advance(struct move *move)
     enum status status = obstacle(move);
     if (status != STATUS_OK) {
         abandon(move, status);
-    } else if (move->group->cleanings > 0) {
+    } else if (move->phase == PHASE_COPY && claims_must_wait(&move->group->claims, CLAIM_STABLE)) {
         advance_after(move, SHARD_TICK_MS);
     } else if (move->phase == PHASE_DRAIN) {
         drain(move);
     } else if (move->phase == PHASE_CHECKPOINT) {
         await_checkpoint(move);
-    } else if (!move->is_in_pass) {
+    } else if (claims_renew(&move->group->claims, move->claim) || !move->is_in_pass) {
         begin_pass(move);
     } else if (!replica_copy_is_done(move->copy)) {
         submit_step(move);
@@ -413,6 +421,8 @@ static void start(struct group *group, struct shard_dir *target)
     move->group = group;
     move->id = group->id;
     move->target = target;
+    move->claim = CLAIM_STABLE;
+    claims_take(&group->claims, CLAIM_STABLE);
     move->copy = replica_copy_new(group->dir->data->path, target->data->path, group->id);
     move->replicas->mover->move = move;
     log_info("replica", "Moving the replica of %s from %s to %s.", GROUP_LABEL(group),
@@ -443,7 +453,8 @@ void dir_move_tick(struct replicas *replicas, uint64_t now_ms)
         mover->next_scan_ms = now_ms + SCAN_EVERY_MS;
         if (!replicas->dirs[target].data->is_listed) {
             set_target(group, DIR_NONE);
-        } else if (may_pause(group)) {
+        } else if (is_settled(group) && !claims_is_held(&group->claims, CLAIM_FROZEN) &&
+                   !claims_is_held(&group->claims, CLAIM_CATCH_UP)) {
             start(group, &replicas->dirs[target]);
             return;
         }

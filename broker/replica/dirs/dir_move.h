@@ -21,7 +21,7 @@ int16_t dir_move_request(struct group *group, struct shard_dir *target);
  * from 0 to 1. */
 const struct shard_dir *dir_move_target(const struct group *group, double *copied);
 
-/* Whether the files of this partition group are being copied, so that it must not be compacted. */
+/* Whether a move of this partition group runs. Unlike its claim, that outlasts a closed replica. */
 bool dir_move_is_active(const struct replicas *replicas, uint64_t group);
 
 /* Starts the next pending move. */

@@ -21,7 +21,7 @@ struct handover {
 bool raft_handover_capture(const struct group *group, struct boot *boot)
 {
     const struct raft *raft = group->raft;
-    assert(group->is_paused && group->loss == NULL);
+    assert(claims_is_held(&group->claims, CLAIM_FROZEN) && group->loss == NULL);
     assert(group->marked_index == group->applied_index);
     assert(raft_start_index(raft) <= group->applied_index);
     if (raft_bytes_behind(raft, group->applied_index) >

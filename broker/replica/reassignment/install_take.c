@@ -61,8 +61,8 @@ static void end(struct install *install, int16_t error)
 {
     struct group *group = install->group;
     struct install_order *order = install->order;
-    assert(group->installing && install->flushes == 0);
-    group->installing = false;
+    assert(claims_is_held(&group->claims, CLAIM_CATCH_UP) && install->flushes == 0);
+    claims_release(&group->claims, CLAIM_CATCH_UP);
     checkpoint_free(&install->checkpoint);
     adopted_producers_free(&install->producers);
     free(install);
@@ -298,7 +298,7 @@ static bool take_batches(struct install *install, struct partition *partition, s
 static void pause_over(struct shard_timer *timer)
 {
     struct install *install = container_of(timer, struct install, pause);
-    assert(install->group->installing && !install->group->closed);
+    assert(claims_is_held(&install->group->claims, CLAIM_CATCH_UP) && !install->group->closed);
     list_remove(&install->paused);
     advance(install);
 }
@@ -483,7 +483,7 @@ static int16_t objection(struct group *group, const struct install_order *order)
         !group_loss_lets_lead(group, order->term)) {
         return KAFKA_FENCED_LEADER_EPOCH;
     }
-    if (group->installing || group->is_paused) {
+    if (claims_must_wait(&group->claims, CLAIM_CATCH_UP)) {
         return KAFKA_OPERATION_NOT_ATTEMPTED;
     }
     return full_disk_stops_catch_up(group, order) ? KAFKA_KAFKA_STORAGE_ERROR : KAFKA_NONE;
@@ -506,7 +506,7 @@ void install_take(struct group *group, struct install_order *order)
     struct install *install = memory_new_zero(1, sizeof *install);
     install->group = group;
     install->order = order;
-    group->installing = true;
+    claims_take(&group->claims, CLAIM_CATCH_UP);
     group->io_pending++;
     log_debug("replica", "Starting the catch-up of %s from node %d, up to Raft index %" PRIu64 ".",
               GROUP_LABEL(group), order->leader, order->index);

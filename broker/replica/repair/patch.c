@@ -24,8 +24,9 @@ struct patch {
     struct log_corruption range;
     uint32_t member; /* the next one to ask */
     struct buffer batches;
-    bool is_writing;
-    bool is_misfit; /* of this range */
+    struct claims *claims; /* of the partition group, whose closing cancels the patch */
+    bool is_writing;       /* holds CLAIM_REPAIR, unless it is cancelled */
+    bool is_misfit;        /* of this range */
     struct patch_result result;
     void (*done)(void *context, struct patch_result result);
     void *context;
@@ -115,6 +116,7 @@ static void written(void *context, enum status status)
         free_patch(patch);
         return;
     }
+    claims_release(patch->claims, CLAIM_REPAIR);
     patch->result.has_repaired = patch->result.has_repaired || status == STATUS_OK;
     patch->is_misfit = false;
     patch->member = UINT32_MAX;
@@ -127,13 +129,16 @@ static void write_range(struct patch *patch)
     struct group *group = group_of(patch);
     struct partition *partition = group == NULL ? NULL : group_log(group, patch->read.log, false);
     enum status status = STATUS_NOT_FOUND;
-    if (partition != NULL && partition->log != NULL) {
+    if (partition != NULL && partition->log != NULL &&
+        !claims_must_wait(patch->claims, CLAIM_REPAIR)) {
         status =
             log_repair(partition->log, &patch->range, buffer_view(&patch->batches), written, patch);
     }
     patch->is_writing = status == STATUS_OK;
     patch->is_misfit = patch->is_misfit || status == STATUS_INVALID;
-    if (status != STATUS_OK) {
+    if (patch->is_writing) {
+        claims_take(patch->claims, CLAIM_REPAIR);
+    } else {
         advance(patch);
     }
 }
@@ -171,6 +176,7 @@ void patch_start(struct group *group, struct patch **handle,
     patch->read =
         (struct peer_read){.shard = group->shard, .group = group->id, .done = batches_read};
     patch->handle = handle;
+    patch->claims = &group->claims;
     patch->member = UINT32_MAX;
     patch->done = done;
     patch->context = context;
@@ -184,7 +190,9 @@ void patch_cancel(struct patch *patch)
     peer_read_cancel(&patch->read);
     *patch->handle = NULL;
     patch->handle = NULL;
-    if (!patch->is_writing) {
+    if (patch->is_writing) {
+        claims_release(patch->claims, CLAIM_REPAIR);
+    } else {
         free_patch(patch);
     }
 }

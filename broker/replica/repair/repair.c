@@ -326,7 +326,7 @@ void repair_tick(struct replicas *replicas, uint64_t now_ms)
         struct repair *repair = container_of(link, struct repair, link);
         assert(list->head.previous != NULL);
         list_push_back(list, link);
-        if (!is_running(repair) && !repair->group->is_paused) {
+        if (!is_running(repair) && !claims_must_wait(&repair->group->claims, CLAIM_REPAIR)) {
             advance(repair, now_ms);
             link = list_last(list);
             running += link != NULL && is_running(container_of(link, struct repair, link)) ? 1 : 0;

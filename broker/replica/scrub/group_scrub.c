@@ -156,7 +156,9 @@ enum status group_scrub_step(struct group_scrub *scrub)
             return skip_group(scrub, group, "the replica is offline");
         }
         const struct partition *partition = group->partitions[scrub->partition];
-        enum status status = group->is_paused ? STATUS_BUSY : step_local(scrub, partition);
+        enum status status = claims_must_wait(&group->claims, CLAIM_READ)
+                                 ? STATUS_BUSY
+                                 : step_local(scrub, partition);
         if (status == STATUS_NOT_FOUND && scrub->reads_remote) {
             status = step_remote(scrub, partition);
         }

@@ -91,8 +91,8 @@ bool remote_leader_is_active(const struct remote_leader *leader)
 {
     const struct group *group = leader->group;
     assert(leader->is_busy && (group == NULL || group->leads));
-    return group != NULL && group->storage == STATUS_OK && !group->is_paused &&
-           !group->is_draining && !group->shard->broker->closing;
+    return group != NULL && group->storage == STATUS_OK &&
+           !claims_must_wait(&group->claims, CLAIM_PROPOSE) && !group->shard->broker->closing;
 }
 
 static void free_leader(struct remote_leader *leader)
@@ -173,7 +173,7 @@ void remote_shard_tick(struct replicas *replicas, uint64_t now_ms)
         remote->scan_ms = now_ms + (uint64_t)config_long(
                                        broker->config, CONFIG_REMOTE_LOG_MANAGER_TASK_INTERVAL_MS);
         for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-            if (group->topic != NULL && !group->is_paused && !group->is_draining) {
+            if (group->topic != NULL && !claims_must_wait(&group->claims, CLAIM_PROPOSE)) {
                 scan(group, now_ms);
             }
         }

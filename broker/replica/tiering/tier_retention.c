@@ -31,8 +31,10 @@ void tier_retention_trim(struct partition *partition, int64_t now_ms)
     const struct topic_settings *settings = topic_image_settings(partition->group->topic);
     const struct remote_node *node = partition->group->shard->broker->remote;
     struct tier_log *tiers = partition->tiers;
-    assert(partition->group->storage == STATUS_OK && !partition->group->is_paused);
-    if (tiers == NULL || node == NULL || partition->group->installing) {
+    assert(partition->group->storage == STATUS_OK &&
+           !claims_must_wait(&partition->group->claims, CLAIM_TRIM));
+    if (tiers == NULL || node == NULL ||
+        claims_is_held(&partition->group->claims, CLAIM_CATCH_UP)) {
         return;
     }
     /* Only synced records count: with flush.policy=interval, a power failure may undo a commit. */

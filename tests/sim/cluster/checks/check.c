@@ -447,7 +447,8 @@ static void note_batch(const struct partition *partition, struct view batch)
                                                         (uint32_t)batch.length, node};
     }
     const struct committed *known = &history->batches[place];
-    bool may_be_cleaned = partition->group->log_settings.compact && partition->group->installing;
+    bool may_be_cleaned = partition->group->log_settings.compact &&
+                          claims_is_held(&partition->group->claims, CLAIM_CATCH_UP);
     if (partition->group->log_settings.compact) {
         check_compaction_appended(partition, batch, is_new);
     }

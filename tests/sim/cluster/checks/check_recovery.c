@@ -14,9 +14,9 @@ void __wrap_install_take(struct group *group, struct install_order *order);
 
 void __wrap_install_take(struct group *group, struct install_order *order)
 {
-    bool must_wait = !group->installing && placing_exists(group, 0);
+    bool must_wait = !claims_is_held(&group->claims, CLAIM_CATCH_UP) && placing_exists(group, 0);
     __real_install_take(group, order);
-    world_require(!must_wait || !group->installing,
+    world_require(!must_wait || !claims_is_held(&group->claims, CLAIM_CATCH_UP),
                   "group %" PRIu64 ": node %d starts a catch-up over placed batches", group->id,
                   node_current()->id);
 }
