@@ -31,7 +31,7 @@ enum mqtt_metric {
 struct mqtt_local {
     _Atomic int64_t metrics[MQTT_METRICS];
     struct mqtt_writer *writer; /* null until it is used */
-    struct mqtt_hub *hub;       /* listener/hub.h; likewise */
+    struct mqtt_hub *hub;       /* mqtt_listener/hub.h; likewise */
     uint64_t log_second;
     unsigned log_lines;
     bool is_stopped;

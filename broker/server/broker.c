@@ -21,7 +21,7 @@
 #include "broker/balance/balancer.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/mirror/mirrors.h"
-#include "broker/mqtt/listener/service.h"
+#include "broker/mqtt_listener/service.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
 #include "broker/replica/tiering/remote_node.h"

@@ -42,7 +42,7 @@ LAYERS = (
     "broker/mqtt/",
     "broker/api/",
     "broker/http/",
-    "broker/mqtt/listener/",
+    "broker/mqtt_listener/",
     "broker/server/",
     "client/util/",
     "client/",

@@ -1,6 +1,6 @@
 /* A record counts only in the Kafka topic that its key maps to. Otherwise the right to write to one
  * Kafka topic would reach the subscribers of all. */
-#include "broker/mqtt/listener/chunk.h"
+#include "broker/mqtt_listener/chunk.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
 #include "broker/net/transport.h"

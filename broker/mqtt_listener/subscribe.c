@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 #include "protocol/mqtt/topic.h"
 
 enum { MAX_SHARES = 32, MAX_STORED_BYTES = 1024 * 1024 };

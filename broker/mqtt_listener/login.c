@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/http/security/verify.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 #include "broker/net/transport.h"
 #include "broker/net/workers.h"
 #include "broker/security/audit.h"

@@ -6,7 +6,7 @@
 
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 #include "broker/replica/replicas.h"
 #include "protocol/mqtt/topic.h"
 

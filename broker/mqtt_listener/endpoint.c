@@ -1,6 +1,6 @@
 /* If any Kafka listener has a login, every endpoint must have one, unless ottla.mqtt.listener.name
  * chooses otherwise: an open Kafka listener is often meant for a private network. */
-#include "broker/mqtt/listener/endpoint.h"
+#include "broker/mqtt_listener/endpoint.h"
 
 #include <assert.h>
 

@@ -9,8 +9,8 @@
 #include <uthash.h>
 
 #include "base/list_each.h"
-#include "broker/mqtt/listener/endpoint.h"
-#include "broker/mqtt/listener/hub.h"
+#include "broker/mqtt_listener/endpoint.h"
+#include "broker/mqtt_listener/hub.h"
 #include "broker/quota/quota.h"
 #include "protocol/mqtt/record.h"
 

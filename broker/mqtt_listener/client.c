@@ -1,5 +1,5 @@
 /* The client's task, its deadlines and its end. */
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* One hash table holds all nodes, so that a node with one child stays small. */
-#include "broker/mqtt/listener/filter_tree.h"
+#include "broker/mqtt_listener/filter_tree.h"
 
 #include <assert.h>
 #include <stdlib.h>

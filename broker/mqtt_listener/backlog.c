@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "base/memory.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 
 enum { WORK_PER_TURN = 16 * 1024 }; /* comparisons of a topic with a filter */
 

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 #include "broker/mqtt/writer.h"
 #include "io/clock.h"
 #include "protocol/partitioner.h"

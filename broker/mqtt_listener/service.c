@@ -1,5 +1,5 @@
 /* A shard's hub and writer are created at their first use. */
-#include "broker/mqtt/listener/service.h"
+#include "broker/mqtt_listener/service.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -7,8 +7,8 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/api/records/producer_ids.h"
-#include "broker/mqtt/listener/endpoint.h"
-#include "broker/mqtt/listener/hub.h"
+#include "broker/mqtt_listener/endpoint.h"
+#include "broker/mqtt_listener/hub.h"
 #include "broker/mqtt/writer.h"
 #include "broker/net/acceptor.h"
 

@@ -1,5 +1,5 @@
 /* Operations stay queued until their result arrives. */
-#include "broker/mqtt/listener/channel.h"
+#include "broker/mqtt_listener/channel.h"
 
 #include <assert.h>
 

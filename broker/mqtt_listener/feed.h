@@ -3,7 +3,7 @@
 #ifndef OTTLA_BROKER_MQTT_LISTENER_FEED_H
 #define OTTLA_BROKER_MQTT_LISTENER_FEED_H
 
-#include "broker/mqtt/listener/chunk.h"
+#include "broker/mqtt_listener/chunk.h"
 #include "broker/request/node_call.h"
 
 /* Its task runs in the next turn when the wait may be over, so a long scan blocks no loop. */

@@ -2,9 +2,9 @@
 #ifndef OTTLA_BROKER_MQTT_LISTENER_HUB_H
 #define OTTLA_BROKER_MQTT_LISTENER_HUB_H
 
-#include "broker/mqtt/listener/channel.h"
-#include "broker/mqtt/listener/feed.h"
-#include "broker/mqtt/listener/filter_tree.h"
+#include "broker/mqtt_listener/channel.h"
+#include "broker/mqtt_listener/feed.h"
+#include "broker/mqtt_listener/filter_tree.h"
 
 /* Each has an equal share of ottla.memory.bytes. */
 enum mqtt_pool { POOL_INPUT, POOL_WRITES, POOL_OUTPUT, POOL_SESSIONS, POOL_COUNT };

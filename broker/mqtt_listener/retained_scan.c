@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "base/memory.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 #include "protocol/mqtt/topic.h"
 
 struct retained_scan {

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 #include "io/clock.h"
 
 enum { MAX_BUFFERED_BYTES = 64 * 1024, MAX_ALIASED_BYTES = 256, ACK_SAVE_MS = 200 };

@@ -1,6 +1,6 @@
 /* A feed has up to three reads in flight: the tail, a probe of the log's end for a barrier, and a
  * load for readers that are behind. */
-#include "broker/mqtt/listener/feed.h"
+#include "broker/mqtt_listener/feed.h"
 
 #include <assert.h>
 #include <stdlib.h>

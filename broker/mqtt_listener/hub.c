@@ -1,11 +1,11 @@
 /* One timer serves the deadlines of all clients, and renews the shard's lease. */
-#include "broker/mqtt/listener/hub.h"
+#include "broker/mqtt_listener/hub.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 #include "io/clock.h"
 #include "io/random.h"
 

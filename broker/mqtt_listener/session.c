@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "broker/metadata/topic_image.h"
-#include "broker/mqtt/listener/client.h"
+#include "broker/mqtt_listener/client.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 
