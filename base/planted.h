@@ -64,7 +64,6 @@
     BUG(ELECTION_NOT_ENDED, "an election that is over keeps its place among those that run") \
     BUG(LAG_KEPT, "a replica that keeps up again is not told as in sync") \
     BUG(EPOCH_IGNORED, "a reader's leader epoch is not looked at") \
-    BUG(END_BEYOND_COMMIT, "the high watermark is beyond what is committed") \
     BUG(DELETION_NOT_FOLLOWED, "only the leader deletes records") \
     BUG(NEW_VOTERS_ALONE, "during a change of members the majority of the new ones is enough") \
     BUG(OLD_VOTERS_ALONE, "during a change of members the majority of the old ones is enough") \

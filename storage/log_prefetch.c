@@ -78,6 +78,9 @@ static enum status note_miss(struct log_prefetch *prefetch, const char *path, ui
 {
     const struct log_load *previous = prefetch->previous;
     assert(prefetch->miss == NULL && prefetch->shard->prefetch == prefetch);
+    if (prefetch->loaded == NULL) {
+        return STATUS_BUSY;
+    }
     if (previous != NULL && previous->position == position && previous->length == length &&
         strcmp(previous->path, path) == 0) {
         prefetch->is_blocking = previous->status != STATUS_IO;
@@ -99,7 +102,7 @@ void log_prefetch_begin(struct log_prefetch *prefetch, struct log_shard *shard,
                         void (*loaded)(struct log_prefetch *prefetch))
 {
     assert(shard->prefetch == NULL);
-    assert(prefetch->miss == NULL && loaded != NULL);
+    assert(prefetch->miss == NULL);
     prefetch->loaded = loaded;
     prefetch->shard = shard;
     shard->prefetch = prefetch;
@@ -189,7 +192,7 @@ enum status log_prefetch_run(struct log_prefetch *prefetch, struct file *file, u
     enum status status = may_block(prefetch) ? STATUS_OK : STATUS_BUSY;
     if (status == STATUS_BUSY && prefetch->miss == NULL) {
         status = note_miss(prefetch, file_path(file), position, length);
-        if (status == STATUS_BUSY) {
+        if (prefetch->miss != NULL) {
             prefetch->miss->task = task;
             prefetch->miss->file = task->keeps_file ? file_ref(file) : NULL;
             return status;

@@ -34,7 +34,8 @@ struct log_prefetch {
     size_t verify_ahead_bytes;
 };
 
-/* Starts an attempt. Attempts on one shard do not nest. */
+/* Starts an attempt. Attempts on one shard do not nest. With a null callback a miss only fails
+ * the read: nothing is loaded, and log_prefetch_submit returns false. */
 void log_prefetch_begin(struct log_prefetch *prefetch, struct log_shard *shard,
                         void (*loaded)(struct log_prefetch *prefetch));
 

@@ -10,20 +10,18 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/replica/tiering/remote_read.h"
 #include "broker/share/leader.h"
 #include "broker/share/shard_state.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/controller_call.h"
-#include "broker/replica/recovery/unread.h"
+#include "broker/replica/read/read.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/create_topics.h"
 #include "messages/produce.h"
 #include "protocol/records.h"
-#include "storage/verify/log_repair.h"
 
 enum { PRODUCE_VERSION = 9, CREATE_TOPICS_VERSION = 7, TIMEOUT_MS = 30000 };
 enum { RETRY_MS = 250, WARNING_INTERVAL_MS = 60000 };
@@ -42,8 +40,7 @@ struct dead_letters {
     struct node_call produce;
     struct controller_call create;
     struct buffer create_body;
-    struct log_prefetch prefetch;
-    struct watch remote_watch;
+    struct replica_reader reader;
     struct shard_timer retry;
 };
 
@@ -51,10 +48,7 @@ static void job_free(struct dead_letters *job)
 {
     assert(!job->is_calling);
     shard_timer_stop(&job->retry);
-    log_prefetch_cancel(&job->prefetch);
-    if (list_contains(&job->remote_watch.link)) {
-        list_remove(&job->remote_watch.link);
-    }
+    replica_reader_cancel(&job->reader);
     buffer_free(&job->ranges);
     buffer_free(&job->create_body);
     free(job);
@@ -178,89 +172,35 @@ static const char *problem_of(const struct share_leader *leader, const struct to
 
 /* Reads records in ascending order from a copy of some batches of the log. */
 struct originals {
-    struct buffer bytes;
+    struct read_copy copy; /* has all records from the first dead letter to its next offset */
     struct buffer unpacked;
     struct view left;
-    int64_t below; /* the copy has all records from the first dead letter up to here */
     struct record_iterator iterator;
     int64_t batch_last; /* of the iterator's batch */
     struct record record;
 };
 
-static void range_loaded(struct log_prefetch *prefetch);
-
-/* `log` is null for a remote read. */
-static enum status copy_read(struct originals *originals, struct partition_log *log,
-                             const struct log_read *read)
+/* Records that retention has deleted get letters without a copy. */
+static enum read_outcome read_originals(struct dead_letters *job, struct originals *originals,
+                                        struct partition *partition, int64_t from)
 {
-    for (size_t i = 0; log == NULL && i < read->part_count; i++) {
-        buffer_append(&originals->bytes, read->parts[i].slice.data, read->parts[i].length_bytes);
+    int64_t start = partition_start_offset(partition);
+    if (from < start || from >= replica_end(partition, READ_UNCOMMITTED)) {
+        originals->copy.next_offset = from < start ? start : INT64_MAX;
+        return READ_OK;
     }
-    enum status status = log != NULL ? log_read_copy(log, read, &originals->bytes) : STATUS_OK;
-    if (status != STATUS_OK) {
-        return status;
-    }
-    originals->left = buffer_view(&originals->bytes);
-    struct view rest = originals->left;
-    struct view batch;
-    struct batch_header header;
-    while (batch_next(&rest, &batch, &header) == STATUS_OK) {
-        originals->below = batch_last_offset(&header) + 1;
-    }
-    return rest.length == 0 ? STATUS_OK : STATUS_CORRUPT;
-}
-
-static void downloaded(struct watch *watch)
-{
-    range_loaded(&container_of(watch, struct dead_letters, remote_watch)->prefetch);
-}
-
-static enum status read_remote(struct dead_letters *job, struct originals *originals,
-                               struct partition *partition, int64_t from)
-{
-    const struct remote_read request = {from, INT64_MAX, BATCH_MAX_BYTES, true};
-    struct log_read read;
-    if (remote_read(partition, &request, &read) != STATUS_OK) {
-        job->remote_watch.wake = downloaded;
-        remote_read_watch(partition, &job->remote_watch);
-        return STATUS_BUSY;
-    }
-    enum status status = copy_read(originals, NULL, &read);
-    log_read_release(&read);
-    return status;
-}
-
-/* STATUS_BUSY: the read has missed the page cache, or waits for the remote store. */
-static enum status read_originals(struct dead_letters *job, struct originals *originals,
-                                  struct partition *partition, int64_t from)
-{
-    struct partition_log *log = partition->log;
-    if (remote_read_is_needed(partition, &from)) {
-        return read_remote(job, originals, partition, from);
-    }
-    if (from < partition_log_start(log) || from >= partition_log_end(log)) {
-        originals->below =
-            from < partition_log_start(log) ? partition_start_offset(partition) : INT64_MAX;
-        return STATUS_OK;
-    }
-    struct log_read read;
-    log_prefetch_begin(&job->prefetch, partition->group->dir->logs, range_loaded);
-    enum status status = partition_log_read(log, from, BATCH_MAX_BYTES, true, &read);
-    bool has_missed = log_prefetch_submit(&job->prefetch);
-    if (status == STATUS_OK) {
-        status = has_missed ? STATUS_OK : copy_read(originals, log, &read);
-        log_read_release(&read);
-    }
-    if (has_missed) {
-        return STATUS_BUSY;
-    }
-    return status == STATUS_OK || status == STATUS_CORRUPT ? status : STATUS_IO;
+    const struct read_request request = {
+        .offset = from, .max_bytes = BATCH_MAX_BYTES, .whole_first = true};
+    enum read_outcome outcome =
+        replica_read_copy(&job->reader, partition, &request, &originals->copy);
+    originals->left = buffer_view(&originals->copy.batches);
+    return outcome;
 }
 
 /* Null if the log no longer has the record, or its batch cannot be unpacked. */
 static const struct record *find_original(struct originals *originals, int64_t offset)
 {
-    assert(offset >= 0 && offset < originals->below);
+    assert(offset >= 0 && offset < originals->copy.next_offset);
     while (originals->batch_last < offset) {
         struct view batch;
         struct view records;
@@ -350,7 +290,7 @@ static void add_letters(struct dead_letters *job, struct letter_batch *batch,
     const struct share_run *run = share_partition_dead_letters(machine, 0);
     for (; run != NULL; run = share_partition_dead_letters(machine, run->last + 1)) {
         struct range range = {run->first, run->first - 1};
-        while (range.last < run->last && range.last + 1 < originals->below &&
+        while (range.last < run->last && range.last + 1 < originals->copy.next_offset &&
                add_letter(batch, job->leader, run, range.last + 1,
                           find_original(originals, range.last + 1))) {
             range.last++;
@@ -410,13 +350,14 @@ static void write_batch(struct dead_letters *job, struct partition *partition,
                         const struct topic_image *topic, int64_t from)
 {
     const struct topic_settings *settings = topic_image_settings(topic);
-    struct originals originals = {.below = INT64_MAX, .batch_last = -1, .record.offset = -1};
-    enum status status = STATUS_OK;
+    struct originals originals = {
+        .copy.next_offset = INT64_MAX, .batch_last = -1, .record.offset = -1};
+    enum read_outcome outcome = READ_OK;
     if (view_is(text_of(job->leader, GROUP_CONFIG_ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE),
                 "true")) {
-        status = read_originals(job, &originals, partition, from);
+        outcome = read_originals(job, &originals, partition, from);
     }
-    if (status == STATUS_OK) {
+    if (outcome == READ_OK) {
         struct letter_batch batch = {.source = partition->group->topic->name,
                                      .max_bytes = (size_t)settings->max_message_bytes,
                                      .needs_keys = settings->compacts};
@@ -430,11 +371,10 @@ static void write_batch(struct dead_letters *job, struct partition *partition,
         } else {
             fail(job, batch.problem != NULL ? batch.problem : "the original cannot be read");
         }
-    } else if (status != STATUS_BUSY) {
+    } else if (outcome == READ_FAILED) {
         fail(job, "the original cannot be read");
-        unread_tell(job->leader->shard, partition->group->id, status);
     }
-    buffer_free(&originals.bytes);
+    buffer_free(&originals.copy.batches);
     buffer_free(&originals.unpacked);
 }
 
@@ -464,9 +404,9 @@ static void attempt(struct dead_letters *job)
     }
 }
 
-static void range_loaded(struct log_prefetch *prefetch)
+static void read_woken(struct replica_reader *reader)
 {
-    attempt(container_of(prefetch, struct dead_letters, prefetch));
+    attempt(container_of(reader, struct dead_letters, reader));
 }
 
 void dead_letters_write(struct share_leader *leader)
@@ -475,6 +415,7 @@ void dead_letters_write(struct share_leader *leader)
     if (share_partition_dead_letters(&leader->machine, 0) != NULL) {
         struct dead_letters *job = memory_new_zero(1, sizeof *job);
         job->leader = leader;
+        job->reader.wake = read_woken;
         leader->dead_letters = job;
         attempt(job);
     }

@@ -7,14 +7,12 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/replica/tiering/remote_read.h"
 #include "broker/share/dead_letters.h"
 #include "broker/share/shard_state.h"
 #include "broker/share/state_messages.h"
 #include "broker/config/duration.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/recovery/unread.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "protocol/api_table.h"
@@ -48,10 +46,10 @@ static void close_leader(struct share_leader *leader, int16_t error)
         leader->state = SHARE_LEADER_CLOSED;
         leader->error = error;
         shard_timer_stop(&leader->timer);
-        log_prefetch_cancel(&leader->prefetch);
+        replica_reader_cancel(&leader->seeker);
         dead_letters_cancel(leader);
-        if (list_contains(&leader->remote_watch.link)) {
-            list_remove(&leader->remote_watch.link);
+        if (list_contains(&leader->pause.link)) {
+            list_remove(&leader->pause.link);
         }
         if (list_contains(&leader->watch.link)) {
             list_remove(&leader->watch.link);
@@ -98,8 +96,8 @@ static void update_settings(struct share_leader *leader)
             text_of(leader, GROUP_CONFIG_ERRORS_DEADLETTERQUEUE_TOPIC_NAME).length > 0,
         .may_renew = group_config_bool(cluster, leader->shard->broker->config, leader->group,
                                        GROUP_CONFIG_SHARE_RENEW_ACKNOWLEDGE_ENABLE)};
-    leader->reads_committed =
-        view_is(text_of(leader, GROUP_CONFIG_SHARE_ISOLATION_LEVEL), "read_committed");
+    struct view isolation = text_of(leader, GROUP_CONFIG_SHARE_ISOLATION_LEVEL);
+    leader->isolation = view_is(isolation, "read_committed") ? READ_COMMITTED : READ_UNCOMMITTED;
 }
 
 /* ---- Calls to the coordinator --------------------------------------------------------------- */
@@ -249,30 +247,28 @@ static void call_if_needed(struct share_leader *leader)
 
 /* ---- The task ------------------------------------------------------------------------------- */
 
-static void range_loaded(struct log_prefetch *prefetch)
+static void seeker_woken(struct replica_reader *reader)
 {
-    struct share_leader *leader = container_of(prefetch, struct share_leader, prefetch);
-    leader->is_prefetching = false;
-    share_leader_changed(leader);
+    share_leader_changed(container_of(reader, struct share_leader, seeker));
 }
 
-static void downloaded(struct watch *watch)
+static void pause_ended(struct watch *watch)
 {
-    share_leader_changed(container_of(watch, struct share_leader, remote_watch));
+    share_leader_changed(container_of(watch, struct share_leader, pause));
 }
 
-void share_leader_await_remote(struct share_leader *leader, struct partition *partition)
+void share_leader_pause(struct share_leader *leader, struct partition *partition)
 {
     assert(leader->state != SHARE_LEADER_CLOSED);
-    if (!list_contains(&leader->remote_watch.link)) {
-        leader->remote_watch.wake = downloaded;
-        remote_read_watch(partition, &leader->remote_watch);
+    if (!list_contains(&leader->pause.link)) {
+        leader->pause.wake = pause_ended;
+        replica_watch(partition, replica_mark(partition, true), &leader->pause);
     }
 }
 
 static void seek(struct share_leader *leader, struct partition *partition)
 {
-    assert(leader->state == SHARE_LEADER_SEEKING && !leader->is_prefetching);
+    assert(leader->state == SHARE_LEADER_SEEKING);
     struct view reset = text_of(leader, GROUP_CONFIG_SHARE_AUTO_OFFSET_RESET);
     struct log_time_offset found = {.offset = -1};
     int64_t duration_ms;
@@ -281,33 +277,24 @@ static void seek(struct share_leader *leader, struct partition *partition)
     } else if (config_by_duration_parse(reset, &duration_ms)) {
         int64_t now_ms = clock_wall_ms();
         int64_t time_ms = duration_ms < now_ms ? now_ms - duration_ms : 0;
-        enum status status = remote_read_find_time(partition, time_ms, &found);
-        if (status == STATUS_BUSY || status == STATUS_IO) {
-            share_leader_await_remote(leader, partition);
-            return;
+        leader->seeker.wake = seeker_woken;
+        enum read_outcome outcome = replica_find_time(&leader->seeker, partition, time_ms, &found);
+        if (outcome == READ_FAILED) {
+            close_leader(leader, leader->seeker.error);
         }
-        log_prefetch_begin(&leader->prefetch, partition->group->dir->logs, range_loaded);
-        status =
-            status == STATUS_OK ? status : partition_log_find_time(partition->log, time_ms, &found);
-        leader->is_prefetching = log_prefetch_submit(&leader->prefetch);
-        if (leader->is_prefetching) {
-            return;
-        }
-        if (status != STATUS_OK) {
-            close_leader(leader, KAFKA_KAFKA_STORAGE_ERROR);
-            unread_log(partition->group, status);
+        if (outcome != READ_OK) {
             return;
         }
     }
     leader->state = SHARE_LEADER_ACTIVE;
-    share_partition_start(&leader->machine,
-                          found.offset >= 0 ? found.offset : partition_log_end(partition->log));
+    share_partition_start(&leader->machine, found.offset >= 0
+                                                ? found.offset
+                                                : replica_end(partition, READ_UNCOMMITTED));
 }
 
 int64_t share_leader_end(const struct share_leader *leader, const struct partition *partition)
 {
-    return leader->reads_committed ? partition_log_last_stable(partition->log)
-                                   : partition_log_end(partition->log);
+    return replica_end(partition, leader->isolation);
 }
 
 int64_t share_leader_next(struct share_leader *leader, const struct partition *partition,
@@ -325,7 +312,7 @@ int64_t share_leader_next(struct share_leader *leader, const struct partition *p
     }
     int64_t end = share_leader_end(leader, partition);
     int64_t first = share_partition_next(machine, max_records, below);
-    if (first < 0 || first >= end || list_contains(&leader->remote_watch.link)) {
+    if (first < 0 || first >= end || list_contains(&leader->pause.link)) {
         return -1;
     }
     *below = *below < end ? *below : end;
@@ -416,7 +403,7 @@ static void run(struct shard_task *task)
         list_push_back(&partition->watches, &leader->watch.link);
     }
     update_settings(leader);
-    if (leader->state == SHARE_LEADER_SEEKING && !leader->is_prefetching) {
+    if (leader->state == SHARE_LEADER_SEEKING && !replica_reader_is_pending(&leader->seeker)) {
         seek(leader, partition);
     }
     if (leader->state == SHARE_LEADER_CLOSED) {

@@ -8,8 +8,7 @@
 
 #include "broker/share/state_call.h"
 #include "broker/coordinator/share/partition.h"
-#include "broker/replica/partition.h"
-#include "storage/log_prefetch.h"
+#include "broker/replica/read/read.h"
 
 /* A request that waits for a share partition. To stop waiting, take it off its list. */
 struct share_waiter {
@@ -34,7 +33,7 @@ struct share_leader {
     struct uuid topic_id;
     int32_t partition;
     uint64_t partition_group;
-    bool reads_committed;
+    enum isolation_level isolation;
     struct dead_letters *dead_letters; /* the write in progress (dead_letters.h), or null */
     uint64_t dead_letter_warning_ms;   /* monotonic: when the next one may be logged */
 
@@ -52,9 +51,8 @@ struct share_leader {
     struct list watchers;
     struct list checkers;
     struct list writers; /* in the order of their versions */
-    struct log_prefetch prefetch;
-    bool is_prefetching;
-    struct watch remote_watch; /* no record is offered while it waits for a download */
+    struct replica_reader seeker;
+    struct watch pause; /* no record is offered while it waits */
 
     /* The call to the coordinator; there is one at a time. Each successful one also shows that the
      * state was current when it began. */
@@ -110,7 +108,7 @@ void share_leaders_release(struct shard *here, uint64_t holder);
 /* Closes all share partitions of the shard. */
 void share_leaders_close(struct shard *shard);
 
-/* A remote read has not succeeded: pauses the share partition until another one may. */
-void share_leader_await_remote(struct share_leader *leader, struct partition *partition);
+/* A read was slow: offers no records until another read may succeed. */
+void share_leader_pause(struct share_leader *leader, struct partition *partition);
 
 #endif

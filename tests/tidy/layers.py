@@ -69,9 +69,13 @@ SERVICE_INTERFACES = {"broker/http/api/call.h", "broker/security/node_security.h
 SERVICE_INTERFACES |= {"broker/mirror/host.h"}
 LAYERED_FOLDERS = ("broker", "client", "services", "cli")
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
+# These reach a partition's log only through broker/replica/read/.
+READER_FOLDERS = ("broker/api/", "broker/share/", "broker/mqtt/", "broker/mqtt_listener/")
+READ_FOLDER = "broker/replica/read/"
+READ_INTERFACES = {READ_FOLDER + "read.h", READ_FOLDER + "log_info.h"}
 MOST_FILES_IN_FOLDER = 40
 # Lower this when a planted bug becomes a patch. Never raise it.
-MOST_PLANTED_USES = 101
+MOST_PLANTED_USES = 100
 
 
 def layer_of(path: str) -> int | None:
@@ -98,6 +102,20 @@ def layer_order(tree: Tree) -> Iterator[Violation]:
             )
             if other is None or other > own or (is_client and path.startswith("broker/")):
                 yield source.path, number, f"{LAYERS[own]} must not include {path}"
+
+
+def one_read(tree: Tree) -> Iterator[Violation]:
+    """No reader uses a partition's log directly, where it would miss the remote tier."""
+    for source in tree.values():
+        if not source.is_c or source.path.startswith(READ_FOLDER):
+            continue
+        for number, path in source.includes():
+            if path.startswith(READ_FOLDER) and path not in READ_INTERFACES:
+                yield source.path, number, f"{path} is private to {READ_FOLDER}"
+        if source.path.startswith(READER_FOLDERS):
+            for number, line in enumerate(source.code.splitlines(), start=1):
+                if re.search(r"->\s*log\b|\bpartition_log_\w+\(", line):
+                    yield source.path, number, f"uses a partition's log: call {READ_FOLDER}"
 
 
 def folder_sizes(tree: Tree) -> Iterator[Violation]:

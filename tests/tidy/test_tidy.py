@@ -124,6 +124,13 @@ CASES = {
          {"services/http_api/x.c": '#include "broker/replica/y.h"\n'},
          {"services/http_api/x.c": '#include "cli/command/y.h"\n'},
          {"broker/server/x.c": '#include "cli/y.h"\n'}, {"broker/unlisted/x.c": HEAD}]),
+    "one_read": (
+        {"broker/replica/x.c": "f(partition->log);\n",
+         "broker/replica/read/x.c": '#include "broker/replica/read/remote_read.h"\n',
+         "broker/api/x.c": '#include "broker/replica/read/read.h"\nf(part->log_start);\n'},
+        [{"broker/api/records/x.c": "f(partition->log);\n"}, {"broker/share/x.c": "f(at->log);\n"},
+         {"broker/mqtt/x.c": "partition_log_end(log);\n"},
+         {"broker/backup/x.c": '#include "broker/replica/read/remote_read.h"\n'}]),
     "folder_sizes": ({f"broker/net/{n}.c": HEAD for n in range(40)},
                      [{f"broker/net/{n}.c": HEAD for n in range(41)}]),
     "planted_bugs": ({"raft/x.c": "planted(A);\n" * layers.MOST_PLANTED_USES},

@@ -10,7 +10,7 @@
 #include "broker/api/handlers.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/read/log_info.h"
 #include "broker/replica/replicas.h"
 #include "messages/describe_log_dirs.h"
 #include "messages/errors.h"
@@ -48,11 +48,11 @@ static void measure(struct shard *shard, struct part *base)
 {
     struct size_part *part = container_of(base, struct size_part, part);
     struct partition *partition = part_partition(shard, base);
-    if (partition != NULL && partition->log != NULL) {
-        part->bytes = (int64_t)partition_log_size_bytes(partition->log);
+    if (replica_is_open(partition)) {
+        part->bytes = (int64_t)replica_local_bytes(partition);
         double copied;
         const struct shard_dir *target = dir_move_target(partition->group, &copied);
-        int64_t offsets = partition_log_end(partition->log) - partition_log_start(partition->log);
+        int64_t offsets = replica_end(partition, READ_UNCOMMITTED) - replica_local_start(partition);
         part->dir = partition->group->dir->data;
         part->future_dir = target != NULL ? target->data : NULL;
         part->future_bytes = (int64_t)((double)part->bytes * copied);

@@ -3,7 +3,7 @@
 
 #include "broker/api/extensions/handlers.h"
 #include "broker/node.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/read/log_info.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/request/fan_out.h"
 #include "messages/balance.h"
@@ -20,7 +20,7 @@ static int64_t size_of(const struct group *group)
     uint64_t bytes = 0;
     for (int32_t i = 0; i < group->partition_count; i++) {
         for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
-            bytes += at->log != NULL ? partition_log_size_bytes(at->log) : 0;
+            bytes += replica_is_open(at) ? replica_local_bytes(at) : 0;
         }
     }
     return (int64_t)bytes;

@@ -4,106 +4,65 @@
 
 #include "broker/api/mqtt/handlers.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/partition.h"
-#include "broker/replica/recovery/unread.h"
+#include "broker/replica/read/read.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/confirmed_part.h"
 #include "messages/errors.h"
 #include "messages/mqtt.h"
-#include "protocol/records.h"
-#include "storage/log_prefetch.h"
-#include "storage/verify/log_repair.h"
 
 enum { MAX_BYTES = 256 * 1024, WAIT_MS = 2000 };
 
-struct aborted {
-    int64_t producer_id;
-    int64_t first_offset;
-};
+/* A feed loads one range at a time, so a slow read soon yields to its other subscribers. */
+enum { SLOW_READ_MS = 250 };
 
 struct reading {
     struct confirmed_part base;
     struct mqtt_read_request request;
     struct mqtt_read_response response;
-    struct buffer batches;
-    struct log_prefetch prefetch;
-    struct watch watch;
+    struct read_copy copy;
+    struct replica_reader reader;
+    struct watch watch; /* for an append */
     struct shard_timer timer;
     struct shard_task task;
+    bool is_timed_out;
 };
 
-static void add_aborted(void *context, int64_t producer_id, int64_t first_offset)
+/* These two return false if the request waits. */
+static bool read_batches(struct reading *reading, struct partition *partition, int64_t from)
 {
-    buffer_append(context, &(struct aborted){producer_id, first_offset}, sizeof(struct aborted));
+    struct replica_reader *reader = &reading->reader;
+    const struct read_request request = {
+        .offset = from, .isolation = READ_COMMITTED, .max_bytes = MAX_BYTES, .whole_first = true};
+    enum read_outcome outcome = replica_read_copy(reader, partition, &request, &reading->copy);
+    if (outcome != READ_PENDING || reader->error != KAFKA_NONE) {
+        reading->base.part.error = reader->error;
+        reading->response.next_offset = reading->copy.next_offset;
+        return true;
+    }
+    if (reader->is_slow && reading->is_timed_out) {
+        reading->base.part.error = KAFKA_REQUEST_TIMED_OUT;
+        return true;
+    }
+    if (reader->is_slow && !reading->timer.set) {
+        shard_timer_set(reading->base.shard, &reading->timer, SLOW_READ_MS);
+    }
+    return false;
 }
 
-/* A marker ends the aborted transaction that it follows. */
-static bool is_visible(const struct batch_header *header, struct buffer *list)
+static bool serve(struct reading *reading, struct partition *partition)
 {
-    struct aborted *aborted = (void *)list->data;
-    bool is_marker = batch_has(header, BATCH_CONTROL);
-    for (size_t i = 0; batch_has(header, BATCH_TRANSACTIONAL) && i < list->length / sizeof *aborted;
-         i++) {
-        if (aborted[i].producer_id == header->producer_id &&
-            aborted[i].first_offset <= header->base_offset) {
-            aborted[i].first_offset = is_marker ? INT64_MAX : aborted[i].first_offset;
-            return false;
-        }
+    int64_t start = partition_start_offset(partition);
+    int64_t from = reading->request.offset > start ? reading->request.offset : start;
+    int64_t end = replica_end(partition, READ_COMMITTED);
+    reading->response.start_offset = start;
+    reading->response.next_offset = from;
+    if (reading->request.waits && reading->request.offset >= end) {
+        reading->request.waits = false;
+        shard_timer_set(reading->base.shard, &reading->timer, WAIT_MS);
+        replica_watch(partition, replica_mark(partition, false), &reading->watch);
+        return false;
     }
-    return !is_marker;
-}
-
-static void keep_visible(struct reading *reading, struct buffer *aborted)
-{
-    struct view rest = buffer_view(&reading->batches);
-    struct view batch;
-    struct batch_header header;
-    reading->batches.length = 0;
-    while (batch_next(&rest, &batch, &header) == STATUS_OK) {
-        reading->response.next_offset = batch_last_offset(&header) + 1;
-        if (is_visible(&header, aborted)) {
-            memmove(buffer_extend(&reading->batches, batch.length), batch.data, batch.length);
-        }
-    }
-}
-
-static void attempt(struct reading *reading);
-
-static void range_loaded(struct log_prefetch *prefetch)
-{
-    attempt(container_of(prefetch, struct reading, prefetch));
-}
-
-/* False after a page cache miss. */
-static bool read_log(struct reading *reading, struct partition *partition, int64_t from,
-                     int64_t end)
-{
-    assert(from < end && reading->batches.length == 0);
-    struct buffer aborted = {0};
-    struct log_read read;
-    log_prefetch_begin(&reading->prefetch, partition->group->dir->logs, range_loaded);
-    enum status status =
-        partition_log_read_below(partition->log, from, end, MAX_BYTES, true, &read);
-    bool has_read = status == STATUS_OK;
-    if (has_read && read.total_bytes > 0) {
-        status =
-            partition_log_aborted(partition->log, from, read.next_offset, add_aborted, &aborted);
-    }
-    bool has_missed = log_prefetch_submit(&reading->prefetch);
-    if (status == STATUS_OK && !has_missed) {
-        status = log_read_copy(partition->log, &read, &reading->batches);
-        reading->response.next_offset = read.total_bytes == 0 ? end : from;
-        keep_visible(reading, &aborted);
-    }
-    if (has_read) {
-        log_read_release(&read);
-    }
-    if (status != STATUS_OK && !has_missed) {
-        reading->base.part.error = KAFKA_KAFKA_STORAGE_ERROR;
-        unread_log(partition->group, status);
-    }
-    buffer_free(&aborted);
-    return !has_missed;
+    return from >= end || read_batches(reading, partition, from);
 }
 
 static void attempt(struct reading *reading)
@@ -115,29 +74,21 @@ static void attempt(struct reading *reading)
     if (partition != NULL) {
         part->error = partition_error(partition);
     }
-    if (partition != NULL && part->error == KAFKA_NONE) {
-        int64_t start = partition_log_start(partition->log);
-        int64_t from = reading->request.offset > start ? reading->request.offset : start;
-        int64_t end = partition_log_last_stable(partition->log);
-        reading->response.start_offset = start;
-        reading->response.next_offset = from;
-        if (reading->request.waits && reading->request.offset >= end) {
-            reading->request.waits = false;
-            list_push_back(&partition->watches, &reading->watch.link);
-            shard_timer_set(shard, &reading->timer, WAIT_MS);
-            return;
-        }
-        if (from < end && !read_log(reading, partition, from, end)) {
-            return;
-        }
+    if (partition == NULL || part->error != KAFKA_NONE || serve(reading, partition)) {
+        shard_timer_stop(&reading->timer);
+        replica_reader_cancel(&reading->reader);
+        part_done(shard, part);
     }
-    log_prefetch_cancel(&reading->prefetch);
-    part_done(shard, part);
 }
 
 static void resume(struct shard_task *task)
 {
     attempt(container_of(task, struct reading, task));
+}
+
+static void read_woken(struct replica_reader *reader)
+{
+    attempt(container_of(reader, struct reading, reader));
 }
 
 static void woken(struct watch *watch)
@@ -150,7 +101,11 @@ static void woken(struct watch *watch)
 static void timed_out(struct shard_timer *timer)
 {
     struct reading *reading = container_of(timer, struct reading, timer);
-    list_remove(&reading->watch.link);
+    reading->is_timed_out = true;
+    replica_reader_cancel(&reading->reader);
+    if (list_contains(&reading->watch.link)) {
+        list_remove(&reading->watch.link);
+    }
     woken(&reading->watch);
 }
 
@@ -165,13 +120,13 @@ static void run_part(struct shard *shard, struct part *part)
 static void look_up_end(struct confirmed_part *part, struct partition *partition)
 {
     container_of(part, struct reading, base)->response.next_offset =
-        partition_log_last_stable(partition->log);
+        replica_end(partition, READ_COMMITTED);
 }
 
 static void respond(struct request *request)
 {
     struct reading *reading = request->state;
-    struct buffer batches = reading->batches;
+    struct buffer batches = reading->copy.batches;
     assert(!reading->timer.set);
     reading->response.error_code = reading->base.part.error;
     reading->response.batches = buffer_view(&batches);
@@ -188,6 +143,7 @@ void mqtt_read_handle(struct request *request)
     assert(request->connection == NULL);
     *reading = (struct reading){.base = {.leader_epoch = -1, .look_up = look_up_end},
                                 .request = *message,
+                                .reader.wake = read_woken,
                                 .watch.wake = woken,
                                 .timer.run = timed_out,
                                 .task.run = resume};

@@ -6,14 +6,13 @@
 #include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/replica/reassignment/install.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/read/log_info.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/peer/liveness.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "raft/members.h"
-#include "storage/compaction/log_cleaner.h"
 #include "storage/log_prefetch.h"
 
 enum { READ_BYTES_MAX = 8 * 1024 * 1024 };
@@ -127,8 +126,7 @@ static int16_t read_held(struct group *group, const struct peer_read_request *wi
 static int64_t allowed_offset_of(const struct group *group, int32_t number)
 {
     const struct partition *partition = group == NULL ? NULL : group_partition(group, number);
-    return partition == NULL || partition->log == NULL ? 0
-                                                       : log_cleaner_allowed_offset(partition->log);
+    return replica_is_open(partition) ? replica_cleanable_offset(partition) : 0;
 }
 
 struct read_state {

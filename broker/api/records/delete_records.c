@@ -2,7 +2,7 @@
  * it survives a restart and holds on every replica. */
 #include <assert.h>
 
-#include "broker/replica/tiering/tier_log.h"
+#include "broker/replica/read/log_info.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
@@ -32,7 +32,7 @@ static void proposal_done(struct proposal *proposal, enum status status)
     struct delete_part *part = container_of(proposal, struct delete_part, proposal);
     struct partition *partition = replicas_partition(part->shard->replicas, part->part.group_id,
                                                      part->part.partition);
-    if (status != STATUS_OK || partition == NULL || partition->log == NULL) {
+    if (status != STATUS_OK || !replica_is_open(partition)) {
         part->part.error = status == STATUS_CLOSED    ? KAFKA_NOT_LEADER_OR_FOLLOWER
                            : status == STATUS_TIMEOUT ? KAFKA_REQUEST_TIMED_OUT
                                                       : KAFKA_KAFKA_STORAGE_ERROR;

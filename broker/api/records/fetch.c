@@ -5,29 +5,24 @@
  * deadline, starts the next read round, which also takes the watches away. So nothing is watched
  * when the answer is given, and nobody polls.
  *
- * A partition whose data is not in the page cache waits for a reader thread. The request's later
- * partitions on that shard queue behind it, so no more is loaded than fits the response.
- * One whose data is in the remote store delays no other: it is empty until a download wakes it.
+ * While a partition's read is pending, the request's later partitions on that shard queue behind
+ * it, so no more is loaded than fits the response. A slow read delays no other: its partition is
+ * empty until its watch is woken.
  */
 #include <assert.h>
-#include <stdlib.h>
 
 #include "broker/api/records/fetch_replica.h"
-#include "base/planted.h"
 #include "broker/api/records/fetch_state.h"
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/legacy/versions.h"
 #include "broker/node.h"
 #include "broker/replica/tiering/remote_node.h"
-#include "broker/replica/tiering/remote_read.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/group_members.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/recovery/unread.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 
@@ -35,12 +30,8 @@ static void read_round(struct fetch *fetch);
 
 static void release_read(struct fetch_part *part)
 {
-    if (part->has_read) {
-        log_read_release(&part->read);
-        part->has_read = false;
-    }
-    part->awaits_remote = false;
-    buffer_free(&part->aborted);
+    read_result_release(&part->read);
+    part->mark.is_slow = false;
 }
 
 /* KIP-595: a reader whose last batch is of an epoch that ended earlier here is told where. One
@@ -65,7 +56,7 @@ static int16_t look_for_divergence(struct fetch_part *part, const struct partiti
 static bool is_in_log(int64_t offset, const struct partition *partition)
 {
     return offset >= partition_start_offset(partition) &&
-           offset <= partition_log_end(partition->log);
+           offset <= replica_end(partition, READ_UNCOMMITTED);
 }
 
 /* A limit as the client gives it; below zero it means nothing at all. */
@@ -74,101 +65,34 @@ static size_t bytes_of(int32_t limit)
     return limit > 0 ? (size_t)limit : 0;
 }
 
-static void add_aborted(void *context, int64_t producer_id, int64_t first_offset)
+/* False if the part has to wait for the leg's reader. */
+static bool read_batches(struct fetch_part *part, struct partition *partition,
+                         struct fetch_leg *leg)
 {
-    const struct fetch_response_aborted_transaction aborted = {producer_id, first_offset};
-    buffer_append(context, &aborted, sizeof aborted);
-}
-
-static int by_first_offset(const void *left, const void *right)
-{
-    const struct fetch_response_aborted_transaction *a = left;
-    const struct fetch_response_aborted_transaction *b = right;
-    return (a->first_offset > b->first_offset) - (a->first_offset < b->first_offset);
-}
-
-static void sort_aborted(struct fetch_part *part)
-{
-    size_t size = sizeof(struct fetch_response_aborted_transaction);
-    if (part->aborted.length > size) {
-        qsort(part->aborted.data, part->aborted.length / size, size, by_first_offset);
-    }
-}
-
-/* Remote segments lie below the last stable offset. */
-static int16_t read_remote(struct fetch_part *part, const struct partition *partition,
-                           size_t max_bytes, bool whole_first)
-{
-    const struct remote_read request = {part->asked.fetch_offset, INT64_MAX, max_bytes, whole_first,
-                                        part->fetch->reads_committed ? add_aborted : NULL,
-                                        &part->aborted};
-    assert(!part->has_read);
-    enum status status = remote_read(partition, &request, &part->read);
-    sort_aborted(part);
-    part->has_read = status == STATUS_OK;
-    part->awaits_remote = !part->has_read;
-    part->seen_generation = remote_read_generation(partition);
-    return status == STATUS_IO ? KAFKA_KAFKA_STORAGE_ERROR : KAFKA_NONE;
-}
-
-/* Reads below the last stable offset, with the aborted transactions that the client has to skip. */
-static enum status read_committed(struct fetch_part *part, struct partition_log *log,
-                                  int64_t offset, size_t max_bytes, bool whole_first)
-{
-    enum status status = partition_log_read_below(log, offset, partition_log_last_stable(log),
-                                                  max_bytes, whole_first, &part->read);
-    if (status != STATUS_OK || part->read.total_bytes == 0) {
-        return status;
-    }
-    status = partition_log_aborted(log, offset, part->read.next_offset, add_aborted,
-                                   &part->aborted);
-    if (status != STATUS_OK) {
-        log_read_release(&part->read);
-    } else {
-        sort_aborted(part);
-    }
-    return status;
-}
-
-static int16_t read_log(struct fetch_part *part, struct partition *partition,
-                        const struct fetch_leg *leg, enum status *failure)
-{
-    int16_t error = look_for_divergence(part, partition);
-    if (error != KAFKA_NONE || part->diverging.epoch >= 0) {
-        return error;
-    }
     size_t limit = part->max_bytes;
     size_t most = part->fetch->max_bytes;
     size_t left = most > leg->bytes ? most - leg->bytes : 0;
     bool whole_first = leg->bytes == 0 ||
                        (left > 0 && part->fetch->request->api_version < FETCH_SOFT_LIMIT_VERSION);
     if (left == 0 && !whole_first) { /* a reader who has lost its place need not wait for room */
-        return is_in_log(part->asked.fetch_offset, partition)
-                   ? KAFKA_NONE
-                   : fetch_replica_out_of_range(part, partition);
+        part->part.error = is_in_log(part->asked.fetch_offset, partition)
+                               ? KAFKA_NONE
+                               : fetch_replica_out_of_range(part, partition);
+        return true;
     }
-    limit = limit < left ? limit : left;
-    int64_t offset = part->asked.fetch_offset;
-    if (partition->tiers != NULL && remote_read_is_needed(partition, &offset)) {
-        return read_remote(part, partition, limit, whole_first);
-    }
-    enum status status = part->fetch->reads_committed
-                             ? read_committed(part, partition->log, offset, limit, whole_first)
-                             : partition_log_read(partition->log, offset, limit, whole_first,
-                                                  &part->read);
-    switch (status) {
-    case STATUS_OK:
-        part->has_read = true;
-        return KAFKA_NONE;
-    case STATUS_OUT_OF_RANGE:
-        return fetch_replica_out_of_range(part, partition);
-    default:
-        *failure = status;
-        /* Clients retry a storage error in silence, which helps only if there is another copy. */
-        return status == STATUS_CORRUPT && !group_is_replicated(partition->group)
-                   ? KAFKA_CORRUPT_MESSAGE
-                   : KAFKA_KAFKA_STORAGE_ERROR;
-    }
+    const struct read_request request = {
+        .offset = part->asked.fetch_offset,
+        .isolation = part->fetch->reads_committed ? READ_COMMITTED : READ_UNCOMMITTED,
+        .max_bytes = limit < left ? limit : left,
+        .whole_first = whole_first};
+    struct replica_reader *reader = &leg->reader;
+    enum read_outcome outcome = replica_read(reader, partition, &request, &part->read);
+    part->part.error = reader->error == KAFKA_OFFSET_OUT_OF_RANGE
+                           ? fetch_replica_out_of_range(part, partition)
+                           : reader->error;
+    part->mark.is_slow = reader->is_slow;
+    leg->bytes += part->read.batches.total_bytes;
+    return outcome != READ_PENDING || reader->is_slow;
 }
 
 static void unwatch(struct fetch_part *part)
@@ -214,30 +138,18 @@ static bool wants_confirming(struct shard *shard, struct fetch_part *part,
     return true;
 }
 
-static void range_loaded(struct log_prefetch *prefetch);
-
-/* Reads the partition into `part`. False if that missed the page cache and has to be repeated. */
-static bool try_read(struct shard *shard, struct fetch_part *part, struct partition *partition)
+/* Reads the partition into `part`. False if that is pending and has to be repeated. */
+static bool try_read(struct fetch_leg *leg, struct fetch_part *part, struct partition *partition)
 {
-    struct fetch_leg *leg = &part->fetch->legs[shard->number];
-    enum status failure = STATUS_OK;
-    log_prefetch_begin(&leg->prefetch, partition->group->dir->logs, range_loaded);
-    part->seen_end = partition_log_end(partition->log);
     part->preferred_replica = fetch_replica_nearer(part, partition);
     if (part->preferred_replica < 0) {
-        part->part.error = read_log(part, partition, leg, &failure);
+        part->part.error = look_for_divergence(part, partition);
+        if (part->part.error == KAFKA_NONE && part->diverging.epoch < 0 &&
+            !read_batches(part, partition, leg)) {
+            return false;
+        }
     }
-    if (log_prefetch_submit(&leg->prefetch)) {
-        release_read(part);
-        part->part.error = KAFKA_NONE;
-        part->diverging.epoch = -1;
-        leg->loading = part;
-        return false;
-    }
-    leg->bytes += part->has_read ? part->read.total_bytes : 0;
-    if (failure != STATUS_OK) {
-        unread_log(partition->group, failure);
-    }
+    part->mark = replica_mark(partition, part->mark.is_slow);
     return true;
 }
 
@@ -257,26 +169,25 @@ static void read_now(struct shard *shard, struct fetch_leg *leg, struct fetch_pa
     if (base->error == KAFKA_NONE) {
         base->error = partition_epoch_error(partition, part->asked.current_leader_epoch);
     }
-    if (base->error != KAFKA_NONE) {
-        log_prefetch_cancel(&leg->prefetch);
-    } else if (!try_read(shard, part, partition)) {
+    if (base->error == KAFKA_NONE && !try_read(leg, part, partition)) {
+        leg->loading = part;
         return;
     }
+    replica_reader_cancel(&leg->reader);
     if (partition != NULL && wants_confirming(shard, part, partition)) {
         return;
     }
     if (base->error == KAFKA_NONE) {
-        part->high_watermark = planted(PLANT_END_BEYOND_COMMIT) ? partition->next_offset
-                                                                : part->seen_end;
-        part->last_stable = partition_log_last_stable(partition->log);
+        part->high_watermark = replica_end(partition, READ_UNCOMMITTED);
+        part->last_stable = replica_end(partition, READ_COMMITTED);
         part->log_start = partition_start_offset(partition);
     }
     part_done(shard, base);
 }
 
-static void range_loaded(struct log_prefetch *prefetch)
+static void read_woken(struct replica_reader *reader)
 {
-    struct fetch_leg *leg = container_of(prefetch, struct fetch_leg, prefetch);
+    struct fetch_leg *leg = container_of(reader, struct fetch_leg, reader);
     struct fetch_part *part = leg->loading;
     assert(part != NULL);
     struct shard *shard = part_shard(&part->part);
@@ -354,16 +265,12 @@ static void watch_part(struct shard *shard, struct part *base)
     struct partition *partition =
         replicas_partition(shard->replicas, base->group_id, base->partition);
     assert(!list_contains(&part->watch.link));
-    assert(!part->has_read || part->read.total_bytes < INT32_MAX);
+    assert(part->read.batches.total_bytes < INT32_MAX);
     part->watch.wake = partition_moved;
-    if (partition == NULL || fetch_replica_error(part->fetch, partition) != KAFKA_NONE ||
-        (part->awaits_remote ? remote_read_generation(partition) != part->seen_generation
-                             : partition_log_end(partition->log) != part->seen_end)) {
+    if (partition == NULL || fetch_replica_error(part->fetch, partition) != KAFKA_NONE) {
         partition_moved(&part->watch);
-    } else if (part->awaits_remote) {
-        remote_read_watch(partition, &part->watch);
     } else {
-        list_push_back(&partition->watches, &part->watch.link);
+        replica_watch(partition, part->mark, &part->watch);
     }
     part_done(shard, base);
 }
@@ -427,27 +334,27 @@ static void watch_round(struct fetch *fetch)
  * may be shorter, because it ends at a batch boundary. */
 static size_t countable_bytes(const struct fetch_part *part)
 {
-    uint64_t available = part->read.available_bytes;
+    uint64_t available = part->read.batches.available_bytes;
     size_t bytes = available < part->max_bytes ? (size_t)available : part->max_bytes;
-    return bytes > part->read.total_bytes ? bytes : part->read.total_bytes;
+    return bytes > part->read.batches.total_bytes ? bytes : part->read.batches.total_bytes;
 }
 
 /* As in Kafka, a fetch from an old segment never waits: that segment cannot grow. */
-static bool is_satisfied(const struct fetch *fetch, bool *awaits_remote)
+static bool is_satisfied(const struct fetch *fetch, bool *has_slow_read)
 {
     const struct fetch_request *message = fetch->request->message;
     size_t bytes = 0;
     for (int32_t i = 0; i < fetch->part_count; i++) {
         const struct fetch_part *part = &fetch->parts[i];
-        *awaits_remote |= part->awaits_remote;
-        if ((part->part.error != KAFKA_NONE && !part->awaits_remote) ||
+        *has_slow_read |= part->mark.is_slow;
+        if ((part->part.error != KAFKA_NONE && !part->mark.is_slow) ||
             part->diverging.epoch >= 0 ||
-            part->preferred_replica >= 0 || (part->has_read && part->read.is_in_old_segment)) {
+            part->preferred_replica >= 0 || part->read.batches.is_in_old_segment) {
             return true;
         }
-        bytes += part->has_read ? countable_bytes(part) : 0;
+        bytes += countable_bytes(part);
     }
-    if (*awaits_remote && bytes == 0) {
+    if (*has_slow_read && bytes == 0) {
         return false;
     }
     return fetch->part_count == 0 || message->max_wait_ms <= 0 ||
@@ -475,8 +382,8 @@ static void converted(struct fetch *fetch, bool reads_again)
 static void read_done(struct request *request)
 {
     struct fetch *fetch = fetch_of(request);
-    bool awaits_remote = false;
-    if (is_satisfied(fetch, &awaits_remote) || fetch->timed_out || request->connection->closed) {
+    bool has_slow_read = false;
+    if (is_satisfied(fetch, &has_slow_read) || fetch->timed_out || request->connection->closed) {
         if (fetch->conversion != NULL) {
             fetch_conversion_start(fetch);
         } else {
@@ -487,7 +394,7 @@ static void read_done(struct request *request)
     if (fetch->timer.run == NULL) {
         const struct fetch_request *message = request->message;
         const struct remote_node *remote = request->home->broker->remote;
-        int64_t wait_ms = awaits_remote && remote != NULL ? remote->fetch_wait_ms : 0;
+        int64_t wait_ms = has_slow_read && remote != NULL ? remote->fetch_wait_ms : 0;
         wait_ms = wait_ms > message->max_wait_ms ? wait_ms : message->max_wait_ms;
         fetch->timer.run = deadline_passed;
         shard_timer_set(request->home, &fetch->timer, (uint64_t)wait_ms);
@@ -733,6 +640,7 @@ void fetch_handle(struct request *request)
     fetch->legs = request_take(request, (size_t)shard_count, sizeof *fetch->legs);
     for (int i = 0; i < shard_count; i++) {
         fetch->legs[i].fetch = fetch;
+        fetch->legs[i].reader.wake = read_woken;
         list_init(&fetch->legs[i].queue);
     }
     fetch->fan = fan_out_begin(request, read_part, read_done);

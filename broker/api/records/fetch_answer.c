@@ -26,9 +26,8 @@ static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
         fetch_conversion_send(part, out);
         return;
     }
-    assert(part->has_read);
-    splice_log_read(request->connection, &part->read, 0, part->read.total_bytes,
-                    part->part.group_id);
+    const struct log_read *batches = &part->read.batches;
+    splice_log_read(request->connection, batches, 0, batches->total_bytes, part->part.group_id);
 }
 
 static size_t records_bytes(const struct fetch_part *part)
@@ -36,7 +35,7 @@ static size_t records_bytes(const struct fetch_part *part)
     if (part->fetch->conversion != NULL) {
         return fetch_conversion_bytes(part);
     }
-    return part->has_read ? part->read.total_bytes : 0;
+    return part->read.batches.total_bytes;
 }
 
 /* The conversion has applied the limits. Legacy clients do not know KAFKA_STORAGE_ERROR, and retry
@@ -64,13 +63,12 @@ static size_t keep_to_limit(struct fetch *fetch)
     size_t total = 0;
     for (int32_t i = 0; i < fetch->part_count; i++) {
         struct fetch_part *part = &fetch->parts[i];
-        if (!part->has_read || part->read.total_bytes == 0) {
+        if (part->read.batches.total_bytes == 0) {
             continue;
         }
-        size_t bytes = part->read.total_bytes;
+        size_t bytes = part->read.batches.total_bytes;
         if (total > 0 && (total + bytes > fetch->max_bytes || bytes > part->max_bytes)) {
-            log_read_release(&part->read);
-            part->has_read = false;
+            read_result_release(&part->read);
             continue;
         }
         total += bytes;
@@ -81,7 +79,7 @@ static size_t keep_to_limit(struct fetch *fetch)
 static bool worth_telling(const struct fetch_part *part)
 {
     const struct session_partition *remembered = part->remembered;
-    bool has_bytes = part->has_read && part->read.total_bytes > 0;
+    bool has_bytes = part->read.batches.total_bytes > 0;
     return has_bytes || part->part.error != KAFKA_NONE || part->diverging.epoch >= 0 ||
            part->preferred_replica >= 0 ||
            remembered->sent_error || remembered->sent_high_watermark != part->high_watermark ||
@@ -97,7 +95,7 @@ static void remember(struct fetch *fetch, struct fetch_part *part)
     remembered->sent_high_watermark = part->high_watermark;
     remembered->sent_log_start = part->log_start;
     remembered->sent_error = part->part.error != KAFKA_NONE;
-    if (part->has_read && part->read.total_bytes > 0) {
+    if (part->read.batches.total_bytes > 0) {
         HASH_DEL(fetch->session->partitions, remembered);
         HASH_ADD(hh, fetch->session->partitions, key, sizeof remembered->key, remembered);
     }
@@ -118,10 +116,10 @@ static void fill_partition(struct fetch *fetch, const struct fetch_part *part,
     out->diverging_epoch.epoch = part->diverging.epoch;
     out->diverging_epoch.end_offset = part->diverging.epoch >= 0 ? part->diverging.end_offset : -1;
     out->records.external_length = (uint32_t)records_bytes(part);
-    if (part->has_read && fetch->reads_committed) {
-        out->aborted_transactions = (void *)part->aborted.data;
+    if (fetch->reads_committed) {
+        out->aborted_transactions = (void *)part->read.aborted.data;
         out->aborted_transactions_count =
-            (int32_t)(part->aborted.length / sizeof *out->aborted_transactions);
+            (int32_t)(part->read.aborted.length / sizeof *out->aborted_transactions);
     }
     bool moved = part->part.error == KAFKA_NOT_LEADER_OR_FOLLOWER ||
                  part->part.error == KAFKA_FENCED_LEADER_EPOCH;

@@ -2,8 +2,6 @@
  * doubt is read from the leader. */
 #include "broker/api/records/fetch_replica.h"
 
-#include <assert.h>
-
 #include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/metadata/cluster_image.h"
@@ -38,12 +36,11 @@ int16_t fetch_replica_error(const struct fetch *fetch, const struct partition *p
  * the leader's. Who reads within the first segment stays here, or would be sent to and fro. */
 static bool is_surely_there(const struct fetch_part *part, const struct partition *partition)
 {
-    struct partition_log *log = partition->log;
-    if (partition_log_segment_count(log) <= 1) {
+    if (replica_segment_count(partition) <= 1) {
         return true;
     }
-    uint64_t size = partition_log_size_bytes(log);
-    uint64_t left = partition_log_bytes_from(log, part->asked.fetch_offset);
+    uint64_t size = replica_local_bytes(partition);
+    uint64_t left = replica_bytes_from(partition, part->asked.fetch_offset);
     return left + (uint64_t)partition->group->log_settings.segment_bytes <= size;
 }
 
@@ -69,8 +66,8 @@ int32_t fetch_replica_nearer(const struct fetch_part *part, const struct partiti
     const struct fetch_request *message = fetch->request->message;
     const struct broker *broker = group->shard->broker;
     int64_t offset = part->asked.fetch_offset;
-    bool is_inside = offset >= partition_log_start(partition->log) &&
-                     offset <= partition_log_end(partition->log);
+    bool is_inside = offset >= replica_local_start(partition) &&
+                     offset <= replica_end(partition, READ_UNCOMMITTED);
     if (!is_inside || view_equal(view_text(broker->rack), message->rack_id)) {
         return -1;
     }
@@ -92,7 +89,6 @@ int32_t fetch_replica_nearer(const struct fetch_part *part, const struct partiti
 int16_t fetch_replica_out_of_range(const struct fetch_part *part,
                                    const struct partition *partition)
 {
-    bool is_ahead = part->asked.fetch_offset > partition_log_end(partition->log);
-    assert(partition->log != NULL);
+    bool is_ahead = part->asked.fetch_offset > replica_end(partition, READ_UNCOMMITTED);
     return is_ahead && partition_lags(partition) ? KAFKA_NONE : KAFKA_OFFSET_OUT_OF_RANGE;
 }

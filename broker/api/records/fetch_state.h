@@ -12,14 +12,10 @@
 #include "broker/request/fan_out.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/node_endpoint.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/read/read.h"
 #include "messages/fetch.h"
-#include "storage/log_prefetch.h"
-#include "storage/partition_log.h"
 
 struct fetch;
-
-enum { READ_COMMITTED = 1 };
 
 /* One partition that is asked for. Filled at home, read on the group's shard. */
 struct fetch_part {
@@ -40,13 +36,9 @@ struct fetch_part {
     int64_t last_stable;
     int64_t log_start;
     int32_t preferred_replica;      /* where it shall be read instead; -1: here */
-    int64_t seen_end;               /* the log's end when it was read last */
     struct log_epoch_end diverging; /* epoch -1: it does not diverge */
-    struct log_read read;
-    struct buffer aborted; /* of `read`: struct fetch_response_aborted_transaction */
-    bool has_read;         /* `read` holds references */
-    bool awaits_remote;    /* its data is being downloaded; an error is sent only after the wait */
-    uint64_t seen_generation; /* remote_read_generation at that read */
+    struct read_result read;
+    struct read_mark mark; /* of that read; the error of a slow one is sent only after the wait */
 };
 
 /* What one shard does for a fetch. Its fields are touched by that shard only, but for `posted`. */
@@ -55,8 +47,8 @@ struct fetch_leg {
     struct fetch *fetch;
     atomic_bool posted;
     size_t bytes;                 /* read so far in this round */
-    struct fetch_part *loading;   /* waits for a reader thread; null: none does */
-    struct log_prefetch prefetch; /* of that part */
+    struct fetch_part *loading;   /* its read is pending; null if there is none */
+    struct replica_reader reader; /* of that part */
     struct list queue;            /* parts that wait behind it, in order */
 };
 

@@ -5,30 +5,29 @@
 #include <stdlib.h>
 
 #include "broker/replica/tiering/remote_node.h"
-#include "broker/replica/tiering/remote_read.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "broker/request/authorize.h"
 #include "broker/request/confirmed_part.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/read/read.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/list_offsets.h"
-#include "storage/log_prefetch.h"
 
 /* Timestamps that mean something else (ListOffsetsRequest). */
 enum special_time {
     TIME_LATEST = -1,
     TIME_EARLIEST = -2,
-    TIME_MAX = -3,
+    TIME_MAX = READ_MAX_TIMESTAMP,
     TIME_EARLIEST_LOCAL = -4,
     TIME_LATEST_TIERED = -5,
     TIME_EARLIEST_PENDING_UPLOAD = -6,
 };
 
-enum { FIRST_EPOCH_VERSION = 4, READ_COMMITTED = 1, OLD_STYLE_OFFSETS_MAX = 1000000 };
+enum { FIRST_EPOCH_VERSION = 4, OLD_STYLE_OFFSETS_MAX = 1000000 };
 
 struct list_part {
     struct confirmed_part confirmed;
@@ -38,9 +37,8 @@ struct list_part {
     int32_t max_offsets; /* version 0 */
     bool is_repeated;
     bool needs_search;
-    struct log_prefetch prefetch;
-    struct watch watch;   /* for remote data */
-    uint64_t deadline_ms; /* of that wait; 0 before it */
+    struct replica_reader reader;
+    uint64_t deadline_ms; /* of a slow search; 0 before it */
     struct buffer old_style_offsets; /* version 0: int64_t */
 };
 
@@ -52,41 +50,28 @@ struct list_state {
 };
 
 /* The offset from which on the client may not read. */
-static int64_t end_for(const struct list_part *part, const struct partition_log *log)
+static int64_t end_for(const struct list_part *part, const struct partition *partition)
 {
     const struct list_offsets_request *message = part_request(&part->confirmed.part)->message;
-    return message->isolation_level == READ_COMMITTED ? partition_log_last_stable(log)
-                                                      : partition_log_end(log);
-}
-
-static void set_time(struct list_part *part, enum status status,
-                     const struct log_time_offset *found)
-{
-    if (status != STATUS_OK) {
-        part->confirmed.part.error = KAFKA_KAFKA_STORAGE_ERROR;
-        return;
-    }
-    part->out->offset = found->offset;
-    part->out->timestamp = found->offset < 0 ? -1 : found->timestamp_ms;
-    part->out->leader_epoch = found->offset < 0 ? -1 : found->leader_epoch;
+    bool is_committed = message->isolation_level == READ_COMMITTED;
+    return replica_end(partition, is_committed ? READ_COMMITTED : READ_UNCOMMITTED);
 }
 
 static void look_up(struct confirmed_part *confirmed, struct partition *partition)
 {
     struct list_part *part = container_of(confirmed, struct list_part, confirmed);
-    struct partition_log *log = partition->log;
     switch (part->asked->timestamp) {
     case TIME_EARLIEST:
     case TIME_EARLIEST_LOCAL:
         part->out->offset = part->asked->timestamp == TIME_EARLIEST
                                 ? partition_start_offset(partition)
-                                : partition_log_start(log);
-        part->out->leader_epoch = part->out->offset == partition_log_end(log)
+                                : replica_local_start(partition);
+        part->out->leader_epoch = part->out->offset == replica_end(partition, READ_UNCOMMITTED)
                                       ? partition_epoch(partition)
                                       : partition_epoch_at(partition, part->out->offset);
         break;
     case TIME_LATEST:
-        part->out->offset = end_for(part, log);
+        part->out->offset = end_for(part, partition);
         part->out->leader_epoch = partition_epoch(partition);
         break;
     case TIME_LATEST_TIERED:
@@ -120,18 +105,17 @@ static bool add_old_style(struct list_part *part, int64_t offset)
 static void look_up_boundaries(struct confirmed_part *confirmed, struct partition *partition)
 {
     struct list_part *part = container_of(confirmed, struct list_part, confirmed);
-    const struct partition_log *log = partition->log;
     int64_t timestamp = part->asked->timestamp;
-    int64_t start = partition_log_start(log);
+    int64_t start = replica_local_start(partition);
     if (timestamp == TIME_EARLIEST) {
         add_old_style(part, partition_start_offset(partition));
         return;
     }
-    int64_t previous = partition_log_end(log);
+    int64_t previous = replica_end(partition, READ_UNCOMMITTED);
     bool is_found = timestamp == TIME_LATEST || timestamp >= clock_wall_ms();
     bool has_room = !is_found || add_old_style(part, previous);
-    for (size_t i = partition_log_segment_count(log); i > 0 && has_room; i--) {
-        struct log_segment_info segment = partition_log_segment_info(log, i - 1);
+    for (size_t i = replica_segment_count(partition); i > 0 && has_room; i--) {
+        struct log_segment_info segment = replica_segment(partition, i - 1);
         int64_t offset = segment.base_offset > start ? segment.base_offset : start;
         if (is_found ? offset < previous : segment.modified_ms <= timestamp) {
             has_room = add_old_style(part, offset);
@@ -143,45 +127,43 @@ static void look_up_boundaries(struct confirmed_part *confirmed, struct partitio
 
 static void search(struct shard *shard, struct part *base);
 
-static void range_loaded(struct log_prefetch *prefetch)
+static void search_woken(struct replica_reader *reader)
 {
-    struct part *base = &container_of(prefetch, struct list_part, prefetch)->confirmed.part;
+    struct part *base = &container_of(reader, struct list_part, reader)->confirmed.part;
     search(part_shard(base), base);
 }
 
-static void downloaded(struct watch *watch)
-{
-    struct part *base = &container_of(watch, struct list_part, watch)->confirmed.part;
-    search(part_shard(base), base);
-}
-
-/* False if the local log has the result. */
-static bool search_remote(struct shard *shard, struct list_part *part, struct partition *partition)
+/* The deadline starts with the first call. A slow search is woken at each tick. */
+static bool is_overdue(const struct shard *shard, struct list_part *part)
 {
     const struct list_offsets_request *message = part_request(&part->confirmed.part)->message;
-    struct log_time_offset found;
     uint64_t now_ms = clock_monotonic_ms();
-    enum status status = remote_read_find_time(partition, part->asked->timestamp, &found);
-    if (status == STATUS_NOT_FOUND) {
-        return false;
-    }
-    log_prefetch_cancel(&part->prefetch);
-    if (status == STATUS_BUSY && part->deadline_ms == 0) {
+    if (part->deadline_ms == 0) {
         int64_t usual_ms = shard->broker->remote->search_timeout_ms;
         part->deadline_ms =
             now_ms + (uint64_t)(message->timeout_ms > 0 ? message->timeout_ms : usual_ms);
     }
-    if (status != STATUS_BUSY) {
-        set_time(part, status, &found);
-    } else if (now_ms >= part->deadline_ms) {
-        part->confirmed.part.error = KAFKA_REQUEST_TIMED_OUT;
-    } else {
-        part->watch.wake = downloaded;
-        remote_read_watch(partition, &part->watch);
-        return true;
+    return now_ms >= part->deadline_ms;
+}
+
+/* False if the search waits. */
+static bool try_search(struct shard *shard, struct list_part *part, struct partition *partition)
+{
+    struct log_time_offset found;
+    int16_t *error = &part->confirmed.part.error;
+    part->reader.wake = search_woken;
+    enum read_outcome outcome =
+        replica_find_time(&part->reader, partition, part->asked->timestamp, &found);
+    *error = part->reader.error;
+    if (outcome == READ_OK) {
+        bool is_visible = found.offset >= 0 && found.offset < end_for(part, partition);
+        part->out->offset = is_visible ? found.offset : -1;
+        part->out->timestamp = is_visible ? found.timestamp_ms : -1;
+        part->out->leader_epoch = is_visible ? found.leader_epoch : -1;
+    } else if (*error == KAFKA_NONE && part->reader.is_slow && is_overdue(shard, part)) {
+        *error = KAFKA_REQUEST_TIMED_OUT;
     }
-    part_done(shard, &part->confirmed.part);
-    return true;
+    return outcome == READ_OK || *error != KAFKA_NONE;
 }
 
 static void search(struct shard *shard, struct part *base)
@@ -192,25 +174,8 @@ static void search(struct shard *shard, struct part *base)
     if (partition != NULL) {
         base->error = partition_error(partition);
     }
-    if (base->error != KAFKA_NONE) {
-        log_prefetch_cancel(&part->prefetch);
-        part_done(shard, base);
-        return;
-    }
-    if (search_remote(shard, part, partition)) {
-        return;
-    }
-    struct log_time_offset found;
-    int64_t timestamp = part->asked->timestamp;
-    log_prefetch_begin(&part->prefetch, partition->group->dir->logs, range_loaded);
-    enum status status = timestamp == TIME_MAX
-                             ? partition_log_find_max_time(partition->log, &found)
-                             : partition_log_find_time(partition->log, timestamp, &found);
-    if (!log_prefetch_submit(&part->prefetch)) {
-        if (status == STATUS_OK && found.offset >= end_for(part, partition->log)) {
-            found.offset = -1;
-        }
-        set_time(part, status, &found);
+    if (base->error != KAFKA_NONE || try_search(shard, part, partition)) {
+        replica_reader_cancel(&part->reader);
         part_done(shard, base);
     }
 }

@@ -108,7 +108,7 @@ static uint64_t available_bytes(const struct share_part *part, struct share_lead
     if (first < 0 || part->fetch->min_bytes <= 1) {
         return first >= 0;
     }
-    uint64_t bytes = partition_log_bytes_from(partition->log, first);
+    uint64_t bytes = replica_bytes_from(partition, first);
     return bytes > 0 ? bytes : 1;
 }
 

@@ -15,8 +15,8 @@ static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
 {
     assert(gap < request->gap_count && out == request->connection->out);
     const struct share_part *part = ((const struct share_fetch *)request->state)->sent[gap];
-    splice_log_read(request->connection, &part->read, part->skipped_bytes, part->record_bytes,
-                    part->part.group_id);
+    splice_log_read(request->connection, &part->read.batches, part->skipped_bytes,
+                    part->record_bytes, part->part.group_id);
 }
 
 /* The hint of KIP-951, if the part has been sent elsewhere. */

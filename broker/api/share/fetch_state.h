@@ -32,12 +32,12 @@ struct share_part {
     uint64_t available_bytes; /* an estimate; 0: nothing can be acquired */
     int64_t seen_end;         /* of the log, at that estimate */
 
-    struct log_prefetch prefetch;
+    struct replica_reader reader;
     struct confirm confirm;
     struct share_acquisition acquisition;
-    struct log_read read; /* holds references while acquisition.record_count is above 0 */
-    size_t skipped_bytes; /* of `read`, before the first batch with acquired records */
-    size_t record_bytes;  /* from there to the end of the last such batch */
+    struct read_result read; /* holds references while acquisition.record_count is above 0 */
+    size_t skipped_bytes;    /* of `read`, before the first batch with acquired records */
+    size_t record_bytes;     /* from there to the end of the last such batch */
 };
 
 /* The message that tells the request's shard of a change on another one. */

@@ -6,7 +6,7 @@
 #include "broker/api/transactions/calls.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/read/log_info.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "messages/describe_producers.h"
@@ -49,7 +49,7 @@ static int16_t describe(struct producers_part *part, struct partition *partition
     if (error != KAFKA_NONE && error != KAFKA_NOT_LEADER_OR_FOLLOWER) {
         return error;
     }
-    const struct producer_state *producers = partition_log_producers(partition->log);
+    const struct producer_state *producers = replica_producers(partition);
     size_t count = producer_state_count(producers);
     if (atomic_fetch_add(&state->producer_count, count) + count > MOST_PRODUCERS) {
         part->out->error_message = VIEW_LITERAL(

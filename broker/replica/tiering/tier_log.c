@@ -195,13 +195,6 @@ const struct segment_list *partition_remote_segments(const struct partition *par
     return partition->tiers != NULL ? &partition->tiers->list : &none;
 }
 
-int64_t partition_start_offset(const struct partition *partition)
-{
-    const struct segment_list *list = partition_remote_segments(partition);
-    int64_t local = partition_log_start(partition->log);
-    return list->count > 0 && list->start_offset < local ? list->start_offset : local;
-}
-
 int64_t partition_remote_end(const struct partition *partition)
 {
     return segment_list_end(partition_remote_segments(partition), INT64_MAX);

@@ -4,7 +4,7 @@
 #ifndef OTTLA_BROKER_REPLICA_TIERING_TIER_LOG_H
 #define OTTLA_BROKER_REPLICA_TIERING_TIER_LOG_H
 
-#include "broker/replica/partition.h"
+#include "broker/replica/read/log_info.h"
 #include "storage/remote/segment_list.h"
 
 #define TIER_LOG_NAME "remote-segments"
@@ -49,9 +49,6 @@ MUST_USE enum status tier_log_appended(struct tier_log *tiers, struct view batch
 
 /* The remote segments; never null. */
 const struct segment_list *partition_remote_segments(const struct partition *partition);
-
-/* The log start offset over both tiers. partition_log_start is the local one. */
-int64_t partition_start_offset(const struct partition *partition);
 
 /* The end offset of the remote segments; 0 without any. */
 int64_t partition_remote_end(const struct partition *partition);

@@ -1,13 +1,11 @@
-/* Reads of a partition's remote segments, on its leader.
+/* Reads of a partition's remote segments, on its leader. Private to read/.
  *
  * They return STATUS_BUSY while data is being downloaded, and STATUS_IO while that fails. Neither
  * says anything about the local replica. The caller repeats the read after remote_read_watch. */
-#ifndef OTTLA_BROKER_REPLICA_TIERING_REMOTE_READ_H
-#define OTTLA_BROKER_REPLICA_TIERING_REMOTE_READ_H
+#ifndef OTTLA_BROKER_REPLICA_READ_REMOTE_READ_H
+#define OTTLA_BROKER_REPLICA_READ_REMOTE_READ_H
 
-#include "broker/replica/tiering/tier_log.h"
-
-enum { REMOTE_MAX_TIMESTAMP = -3 };
+#include "broker/replica/read/read.h"
 
 struct remote_read {
     int64_t offset;
@@ -27,7 +25,7 @@ bool remote_read_is_needed(const struct partition *partition, int64_t *offset);
 MUST_USE enum status remote_read(const struct partition *partition,
                                  const struct remote_read *request, struct log_read *read);
 
-/* As partition_log_find_time, or for REMOTE_MAX_TIMESTAMP as partition_log_find_max_time. With
+/* As partition_log_find_time, or for READ_MAX_TIMESTAMP as partition_log_find_max_time. With
  * STATUS_NOT_FOUND the local log has the result. */
 MUST_USE enum status remote_read_find_time(const struct partition *partition, int64_t timestamp_ms,
                                            struct log_time_offset *found);

@@ -1,11 +1,12 @@
 /* A read returns cached chunks of one segment, and prefetches those that follow. */
-#include "broker/replica/tiering/remote_read.h"
+#include "broker/replica/read/remote_read.h"
 
 #include <assert.h>
 
 #include "broker/replica/batch_limit.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/tiering/remote_leader.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "protocol/records.h"
 #include "storage/remote/local_tier.h"
 
@@ -189,11 +190,11 @@ enum status remote_read_find_time(const struct partition *partition, int64_t tim
     struct search search = {partition, partition_start_offset(partition), timestamp_ms, found};
     int64_t local_start = partition_log_start(partition->log);
     enum status status = STATUS_NOT_FOUND;
-    assert(timestamp_ms >= 0 || timestamp_ms == REMOTE_MAX_TIMESTAMP);
+    assert(timestamp_ms >= 0 || timestamp_ms == READ_MAX_TIMESTAMP);
     if (search.start_offset == local_start) {
         return status;
     }
-    if (timestamp_ms == REMOTE_MAX_TIMESTAMP) {
+    if (timestamp_ms == READ_MAX_TIMESTAMP) {
         search.timestamp_ms = local_tier_max_timestamp(partition->log);
         for (size_t i = 0; i < list->count; i++) {
             int64_t newest_ms = segment_list_at(list, i)->max_timestamp;

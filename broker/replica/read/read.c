@@ -1,0 +1,240 @@
+/* Reads from the local log or the remote tier. local_outcome and remote_outcome turn the status of
+ * each tier into the outcome that all callers share. */
+#include "broker/replica/read/read.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "broker/replica/group_members.h"
+#include "broker/replica/read/batches.h"
+#include "broker/replica/read/remote_read.h"
+#include "broker/replica/recovery/unread.h"
+#include "messages/errors.h"
+#include "messages/fetch.h"
+#include "storage/verify/log_repair.h"
+
+/* ---- Waiting -------------------------------------------------------------------------------- */
+
+static void range_loaded(struct log_prefetch *prefetch)
+{
+    struct replica_reader *reader = container_of(prefetch, struct replica_reader, prefetch);
+    reader->wake(reader);
+}
+
+static void downloaded(struct watch *watch)
+{
+    struct replica_reader *reader = container_of(watch, struct replica_reader, download);
+    reader->wake(reader);
+}
+
+bool replica_reader_is_pending(const struct replica_reader *reader)
+{
+    return reader->prefetch.miss != NULL || list_contains(&reader->download.link);
+}
+
+void replica_reader_cancel(struct replica_reader *reader)
+{
+    log_prefetch_cancel(&reader->prefetch);
+    if (list_contains(&reader->download.link)) {
+        list_remove(&reader->download.link);
+    }
+}
+
+struct read_mark replica_mark(const struct partition *partition, bool is_slow)
+{
+    return (struct read_mark){is_slow, is_slow ? remote_read_generation(partition)
+                                               : (uint64_t)partition_log_end(partition->log)};
+}
+
+void replica_watch(struct partition *partition, struct read_mark mark, struct watch *watch)
+{
+    if (replica_mark(partition, mark.is_slow).progress != mark.progress) {
+        watch->wake(watch);
+    } else if (mark.is_slow) {
+        remote_read_watch(partition, watch);
+    } else {
+        list_push_back(&partition->watches, &watch->link);
+    }
+}
+
+/* ---- Outcomes ------------------------------------------------------------------------------- */
+
+static void begin_attempt(struct replica_reader *reader)
+{
+    assert(reader->wake != NULL && !replica_reader_is_pending(reader));
+    reader->is_slow = false;
+    reader->error = KAFKA_NONE;
+}
+
+/* The leadership transfer starts from the mailbox, so no caller loses its partition in a read. */
+static enum read_outcome local_outcome(struct replica_reader *reader,
+                                       const struct partition *partition, enum status status)
+{
+    const struct group *group = partition->group;
+    if (status == STATUS_OK) {
+        return READ_OK;
+    }
+    if (status == STATUS_OUT_OF_RANGE) {
+        reader->error = KAFKA_OFFSET_OUT_OF_RANGE;
+        return READ_FAILED;
+    }
+    /* Clients retry a storage error in silence, which helps only if there is another copy. */
+    bool is_final = status == STATUS_CORRUPT && !group_is_replicated(group);
+    reader->error = is_final ? KAFKA_CORRUPT_MESSAGE : KAFKA_KAFKA_STORAGE_ERROR;
+    unread_tell(group->shard, group->id, status);
+    return READ_FAILED;
+}
+
+/* A failed download is repeated, and says nothing about this replica. */
+static enum read_outcome remote_outcome(struct replica_reader *reader, struct partition *partition,
+                                        enum status status)
+{
+    log_prefetch_cancel(&reader->prefetch); /* an earlier attempt may have been local */
+    if (status == STATUS_OK) {
+        return READ_OK;
+    }
+    reader->is_slow = true;
+    reader->error = status == STATUS_BUSY ? KAFKA_NONE : KAFKA_KAFKA_STORAGE_ERROR;
+    reader->download.wake = downloaded;
+    remote_read_watch(partition, &reader->download);
+    return READ_PENDING;
+}
+
+/* ---- Reads ---------------------------------------------------------------------------------- */
+
+static void add_aborted(void *context, int64_t producer_id, int64_t first_offset)
+{
+    const struct fetch_response_aborted_transaction aborted = {producer_id, first_offset};
+    buffer_append(context, &aborted, sizeof aborted);
+}
+
+static int by_first_offset(const void *left, const void *right)
+{
+    const struct fetch_response_aborted_transaction *a = left;
+    const struct fetch_response_aborted_transaction *b = right;
+    return (a->first_offset > b->first_offset) - (a->first_offset < b->first_offset);
+}
+
+static void sort_aborted(struct buffer *aborted)
+{
+    size_t size = sizeof(struct fetch_response_aborted_transaction);
+    if (aborted->length > size) {
+        qsort(aborted->data, aborted->length / size, size, by_first_offset);
+    }
+}
+
+static enum status read_local(struct partition_log *log, const struct read_request *request,
+                              int64_t offset, struct read_result *result)
+{
+    struct log_read *batches = &result->batches;
+    bool is_committed = request->isolation == READ_COMMITTED;
+    int64_t end = is_committed ? partition_log_last_stable(log) : INT64_MAX;
+    int64_t below = request->below > 0 && request->below < end ? request->below : end;
+    enum status status = partition_log_read_below(log, offset, below, request->max_bytes,
+                                                  request->whole_first, batches);
+    if (status == STATUS_OK && batches->total_bytes == 0 && below < end) {
+        log_read_release(batches); /* compaction has left nothing below `below` */
+        status = partition_log_read_below(log, offset, end, 1, request->whole_first, batches);
+    }
+    if (status != STATUS_OK || batches->total_bytes == 0 || !is_committed) {
+        return status;
+    }
+    return partition_log_aborted(log, offset, batches->next_offset, add_aborted, &result->aborted);
+}
+
+/* Remote segments lie below the last stable offset. */
+static enum status read_remote(const struct partition *partition,
+                               const struct read_request *request, struct read_result *result)
+{
+    const struct remote_read remote = {
+        .offset = request->offset,
+        .below = request->below > 0 ? request->below : INT64_MAX,
+        .max_bytes = request->max_bytes,
+        .whole_first = request->whole_first,
+        .aborted = request->isolation == READ_COMMITTED ? add_aborted : NULL,
+        .context = &result->aborted,
+    };
+    return remote_read(partition, &remote, &result->batches);
+}
+
+enum read_outcome replica_read(struct replica_reader *reader, struct partition *partition,
+                               const struct read_request *request, struct read_result *result)
+{
+    assert(result->batches.part_count == 0 && result->aborted.length == 0);
+    enum read_outcome outcome;
+    int64_t offset = request->offset;
+    begin_attempt(reader);
+    if (partition->tiers != NULL && remote_read_is_needed(partition, &offset)) {
+        outcome = remote_outcome(reader, partition, read_remote(partition, request, result));
+    } else {
+        log_prefetch_begin(&reader->prefetch, partition->group->dir->logs, range_loaded);
+        enum status status = read_local(partition->log, request, offset, result);
+        outcome = log_prefetch_submit(&reader->prefetch) ? READ_PENDING
+                                                         : local_outcome(reader, partition, status);
+    }
+    sort_aborted(&result->aborted);
+    if (outcome == READ_OK && request->each != NULL) {
+        outcome = local_outcome(reader, partition, read_batches_list(request, result));
+    }
+    if (outcome != READ_OK) {
+        read_result_release(result);
+    }
+    return outcome;
+}
+
+void read_result_release(struct read_result *result)
+{
+    log_read_release(&result->batches);
+    buffer_free(&result->aborted);
+}
+
+/* Remote batches are in memory, and their download has verified them. */
+static enum status copy_batches(const struct partition *partition, int64_t offset,
+                                const struct log_read *batches, struct buffer *out)
+{
+    if (!remote_read_is_needed(partition, &offset)) {
+        return log_read_copy(partition->log, batches, out);
+    }
+    for (size_t i = 0; i < batches->part_count; i++) {
+        buffer_append(out, batches->parts[i].slice.data, batches->parts[i].length_bytes);
+    }
+    return STATUS_OK;
+}
+
+enum read_outcome replica_read_copy(struct replica_reader *reader, struct partition *partition,
+                                    const struct read_request *request, struct read_copy *copy)
+{
+    assert(request->whole_first && request->each == NULL && copy->batches.length == 0);
+    struct read_result result = {0};
+    enum read_outcome outcome = replica_read(reader, partition, request, &result);
+    if (outcome != READ_OK) {
+        return outcome;
+    }
+    enum status status = copy_batches(partition, request->offset, &result.batches, &copy->batches);
+    if (status == STATUS_OK) {
+        int64_t end = replica_end(partition, request->isolation);
+        copy->next_offset = request->offset > end ? request->offset : end;
+        read_batches_drop_hidden(copy, &result.aborted);
+    }
+    read_result_release(&result);
+    return local_outcome(reader, partition, status);
+}
+
+enum read_outcome replica_find_time(struct replica_reader *reader, struct partition *partition,
+                                    int64_t timestamp_ms, struct log_time_offset *found)
+{
+    begin_attempt(reader);
+    enum status status = remote_read_find_time(partition, timestamp_ms, found);
+    if (status != STATUS_NOT_FOUND) {
+        return remote_outcome(reader, partition, status);
+    }
+    log_prefetch_begin(&reader->prefetch, partition->group->dir->logs, range_loaded);
+    status = timestamp_ms == READ_MAX_TIMESTAMP
+                 ? partition_log_find_max_time(partition->log, found)
+                 : partition_log_find_time(partition->log, timestamp_ms, found);
+    if (log_prefetch_submit(&reader->prefetch)) {
+        return READ_PENDING;
+    }
+    /* Clients do not expect CORRUPT_MESSAGE from ListOffsets. */
+    return local_outcome(reader, partition, status == STATUS_CORRUPT ? STATUS_IO : status);
+}

@@ -1,0 +1,116 @@
+/* The read of a replica's records, for Fetch, ShareFetch, dead letters and MQTT, and the search by
+ * timestamp. It chooses the tier, waits for page cache misses and downloads, and reports a corrupt
+ * or unreadable log, so that another replica becomes the leader.
+ *
+ * Reads run on the partition's shard, after partition_error or partition_follower_error has passed.
+ * A pending read keeps no pointer to the partition: when it is woken, the caller looks the
+ * partition up again and repeats the read, or cancels the reader. */
+#ifndef OTTLA_BROKER_REPLICA_READ_READ_H
+#define OTTLA_BROKER_REPLICA_READ_READ_H
+
+#include "base/buffer.h"
+#include "broker/replica/read/log_info.h"
+#include "storage/log_prefetch.h"
+
+enum read_outcome {
+    READ_OK,
+    READ_PENDING, /* the reader's callback runs once, and never inside the read */
+    READ_FAILED,
+};
+
+/* The state of one read across its attempts. Start it zeroed, with `wake` set. It can be reused. */
+struct replica_reader {
+    void (*wake)(struct replica_reader *reader);
+    /* The read is pending, and the wait has no bound because it is for the remote store. A caller
+     * with a deadline or with other partitions to serve cancels it; the download continues. */
+    bool is_slow;
+    /* The Kafka error of READ_FAILED. A slow read has one while its download fails. */
+    int16_t error;
+
+    /* Private. */
+    struct log_prefetch prefetch;
+    struct watch download;
+};
+
+/* One batch of a result. */
+struct read_batch {
+    int64_t first_offset;
+    int64_t last_offset;
+    size_t end_position; /* the result's bytes up to the end of this batch */
+    bool is_hidden;      /* it is empty, a control batch, or aborted under READ_COMMITTED */
+};
+
+struct read_request {
+    int64_t offset;
+    enum isolation_level isolation;
+    size_t max_bytes;
+    bool whole_first; /* the first batch may exceed max_bytes */
+    int64_t below;    /* if above 0, only the first batch may start at or above it */
+
+    /* If set, it gets every batch; only headers are read. Discard them unless the read is OK. */
+    void (*each)(void *context, const struct read_batch *batch);
+    void *context;
+};
+
+/* It must not be moved. A zeroed result is empty. */
+struct read_result {
+    struct log_read batches; /* references to memory, or a file range for sendfile */
+    /* For READ_COMMITTED without `each`: struct fetch_response_aborted_transaction, sorted by
+     * first offset. */
+    struct buffer aborted;
+};
+
+/* Reads whole batches into an empty result, from the one that has the offset or else the next one.
+ * The result stays empty unless the outcome is READ_OK. With `whole_first`, READ_OK without batches
+ * means that there are none up to replica_end.
+ *
+ * The errors are OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR, and CORRUPT_MESSAGE for a corrupt range
+ * of a sole replica. On a follower, an offset that is only in the remote tier is out of range. */
+MUST_USE enum read_outcome replica_read(struct replica_reader *reader, struct partition *partition,
+                                        const struct read_request *request,
+                                        struct read_result *result);
+
+/* Empties the result. From any thread. */
+void read_result_release(struct read_result *result);
+
+/* The result for a caller that decodes the records itself. */
+struct read_copy {
+    struct buffer batches; /* verified, and without hidden ones; the caller frees it */
+    int64_t next_offset;   /* where the next read starts */
+};
+
+/* replica_read into an empty copy, which changes only with READ_OK. The request must have
+ * `whole_first`. */
+MUST_USE enum read_outcome replica_read_copy(struct replica_reader *reader,
+                                             struct partition *partition,
+                                             const struct read_request *request,
+                                             struct read_copy *copy);
+
+enum { READ_MAX_TIMESTAMP = -3 };
+
+/* On the leader: finds the first record at or after a timestamp, or the first with the largest one
+ * for READ_MAX_TIMESTAMP. Its offset is -1 if there is none. The error is KAFKA_STORAGE_ERROR. */
+MUST_USE enum read_outcome replica_find_time(struct replica_reader *reader,
+                                             struct partition *partition, int64_t timestamp_ms,
+                                             struct log_time_offset *found);
+
+/* Whether the reader's callback is yet to run. */
+bool replica_reader_is_pending(const struct replica_reader *reader);
+
+/* Abandons a read that is pending or was woken. Safe on an idle reader. */
+void replica_reader_cancel(struct replica_reader *reader);
+
+/* The state of a replica at a read, for a caller that starts to wait later. */
+struct read_mark {
+    bool is_slow;
+    uint64_t progress;
+};
+
+/* The mark of a read that has just returned. `is_slow` is that of its reader. */
+struct read_mark replica_mark(const struct partition *partition, bool is_slow);
+
+/* Wakes the watch when the marked read may get further, and inside this call if it already may.
+ * list_remove cancels it. */
+void replica_watch(struct partition *partition, struct read_mark mark, struct watch *watch);
+
+#endif
