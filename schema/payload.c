@@ -75,7 +75,7 @@ const struct doc *payload_decode(struct task *task, const struct schema *schema,
     assert(payload.data.data != NULL);
     if (schema->type != SCHEMA_PROTOBUF) {
         return schema->type == SCHEMA_AVRO
-                   ? avro_decode(task, schema->avro, payload.data, payload.wraps_unions)
+                   ? avro_decode(task, schema->avro, payload.data, payload.is_avro_json)
                    : doc_parse(task, payload.data, 0);
     }
     const struct proto_decl *message = read_path(
@@ -114,7 +114,7 @@ static void encode_message(struct sink *out, const struct proto_file *file, cons
 }
 
 struct view payload_encode(struct task *task, const struct schema *schema, int32_t id,
-                           const char *message, const struct doc *value)
+                           const char *message, const struct doc *value, bool is_avro_json)
 {
     struct sink out = {task};
     assert(id >= 0);
@@ -126,7 +126,7 @@ struct view payload_encode(struct task *task, const struct schema *schema, int32
     } else if (message != NULL) {
         task_reject(task, "Only a Protobuf schema has messages");
     } else if (schema->type == SCHEMA_AVRO) {
-        avro_encode(&out, schema->avro, value);
+        avro_encode(&out, schema->avro, value, is_avro_json);
     } else {
         sink_text(&out, doc_print(task, value, 0));
     }

@@ -13,7 +13,7 @@ struct payload {
     struct uuid guid;
     struct view path; /* the rest of the header; null if the id was a prefix of the data */
     struct view data;
-    bool wraps_unions; /* see avro_decode */
+    bool is_avro_json; /* see avro_decode */
 };
 
 /* The names of the schema id headers of the key and the value. */
@@ -32,9 +32,9 @@ const struct doc *payload_decode(struct task *task, const struct schema *schema,
                                  struct payload payload);
 
 /* The value with the prefix of that id. `message` is the name of a Protobuf message; null is the
- * first. A value is not validated against a JSON Schema. */
+ * first. A value is not validated against a JSON Schema. For `is_avro_json` see avro_encode. */
 struct view payload_encode(struct task *task, const struct schema *schema, int32_t id,
-                           const char *message, const struct doc *value);
+                           const char *message, const struct doc *value, bool is_avro_json);
 
 /* Conversions of a GUID. The text may be null. */
 const char *guid_text(struct task *task, struct uuid guid);

@@ -80,7 +80,7 @@ static void encode(struct task *task, void *context)
         assert((side->schema == NULL) == (side->source.subject == NULL));
         if (side->schema != NULL && data->data != NULL) {
             *data = payload_encode(task, side->schema, side->id, side->source.message,
-                                   doc_parse(task, *data, 0));
+                                   doc_parse(task, *data, 0), conversion->typed->is_avro_json);
         }
     }
 }
@@ -142,7 +142,7 @@ static void decode(struct task *task, void *context)
                                task_format(task, "%s-%s", conversion->consumed->topic, part))
                    : NULL;
         if (schema != NULL) {
-            payload.wraps_unions = typed->wraps_unions;
+            payload.is_avro_json = typed->is_avro_json;
             *data = view_text(doc_print(task, payload_decode(task, schema, payload), 0));
         } else if (typed->requires_id) {
             task_reject(task, "The %s has no known schema id", part);

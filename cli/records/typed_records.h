@@ -20,7 +20,7 @@ struct typed_source {
 
 struct typed_records {
     struct remote_registry registry;
-    bool wraps_unions; /* as Avro's JSON encoding does */
+    bool is_avro_json; /* Avro's own JSON encoding; see schema/avro/data.h */
     bool decodes[2];
     bool requires_id; /* otherwise data without a known id stays as it is */
     struct typed_side {

@@ -9,7 +9,7 @@
 #include "schema/util/binary.h"
 
 static const struct doc *decode(struct task *task, const struct avro_type *type, struct view *in,
-                                bool wraps);
+                                bool is_avro_json);
 
 static struct view take_sized(struct task *task, struct view *in)
 {
@@ -26,16 +26,16 @@ static const void *take_member(struct task *task, const struct avro_type *type, 
 }
 
 static const struct doc *decode_integer(struct task *task, const struct avro_type *type,
-                                        int64_t number, bool wraps)
+                                        int64_t number, bool is_avro_json)
 {
-    const struct doc *logical = wraps ? NULL : avro_time_of(task, type, number);
+    const struct doc *logical = is_avro_json ? NULL : avro_time_of(task, type, number);
     return logical != NULL ? logical : doc_integer(task, number);
 }
 
 static const struct doc *decode_bytes(struct task *task, const struct avro_type *type,
-                                      struct view bytes, bool wraps)
+                                      struct view bytes, bool is_avro_json)
 {
-    const struct doc *logical = wraps ? NULL : avro_decimal_of(task, type, bytes);
+    const struct doc *logical = is_avro_json ? NULL : avro_decimal_of(task, type, bytes);
     if (logical != NULL) {
         return logical;
     }
@@ -47,11 +47,11 @@ static const struct doc *decode_bytes(struct task *task, const struct avro_type 
 }
 
 static const struct doc *decode_branch(struct task *task, const struct avro_type *branch,
-                                       struct view *in, bool wraps)
+                                       struct view *in, bool is_avro_json)
 {
     assert(branch->kind != AVRO_UNION);
-    const struct doc *value = decode(task, branch, in, wraps);
-    if (!wraps || branch->kind == AVRO_NULL) {
+    const struct doc *value = decode(task, branch, in, is_avro_json);
+    if (!is_avro_json || branch->kind == AVRO_NULL) {
         return value;
     }
     struct doc *wrapper = doc_object(task);
@@ -60,13 +60,13 @@ static const struct doc *decode_branch(struct task *task, const struct avro_type
 }
 
 static const struct doc *decode_container(struct task *task, const struct avro_type *type,
-                                          struct view *in, bool wraps)
+                                          struct view *in, bool is_avro_json)
 {
     struct doc *doc = type->kind == AVRO_ARRAY ? doc_array(task) : doc_object(task);
     assert((type->kind == AVRO_RECORD) == (type->element == NULL));
     task_enter(task);
     EACH_IN(const struct avro_field, field, type->members) {
-        doc_set(task, doc, field->name, decode(task, field->type, in, wraps));
+        doc_set(task, doc, field->name, decode(task, field->type, in, is_avro_json));
     }
     for (int64_t count; type->element != NULL && (count = binary_zigzag(task, in)) != 0;) {
         if (count < 0) {
@@ -75,9 +75,9 @@ static const struct doc *decode_container(struct task *task, const struct avro_t
         for (; count != 0; count += count < 0 ? 1 : -1) {
             if (type->kind == AVRO_MAP) {
                 const char *key = doc_of_bytes(task, take_sized(task, in))->text;
-                doc_set(task, doc, key, decode(task, type->element, in, wraps));
+                doc_set(task, doc, key, decode(task, type->element, in, is_avro_json));
             } else {
-                doc_push(task, doc, decode(task, type->element, in, wraps));
+                doc_push(task, doc, decode(task, type->element, in, is_avro_json));
             }
         }
     }
@@ -86,7 +86,7 @@ static const struct doc *decode_container(struct task *task, const struct avro_t
 }
 
 static const struct doc *decode(struct task *task, const struct avro_type *type, struct view *in,
-                                bool wraps)
+                                bool is_avro_json)
 {
     bool is_float = type->kind == AVRO_FLOAT;
     switch (type->kind) {
@@ -96,33 +96,33 @@ static const struct doc *decode(struct task *task, const struct avro_type *type,
         return doc_boolean(task, binary_fixed(task, in, 1) == 1);
     case AVRO_INT:
     case AVRO_LONG:
-        return decode_integer(task, type, binary_zigzag(task, in), wraps);
+        return decode_integer(task, type, binary_zigzag(task, in), is_avro_json);
     case AVRO_FLOAT:
     case AVRO_DOUBLE:
         return doc_real(task, binary_to_real(binary_fixed(task, in, is_float ? 4 : 8), is_float),
                         is_float);
     case AVRO_BYTES:
-        return decode_bytes(task, type, take_sized(task, in), wraps);
+        return decode_bytes(task, type, take_sized(task, in), is_avro_json);
     case AVRO_FIXED:
-        return decode_bytes(task, type, binary_take(task, in, (uint64_t)type->size), wraps);
+        return decode_bytes(task, type, binary_take(task, in, (uint64_t)type->size), is_avro_json);
     case AVRO_STRING:
         return doc_of_bytes(task, take_sized(task, in));
     case AVRO_ENUM:
         return doc_string(task, take_member(task, type, in));
     case AVRO_UNION:
-        return decode_branch(task, take_member(task, type, in), in, wraps);
+        return decode_branch(task, take_member(task, type, in), in, is_avro_json);
     default:
-        return decode_container(task, type, in, wraps);
+        return decode_container(task, type, in, is_avro_json);
     }
 }
 
 const struct doc *avro_decode(struct task *task, const struct avro_type *type, struct view data,
-                              bool wraps)
+                              bool is_avro_json)
 {
     if (type->kind == AVRO_BYTES) { /* Confluent's serializers write no length here */
-        return decode_bytes(task, type, data, wraps);
+        return decode_bytes(task, type, data, is_avro_json);
     }
-    const struct doc *doc = decode(task, type, &data, wraps);
+    const struct doc *doc = decode(task, type, &data, is_avro_json);
     if (data.length > 0) {
         task_reject(task, "%zu bytes follow the Avro value", data.length);
     }
@@ -136,6 +136,7 @@ struct encoding {
     const struct avro_type *type;
     const struct doc *value;
     const char *field; /* for messages; null at the top */
+    bool is_avro_json;
 };
 
 static void encode(struct task *task, void *context);
@@ -146,7 +147,8 @@ static void encode_part(const struct encoding *whole, const struct avro_type *ty
     encode(whole->out->task, &(struct encoding){whole->out, type, value,
                                                 field != NULL          ? field
                                                 : whole->field != NULL ? whole->field
-                                                                       : "value"});
+                                                                       : "value",
+                                                whole->is_avro_json});
 }
 
 static void require(const struct encoding *at, bool holds)
@@ -192,6 +194,10 @@ static void encode_text(struct task *task, const struct encoding *at)
                           word_index((const char *const *)type->members.items, at->value->text));
         return;
     }
+    if (!at->is_avro_json && avro_is_logical_text(task, type, at->value->text)) {
+        put_bytes(at, avro_decimal_bytes(task, type, at->value->text));
+        return;
+    }
     for (const uint8_t *in = (const uint8_t *)at->value->text; *in != 0; in += *in < 0x80 ? 1 : 2) {
         require(at, *in < 0x80 || (*in <= 0xc3 && in[1] != 0));
         sink_byte(&bytes, *in < 0x80 ? *in : (unsigned)(in[0] << 6 | (in[1] & 0x3f)));
@@ -212,7 +218,10 @@ static void encode_record(struct task *task, const struct encoding *at)
         if (value == NULL && field->default_value == NULL) {
             task_reject(task, "The field '%.200s' is missing, and has no default", field->name);
         }
-        encode_part(at, field->type, value != NULL ? value : field->default_value, field->name);
+        struct encoding record = *at;
+        record.is_avro_json |= value == NULL;
+        encode_part(&record, field->type, value != NULL ? value : field->default_value,
+                    field->name);
     }
 }
 
@@ -246,9 +255,10 @@ static void encode_union(struct task *task, const struct encoding *at)
         if (value == NULL || (branch->kind == AVRO_NULL) != (value->kind == DOC_NULL)) {
             continue;
         }
-        if (task_try(
-                task, encode,
-                &(struct encoding){&out, branch, value, at->field != NULL ? at->field : "value"})) {
+        if (task_try(task, encode,
+                     &(struct encoding){&out, branch, value,
+                                        at->field != NULL ? at->field : "value",
+                                        at->is_avro_json})) {
             binary_put_zigzag(at->out, i % count);
             sink_bytes(at->out, sink_string(&out), out.length);
             return;
@@ -272,6 +282,8 @@ static void encode_primitive(struct task *task, const struct encoding *at)
     } else if (kind == AVRO_INT || kind == AVRO_LONG) {
         binary_put_zigzag(at->out, strtoll(at->value->text, NULL, 10));
     } else if (kind != AVRO_NULL) {
+        require(at,
+                at->is_avro_json || !binary_real_overflows(at->value->text, kind == AVRO_FLOAT));
         binary_put_fixed(at->out, binary_of_real(strtod(at->value->text, NULL), kind == AVRO_FLOAT),
                          kind == AVRO_FLOAT ? 4 : 8);
     }
@@ -299,7 +311,8 @@ static void encode(struct task *task, void *context)
     task_leave(task);
 }
 
-void avro_encode(struct sink *out, const struct avro_type *type, const struct doc *value)
+void avro_encode(struct sink *out, const struct avro_type *type, const struct doc *value,
+                 bool is_avro_json)
 {
-    encode(out->task, &(struct encoding){out, type, value});
+    encode(out->task, &(struct encoding){out, type, value, NULL, is_avro_json});
 }

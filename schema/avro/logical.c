@@ -132,14 +132,53 @@ const struct doc *avro_decimal_of(struct task *task, const struct avro_type *typ
                                decimal.scale > 0 ? "." : "", at + whole));
 }
 
+/* Types without a conversion are printed as bytes, and that output must stay valid input. Their
+ * bytes differ from text like "12.50" or "P1Y2M3DT4H5M" in their control characters. */
+bool avro_is_logical_text(struct task *task, const struct avro_type *type, const char *text)
+{
+    static const char *const numeric_types[] = {"decimal", "big-decimal", "duration", NULL};
+    struct decimal decimal;
+    if (word_index(numeric_types, doc_get_text(task, type->doc, "logicalType")) < 0) {
+        return false;
+    }
+    bool has_control = strstr(text, DOC_NUL) != NULL;
+    for (const uint8_t *at = (const uint8_t *)text; *at != 0; at++) {
+        has_control |= *at < ' ' && !isspace(*at);
+    }
+    return !has_control || read_decimal_type(task, type, &decimal);
+}
+
+static bool skip_digits(const char **text)
+{
+    size_t count = strspn(*text, "0123456789");
+    *text += count;
+    return count > 0;
+}
+
+/* A JSON number, which may have leading zeros. */
+static bool is_number(const char *text)
+{
+    text += *text == '-';
+    bool is_valid = skip_digits(&text);
+    if (*text == '.') {
+        text++;
+        is_valid &= skip_digits(&text);
+    }
+    if (*text == 'e' || *text == 'E') {
+        text += text[1] == '+' || text[1] == '-' ? 2 : 1;
+        is_valid &= skip_digits(&text);
+    }
+    return is_valid && *text == 0;
+}
+
 struct view avro_decimal_bytes(struct task *task, const struct avro_type *type, const char *number)
 {
     struct decimal decimal;
     const char *mark = strpbrk(number, "eE");
     long exponent = mark != NULL ? strtol(mark + 1, NULL, 10) : 0;
     int sign = *number == '-' ? -1 : 1;
-    if (!read_decimal_type(task, type, &decimal) || exponent < -DECIMAL_MAX_DIGITS ||
-        exponent > DECIMAL_MAX_DIGITS) {
+    if (!is_number(number) || !read_decimal_type(task, type, &decimal) ||
+        exponent < -DECIMAL_MAX_DIGITS || exponent > DECIMAL_MAX_DIGITS) {
         return VIEW_NULL;
     }
     number += sign < 0;

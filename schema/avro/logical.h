@@ -13,7 +13,12 @@ const struct doc *avro_decimal_of(struct task *task, const struct avro_type *typ
 const struct doc *avro_time_number(struct task *task, const struct avro_type *type,
                                    const struct doc *value);
 
-/* The bytes for a number that the decimal type holds exactly; otherwise the null view. */
+/* Whether a string of plain JSON, for a bytes or fixed type, spells a value of its logical type.
+ * Its characters must then not be stored as the bytes. */
+bool avro_is_logical_text(struct task *task, const struct avro_type *type, const char *text);
+
+/* The bytes for a text that is a number which the decimal type holds exactly; otherwise the null
+ * view. */
 struct view avro_decimal_bytes(struct task *task, const struct avro_type *type, const char *number);
 
 #endif

@@ -162,6 +162,10 @@ static void encode_item(struct sink *out, const struct proto_decl *field, const 
         encode_fields(&inner, field->value.target, value);
         item.bytes = sink_view(&inner);
     } else if (proto_is_numeric(field) && value->text != NULL) {
+        if (field->type <= PROTO_FLOAT &&
+            binary_real_overflows(value->text, field->type == PROTO_FLOAT)) {
+            task_reject(task, "%.100s is out of range for '%.200s'", value->text, field->full);
+        }
         item.bits = proto_numeric_bits(task, field, value->text, 10);
     } else if (field->type == PROTO_STRING && value->kind == DOC_STRING) {
         item.bytes = doc_text_bytes(task, value->text);

@@ -2,6 +2,9 @@
 #include "schema/util/binary.h"
 
 #include <assert.h>
+#include <errno.h>
+#include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/base64.h"
@@ -85,6 +88,13 @@ uint64_t binary_of_real(double number, bool is_float)
 {
     return is_float ? (union real){.narrow = (float)number}.narrow_bits
                     : (union real){.wide = number}.wide_bits;
+}
+
+bool binary_real_overflows(const char *text, bool is_float)
+{
+    errno = 0;
+    double number = is_float ? strtof(text, NULL) : strtod(text, NULL);
+    return errno == ERANGE && isinf(number);
 }
 
 const char *binary_base64(struct task *task, struct view bytes)

@@ -23,4 +23,7 @@ uint64_t binary_of_real(double number, bool is_float);
 /* The bytes in base64. */
 const char *binary_base64(struct task *task, struct view bytes);
 
+/* Whether the text is a finite number that a float or double would hold as infinity. */
+bool binary_real_overflows(const char *text, bool is_float);
+
 #endif

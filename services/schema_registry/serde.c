@@ -213,7 +213,7 @@ static void convert(struct task *task, void *context)
     serde->output =
         serde->encodes
             ? payload_encode(task, known->schema, known->result.id, serde->message,
-                             doc_parse(task, serde->payload.data, 0))
+                             doc_parse(task, serde->payload.data, 0), false)
             : view_text(doc_print(task, payload_decode(task, known->schema, serde->payload), 0));
 }
 

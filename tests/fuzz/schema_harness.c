@@ -65,12 +65,14 @@ void fuzz_data(struct task *task, enum schema_type type, const char *built_in, s
         (choice & OWN_SCHEMA) != 0
             ? schema_parse(task, type, &(struct schema_source){next_text(task, &input)})
             : parse_once(type, built_in);
-    struct payload payload = {.data = input, .wraps_unions = (choice & WRAPS) != 0};
+    struct payload payload = {.data = input, .is_avro_json = (choice & WRAPS) != 0};
     if ((choice & FROM_JSON) == 0) {
         input = view_text(doc_print(task, payload_decode(task, schema, payload), 0));
     }
     bool has_id = payload_split(
-        VIEW_NULL, payload_encode(task, schema, 7, NULL, doc_parse(task, input, 0)), &payload);
+        VIEW_NULL,
+        payload_encode(task, schema, 7, NULL, doc_parse(task, input, 0), payload.is_avro_json),
+        &payload);
     assert(has_id && payload.id == 7);
     payload_decode(task, schema, payload);
 }

@@ -2,6 +2,7 @@
 """The Schema Registry's REST API on one node."""
 
 import hashlib
+import json
 import os
 import sys
 import time
@@ -316,6 +317,65 @@ def test_rarer_parameters():
                 assert response.headers["Content-Type"] == chosen
         api.headers["Accept"] = "text/html"
         assert api.error("GET", "/subjects") == 406
+
+
+def logical(base, name, **more):
+    fixed = {"type": "fixed", "name": "F", "size": base}
+    return (fixed if isinstance(base, int) else {"type": base}) | {"logicalType": name, **more}
+
+
+PRICE = logical("bytes", "decimal", precision=22, scale=2)
+LONG_PRICE, SOME_UUID = "12345678901234567890.12", str(uuid.UUID(int=7))
+NOT_PRICES = ["", "-", "12,50", " 1", "1.", "1.2.3", "1e", "0x10", "NaN", "0.001", "1e20", "\4â"]
+DAY, ONE_MONTH = "2026-01-31T12:00:00", "\1" + "\0" * 11
+# (type, [(input, output)], rejected inputs); fractions in the output are compared as text
+LOGICAL_VALUES = [
+    (PRICE, [("12.50", "12.50"), (12.5, "12.50"), ("-007", "-7.00")], NOT_PRICES),
+    (PRICE, [("1E+2", "100.00"), (LONG_PRICE, LONG_PRICE)], [True]),
+    (logical(5, "decimal", precision=9, scale=2), [("12.50", "12.50")], ["abcde"]),
+    (["null", PRICE], [("12.50", "12.50"), ({"bytes": "12.50"}, "12.50")], ["x"]),
+    ([PRICE, "string"], [("free", "free")], []),
+    ({"type": "array", "items": PRICE}, [(["1"], ["1.00"])], [["x"]]),
+    (json.loads(record("Default", p=(PRICE, "1"))), [({}, {"p": "0.49"})], []),
+    (logical("bytes", "decimal", precision=200, scale=2), [("\4â", "\4â")], ["12.50", 12.5]),
+    (logical("bytes", "big-decimal"), [("\4\4â\4", "\4\4â\4")], ["12.50", "12.50\n", 12.5]),
+    (logical(12, "duration"), [(ONE_MONTH, ONE_MONTH)], ["P1Y2M3DT4H5M", 1]),
+    (logical("string", "uuid"), [(SOME_UUID, SOME_UUID)], [7]),
+    (logical(16, "uuid"), [("\7" * 16, "\7" * 16)], [SOME_UUID]),
+    (logical("int", "date"), [(DAY[:10], DAY[:10]), (1, "1970-01-02")], ["20260131", DAY, 1.5]),
+    (logical("int", "time-millis"), [(1, "00:00:00.001")], ["24:00:00", "00:00:00.0001"]),
+    (logical("long", "time-micros"), [(DAY[11:], DAY[11:])], ["12:00", "12:00:00Z"]),
+    *(
+        (logical("long", f"{kind}-{unit}"), [(good, good)], [bad, good.replace("1", "x"), "1"])
+        for unit in ("millis", "micros", "nanos")
+        for kind, good, bad in (("timestamp", DAY + "Z", DAY), ("local-timestamp", DAY, DAY + "Z"))
+    ),
+    (logical("long", "timestamp-nanos"), [], ["2263-01-01T00:00:00Z", DAY + ".0000000001Z"]),
+    ("bytes", [("12.5", "12.5")], [12.5]),
+    ("float", [("Infinity", "Infinity")], [1e39]),
+]
+
+
+def test_a_value_is_stored_as_given_or_rejected():
+    with one_node() as (broker, registry):
+        api, path = Api(broker), "/topics/t/records"
+        api.post("/topics", name="t", partitions=1)
+
+        def send(subject, value):
+            body = {"value_subject": subject, "records": [{"value": {"v": value}}]}
+            return api.send("POST", path, body).status
+
+        for number, (kind, accepted, rejected) in enumerate(LOGICAL_VALUES):
+            registry.register(f"s{number}", record(v=kind))
+            for value, expected in accepted:
+                assert send(f"s{number}", value) == 200, (kind, value)
+                stored = api.read_all("t", last=1, decode=True)[0]["value_decoded"]["json"]
+                assert json.loads(stored, parse_float=str) == {"v": expected}, (value, stored)
+            for value in rejected:
+                assert send(f"s{number}", value) == 400, (kind, value)
+        proto = 'syntax = "proto3"; message M { float v = 1; }'
+        registry.register("p", proto, schemaType="PROTOBUF")
+        assert [send("p", value) for value in (1e38, "Infinity", 1e39)] == [200, 200, 400]
 
 
 def test_records_that_do_not_fit_their_schema():

@@ -115,4 +115,16 @@ def test_the_avro_console_tools():
         )
 
 
+def test_a_decimal_string_is_bytes_only_in_avros_json_encoding():
+    with one_node() as (broker, api):
+        price = {"type": "bytes", "logicalType": "decimal", "precision": 4, "scale": 2}
+        api.register("t-value", record(p=price))
+        common = f"--bootstrap-server {broker.bootstrap} --topic t"
+        common += f" --property schema.registry.url={api.url}"
+        run = runner(broker, "")
+        run(f"kafka-avro-console-producer {common} --property value.schema.id=1", stdin='{"p":"1"}')
+        consume = f"kafka-avro-console-consumer {common} --from-beginning --max-messages 1"
+        assert run(consume) == '{"p":"1"}\n'
+
+
 cases.main("tools", globals())

@@ -43,6 +43,7 @@ const char *avro_properties_prepare(struct arena *arena, struct props *props, co
         serializer != NULL && !has_text_keys && strstr(serializer, ".KafkaAvroSerializer") == NULL
             ? "key.serializer must be StringSerializer or KafkaAvroSerializer."
             : NULL;
+    typed->is_avro_json = true;
     typed->registry = remote_configure(arena, props, NULL, AVRO_TOOLS_DEFAULT_URL);
     for (int i = has_keys && !has_text_keys ? 0 : 1; i < 2 && error == NULL; i++) {
         const char *part = i == 0 ? "key" : "value";

@@ -76,7 +76,7 @@ bool properties_of_formatter(struct command *command, struct formatter *formatte
     }
     if (typed != NULL) {
         typed->registry = remote_configure(command->arena, &props, NULL, AVRO_TOOLS_DEFAULT_URL);
-        typed->wraps_unions = true;
+        typed->is_avro_json = true;
         typed->requires_id = true;
         for (int i = 0; i < 2; i++) {
             typed->decodes[i] =
