@@ -2,6 +2,7 @@
 #include "services/schema_registry/records.h"
 
 #include <assert.h>
+#include <inttypes.h>
 
 #include "base/base64.h"
 #include "schema/util/binary.h"
@@ -198,8 +199,15 @@ void records_replay(struct task *task, struct catalog *catalog, const struct rec
     subject = name_qualify(task, "", subject != NULL ? subject : "");
     catalog->has_redpanda_records |=
         doc_to_integer(doc_get(task, key, "seq"), 0, INT64_MAX, &expected);
-    if (expected != record->offset && value != NULL) {
-        return; /* a write of Redpanda that lost a race; its tombstones repeat an earlier key */
+    if (same_text(type, "SCHEMA") && value != NULL) {
+        /* Data in other topics may use the id, even if this record is skipped. */
+        note_id(task, catalog, subject, member_number(task, value, "id", 0));
+    }
+    if (expected != record->offset && value != NULL) { /* a tombstone repeats an earlier key */
+        task_reject(task,
+                    "Redpanda wrote it for offset %" PRId64
+                    ". Either that write lost a race, or the topic was copied without its offsets",
+                    expected);
     }
     if (same_text(type, "SCHEMA")) {
         replay_version(task, catalog, subject, member_number(task, key, "version", 0), value,

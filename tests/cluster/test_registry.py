@@ -179,6 +179,21 @@ def test_data_of_other_registries_opens_and_ours_has_their_format():
         }
 
 
+def test_a_skipped_record_is_logged_and_its_id_is_not_reused():
+    faults = [("shifted", {"seq": 99}), (":.c:shifted", {"seq": 0}), ("invalid", {"version": 0})]
+    with one_node() as (broker, api), Client(broker.port) as client:
+        client.create_topic("_schemas", cleanup_policy="compact")
+        for number, (subject, fault) in enumerate(faults, start=1):
+            key = {"keytype": "SCHEMA", "subject": subject, "version": 1, "magic": 1} | fault
+            value = {"subject": subject, "version": 1, "id": 10 * number, "schema": '"int"'}
+            offset = client.list_offset("_schemas", 0)[2]
+            line = f"{compact(key)}\t{compact(value)}"
+            kcat(broker.bootstrap, "-P", "-t", "_schemas", "-K", "\t", lines=[line])
+            assert api.register(subject, record(f"R{number}")) == 10 * number + 1
+            warning = f"Skipping the record at offset {offset} of _schemas"
+            wait_for("the warning", lambda text=warning: text in broker.log_tail())
+
+
 def test_it_only_reads_while_another_registry_is_active():
     with (
         one_node({"group.initial.rebalance.delay.ms": 0}) as (broker, api),
