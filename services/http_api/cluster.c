@@ -71,7 +71,7 @@ json_t *api_get_cluster(struct exchange *exchange)
     struct partition_counts counts = {0};
     int internal_count = 0;
     EACH(topic, topics) {
-        internal_count += topic->is_internal;
+        internal_count += api_is_internal(exchange, topic->name);
         partition_counts_add(&counts, topic);
     }
     json_t *brokers = json_array();

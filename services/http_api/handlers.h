@@ -64,8 +64,11 @@ struct props api_settings(struct exchange *exchange, json_t *object, struct stri
 json_t *api_note_ignored(struct exchange *exchange, int resource_type, struct props settings,
                          json_t *result);
 
-/* topics.c: fails for an internal topic, whose partition count and records the coordinators rely
- * on. `change` completes "It cannot be". */
+/* topics.c: whether a coordinator or the Schema Registry relies on the topic's partition count and
+ * records. */
+bool api_is_internal(const struct exchange *exchange, const char *topic);
+
+/* topics.c: fails for such a topic. `change` completes "It cannot be". */
 MUST_USE bool api_check_not_internal(struct exchange *exchange, const char *topic,
                                      const char *change);
 

@@ -12,13 +12,15 @@
 #include "services/http_api/log_figures.h"
 #include "client/util/text.h"
 #include "protocol/consumption.h"
+#include "services/schema_registry/registry.h"
 
-static json_t *summary_of(const struct topic_info *topic)
+static json_t *summary_of(const struct exchange *exchange, const struct topic_info *topic)
 {
     struct partition_counts counts = {0};
     partition_counts_add(&counts, topic);
     return json_pack("{sosbsisisisi}", "name", json_of_string(topic->name), "internal",
-                     topic->is_internal, "partition_count", counts.all, "replication_factor",
+                     api_is_internal(exchange, topic->name), "partition_count", counts.all,
+                     "replication_factor",
                      counts.all > 0 ? topic->partitions.items->replicas.count : 0,
                      "under_replicated", counts.under_replicated, "offline", counts.offline);
 }
@@ -105,7 +107,8 @@ json_t *api_list_topics(struct exchange *exchange)
     }
     struct topic_infos topics = {all.items};
     EACH(topic, all) {
-        if ((has_internal || !topic->is_internal) && page_matches(&page, topic->name)) {
+        if ((has_internal || !api_is_internal(exchange, topic->name)) &&
+            page_matches(&page, topic->name)) {
             topics.items[topics.count++] = *topic;
         }
     }
@@ -120,7 +123,7 @@ json_t *api_list_topics(struct exchange *exchange)
     const struct ranked *ranks = rank_topics(&page, topics, order, sizes, rates);
     EACH_OF(rank, ranks, topics.count) {
         if (page_takes_key(&page, rank->key)) {
-            page_add(&page, summary_of(&topics.items[rank->index]));
+            page_add(&page, summary_of(exchange, &topics.items[rank->index]));
             ints_add(exchange->arena, &listed, rank->index);
         }
     }
@@ -131,16 +134,24 @@ json_t *api_list_topics(struct exchange *exchange)
 }
 
 /* By name, because a topic that does not exist yet has no metadata. */
-bool api_check_not_internal(struct exchange *exchange, const char *topic, const char *change)
+bool api_is_internal(const struct exchange *exchange, const char *topic)
 {
     static const char *const names[] = {"__consumer_offsets", "__transaction_state",
                                         "__share_group_state", CONSUMPTION_TOPIC, "__mqtt_state"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (strcmp(topic, names[i]) == 0) {
-            api_fail(exchange, KAFKA_INVALID_TOPIC_EXCEPTION,
-                     "%s is an internal topic. It cannot be %s through this API.", topic, change);
-            return false;
+            return true;
         }
+    }
+    return strcmp(topic, registry_topic(exchange->call->service)) == 0;
+}
+
+bool api_check_not_internal(struct exchange *exchange, const char *topic, const char *change)
+{
+    if (api_is_internal(exchange, topic)) {
+        api_fail(exchange, KAFKA_INVALID_TOPIC_EXCEPTION,
+                 "%s is an internal topic. It cannot be %s through this API.", topic, change);
+        return false;
     }
     return true;
 }
@@ -225,7 +236,7 @@ json_t *api_get_topic(struct exchange *exchange)
         add_remote_size(json_array_get(partitions, json_array_size(partitions) - 1),
                         log.remote_size_bytes);
     }
-    json_t *out = summary_of(&topic);
+    json_t *out = summary_of(exchange, &topic);
     add_totals(out, &topic, &figures);
     json_object_set_new(out, "id", json_string(text_uuid(exchange->arena, topic.id)));
     json_object_set_new(out, "partitions", partitions);

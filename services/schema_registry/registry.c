@@ -256,6 +256,11 @@ struct store *registry_store(struct registry *registry)
     return &registry->store;
 }
 
+const char *registry_topic(const struct registry *registry)
+{
+    return registry->store.settings.topic;
+}
+
 bool registry_has_external(const struct registry *registry)
 {
     return registry->store.settings.remote.urls.count > 0;

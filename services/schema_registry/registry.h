@@ -38,6 +38,9 @@ struct registry *registry_new(const struct registry_settings *settings);
 /* For serde.c. */
 struct store *registry_store(struct registry *registry);
 
+/* The name of the topic with its state. */
+const char *registry_topic(const struct registry *registry);
+
 /* Whether the broker's settings name another registry. */
 bool registry_has_external(const struct registry *registry);
 

@@ -319,6 +319,24 @@ def test_rarer_parameters():
         assert api.error("GET", "/subjects") == 406
 
 
+def test_the_http_api_treats_the_registrys_topic_as_internal():
+    with one_node({"ottla.schema.registry.topic": "state"}) as (broker, registry):
+        api, rejected = Api(broker), (400, "INVALID_TOPIC_EXCEPTION")
+        assert api.error("POST", "/topics", {"name": "state", "partitions": 2}) == rejected
+        assert registry.register("a", V1) == 1
+        for method, path, body, query in (
+            ("POST", "/partitions", {"total": 2}, {}),
+            ("PATCH", "/configs", {"configs": {"cleanup.policy": "delete"}}, {}),
+            ("DELETE", "/records", None, {"before": -1}),
+            ("DELETE", "", None, {}),
+        ):
+            assert api.error(method, "/topics/state" + path, body, **query) == rejected, path
+        cluster = api.get("/cluster")
+        assert cluster["topics"] == cluster["internal_topics"] and api.items("/topics") == []
+        assert api.get("/topics/state")["internal"]
+        assert registry.register("b", V2) == 2
+
+
 def logical(base, name, **more):
     fixed = {"type": "fixed", "name": "F", "size": base}
     return (fixed if isinstance(base, int) else {"type": base}) | {"logicalType": name, **more}
