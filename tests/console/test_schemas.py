@@ -44,5 +44,25 @@ def test_schemas_are_registered_compared_and_used(tab):
     tab.screenshot("schema-record")
 
 
+@flow(LOGIN)
+def test_an_incompatible_schema_is_reported_in_every_format(tab):
+    for kind, text, other in (
+        ("AVRO", '"%s"', "int"),
+        ("PROTOBUF", 'syntax = "proto3"; message M { %s n = 1; }', "int32"),
+        ("JSON", '{"type": "%s"}', "integer"),
+    ):
+        tab.open("/schemas")
+        tab.button("Register schema").click()
+        tab.dialog.get_by_label("Format").select_option(kind)
+        tab.fill({"Subject": f"checked-{kind}", "Schema": text % "string"})
+        tab.submit("Register")
+        tab.button("New version").click()
+        for name, verdict in ((other, "(path "), ("string", "is compatible")):
+            tab.fill({"Schema": text % name})
+            tab.button("Check compatibility").click()
+            expect(tab.dialog).to_contain_text(verdict)
+        tab.button("Cancel").click()
+
+
 if __name__ == "__main__":
     main(globals())

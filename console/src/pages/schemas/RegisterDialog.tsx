@@ -11,15 +11,20 @@ import { href, navigate } from "../../lib/router";
 import { textOf } from "./lines";
 import { FORMATS, post, type Version } from "./registry";
 
+// Findings are in single quotes for Avro, and in double quotes for the other formats.
+const FINDING = /^\{errorType:['"]\w+['"], description:['"](.*)['"]\}$/s;
+
+/** Empty only if the registry calls the schema compatible. */
 async function problemsOf(subject: string, body: object): Promise<string[]> {
   try {
-    const { messages } = await post<{ messages: string[] }>(
+    const result = await post<{ is_compatible: boolean; messages?: string[] }>(
       path`/compatibility/subjects/${subject}/versions?verbose=true`,
       body,
     );
-    return messages.flatMap(
-      (message) => /^\{errorType:'\w+', description:'(.*)'\}$/s.exec(message)?.[1] ?? [],
-    );
+    if (result.is_compatible) return [];
+    const messages = result.messages ?? [];
+    const findings = messages.flatMap((message) => FINDING.exec(message)?.[1] ?? []);
+    return findings.length > 0 ? findings : ["The schema is not compatible.", ...messages];
   } catch (error) {
     return [toError(error).message];
   }
