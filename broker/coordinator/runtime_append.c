@@ -16,13 +16,14 @@ struct hosted_append {
     struct hosted *hosted;
     uint64_t generation;
     uint64_t batch_id;
+    enum kafka_error error;
     bool is_inside;
 };
 
 static void report(struct hosted_append *append)
 {
     struct hosted *hosted = append->hosted;
-    enum kafka_error error = append->append.error;
+    enum kafka_error error = append->error;
     if (append->generation != hosted->generation) {
         assert(append->generation < hosted->generation); /* its machine is gone */
     } else if (error != KAFKA_NONE && hosted->type->failed == NULL) {
@@ -52,11 +53,40 @@ static void report_later(struct shard *shard, struct mail *mail)
     report(container_of(mail, struct hosted_append, mail));
 }
 
-static void append_done(struct append *base)
+/* These appends have no deadline and no minimum ISR. An unknown outcome therefore ends the
+ * leadership, and the next leader's machine finds the result in the log. */
+static int16_t machine_error(enum append_cause cause)
 {
-    struct hosted_append *append = container_of(base, struct hosted_append, append);
+    switch (cause) {
+    case CAUSE_NONE:
+        return KAFKA_NONE;
+    case CAUSE_NOT_LEADER:
+    case CAUSE_CLOSED:
+        return KAFKA_NOT_LEADER_OR_FOLLOWER;
+    case CAUSE_STORAGE:
+        return KAFKA_KAFKA_STORAGE_ERROR;
+    case CAUSE_SMALL_ISR:
+    case CAUSE_BUSY:
+        return KAFKA_NOT_ENOUGH_REPLICAS;
+    case CAUSE_TIMEOUT:
+        return KAFKA_REQUEST_TIMED_OUT;
+    case CAUSE_FENCED:
+        return KAFKA_INVALID_PRODUCER_EPOCH;
+    case CAUSE_TRANSACTION:
+        return KAFKA_INVALID_TXN_STATE;
+    case CAUSE_SEQUENCE:
+    case CAUSE_OFFSET_RANGE:
+    case CAUSE_INVALID:
+        break;
+    }
+    return KAFKA_UNKNOWN_SERVER_ERROR;
+}
+
+static void finish(struct hosted_append *append, enum kafka_error error)
+{
     struct hosted *hosted = append->hosted;
-    if (base->error != KAFKA_NONE && hosted->type->failed == NULL &&
+    append->error = error;
+    if (error != KAFKA_NONE && hosted->type->failed == NULL &&
         append->generation == hosted->generation) {
         hosted->has_failed = true;
     }
@@ -66,6 +96,11 @@ static void append_done(struct append *base)
     } else {
         report(append);
     }
+}
+
+static void append_done(struct append *base)
+{
+    finish(container_of(base, struct hosted_append, append), machine_error(base->outcome.cause));
 }
 
 static struct slice build_payload(const struct coordinator_batch *batch)
@@ -128,8 +163,7 @@ void hosted_append(void *owner, const struct coordinator_batch *batch)
     append->is_inside = true;
     hosted->appends++;
     if (is_too_large(hosted, batch)) {
-        append->append.error = KAFKA_MESSAGE_TOO_LARGE;
-        append_done(&append->append);
+        finish(append, KAFKA_MESSAGE_TOO_LARGE);
     } else {
         append->append.payload = build_payload(batch);
         partition_append(hosted->partition, &append->append);

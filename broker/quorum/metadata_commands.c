@@ -29,30 +29,40 @@ static void wait_for_round(struct metadata_log *log)
     metadata_rounds_wait(log, &command->wait);
 }
 
-/* Its records were proposed, and this node ceased to lead: the next leader may have them or not.
- * Whoever asked must not hear that nothing happened. */
-static void leave_current_open(struct metadata_log *log)
+/* After NOT_CONTROLLER the command runs again at the next controller, so that error is only for
+ * records that were not written. */
+static int16_t command_error(struct append_outcome outcome)
 {
-    struct metadata_command *command = log->current;
-    assert(command != NULL);
-    assert(command != &log->snapshot || log->snapshotting);
-    log->current = NULL;
-    metadata_wait_end(&command->wait, KAFKA_REQUEST_TIMED_OUT);
+    bool is_unknown = outcome.state == APPEND_UNKNOWN;
+    switch (outcome.cause) {
+    case CAUSE_NONE:
+        return KAFKA_NONE;
+    case CAUSE_NOT_LEADER:
+    case CAUSE_CLOSED:
+    case CAUSE_SMALL_ISR:
+    case CAUSE_BUSY:
+        return is_unknown ? KAFKA_REQUEST_TIMED_OUT : KAFKA_NOT_CONTROLLER;
+    case CAUSE_STORAGE:
+        return KAFKA_KAFKA_STORAGE_ERROR;
+    case CAUSE_TIMEOUT:
+        return KAFKA_REQUEST_TIMED_OUT;
+    case CAUSE_FENCED:
+    case CAUSE_SEQUENCE:
+    case CAUSE_TRANSACTION:
+    case CAUSE_OFFSET_RANGE:
+    case CAUSE_INVALID:
+        break;
+    }
+    return KAFKA_UNKNOWN_SERVER_ERROR;
 }
 
-/* Another node leads, or is about to: then Raft takes nothing any more. */
-static bool is_led_elsewhere(int16_t error)
-{
-    return error == KAFKA_NOT_LEADER_OR_FOLLOWER || error == KAFKA_NOT_ENOUGH_REPLICAS;
-}
-
-static void refuse_current(struct metadata_log *log, int16_t error)
+static void fail_current(struct metadata_log *log, int16_t error)
 {
     struct metadata_command *command = log->current;
     assert(command != NULL);
     assert(error != KAFKA_NONE);
     log->current = NULL;
-    metadata_wait_end(&command->wait, is_led_elsewhere(error) ? KAFKA_NOT_CONTROLLER : error);
+    metadata_wait_end(&command->wait, error);
 }
 
 static void still_leads(struct confirm *confirm, bool leads)
@@ -84,14 +94,12 @@ static void appended(struct append *append)
     if (log->current == &log->snapshot) {
         log->snapshot_offset = append->base_offset;
     }
-    if (append->error == KAFKA_NONE) {
+    if (append->outcome.state == APPEND_COMMITTED) {
         assert(log->reader.offset > append->base_offset ||
                planted(PLANT_COMMAND_BEFORE_COMMIT));
         wait_for_round(log);
-    } else if (append->error == KAFKA_NOT_LEADER_OR_FOLLOWER && append->base_offset >= 0) {
-        leave_current_open(log);
     } else {
-        refuse_current(log, append->error);
+        fail_current(log, command_error(append->outcome));
     }
     metadata_commands_go(log);
 }
@@ -127,7 +135,7 @@ static void run_current(struct metadata_log *log)
         log_error("metadata", "Rejected a metadata change whose records are invalid. This is a "
                   "bug in the controller; nothing was written.");
         record_list_free(&records);
-        refuse_current(log, KAFKA_UNKNOWN_SERVER_ERROR);
+        fail_current(log, KAFKA_UNKNOWN_SERVER_ERROR);
         return;
     }
     struct slice payload = build_payload(&records, is_snapshot ? SNAPSHOT_KEY : VIEW_NULL);
@@ -139,7 +147,7 @@ static void run_current(struct metadata_log *log)
         log_warn("metadata", "Rejected a metadata %s of %zu bytes: it does not fit the journal. "
                  "Raise journal.size.bytes.", is_snapshot ? "snapshot" : "change", payload.length);
         block_unref(payload.block);
-        refuse_current(log, KAFKA_POLICY_VIOLATION);
+        fail_current(log, KAFKA_POLICY_VIOLATION);
         return;
     }
     partition_append(log->group->partitions[0], &log->append);
@@ -157,7 +165,7 @@ void metadata_commands_go(struct metadata_log *log)
         log->current = container_of(link, struct metadata_command, wait.link);
         int16_t error = log->group == NULL ? KAFKA_NOT_CONTROLLER : group_error(log->group);
         if (error != KAFKA_NONE) {
-            refuse_current(log, error);
+            fail_current(log, error == KAFKA_KAFKA_STORAGE_ERROR ? error : KAFKA_NOT_CONTROLLER);
         } else {
             run_current(log);
         }

@@ -35,11 +35,9 @@ static void snapshot_ended(struct metadata_command *command, int16_t error)
 {
     struct metadata_log *log = container_of(command, struct metadata_log, snapshot);
     log->log_start.done = log_start_raised;
-    if (error == KAFKA_NONE && log->group != NULL) {
-        error = partition_delete_records(log->group->partitions[0], log->snapshot_offset,
-                                         &log->log_start);
-    }
-    log->snapshotting = error == KAFKA_NONE && log->group != NULL;
+    log->snapshotting = error == KAFKA_NONE && log->group != NULL &&
+                        partition_delete_records(log->group->partitions[0], log->snapshot_offset,
+                                                 &log->log_start) == CAUSE_NONE;
 }
 
 static uint64_t least_bytes(const struct metadata_log *log)

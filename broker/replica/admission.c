@@ -10,7 +10,6 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
-#include "messages/errors.h"
 
 /* The node's count may be off by this part of its limit, so that shards seldom write to it. */
 enum { UNPUBLISHED_PART = 16 };
@@ -87,7 +86,7 @@ static void end_late(struct group *group, uint64_t now_ms)
         link = list_next(&group->held, link);
         if (append->proposal.deadline_ms != 0 && append->proposal.deadline_ms <= now_ms) {
             take(group, append);
-            partition_refuse(append, KAFKA_REQUEST_TIMED_OUT);
+            partition_refuse(append, CAUSE_TIMEOUT);
         }
     }
 }

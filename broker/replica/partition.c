@@ -157,36 +157,50 @@ bool partition_lags(const struct partition *partition)
     return !knows || group->applied_index < raft_last_index(group->raft);
 }
 
-static int16_t error_of_result(enum raft_result result)
+static enum append_cause cause_of_result(enum raft_result result)
 {
     switch (result) {
     case RAFT_OK:
-        return KAFKA_NONE;
+        return CAUSE_NONE;
     case RAFT_NOT_LEADER:
-        return KAFKA_NOT_LEADER_OR_FOLLOWER;
+        return CAUSE_NOT_LEADER;
     case RAFT_BUSY:
     case RAFT_FULL:
-        /* Retriable, and clients wait before they send again. */
-        return KAFKA_NOT_ENOUGH_REPLICAS;
+        return CAUSE_BUSY;
     case RAFT_INVALID:
         break;
     }
-    return KAFKA_UNKNOWN_SERVER_ERROR;
+    return CAUSE_INVALID;
 }
 
-static int16_t error_of_status(enum status status)
+/* A partition takes writes only where it serves a leader's reads. */
+static enum append_cause check_leader(const struct partition *partition)
+{
+    switch (partition_error(partition)) {
+    case KAFKA_NONE:
+        return CAUSE_NONE;
+    case KAFKA_UNKNOWN_TOPIC_OR_PARTITION:
+        return CAUSE_CLOSED;
+    case KAFKA_KAFKA_STORAGE_ERROR:
+        return CAUSE_STORAGE;
+    default:
+        return CAUSE_NOT_LEADER;
+    }
+}
+
+struct append_outcome proposal_outcome(enum status status)
 {
     switch (status) {
     case STATUS_OK:
-        return KAFKA_NONE;
+        return (struct append_outcome){APPEND_COMMITTED, CAUSE_NONE};
     case STATUS_CLOSED:
-        return KAFKA_NOT_LEADER_OR_FOLLOWER;
+        return (struct append_outcome){APPEND_UNKNOWN, CAUSE_NOT_LEADER};
     case STATUS_TIMEOUT:
-        return KAFKA_REQUEST_TIMED_OUT;
+        return (struct append_outcome){APPEND_UNKNOWN, CAUSE_TIMEOUT};
     case STATUS_BUSY:
-        return KAFKA_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
+        return (struct append_outcome){APPEND_UNKNOWN, CAUSE_SMALL_ISR};
     default:
-        return KAFKA_KAFKA_STORAGE_ERROR;
+        return (struct append_outcome){APPEND_UNKNOWN, CAUSE_STORAGE};
     }
 }
 
@@ -218,7 +232,7 @@ static struct batch_header header_of(const struct append *append)
 }
 
 /* The producer will send it again. What comes behind it until then is not to be told of a gap. */
-static void expect_again(struct append *append, int16_t error)
+static void expect_again(struct append *append, enum append_cause cause)
 {
     struct partition *partition = append->partition;
     if (!append->is_client || append->is_imported || partition->log == NULL ||
@@ -234,38 +248,37 @@ static void expect_again(struct append *append, int16_t error)
     bool is_here = answer.verdict == PRODUCER_DUPLICATE ||
                    answer.verdict == PRODUCER_DUPLICATE_PROPOSED;
     if (!is_here) {
-        refused_note(&partition->refused, &batch, error, clock_monotonic_ms());
+        refused_note(&partition->refused, &batch, cause, clock_monotonic_ms());
     }
 }
 
-/* What a leader that is none any more has proposed may still commit. Producers take
- * NOT_LEADER_OR_FOLLOWER for a promise that it was not written, and make other batches of the same
- * sequence numbers; this error says that it may be there, so that they send it again as it was. */
 static void append_ended(struct proposal *proposal, enum status status)
 {
     struct append *append = container_of(proposal, struct append, proposal);
     const struct group *group = append->partition->group;
-    bool may_commit = status == STATUS_CLOSED && !group->closed && group_is_replicated(group);
-    append->error = may_commit ? KAFKA_NOT_ENOUGH_REPLICAS_AFTER_APPEND : error_of_status(status);
+    append->outcome = proposal_outcome(status);
+    if (status == STATUS_CLOSED && group->closed) {
+        append->outcome.cause = CAUSE_CLOSED;
+    }
     bool is_applied = proposal->index <= group->applied_index; /* and lacked copies */
     if (status != STATUS_OK && status != STATUS_TIMEOUT && !is_applied) {
-        expect_again(append, error_of_status(status)); /* of what comes behind nothing is here */
+        expect_again(append, append->outcome.cause); /* of what comes behind nothing is here */
     }
     append->done(append);
 }
 
-static void refuse_append(struct append *append, int16_t error)
+static void refuse_append(struct append *append, enum append_cause cause)
 {
-    assert(error != KAFKA_NONE);
-    append->error = error;
+    assert(cause != CAUSE_NONE);
+    append->outcome = (struct append_outcome){APPEND_NOT_WRITTEN, cause};
     append->base_offset = -1;
     append->done(append);
 }
 
-void partition_refuse(struct append *append, int16_t error)
+void partition_refuse(struct append *append, enum append_cause cause)
 {
-    expect_again(append, error);
-    refuse_append(append, error);
+    expect_again(append, cause);
+    refuse_append(append, cause);
 }
 
 /* A batch that is already here: answered with where the first copy is. */
@@ -293,16 +306,16 @@ static void still_leads(struct confirm *confirm, bool leads)
     if (leads) {
         partition_append(append->partition, append); /* looked at again, with all that came */
     } else {
-        refuse_append(append, KAFKA_NOT_LEADER_OR_FOLLOWER);
+        refuse_append(append, CAUSE_NOT_LEADER);
     }
 }
 
 /* A producer gives up on such an answer. A leader that is none any more knows too little of what
  * the producer did to give it. */
-static void refuse_producer(struct append *append, int16_t error)
+static void refuse_producer(struct append *append, enum append_cause cause)
 {
     if (append->is_confirmed) {
-        refuse_append(append, error);
+        refuse_append(append, cause);
         return;
     }
     append->confirm.done = still_leads;
@@ -320,8 +333,7 @@ static void expect_missing(struct partition *partition, const struct producer_ba
     if (is_first && !refused_knows(partition->refused, batch)) {
         struct producer_batch missing = *batch;
         missing.base_sequence = answer->missing_sequence;
-        refused_note(&partition->refused, &missing, KAFKA_NOT_ENOUGH_REPLICAS,
-                     clock_monotonic_ms());
+        refused_note(&partition->refused, &missing, CAUSE_BUSY, clock_monotonic_ms());
     }
 }
 
@@ -334,24 +346,24 @@ static bool check_producer(struct append *append, const struct producer_batch *b
         return false;
     }
     if (answer.verdict == PRODUCER_FENCED) {
-        refuse_producer(append, KAFKA_INVALID_PRODUCER_EPOCH);
+        refuse_producer(append, CAUSE_FENCED);
         return false;
     }
     expect_missing(partition, batch, &answer);
-    int16_t behind = refused_error(partition->refused, batch, clock_monotonic_ms());
-    if (behind != KAFKA_NONE) {
+    enum append_cause behind = refused_cause(partition->refused, batch, clock_monotonic_ms());
+    if (behind != CAUSE_NONE) {
         refuse_append(append, behind);
         return false;
     }
     if (answer.verdict == PRODUCER_OUT_OF_ORDER) {
-        refuse_producer(append, KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER);
+        refuse_producer(append, CAUSE_SEQUENCE);
         return false;
     }
     /* Either the producer's state has expired, or its first batch went to a former leader. A
      * producer retries its earliest batch first, so one retriable error tells the two apart. */
     if (answer.is_unverified && !append->starts_at_zero && group_is_replicated(partition->group) &&
         refused_may_reject_once(partition->refused, batch, clock_monotonic_ms())) {
-        partition_refuse(append, KAFKA_NOT_ENOUGH_REPLICAS);
+        partition_refuse(append, CAUSE_BUSY);
         return false;
     }
     return true;
@@ -362,31 +374,32 @@ static bool check_transaction(struct append *append, const struct batch_header *
     if (header->producer_id < 0 || batch_has(header, BATCH_CONTROL)) {
         return true;
     }
-    int16_t error = transaction_gate_check(append->partition, header, append->starts_at_zero);
-    if (error != KAFKA_NONE && append->is_client) {
-        refuse_producer(append, error);
-    } else if (error != KAFKA_NONE) {
-        refuse_append(append, error); /* at once: a coordinator's batches keep their order */
+    enum append_cause cause =
+        transaction_gate_check(append->partition, header, append->starts_at_zero);
+    if (cause != CAUSE_NONE && append->is_client) {
+        refuse_producer(append, cause);
+    } else if (cause != CAUSE_NONE) {
+        refuse_append(append, cause); /* at once: a coordinator's batches keep their order */
     }
-    return error == KAFKA_NONE;
+    return cause == CAUSE_NONE;
 }
 
-static int16_t append_error(struct partition *partition, const struct append *append)
+static enum append_cause check_writable(struct partition *partition, const struct append *append)
 {
-    int16_t error = partition_error(partition);
-    if (error == KAFKA_NONE && append->is_client &&
+    enum append_cause cause = check_leader(partition);
+    if (cause == CAUSE_NONE && append->is_client &&
         full_disk_rejects_produce(partition->group, append->least_in_sync)) {
-        error = KAFKA_KAFKA_STORAGE_ERROR;
+        cause = CAUSE_STORAGE;
     }
-    if (error == KAFKA_NONE && append->delayed.length > 0 &&
+    if (cause == CAUSE_NONE && append->delayed.length > 0 &&
         delay_store_create(partition) != STATUS_OK) {
-        error = KAFKA_KAFKA_STORAGE_ERROR;
+        cause = CAUSE_STORAGE;
     }
-    if (error == KAFKA_NONE && append->least_in_sync > 1 &&
+    if (cause == CAUSE_NONE && append->least_in_sync > 1 &&
         !in_sync_has(partition->group, append->least_in_sync)) {
-        error = KAFKA_NOT_ENOUGH_REPLICAS;
+        cause = CAUSE_SMALL_ISR;
     }
-    return error;
+    return cause;
 }
 
 /* `producer` is null unless its sequence is tracked. */
@@ -417,11 +430,11 @@ static void append_imported(struct append *append, const struct batch_header *he
 {
     int64_t end = append->partition->next_offset;
     append->proposal.done = append_ended;
-    int16_t error = append->expected_end == end && header->base_offset >= end
-                        ? error_of_result(propose_batch(append, header, NULL))
-                        : KAFKA_OFFSET_OUT_OF_RANGE;
-    if (error != KAFKA_NONE) {
-        refuse_append(append, error);
+    enum append_cause cause = append->expected_end == end && header->base_offset >= end
+                                  ? cause_of_result(propose_batch(append, header, NULL))
+                                  : CAUSE_OFFSET_RANGE;
+    if (cause != CAUSE_NONE) {
+        refuse_append(append, cause);
     }
 }
 
@@ -431,11 +444,11 @@ void partition_append(struct partition *partition, struct append *append)
     assert(append->payload.length > GROUP_PAYLOAD_PREFIX);
     bool is_draining = append->is_client &&
                        claims_must_wait(&partition->group->claims, CLAIM_PROPOSE);
-    int16_t error = is_draining ? KAFKA_NOT_LEADER_OR_FOLLOWER : append_error(partition, append);
+    enum append_cause cause = is_draining ? CAUSE_NOT_LEADER : check_writable(partition, append);
     append->partition = partition;
     append->append_time_ms = -1;
-    if (error != KAFKA_NONE) {
-        partition_refuse(append, error);
+    if (cause != CAUSE_NONE) {
+        partition_refuse(append, cause);
         return;
     }
     if (admission_holds(append)) {
@@ -460,7 +473,7 @@ void partition_append(struct partition *partition, struct append *append)
                                   ? delay_append_propose(append, &header, tracked)
                                   : propose_batch(append, &header, tracked);
     if (result != RAFT_OK) {
-        partition_refuse(append, error_of_result(result));
+        partition_refuse(append, cause_of_result(result));
         return;
     }
     if (checks) {
@@ -468,20 +481,20 @@ void partition_append(struct partition *partition, struct append *append)
     }
 }
 
-int16_t partition_delete_records(struct partition *partition, int64_t offset,
-                                 struct proposal *proposal)
+enum append_cause partition_delete_records(struct partition *partition, int64_t offset,
+                                           struct proposal *proposal)
 {
-    int16_t error = partition_error(partition);
-    if (error != KAFKA_NONE) {
-        return error;
+    enum append_cause cause = check_leader(partition);
+    if (cause != CAUSE_NONE) {
+        return cause;
     }
     int64_t end = partition_log_end(partition->log);
     offset = offset == -1 ? end : offset;
     if (offset < 0 || offset > end) {
-        return KAFKA_OFFSET_OUT_OF_RANGE;
+        return CAUSE_OFFSET_RANGE;
     }
     if (partition->tiers != NULL) {
-        return error_of_result(tier_log_propose(partition, TIER_START, offset, NULL, proposal));
+        return cause_of_result(tier_log_propose(partition, TIER_START, offset, NULL, proposal));
     }
     struct block *block = block_new(GROUP_PAYLOAD_PREFIX + sizeof(uint64_t));
     store_be32(block->bytes, (uint32_t)partition->number | (uint32_t)PAYLOAD_LOG_START << 24);
@@ -489,7 +502,7 @@ int16_t partition_delete_records(struct partition *partition, int64_t offset,
     struct slice payload = slice_of(block, 0, block->capacity);
     enum raft_result result = group_propose(partition->group, payload, proposal);
     block_unref(block);
-    return error_of_result(result);
+    return cause_of_result(result);
 }
 
 /* The batch is in the log, by whichever leader. */

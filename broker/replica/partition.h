@@ -12,6 +12,7 @@
 
 #include "base/block.h"
 #include "base/list.h"
+#include "broker/replica/append_outcome.h"
 #include "broker/replica/confirm.h"
 #include "broker/replica/group.h"
 #include "broker/replica/refused.h"
@@ -58,7 +59,7 @@ struct append {
     bool is_all_delayed;      /* that is the payload's batch, and the partition's log gets none */
     void (*done)(struct append *append);
 
-    int16_t error;            /* Kafka error code */
+    struct append_outcome outcome;
     int64_t base_offset;      /* -1 also if all records are delayed */
     int64_t append_time_ms;   /* -1 unless the topic uses LogAppendTime */
 };
@@ -92,14 +93,17 @@ struct log_deletion *partition_remove(struct partition *partition,
  * caller's reference on the block stays the caller's. */
 void partition_append(struct partition *partition, struct append *append);
 
-/* Ends an append that was not made, with a Kafka error code. Its producer will send it again: what
- * comes behind it until then gets the same error. */
-void partition_refuse(struct append *append, int16_t error);
+/* Ends an append as not written. Until its producer retries it, that producer's later batches are
+ * rejected for the same cause. */
+void partition_refuse(struct append *append, enum append_cause cause);
 
-/* Proposes that the log starts at `offset` (DeleteRecords); -1 means its end. On RAFT_OK the
- * proposal is told when it is done. Returns a Kafka error code. */
-int16_t partition_delete_records(struct partition *partition, int64_t offset,
-                                 struct proposal *proposal);
+/* Proposes that the log starts at `offset` (DeleteRecords); -1 means its end. Returns why nothing
+ * was written, or CAUSE_NONE if the proposal's callback will run. */
+enum append_cause partition_delete_records(struct partition *partition, int64_t offset,
+                                           struct proposal *proposal);
+
+/* The outcome of a proposal that has ended with this status. */
+struct append_outcome proposal_outcome(enum status status);
 
 /* Whether it can be read here, as a Kafka error code. */
 int16_t partition_error(const struct partition *partition);

@@ -8,13 +8,12 @@
 
 #include "base/memory.h"
 #include "base/planted.h"
-#include "messages/errors.h"
 
 struct refused_batch {
     int64_t producer_id;
     int32_t sequence; /* its first */
     int16_t epoch;
-    int16_t error;
+    enum append_cause cause;
     uint64_t at_ms;
 };
 
@@ -45,10 +44,10 @@ static void drop(struct refused **refused, const struct refused_batch *item)
     }
 }
 
-void refused_note(struct refused **refused, const struct producer_batch *batch, int16_t error,
-                  uint64_t now_ms)
+void refused_note(struct refused **refused, const struct producer_batch *batch,
+                  enum append_cause cause, uint64_t now_ms)
 {
-    assert(error != KAFKA_NONE && batch->producer_id >= 0);
+    assert(cause != CAUSE_NONE && batch->producer_id >= 0);
     const struct refused_batch *known = find(*refused, batch->producer_id);
     if (known != NULL) {
         bool is_current = known->epoch == batch->epoch && now_ms - known->at_ms < REFUSED_MS;
@@ -67,20 +66,20 @@ void refused_note(struct refused **refused, const struct producer_batch *batch, 
         (struct refused_batch){.producer_id = batch->producer_id,
                                .sequence = batch->base_sequence,
                                .epoch = batch->epoch,
-                               .error = error,
+                               .cause = cause,
                                .at_ms = now_ms};
 }
 
-int16_t refused_error(const struct refused *refused, const struct producer_batch *batch,
-                      uint64_t now_ms)
+enum append_cause refused_cause(const struct refused *refused, const struct producer_batch *batch,
+                                uint64_t now_ms)
 {
     const struct refused_batch *known = find(refused, batch->producer_id);
     if (known == NULL || planted(PLANT_REFUSED_FORGOTTEN)) {
-        return KAFKA_NONE;
+        return CAUSE_NONE;
     }
     bool is_behind = known->epoch == batch->epoch && now_ms - known->at_ms < REFUSED_MS &&
                      sequence_is_later(batch->base_sequence, known->sequence);
-    return is_behind ? known->error : KAFKA_NONE;
+    return is_behind ? known->cause : CAUSE_NONE;
 }
 
 bool refused_knows(const struct refused *refused, const struct producer_batch *batch)

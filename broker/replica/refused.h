@@ -20,21 +20,22 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "broker/replica/append_outcome.h"
 #include "storage/producer_state.h"
 
 struct refused; /* a partition's; null while there is nothing, as nearly always */
 
 enum { REFUSED_MOST = 64, REFUSED_MS = 30000 };
 
-/* The batch was refused with the Kafka error code, at that monotonic time. Of a producer the first
+/* The batch was refused for this cause, at that monotonic time. Of a producer the first
  * batch in sequence is kept. */
-void refused_note(struct refused **refused, const struct producer_batch *batch, int16_t error,
-                  uint64_t now_ms);
+void refused_note(struct refused **refused, const struct producer_batch *batch,
+                  enum append_cause cause, uint64_t now_ms);
 
-/* The error of a batch that comes behind one that was refused: the same one. KAFKA_NONE: there is
+/* The cause for a batch that comes behind one that was refused: the same one. CAUSE_NONE: there is
  * none, or this is the one, or it does not come again. */
-int16_t refused_error(const struct refused *refused, const struct producer_batch *batch,
-                      uint64_t now_ms);
+enum append_cause refused_cause(const struct refused *refused, const struct producer_batch *batch,
+                                uint64_t now_ms);
 
 /* Whether something was refused of the producer in this epoch, however long ago, and is not here
  * yet. */

@@ -27,15 +27,42 @@ struct delete_state {
     struct delete_records_response response;
 };
 
+/* DeleteRecords is idempotent, so an unknown outcome needs no error of its own. */
+static int16_t deletion_error(enum append_cause cause)
+{
+    switch (cause) {
+    case CAUSE_NONE:
+        return KAFKA_NONE;
+    case CAUSE_NOT_LEADER:
+    case CAUSE_BUSY:
+        return KAFKA_NOT_LEADER_OR_FOLLOWER;
+    case CAUSE_CLOSED:
+        return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    case CAUSE_STORAGE:
+        return KAFKA_KAFKA_STORAGE_ERROR;
+    case CAUSE_SMALL_ISR:
+    case CAUSE_TIMEOUT:
+        return KAFKA_REQUEST_TIMED_OUT;
+    case CAUSE_OFFSET_RANGE:
+        return KAFKA_OFFSET_OUT_OF_RANGE;
+    case CAUSE_FENCED:
+    case CAUSE_SEQUENCE:
+    case CAUSE_TRANSACTION:
+    case CAUSE_INVALID:
+        break;
+    }
+    return KAFKA_UNKNOWN_SERVER_ERROR;
+}
+
 static void proposal_done(struct proposal *proposal, enum status status)
 {
     struct delete_part *part = container_of(proposal, struct delete_part, proposal);
     struct partition *partition = replicas_partition(part->shard->replicas, part->part.group_id,
                                                      part->part.partition);
-    if (status != STATUS_OK || !replica_is_open(partition)) {
-        part->part.error = status == STATUS_CLOSED    ? KAFKA_NOT_LEADER_OR_FOLLOWER
-                           : status == STATUS_TIMEOUT ? KAFKA_REQUEST_TIMED_OUT
-                                                      : KAFKA_KAFKA_STORAGE_ERROR;
+    if (status != STATUS_OK) {
+        part->part.error = deletion_error(proposal_outcome(status).cause);
+    } else if (!replica_is_open(partition)) {
+        part->part.error = KAFKA_KAFKA_STORAGE_ERROR;
     } else {
         part->out->low_watermark = partition_start_offset(partition);
     }
@@ -49,7 +76,8 @@ static void delete_run(struct shard *shard, struct part *base)
     part->shard = shard;
     part->proposal.done = proposal_done;
     if (partition != NULL) {
-        base->error = partition_delete_records(partition, part->offset, &part->proposal);
+        base->error =
+            deletion_error(partition_delete_records(partition, part->offset, &part->proposal));
     }
     if (base->error != KAFKA_NONE) {
         part_done(shard, base);

@@ -133,14 +133,46 @@ static struct topic_image *find_topic(const struct request *request,
                                       : replicas_topic(replicas, data->name);
 }
 
+/* Producers take NOT_LEADER_OR_FOLLOWER as a promise that the batch was not written, and may reuse
+ * its sequence numbers. They all retry NOT_ENOUGH_REPLICAS, after a backoff. */
+static int16_t produce_error(struct append_outcome outcome)
+{
+    bool is_unknown = outcome.state == APPEND_UNKNOWN;
+    switch (outcome.cause) {
+    case CAUSE_NONE:
+        return KAFKA_NONE;
+    case CAUSE_NOT_LEADER:
+        return is_unknown ? KAFKA_NOT_ENOUGH_REPLICAS_AFTER_APPEND : KAFKA_NOT_LEADER_OR_FOLLOWER;
+    case CAUSE_CLOSED:
+        return is_unknown ? KAFKA_NOT_LEADER_OR_FOLLOWER : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    case CAUSE_STORAGE:
+        return KAFKA_KAFKA_STORAGE_ERROR;
+    case CAUSE_SMALL_ISR:
+    case CAUSE_BUSY:
+        return is_unknown ? KAFKA_NOT_ENOUGH_REPLICAS_AFTER_APPEND : KAFKA_NOT_ENOUGH_REPLICAS;
+    case CAUSE_TIMEOUT:
+        return KAFKA_REQUEST_TIMED_OUT;
+    case CAUSE_FENCED:
+        return KAFKA_INVALID_PRODUCER_EPOCH;
+    case CAUSE_SEQUENCE:
+        return KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER;
+    case CAUSE_TRANSACTION:
+        return KAFKA_INVALID_TXN_STATE;
+    case CAUSE_OFFSET_RANGE:
+    case CAUSE_INVALID:
+        break;
+    }
+    return KAFKA_UNKNOWN_SERVER_ERROR;
+}
+
 static void append_done(struct append *append)
 {
     struct produce_part *part = container_of(append, struct produce_part, append);
-    assert(append->error != KAFKA_NONE || append->base_offset >= 0 ||
+    assert(append->outcome.state != APPEND_COMMITTED || append->base_offset >= 0 ||
            append->partition->delay != NULL);
     struct shard *shard = append->partition->group->shard;
-    part->part.error = append->error;
-    if (append->error == KAFKA_NONE) {
+    part->part.error = produce_error(append->outcome);
+    if (append->outcome.state == APPEND_COMMITTED) {
         part->log_start_offset = partition_start_offset(append->partition);
     }
     part_done(shard, &part->part);
@@ -157,7 +189,7 @@ static void verified(struct transaction_write *write, int16_t error)
         /* As in Kafka: every producer retries this error. */
         part->check->refusal.why = "The transaction coordinator cannot verify the partition yet";
         part->append.partition = write->partition;
-        partition_refuse(&part->append, KAFKA_NOT_ENOUGH_REPLICAS);
+        partition_refuse(&part->append, CAUSE_BUSY);
     } else {
         if (error == KAFKA_INVALID_TXN_STATE || error == KAFKA_TRANSACTION_ABORTABLE) {
             part->check->refusal.why = "The partition was not added to the transaction";

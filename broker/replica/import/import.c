@@ -123,11 +123,38 @@ static void extend_to_start(struct import *import, int64_t end_offset)
     }
 }
 
-static void entry_done(struct run *run, int16_t error)
+/* The next import checks the log end offset, which resolves an unknown outcome. */
+static int16_t import_error(enum append_cause cause)
+{
+    switch (cause) {
+    case CAUSE_NONE:
+        return KAFKA_NONE;
+    case CAUSE_NOT_LEADER:
+    case CAUSE_CLOSED:
+        return KAFKA_NOT_LEADER_OR_FOLLOWER;
+    case CAUSE_STORAGE:
+        return KAFKA_KAFKA_STORAGE_ERROR;
+    case CAUSE_SMALL_ISR:
+    case CAUSE_BUSY:
+        return KAFKA_NOT_ENOUGH_REPLICAS;
+    case CAUSE_TIMEOUT:
+        return KAFKA_REQUEST_TIMED_OUT;
+    case CAUSE_OFFSET_RANGE:
+        return KAFKA_OFFSET_OUT_OF_RANGE;
+    case CAUSE_FENCED:
+    case CAUSE_SEQUENCE:
+    case CAUSE_TRANSACTION:
+    case CAUSE_INVALID:
+        break;
+    }
+    return KAFKA_UNKNOWN_SERVER_ERROR;
+}
+
+static void entry_done(struct run *run, enum append_cause cause)
 {
     assert(run->pending > 0);
     if (run->import->error == KAFKA_NONE) {
-        run->import->error = error;
+        run->import->error = import_error(cause);
     }
     if (--run->pending == 0) {
         shard_defer(run->shard, &run->step);
@@ -136,13 +163,12 @@ static void entry_done(struct run *run, int16_t error)
 
 static void batch_done(struct append *append)
 {
-    entry_done(container_of(append, struct run_append, base)->run, append->error);
+    entry_done(container_of(append, struct run_append, base)->run, append->outcome.cause);
 }
 
 static void log_start_done(struct proposal *proposal, enum status status)
 {
-    entry_done(container_of(proposal, struct run, log_start),
-               status == STATUS_OK ? KAFKA_NONE : KAFKA_NOT_LEADER_OR_FOLLOWER);
+    entry_done(container_of(proposal, struct run, log_start), proposal_outcome(status).cause);
 }
 
 static void propose_batches(struct run *run, struct partition *partition)
@@ -171,7 +197,7 @@ static void propose_batches(struct run *run, struct partition *partition)
         run->pending++;
         partition_append(partition, &run->appends[i].base);
     }
-    entry_done(run, KAFKA_NONE);
+    entry_done(run, CAUSE_NONE);
 }
 
 static void propose_log_start(struct run *run, struct partition *partition)
@@ -180,9 +206,10 @@ static void propose_log_start(struct run *run, struct partition *partition)
     run->pending = 1;
     run->log_start = (struct proposal){.deadline_ms = clock_monotonic_ms() + STEP_TIMEOUT_MS,
                                        .done = log_start_done};
-    int16_t error = partition_delete_records(partition, run->import->log_start, &run->log_start);
-    if (error != KAFKA_NONE) {
-        entry_done(run, error);
+    enum append_cause cause =
+        partition_delete_records(partition, run->import->log_start, &run->log_start);
+    if (cause != CAUSE_NONE) {
+        entry_done(run, cause);
     }
 }
 

@@ -176,33 +176,33 @@ void transaction_gate_verified(struct transaction_write *write, int16_t error)
     run_queue(partition, id);
 }
 
-int16_t transaction_gate_check(struct partition *partition, const struct batch_header *header,
-                               bool starts_at_zero)
+enum append_cause transaction_gate_check(struct partition *partition,
+                                         const struct batch_header *header, bool starts_at_zero)
 {
     assert(header->producer_id >= 0 && !batch_has(header, BATCH_CONTROL));
     bool is_transactional = batch_has(header, BATCH_TRANSACTIONAL);
     if (!is_transactional && partition->gate == NULL && partition->delay == NULL &&
         producer_state_open_count(partition_log_producers(partition->log)) == 0) {
-        return KAFKA_NONE;
+        return CAUSE_NONE;
     }
     struct producer_view view = view_of(partition, header->producer_id);
     if (header->producer_epoch < view.epoch) {
-        return KAFKA_INVALID_PRODUCER_EPOCH;
+        return CAUSE_FENCED;
     }
     if (!is_transactional) {
-        return view.open_epoch < 0 ? KAFKA_NONE : KAFKA_INVALID_TXN_STATE;
+        return view.open_epoch < 0 ? CAUSE_NONE : CAUSE_TRANSACTION;
     }
     if (view.open_epoch < 0 || view.open_epoch != header->producer_epoch) {
-        return KAFKA_INVALID_TXN_STATE; /* a marker came while the batch waited for admission */
+        return CAUSE_TRANSACTION; /* a marker came while the batch waited for admission */
     }
     if (starts_at_zero && !view.is_in_log && header->base_sequence != 0) {
-        return KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER;
+        return CAUSE_SEQUENCE;
     }
     struct gated_producer *producer = find(partition, header->producer_id);
     if (producer != NULL) {
         producer->has_batch = true;
     }
-    return KAFKA_NONE;
+    return CAUSE_NONE;
 }
 
 int16_t transaction_gate_begin_marker(struct partition *partition,

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "base/list.h"
+#include "broker/replica/append_outcome.h"
 #include "protocol/records.h"
 
 struct partition;
@@ -50,10 +51,10 @@ void transaction_gate_enter(struct partition *partition, struct transaction_writ
 /* The result of a write's `verify`, as a Kafka error code. */
 void transaction_gate_verified(struct transaction_write *write, int16_t error);
 
-/* The last check before a batch with a producer id is proposed, as a Kafka error code. With
+/* The last check before a batch with a producer id is proposed; CAUSE_NONE if it passes. With
  * `starts_at_zero`, an unknown producer's first sequence must be 0. */
-int16_t transaction_gate_check(struct partition *partition, const struct batch_header *header,
-                               bool starts_at_zero);
+enum append_cause transaction_gate_check(struct partition *partition,
+                                         const struct batch_header *header, bool starts_at_zero);
 
 /* Checks a marker that is about to be proposed. On KAFKA_NONE the gate is closed for its producer
  * until transaction_gate_end_marker. */

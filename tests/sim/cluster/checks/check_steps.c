@@ -324,7 +324,7 @@ static void (*tell_producer)(struct append *append); /* the same for each */
 
 static void answered(struct append *append)
 {
-    if (append->error == KAFKA_NONE && append->least_in_sync > 1) {
+    if (append->outcome.state == APPEND_COMMITTED && append->least_in_sync > 1) {
         check_copies(append);
     }
     tell_producer(append);
