@@ -29,6 +29,18 @@ void checkpoint_path(const char *groups_directory, uint64_t group, const char *n
     assert(length > 0 && length < FILE_PATH_MAX);
 }
 
+static void add_bytes(json_t *json, const char *key, const struct buffer *bytes)
+{
+    if (bytes->length > 0) {
+        struct buffer text = {0};
+        base64_encode(buffer_view(bytes), &text);
+        int failed = json_object_set_new(json, key,
+            json_stringn((const char *)text.data, text.length));
+        assert(failed == 0);
+        buffer_free(&text);
+    }
+}
+
 static json_t *partition_json(const struct checkpoint_partition *partition)
 {
     char topic_id[UUID_TEXT_LENGTH + 1];
@@ -37,14 +49,8 @@ static json_t *partition_json(const struct checkpoint_partition *partition)
     json_t *json = json_pack("{s:s, s:i, s:I, s:I}", "topic_id", topic_id, "partition",
         (int)partition->partition, "next_offset", (json_int_t)partition->next_offset, "log_start",
         (json_int_t)partition->log_start);
-    if (partition->checksums.length > 0) {
-        struct buffer text = {0};
-        base64_encode(buffer_view(&partition->checksums), &text);
-        int failed = json_object_set_new(json, "checksums",
-            json_stringn((const char *)text.data, text.length));
-        assert(failed == 0);
-        buffer_free(&text);
-    }
+    add_bytes(json, "checksums", &partition->checksums);
+    add_bytes(json, "past_producers", &partition->past_producers);
     return json;
 }
 
@@ -110,15 +116,16 @@ enum status checkpoint_write(const char *groups_directory, const struct checkpoi
     return status;
 }
 
-/* Releases up to 0.2.0 write none. */
-static bool read_checksums(const char *text, struct checkpoint_partition *partition)
+/* The key is optional, because older releases do not write it. */
+static bool read_bytes(const json_t *json, const char *key, struct buffer *out)
 {
+    const char *text = json_string_value(json_object_get(json, key));
     struct arena arena;
     struct view bytes = VIEW_EMPTY;
     arena_init(&arena, (size_t)2 * CHECKPOINT_BYTES_MAX);
     bool is_valid = text == NULL || base64_decode(&arena, view_text(text), &bytes);
     if (is_valid && bytes.length > 0) {
-        buffer_append(&partition->checksums, bytes.data, bytes.length);
+        buffer_append(out, bytes.data, bytes.length);
     }
     arena_free(&arena);
     return is_valid;
@@ -140,7 +147,8 @@ static bool read_partition(const json_t *json, struct checkpoint_partition *part
         .next_offset = next_offset, .log_start = log_start};
     return uuid_parse(view_text(topic_id), &partition->topic_id) == STATUS_OK && number >= 0
         && number <= INT32_MAX && log_start >= 0 && next_offset >= log_start
-        && read_checksums(json_string_value(json_object_get(json, "checksums")), partition);
+        && read_bytes(json, "checksums", &partition->checksums)
+        && read_bytes(json, "past_producers", &partition->past_producers);
 }
 
 /* Old files, and those of groups with one member, have none. */
@@ -205,9 +213,9 @@ static enum status read_fields(json_t *root, struct checkpoint *checkpoint)
     }
     size_t count = json_array_size(partitions);
     checkpoint->partitions = memory_new_zero(count, sizeof *checkpoint->partitions);
-    for (; checkpoint->partition_count < count; checkpoint->partition_count++) {
-        if (!read_partition(json_array_get(partitions, checkpoint->partition_count),
-                &checkpoint->partitions[checkpoint->partition_count])) {
+    checkpoint->partition_count = count;
+    for (size_t i = 0; i < count; i++) {
+        if (!read_partition(json_array_get(partitions, i), &checkpoint->partitions[i])) {
             return STATUS_CORRUPT;
         }
     }
@@ -274,6 +282,7 @@ void checkpoint_free(struct checkpoint *checkpoint)
 {
     for (size_t i = 0; i < checkpoint->partition_count; i++) {
         buffer_free(&checkpoint->partitions[i].checksums);
+        buffer_free(&checkpoint->partitions[i].past_producers);
     }
     free(checkpoint->partitions);
     free(checkpoint->members);

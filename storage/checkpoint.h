@@ -23,6 +23,7 @@ struct checkpoint_partition {
     int64_t next_offset; /* the log is synced up to here */
     int64_t log_start;   /* first offset that may be read */
     struct buffer checksums; /* of storage/verify/log_checksums.h; checkpoint_free frees them */
+    struct buffer past_producers; /* opaque, and freed likewise; empty if they are unknown */
 };
 
 /* A member of the group; ids and flags are the caller's business. */

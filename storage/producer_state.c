@@ -234,7 +234,7 @@ static struct producer_answer verdict(enum producer_verdict verdict, const struc
 static struct producer_answer accept_first(const struct producer_batch *batch)
 {
     struct producer_answer answer = verdict(PRODUCER_ACCEPT, NULL);
-    answer.is_unverified = batch->base_sequence > 0;
+    answer.is_unverified = sequence_is_later(batch->base_sequence, 0);
     return answer;
 }
 

@@ -5,9 +5,9 @@
  * but not committed yet. A check looks at both. Proposed batches become committed with
  * producer_state_update, or vanish with producer_state_drop_proposed when leadership is lost.
  *
- * Sequences count records and wrap from 2147483647 to 0. A producer id without state may start at
- * any sequence. Entries expire, and their number is bounded: past the bound the one that was silent
- * longest goes.
+ * Sequences count records and wrap from 2147483647 to 0. A producer id without state passes at any
+ * sequence, and the caller decides (is_unverified). Entries expire, and their number is bounded:
+ * past the bound the one that was silent longest goes.
  */
 #ifndef OTTLA_STORAGE_PRODUCER_STATE_H
 #define OTTLA_STORAGE_PRODUCER_STATE_H

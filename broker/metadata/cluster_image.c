@@ -247,6 +247,7 @@ struct cluster_image *cluster_image_new(const struct image *metadata,
     if (metadata != NULL) {
         set_settings(image, metadata, brokers);
         copy_voters(image, metadata);
+        image->next_producer_id = image_next_producer_id(metadata);
         image->security = security_image_share(image_security(metadata));
         image->group_configs = record_table_ref(image_group_configs(metadata));
         image->mirrors = mirror_image_share(image_mirrors(metadata));

@@ -73,6 +73,7 @@ struct cluster_image {
     int voter_count;
     int32_t removed_voter;       /* image_removed_voter */
     size_t max_batch_bytes;      /* the lowest CLUSTER_BATCH_FEATURE of the registered brokers */
+    int64_t next_producer_id;    /* image_next_producer_id */
     int16_t format_level;        /* of the cluster (format_level.h) */
     bool has_kafka_group_hash;   /* image_has_kafka_group_hash */
     struct security_image security;

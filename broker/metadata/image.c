@@ -109,6 +109,7 @@ void image_difference(const struct image *before, const struct image *after,
     changes->brokers_changed |=
         after->config_count > 0 || (before != NULL && before->config_count > 0);
     changes->brokers_changed |= after->format_level > FORMAT_LEVEL_FIRST;
+    changes->brokers_changed |= after->next_producer_id > 0;
 }
 
 void image_changes_apply(const struct image_changes *changes, struct topic_index *index)

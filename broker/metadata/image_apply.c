@@ -428,7 +428,6 @@ static enum status apply_remove_voter(struct image *image, const void *message,
 static enum status apply_producer_ids(struct image *image, const void *message,
                                       struct image_changes *changes)
 {
-    (void)changes;
     const struct producer_ids_record *record = message;
     if (record->next_producer_id < image->next_producer_id) {
         return STATUS_INVALID;
@@ -436,6 +435,7 @@ static enum status apply_producer_ids(struct image *image, const void *message,
     if (!planted(PLANT_PRODUCER_IDS_REUSED)) {
         image->next_producer_id = record->next_producer_id;
     }
+    changes->brokers_changed = true;
     return STATUS_OK;
 }
 

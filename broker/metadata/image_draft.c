@@ -89,6 +89,8 @@ void image_draft_new(struct image *image, struct view name, struct uuid id)
     assert(topic_index_find(&image->by_name, name) == NULL);
     assert(topic_index_find_id(&image->by_id, id) == NULL);
     start(&image->draft, name, id);
+    image->draft.inherited_producer_ids =
+        image_may_have_deleted(image, name) ? image->next_producer_id : 0;
 }
 
 static bool open_topic(struct image *image, struct topic_image *topic)
@@ -255,6 +257,8 @@ static struct topic_image *build(struct image *image, const struct topic_draft *
                                 .group_count = draft->group_count,
                                 .overrides = draft->overrides,
                                 .override_count = draft->override_count};
+    parts.inherited_producer_ids = draft->before != NULL ? draft->before->inherited_producer_ids
+                                                         : draft->inherited_producer_ids;
     return topic_image_new(
         &parts, image_settings_share(image, draft->overrides, draft->override_count));
 }

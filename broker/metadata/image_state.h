@@ -29,6 +29,7 @@ struct topic_draft {
     struct arena arena;         /* name, replicas, override values */
     struct view name;
     struct uuid id;
+    int64_t inherited_producer_ids; /* if the topic is new */
     uint16_t *slots;
     struct partition_group *groups;
     struct topic_override *overrides;

@@ -50,6 +50,7 @@ struct topic_image {
     struct settings_share *share;
     uint32_t group_count;
     uint32_t override_count;
+    int64_t inherited_producer_ids; /* lower ids may have used a deleted topic of this name */
     bool is_internal;
 };
 
@@ -63,6 +64,7 @@ struct topic_parts {
     uint32_t group_count;
     const struct topic_override *overrides;
     uint32_t override_count;
+    int64_t inherited_producer_ids;
 };
 
 /* A new share with one reference, resolved with the broker's configuration. */

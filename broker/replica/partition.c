@@ -17,6 +17,7 @@
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/in_sync.h"
+#include "broker/replica/producers/past_producers.h"
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/space/full_disk.h"
@@ -88,6 +89,7 @@ void partition_free(struct partition *partition)
     tier_log_free(partition);
     delay_store_free(partition);
     refused_free(&partition->refused);
+    id_ranges_free(&partition->past_producers);
     free(partition);
 }
 
@@ -322,17 +324,14 @@ static void refuse_producer(struct append *append, enum append_cause cause)
     group_confirm(append->partition->group, &append->confirm);
 }
 
-/* What the producer sent before may be on its way to the leader before this one, and has come to
- * nobody yet: it is expected here, once. Where nobody else can lead, a gap is one. */
+/* A gap may be a batch that went to another node, or came before the partition existed. Later
+ * batches get a retriable error while the producer has time to resend it. */
 static void expect_missing(struct partition *partition, const struct producer_batch *batch,
-                           const struct producer_answer *answer)
+                           int32_t sequence)
 {
-    bool is_first = answer->missing_sequence >= 0 &&
-                    answer->last_offset < partition->lead_offset &&
-                    group_is_replicated(partition->group);
-    if (is_first && !refused_knows(partition->refused, batch)) {
+    if (!refused_knows(partition->refused, batch)) {
         struct producer_batch missing = *batch;
-        missing.base_sequence = answer->missing_sequence;
+        missing.base_sequence = sequence;
         refused_note(&partition->refused, &missing, CAUSE_BUSY, clock_monotonic_ms());
     }
 }
@@ -349,21 +348,21 @@ static bool check_producer(struct append *append, const struct producer_batch *b
         refuse_producer(append, CAUSE_FENCED);
         return false;
     }
-    expect_missing(partition, batch, &answer);
+    bool skips_first = answer.is_unverified && !append->starts_at_zero &&
+                       !past_producers_has(partition, batch->producer_id);
+    if (skips_first) {
+        expect_missing(partition, batch, 0);
+    } else if (answer.missing_sequence >= 0 && answer.last_offset < partition->lead_offset &&
+               group_is_replicated(partition->group)) {
+        expect_missing(partition, batch, answer.missing_sequence);
+    }
     enum append_cause behind = refused_cause(partition->refused, batch, clock_monotonic_ms());
     if (behind != CAUSE_NONE) {
         refuse_append(append, behind);
         return false;
     }
-    if (answer.verdict == PRODUCER_OUT_OF_ORDER) {
+    if (skips_first || answer.verdict == PRODUCER_OUT_OF_ORDER) {
         refuse_producer(append, CAUSE_SEQUENCE);
-        return false;
-    }
-    /* Either the producer's state has expired, or its first batch went to a former leader. A
-     * producer retries its earliest batch first, so one retriable error tells the two apart. */
-    if (answer.is_unverified && !append->starts_at_zero && group_is_replicated(partition->group) &&
-        refused_may_reject_once(partition->refused, batch, clock_monotonic_ms())) {
-        partition_refuse(append, CAUSE_BUSY);
         return false;
     }
     return true;
@@ -577,6 +576,9 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
     enum status status = batch_read_header(slice_view(batch), &header);
     if (status != STATUS_OK) {
         return STATUS_CORRUPT;
+    }
+    if (header.base_sequence >= 0) {
+        past_producers_add(partition, header.producer_id);
     }
     bool is_there = header.base_offset < partition_log_end(partition->log);
     if (is_there && !planted(PLANT_APPLIED_TWICE)) {

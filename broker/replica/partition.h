@@ -15,6 +15,7 @@
 #include "broker/replica/append_outcome.h"
 #include "broker/replica/confirm.h"
 #include "broker/replica/group.h"
+#include "broker/replica/producers/id_ranges.h"
 #include "broker/replica/refused.h"
 #include "storage/partition_log.h"
 
@@ -32,6 +33,7 @@ struct partition {
     int64_t lead_offset;      /* leader: where it began */
     struct list watches;      /* struct watch */
     struct refused *refused;  /* what producers are to send again; null as a rule */
+    struct id_ranges past_producers; /* producers/past_producers.h */
     struct gated_producer *gate; /* transactions/gate.h; null as a rule */
     struct delay_store *delay;   /* delay/delay_store.h; null as a rule */
     struct tier_log *tiers;      /* tiering/tier_log.h; null as a rule */

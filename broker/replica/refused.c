@@ -88,18 +88,6 @@ bool refused_knows(const struct refused *refused, const struct producer_batch *b
     return known != NULL && known->epoch == batch->epoch;
 }
 
-bool refused_may_reject_once(const struct refused *refused, const struct producer_batch *batch,
-                             uint64_t now_ms)
-{
-    const struct refused_batch *known = find(refused, batch->producer_id);
-    if (known != NULL) {
-        return known->epoch == batch->epoch ? known->sequence != batch->base_sequence
-                                            : known->epoch < batch->epoch;
-    }
-    return refused == NULL || refused->count < REFUSED_MOST ||
-           now_ms - refused->items[0].at_ms >= REFUSED_MS;
-}
-
 void refused_taken(struct refused **refused, const struct producer_batch *batch)
 {
     const struct refused_batch *known = find(*refused, batch->producer_id);

@@ -41,11 +41,6 @@ enum append_cause refused_cause(const struct refused *refused, const struct prod
  * yet. */
 bool refused_knows(const struct refused *refused, const struct producer_batch *batch);
 
-/* Whether the batch was not rejected before, and refused_note can remember it without evicting a
- * current entry. */
-bool refused_may_reject_once(const struct refused *refused, const struct producer_batch *batch,
-                             uint64_t now_ms);
-
 /* The batch is proposed or in the log: nothing up to there is refused any more. */
 void refused_taken(struct refused **refused, const struct producer_batch *batch);
 

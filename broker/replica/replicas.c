@@ -446,6 +446,9 @@ void replicas_change(struct replicas *replicas, const struct image_changes *chan
     for (size_t i = 0; i < changes->count; i++) {
         const struct image_change *change = &changes->items[i];
         if (change->after != NULL) {
+            if (change->after->inherited_producer_ids > replicas->inherited_producer_ids) {
+                replicas->inherited_producer_ids = change->after->inherited_producer_ids;
+            }
             put_topic(replicas, change->after);
             note_new_groups(replicas, change);
         } else {

@@ -74,6 +74,7 @@ struct replicas {
     struct topic_index topics_by_id;
     struct topic_refs topic_refs;
     struct topic_traffic *traffic;    /* uthash by topic id (metrics/topic_traffic.h) */
+    int64_t inherited_producer_ids; /* the highest of any topic so far */
     struct cluster_image *cluster;    /* a reference; never null, always with this node */
     struct shard_dir *dirs;           /* one for each of the node's, in the same order */
     int dir_count;

@@ -9,6 +9,7 @@
 #include "broker/node.h"
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/bypass/placed_boot.h"
+#include "broker/replica/producers/past_producers.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "protocol/records.h"
@@ -189,12 +190,15 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         status = is_nested ? log_subdirectory_remove(&identity)
                            : log_dir_discard_partition(group->dir->data->log_dir,
                                                        identity.topic, identity.partition);
-    } else {
-        return status;
+        if (status == STATUS_OK) {
+            status =
+                partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);
+        }
     }
-    return status != STATUS_OK ? status
-                               : partition_log_open(logs, &identity, settings, &recovery,
-                                                    &partition->log, damage);
+    if (status == STATUS_OK && partition->log != NULL) {
+        past_producers_open(partition, known, unlisted == 0);
+    }
+    return status;
 }
 
 enum status topic_log_exists(const struct partition *owner, int role,
@@ -232,6 +236,7 @@ static struct checkpoint_partition checkpoint_of(const struct partition *partiti
         .log_start = start < synced ? start : synced,
     };
     log_checksums_save(partition->log, made.log_start, synced, &made.checksums);
+    id_ranges_encode(&partition->past_producers, &made.past_producers);
     return made;
 }
 

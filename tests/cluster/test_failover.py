@@ -191,24 +191,6 @@ def test_a_new_leader_expects_what_is_missing():
         cluster.wait_brokers(3)
 
 
-def test_a_first_batch_that_went_to_another_node_is_not_skipped():
-    """librdkafka reports it as delivered if the second one is accepted."""
-    with Cluster(3) as cluster:
-        cluster.create_topic("t", 1, 3)
-        with cluster.connect(cluster.wait_leader("t")) as client:
-            def send(producer, *sequences):
-                return [client.produce("t", 0, batch([b"v"], producer, one)) for one in sequences]
-
-            rejected = (NOT_ENOUGH_REPLICAS, -1)
-            new, expired, *many = (client.init_producer_id()[1:] for _ in range(100))
-            assert send(new, 2, 1, 2) == [rejected] * 3
-            assert send(new, 0, 1, 2) == [(NONE, 0), (NONE, 1), (NONE, 2)]
-            assert send(expired, 7, 8, 7, 8) == [rejected, rejected, (NONE, 3), (NONE, 4)]
-            for producer in many:  # more than a partition remembers
-                send(producer, 7)
-            assert {send(producer, 7)[0][0] for producer in many} == {NONE}
-
-
 def test_who_is_silent_for_less_than_told_goes_on_leading():
     """ottla.node.silent.ms, for machines that stand still now and then."""
     with Cluster(3, {"ottla.node.silent.ms": 8000}) as cluster:

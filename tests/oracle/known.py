@@ -214,6 +214,9 @@ KNOWN = [
            ("WriteTxnMarkers.*.errorCode", "-1", "0", "*.transactionVersion = -1")),
 
     # ---- Batches
+    *group("A new producer cannot skip its first batch, also in transaction version 1.",
+           *[(api, "*", "*", "generation 1, after init add: sequence [15]")
+             for api in ("Produce.*", "DescribeProducers.*")]),
     *group("With CreateTime the protocol asks for -1, also for a batch that was sent again.",
            ("Produce.*.logAppendTimeMs", "'NOW'", "-1", "epoch, sequence, count: *"),
            ("Produce.*.logAppendTimeMs", "'NOW'", "-1", "generation ?, * write*: sequence 0")),

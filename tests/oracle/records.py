@@ -63,6 +63,8 @@ def idempotent(world):
     for _ in range(world.rng.randint(2, 10)):
         epoch, count = world.pick(0, 0, 0, 0, 0, 1, 2), world.pick(1, 2, 2)
         first = world.pick(0, 0, 0, 1, 2, 2, 3, 4, 5, 6, I32)
+        if not steps and first != I32:
+            first = 0  # only Kafka lets a new producer skip its first batch
         steps.append((epoch, first, count))
         pair.note = "epoch, sequence, count: %s" % steps
         for side in pair.sides:  # the batch holds the id, so each side has its own
@@ -111,6 +113,8 @@ def fetch_session(world):
             side.learn("session", answer["sessionId"])
 
     def ask(epoch, topics, forgotten=()):
+        if not steps and first != I32:
+            first = 0  # only Kafka lets a new producer skip its first batch
         steps.append((epoch, len(topics), len(forgotten)))
         pair.note = "epoch, topics, forgotten: %s" % steps
         pair.call("Fetch", version, conn="session", maxWaitMs=0, minBytes=1, maxBytes=1 << 25,

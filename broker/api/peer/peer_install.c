@@ -2,6 +2,7 @@
  * a replica reads them. Both run on the group's shard. */
 #include <assert.h>
 
+#include "base/bytes.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
 #include "broker/request/request.h"
@@ -34,6 +35,28 @@ static void install_done(struct install_order *order, int16_t error)
     answer_install(container_of(order, struct install_state, order), error);
 }
 
+/* The bytes after the message. */
+static struct view trailer_of(struct request *request)
+{
+    struct peer_install_request message;
+    struct view rest = request->body;
+    enum status status = message_decode(&peer_install_request_type, request->api_version, &rest,
+                                        &request->arena, &message);
+    return status == STATUS_OK ? rest : VIEW_EMPTY;
+}
+
+/* Empty if the trailer ends before them. */
+static struct view take_past_producers(struct view *trailer)
+{
+    const size_t prefix = sizeof(uint32_t);
+    if (trailer->length < prefix || load_be32(trailer->data) > trailer->length - prefix) {
+        return VIEW_EMPTY;
+    }
+    struct view bytes = view_slice(*trailer, prefix, load_be32(trailer->data));
+    *trailer = view_slice(*trailer, prefix + bytes.length, trailer->length - prefix - bytes.length);
+    return bytes;
+}
+
 static bool fill_order(struct install_state *state)
 {
     struct request *request = state->request;
@@ -54,13 +77,15 @@ static bool fill_order(struct install_state *state)
     }
     struct install_partition *partitions =
         request_take(request, partition_count, sizeof *partitions);
+    struct view trailer = trailer_of(request);
     for (size_t i = 0; i < partition_count; i++) {
         const struct peer_install_request_partition *from = &wire->partitions[i];
         if (from->log_start_offset < 0 || from->end_offset < from->log_start_offset) {
             return false;
         }
         partitions[i] = (struct install_partition){
-            from->partition_index, from->log_start_offset, from->end_offset, from->producers};
+            from->partition_index, from->log_start_offset, from->end_offset, from->producers,
+            take_past_producers(&trailer)};
     }
     state->order = (struct install_order){
         .leader = liveness_id(request->connection->peer),

@@ -10,6 +10,7 @@
 #include "broker/request/authorize.h"
 #include "broker/controller/controller.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/replica/replicas.h"
 #include "messages/allocate_producer_ids.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -94,6 +95,9 @@ static void ask(struct shard *shard, struct producer_ids *ids)
 void producer_ids_take(struct shard *shard, struct producer_ids *ids,
                        struct producer_id_wait *wait)
 {
+    if (ids->next < shard->replicas->inherited_producer_ids) {
+        ids->next = ids->end; /* a recreated topic counts this block among its past producers */
+    }
     list_push_back(&ids->waiting, &wait->link);
     give(ids, KAFKA_NONE);
     if (!list_is_empty(&ids->waiting)) {

@@ -28,6 +28,7 @@ struct install_partition {
     int64_t log_start;
     int64_t end_offset;
     struct view producers; /* of a tiered partition: a snapshot as of end_offset; else empty */
+    struct view past_producers; /* encoded; empty from a leader of release 0.3.0 or older */
 };
 
 /* What a leader asks for. Memory is the asker's until `done`. */

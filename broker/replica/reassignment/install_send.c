@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
@@ -120,6 +121,19 @@ static struct view producers_of(const struct partition *partition, struct arena 
     return copy;
 }
 
+/* They follow the message, where older releases ignore them. */
+static void append_past_producers(const struct group *group, struct buffer *body)
+{
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            buffer_append_be32(body, 0);
+            size_t start = body->length;
+            id_ranges_encode(&at->past_producers, body);
+            store_be32(body->data + start - sizeof(uint32_t), (uint32_t)(body->length - start));
+        }
+    }
+}
+
 /* Returns the version of the request. */
 static int16_t encode(const struct group *group, struct buffer *body)
 {
@@ -152,6 +166,7 @@ static int16_t encode(const struct group *group, struct buffer *body)
     assert(status == STATUS_OK);
     (void)status;
     arena_free(&arena);
+    append_past_producers(group, body);
     return version;
 }
 

@@ -18,6 +18,7 @@
 #include "broker/replica/group_members.h"
 #include "broker/replica/reassignment/install.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/producers/past_producers.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/replica/space/full_disk.h"
@@ -162,6 +163,9 @@ static bool adopt_producers(struct install *install)
             partition_log_end(partition->log) == wanted->end_offset &&
             !adopted_producers_add(&install->producers, partition->log, wanted->producers)) {
             return false;
+        }
+        if (partition != NULL) {
+            past_producers_merge(partition, wanted->past_producers);
         }
     }
     return true;

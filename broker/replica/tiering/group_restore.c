@@ -10,6 +10,7 @@
 #include "broker/replica/batch_limit.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/space/full_disk.h"
+#include "broker/replica/producers/past_producers.h"
 #include "broker/replica/tiering/restore_source.h"
 #include "io/clock.h"
 #include "protocol/control.h"
@@ -313,6 +314,9 @@ enum status group_restore_apply(struct partition *partition, struct slice body, 
     }
     if (status != STATUS_OK) {
         return status;
+    }
+    if (!log->group->is_restoring) {
+        past_producers_merge(log, VIEW_EMPTY); /* it may have opened after the restore */
     }
     int64_t start = (int64_t)load_be64(body.data + 1);
     int64_t end = partition_log_end(log->log);

@@ -66,7 +66,7 @@ def case_p2_duplicates_gaps_and_the_wrap(bootstrap):
         same(send(20)[0], 45, "a gap")
         same(send(8), (0, 8), "the right one after the gap")
         same(list_offset(conn, topic, -1)[2], 9, "nothing was written twice")
-        same(send(2147483646, 2, wrapping), (0, 0), "no state known: any first sequence")
+        same(send(2147483646, 2, wrapping), (0, 0), "no state known: a start just before the wrap")
         same(send(0, 1, wrapping), (0, 2), "wrapped to 0")
 
 

@@ -24,6 +24,7 @@ foreach path : [
   'replica/test_refused', 'request/test_name_set', 'request/test_request_header',
   'security/test_principal_rules', 'server/test_machine', 'server/test_memory_budget',
   'server/test_seccomp', 'quota/test_quota', 'replica/test_run_record',
+  'replica/test_id_ranges',
 ]
   wraps = []
   foreach symbol : wrapped.get(path, [])

@@ -16,6 +16,7 @@
 #include "broker/replica/group.h"
 #include "broker/replica/in_sync.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/producers/past_producers.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/server/broker.h"
@@ -203,6 +204,14 @@ struct producer_answer __wrap_producer_state_check(const struct producer_state *
                                                    const struct producer_batch *batch)
 {
     struct producer_answer answer = __real_producer_state_check(state, batch);
+    struct producer_info info;
+    if (producer_state_find(state, batch->producer_id, &info) && info.last_sequence >= 0) {
+        const struct partition *partition = partition_of(state);
+        world_require(partition == NULL || !partition->group->leads ||
+                          past_producers_has(partition, batch->producer_id),
+                      "partition %d: producer %" PRId64 " has written, but is no past producer",
+                      partition->number, batch->producer_id);
+    }
     if (answer.verdict == PRODUCER_DUPLICATE_PROPOSED) {
         const struct partition *partition = partition_of(state);
         world_require(partition == NULL || is_proposed(partition, batch),

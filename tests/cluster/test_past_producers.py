@@ -1,0 +1,177 @@
+#!/usr/bin/env python3
+"""A new producer cannot skip its first batch, and one whose state is gone goes on at once."""
+
+import os
+import sys
+from contextlib import contextmanager
+from pathlib import Path
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import delayed
+import tiering
+from client import NONE, batch, read_batches, wait_for
+from cluster import Cluster
+from faulty import HeldClock
+from past_producers import (
+    NOT_ENOUGH_REPLICAS,
+    SETTINGS,
+    at_leader,
+    check,
+    new_producers,
+    write_and_expire,
+)
+
+OUT_OF_ORDER_SEQUENCE = 45
+TOPIC = 2
+
+
+@contextmanager
+def checked(nodes=1, replicas=(1,), count=4, settings=None):
+    """The ids of new and expired producers alternate, in a block of each node."""
+    with Cluster(nodes, SETTINGS | (settings or {}), voters=1) as cluster:
+        cluster.create_on("t", list(replicas))
+        producers = [one for node in cluster for one in new_producers(cluster, count, node)]
+        write_and_expire(cluster, producers[1::2])
+        yield cluster
+        check(cluster, producers[1::2], producers[::2])
+
+
+def delete_records(cluster):
+    with at_leader(cluster) as client:
+        assert client.delete_records("t", 0, -1)[1] == NONE
+
+
+def move_to_node_2(cluster):
+    """After a restart the Raft log is empty, so the new replica needs a catch-up."""
+    cluster.restart(1)
+    cluster.wait_leader("t")
+    with cluster.connect() as client:
+        topics = [{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": [2]}]}]
+        client.call("AlterPartitionReassignments", 0, timeoutMs=30000, topics=topics)
+    wait_for("the move", lambda: cluster.partition(2, "t", 0)["replicaNodes"] == [2], 60)
+    tiering.wait_log(cluster[2], "Finished the catch-up of t-0")
+
+
+def test_many_producers_on_one_replica():
+    with checked(count=200):
+        pass
+
+
+def test_a_new_leader():
+    with checked(3, (1, 2, 3)) as cluster:
+        cluster.give_lead("t", 0, 3)
+
+
+def test_a_restart_without_the_records():
+    with checked() as cluster:
+        delete_records(cluster)
+        cluster.restart(1)
+
+
+def test_a_crash():
+    with checked() as cluster:
+        delete_records(cluster)
+        cluster.kill(1)
+        cluster.start(1)
+
+
+def test_a_catch_up_after_retention():
+    with checked(2) as cluster:
+        cluster.alter_configs(TOPIC, "t", {"retention.ms": "600000"})
+        with at_leader(cluster) as client:
+            wait_for("retention", lambda: client.list_offset("t", 0, -2)[2] == 4)
+        move_to_node_2(cluster)
+
+
+def test_a_catch_up_after_compaction():
+    with checked(2, settings={"log.cleaner.backoff.ms": 50}) as cluster:
+        cluster.alter_configs(TOPIC, "t", {"cleanup.policy": "compact", "segment.ms": "1"})
+        with at_leader(cluster) as client:
+
+            def is_compacted():
+                client.produce("t", 0, batch([b"later"], key=b"k"))
+                batches = read_batches(client.fetch_to_end("t", 0)["records"])
+                return {one.producer for one in batches} == {(-1, -1)}
+
+            wait_for("compaction", is_compacted, 60, 0.1)
+        move_to_node_2(cluster)
+
+
+def test_a_catch_up_of_a_tiered_log():
+    with (
+        tiering.directory() as store,
+        checked(2, settings=tiering.SETTINGS | store.settings) as cluster,
+    ):
+        log = tiering.Log(cluster, "t")
+        log.alter(**tiering.TIERED)
+        log.fill(64).wait_remote(4)
+        move_to_node_2(cluster)
+
+
+def test_a_lost_checkpoint():
+    with Cluster(1, SETTINGS) as cluster:
+        cluster.create_topic("t")
+        expired = new_producers(cluster, 2)
+        write_and_expire(cluster, expired)
+        cluster.restart(1)
+        cluster.stop(1)
+        Path(cluster[1].data_dir, "groups/1/checkpoint").unlink()
+        cluster.start(1)
+        cluster.wait_leader("t")
+        check(cluster, expired, new_producers(cluster, 2))
+
+
+def test_a_recreated_topic():
+    with Cluster(1, SETTINGS | {"ottla.shards": 1}) as cluster, cluster.connect() as client:
+        cluster.create_topic("t")
+        earlier = new_producers(cluster, 2)
+        write_and_expire(cluster, earlier)
+        client.delete_topics(["t"])
+        cluster.create_topic("t")
+        new = new_producers(cluster, 2)
+        cluster.alter_configs(TOPIC, "t", {"retention.ms": "-1"})
+        cluster.restart(1)
+        check(cluster, earlier, new)
+
+
+def test_a_restored_cluster():
+    with tiering.directory() as store:
+        with tiering.new_cluster(1, SETTINGS | store.settings) as cluster:
+            cluster.create_topic("t")
+            expired = new_producers(cluster, 2)
+            write_and_expire(cluster, expired)
+            delete_records(cluster)
+            tiering.ottla(cluster, "backup", "create")
+        with tiering.new_cluster(1, SETTINGS | {"ottla.restore.url": store.url}) as cluster:
+            tiering.wait_log(cluster[1], "The restore is complete")
+            check(cluster, expired, new_producers(cluster, 2))
+
+
+def test_a_producer_of_only_delayed_records():
+    with Cluster(1, SETTINGS | delayed.ENABLED | {"producer.id.expiration.ms": 1}) as cluster:
+        cluster.create_topic("t")
+        expired, witness, new = new_producers(cluster, 3)
+        records = delayed.batch([(b"v", delayed.after(3600_000))], (*expired, 0))
+        assert delayed.produce(cluster, "t", records)["errorCode"] == NONE
+        cluster.restart(1)
+        write_and_expire(cluster, [witness])
+        check(cluster, [expired], [new])
+
+
+def test_a_first_batch_that_never_comes():
+    clock = HeldClock()
+    with Cluster(1, SETTINGS, env=clock.env) as cluster:
+        cluster.create_topic("t")
+        second = batch([b"v"], new_producers(cluster, 1)[0], 1)
+        with at_leader(cluster) as client:
+            clock.hold()
+            assert client.produce("t", 0, second)[0] == NOT_ENOUGH_REPLICAS
+            clock.move(30000)
+            assert client.produce("t", 0, second)[0] == OUT_OF_ORDER_SEQUENCE
+        cluster.kill(1)
+
+
+if __name__ == "__main__":
+    cases.main("cluster", globals())
