@@ -12,11 +12,14 @@
 #include "broker/peer/histories.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/dirs/shard_dir.h"
 #include "broker/replica/recovery/unread.h"
+#include "io/clock.h"
 #include "io/file_whole.h"
 #include "messages/errors.h"
 #include "protocol/crc32c.h"
 #include "storage/log_dir.h"
+#include "storage/log_writer.h"
 
 /* The file has the first batch's timestamp and CRC, and a CRC-32C of both; all big endian. */
 #define HISTORY_FILE "metadata.history"
@@ -29,6 +32,9 @@ struct history_guard {
     int64_t read_end;           /* the log end offset at the last read, also if that failed */
     struct history_mark stored; /* in the file */
     uint64_t retry_ms;          /* after a failed write; monotonic */
+    struct log_job job;
+    struct history_mark writing; /* the job reads it while is_writing */
+    bool is_writing;
     atomic_bool must_stop;
 };
 
@@ -82,23 +88,33 @@ static void read_file(struct history_guard *guard, struct group *group)
     buffer_free(&bytes);
 }
 
-static void write_file(struct history_guard *guard, struct history_mark first, uint64_t now_ms)
+/* On the log writer's thread. */
+static enum status write_file(struct log_job *job)
 {
+    const struct history_guard *guard = container_of(job, struct history_guard, job);
     char path[FILE_PATH_MAX];
     uint8_t bytes[FILE_BYTES];
     path_of(guard, path);
-    store_be64(bytes, (uint64_t)first.timestamp_ms);
-    store_be32(bytes + 8, first.crc);
+    store_be64(bytes, (uint64_t)guard->writing.timestamp_ms);
+    store_be32(bytes + 8, guard->writing.crc);
     store_be32(bytes + CHECKED_BYTES, crc32c((struct view){bytes, CHECKED_BYTES}));
-    enum status status = file_replace(path, (struct view){bytes, sizeof bytes}, true);
+    return file_replace(path, (struct view){bytes, sizeof bytes}, true);
+}
+
+static void file_written(struct log_job *job, enum status status)
+{
+    struct history_guard *guard = container_of(job, struct history_guard, job);
+    guard->is_writing = false;
     if (status == STATUS_OK) {
-        guard->stored = first;
+        guard->stored = guard->writing;
         return;
     }
-    if (guard->retry_ms == 0) {
+    if (guard->retry_ms == 0 && status != STATUS_CLOSED) {
+        char path[FILE_PATH_MAX];
+        path_of(guard, path);
         log_warn("cluster", "Cannot write %s: %s. Retrying.", path, status_text(status));
     }
-    guard->retry_ms = now_ms + RETRY_MS;
+    guard->retry_ms = clock_monotonic_ms() + RETRY_MS;
 }
 
 static void add_batch(struct history_guard *guard, const struct batch_header *header)
@@ -198,8 +214,11 @@ static void keep_first(struct history_guard *guard, const struct group *group, u
     }
     bool is_stored = guard->stored.offset == 0 && guard->stored.crc == first.crc &&
                      guard->stored.timestamp_ms == first.timestamp_ms;
-    if (first.offset == 0 && !is_stored && now_ms >= guard->retry_ms) {
-        write_file(guard, first, now_ms);
+    if (first.offset == 0 && !is_stored && !guard->is_writing && now_ms >= guard->retry_ms) {
+        guard->is_writing = true;
+        guard->writing = first;
+        guard->job = (struct log_job){.run = write_file, .done = file_written};
+        log_writer_submit(group->dir->writer, group->dir->logs, &guard->job);
     }
 }
 

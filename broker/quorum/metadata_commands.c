@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/planted.h"
+#include "broker/peer/histories.h"
 #include "broker/replica/batch_limit.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -104,11 +105,21 @@ static void appended(struct append *append)
     metadata_commands_go(log);
 }
 
-static struct slice build_payload(const struct record_list *records, struct view key)
+/* A log that ends before the first batch counts as another history, so no batch may be older than
+ * that one. Where it is unknown, any other batch can therefore stand in for it. */
+static int64_t next_timestamp(const struct metadata_log *log)
+{
+    struct history_mark first = histories_own_claim(log->broker->histories).first;
+    int64_t min_ms = first.offset == 0 ? first.timestamp_ms : log->first_timestamp_ms;
+    int64_t now_ms = clock_wall_ms();
+    return now_ms > min_ms ? now_ms : min_ms;
+}
+
+static struct slice build_payload(const struct record_list *records, struct view key,
+                                  int64_t now_ms)
 {
     struct batch_builder builder;
     struct buffer bytes = {0};
-    int64_t now_ms = clock_wall_ms();
     batch_builder_start(&builder);
     for (size_t i = 0; i < records->count; i++) {
         batch_builder_add(&builder, now_ms, key, record_list_get(records, i), NULL, 0);
@@ -138,7 +149,8 @@ static void run_current(struct metadata_log *log)
         fail_current(log, KAFKA_UNKNOWN_SERVER_ERROR);
         return;
     }
-    struct slice payload = build_payload(&records, is_snapshot ? SNAPSHOT_KEY : VIEW_NULL);
+    int64_t now_ms = next_timestamp(log);
+    struct slice payload = build_payload(&records, is_snapshot ? SNAPSHOT_KEY : VIEW_NULL, now_ms);
     log->append = (struct append){.payload = payload, .done = appended};
     log->append.proposal.when_durable = planted(PLANT_COMMAND_BEFORE_COMMIT);
     log->snapshot_bytes = is_snapshot ? payload.length : log->snapshot_bytes;

@@ -54,6 +54,9 @@ static void apply_record(void *context, const struct batch_header *header,
         record->offset != header->base_offset) {
         return;
     }
+    if (header->base_offset == log->first_offset) {
+        log->first_timestamp_ms = header->max_timestamp;
+    }
     if (is_snapshot && header->base_offset != log->first_offset) {
         return; /* the image has all of it already */
     }

@@ -66,6 +66,7 @@ struct metadata_log {
     struct log_reader reader;            /* its offset: the first that the image lacks */
     struct mail start;
     int64_t first_offset;                /* where the image began to be read */
+    int64_t first_timestamp_ms;          /* of the batch at that offset */
     uint64_t opened_index;               /* the group's last entry when it was opened */
     bool ready;                          /* the image has what was there at the start */
     enum first_start first_start;

@@ -10,6 +10,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 from client import batch, wait_for
 from cluster import Cluster, log_bytes
+from faulty import Faulty
 from histories import (
     BROKER,
     CONTROLLERS,
@@ -152,6 +153,20 @@ def test_no_alarm_after_snapshots_a_new_disk_or_a_corrupt_mark():
 
         wait_for("the rebuilt mark", are_equal)
         assert not any("histories" in cluster[node].log_tail(10000) for node in cluster)
+
+
+def test_a_stalled_write_of_the_mark_blocks_no_shard():
+    with Cluster(2, {"ottla.shards": 1}, voters=1, kind=Faulty) as cluster:
+        mark = os.path.join(cluster[2].data_dir, "metadata.history")
+        wait_for("the mark", lambda: os.path.exists(mark))
+        cluster.stop(2)
+        os.unlink(mark)
+        cluster[2].fault("HOLD history")
+        cluster.start(2, wait=False)
+        wait_for("the stall", lambda: os.path.exists(cluster[2].trigger + ".held"))
+        cluster[2].wait_ready()
+        cluster[2].heal()
+        wait_for("the new mark", lambda: os.path.exists(mark))
 
 
 OPTIONS = None

@@ -14,7 +14,7 @@
  * 16 KiB alignment, and statx does or does not report that. "EIO writeback": only sync_file_range
  * fails, with a third word as above. "EIO syncfs": only syncfs fails. "HOLD write" and "HOLD sync":
  * writes or syncs of .log files wait like those reads. "KILL 7": the process is killed at its
- * seventh sync from now on.
+ * seventh sync from now on. "HOLD history": the replacement of metadata.history waits.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -226,6 +226,9 @@ int rename(const char *from, const char *to)
 {
     if (is_under(to) && strstr(to, "-delete") != NULL) {
         hold("rename");
+    }
+    if (is_under(to) && strstr(to, "/metadata.history") != NULL) {
+        hold("history");
     }
     return REAL(rename)(from, to);
 }

@@ -111,8 +111,6 @@ class Cluster:
             broker.wait_ready()
         if wait:
             self.wait_brokers(len(self.nodes))
-            for broker in self.nodes.values():
-                broker.wait_joined()
         return self
 
     def start(self, node, wait=True):

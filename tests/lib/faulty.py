@@ -15,7 +15,6 @@ import subprocess
 import tempfile
 import time
 
-from client import wait_for
 from ottla import TOP, Broker
 
 DISK_SHIM = os.path.join(TOP, "tests", "disk", "shim.c")
@@ -77,9 +76,3 @@ class Faulty(Triggered, Broker):
     def __init__(self, *arguments, **named):
         super().__init__(*arguments, **named)
         self.preload(os.path.join(self.own_dir, "fault"), self.data_dir)
-
-    def wait_joined(self):
-        """A new node writes this file once, on its event loop, which a stall would block."""
-        folders = self.overrides.get("metadata.log.dir") or self.overrides.get("log.dirs")
-        path = os.path.join(str(folders or self.data_dir).split(",")[0], "metadata.history")
-        wait_for(path, lambda: os.path.exists(path))

@@ -178,9 +178,6 @@ class Broker:
             time.sleep(0.02)
         return self
 
-    def wait_joined(self):
-        """A subclass waits here for more, once its cluster has formed."""
-
     def start(self):
         self.spawn()
         return self.wait_ready()

@@ -1,5 +1,4 @@
-/* All nodes have one metadata history, and none may conclude otherwise. The exception is the limit
- * in docs/internals/metadata.md: a claim without the first batch, whose last batch is older. */
+/* All nodes have one metadata history, and none may conclude otherwise. */
 #include "broker/peer/histories.h"
 #include "broker/peer/liveness.h"
 #include "tests/sim/cluster/checks/check.h"
@@ -15,9 +14,9 @@ struct history_claim __wrap_histories_own_claim(struct histories *histories)
     struct history_claim claim = __real_histories_own_claim(histories);
     if (claim.first.offset == 0) {
         cluster.first_batch_ms = claim.first.timestamp_ms;
-    } else if (claim.last.offset >= 0 && claim.last.timestamp_ms < cluster.first_batch_ms) {
-        node_current()->has_backdated_claim = true;
     }
+    world_require(claim.last.offset < 0 || claim.last.timestamp_ms >= cluster.first_batch_ms,
+                  "the last metadata batch of node %d is older than the first", node_current()->id);
     return claim;
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
@@ -27,8 +26,7 @@ void check_histories(const struct sim_node *node)
     for (int i = 0; i < cluster.count; i++) {
         const struct sim_node *other = &cluster.nodes[i];
         const struct liveness_node *seen = liveness_find(node->broker->liveness, other->id);
-        world_require(seen == NULL || !atomic_load(&seen->is_foreign) ||
-                          node->has_backdated_claim || other->has_backdated_claim,
+        world_require(seen == NULL || !atomic_load(&seen->is_foreign),
                       "node %d takes the metadata log of node %d for another history", node->id,
                       other->id);
     }
