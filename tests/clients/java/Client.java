@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Scanner;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
@@ -293,10 +294,25 @@ public final class Client {
         }
     }
 
+    /** Sends 1,000 records for each line of input. */
+    private static void bursts(String topic) throws Exception {
+        try (var producer = new KafkaProducer<>(config("batch.size", 1000),
+                new ByteArraySerializer(), new ByteArraySerializer())) {
+            for (var lines = new Scanner(System.in); lines.hasNextLine();) {
+                String prefix = lines.nextLine();
+                List<Future<RecordMetadata>> sent = new ArrayList<>();
+                for (int i = 0; i < 1000; i++) sent.add(producer.send(record(topic, 0, null, prefix + i)));
+                for (var future : sent) future.get();
+                System.out.println("acknowledged");
+            }
+        }
+    }
+
     private static boolean run(String scenario, String tag, String[] more) throws Exception {
         switch (scenario) {
             case "produce_consume" -> produceConsume(tag);
             case "compression" -> compression(tag, more[0]);
+            case "bursts" -> bursts(tag);
             case "sizes" -> sizes(tag);
             case "headers" -> headers(tag);
             case "nulls" -> nulls(tag);

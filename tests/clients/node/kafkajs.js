@@ -4,7 +4,7 @@ import zlib from 'node:zlib'
 import kafkajs from 'kafkajs'
 import snappy from 'kafkajs-snappy'
 import { lz4Compress, lz4Decompress } from '@platformatic/wasm-utils'
-import { baseTime, big, bootstrap, codecOf, main, matrixValues, numbered, until } from './scenario.js'
+import { baseTime, big, bootstrap, codecOf, main, matrixValues, numbered, sendBursts, until } from './scenario.js'
 
 const { CompressionCodecs, CompressionTypes, Kafka, Partitioners, logLevel } = kafkajs
 const codec = (compress, decompress) => () => ({
@@ -206,8 +206,14 @@ async function readTopics (tag, ...topics) {
   }
 }
 
+async function bursts (topic) {
+  const producer = kafka.producer({ idempotent: true, createPartitioner: Partitioners.DefaultPartitioner })
+  await producer.connect()
+  await sendBursts(list => producer.send({ topic, messages: values(list) }))
+}
+
 main({
   produce_consume: produceConsume, compression, sizes, headers, nulls, offsets_by_time: offsetsByTime,
   rebalance, committed_write: committedWrite, committed_read: committedRead, idempotent,
-  describe_unknown: describeUnknown, auto_create: autoCreate, transactions, write, read: readTopics
+  describe_unknown: describeUnknown, auto_create: autoCreate, transactions, write, read: readTopics, bursts
 })

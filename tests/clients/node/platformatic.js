@@ -1,7 +1,7 @@
 // @platformatic/kafka through every client scenario.
 import assert from 'node:assert/strict'
 import { Admin, Consumer, Producer } from '@platformatic/kafka'
-import { baseTime, big, bootstrap, codecOf, main, matrixValues, numbered, until } from './scenario.js'
+import { baseTime, big, bootstrap, codecOf, main, matrixValues, numbered, sendBursts, until } from './scenario.js'
 
 const base = { clientId: 'tests', bootstrapBrokers: [bootstrap] }
 const admin = new Admin(base)
@@ -203,8 +203,13 @@ async function readTopics (tag, ...topics) {
   }
 }
 
+async function bursts (topic) {
+  const producer = new Producer({ ...base, idempotent: true, acks: -1 })
+  await sendBursts(list => producer.send({ messages: list.map(value => ({ topic, value: Buffer.from(value) })) }))
+}
+
 main({
   produce_consume: produceConsume, compression, sizes, headers, nulls, offsets_by_time: offsetsByTime,
   rebalance, committed_write: committedWrite, committed_read: committedRead, many_partitions: manyPartitions,
-  transactions, write, read: readTopics
+  transactions, write, read: readTopics, bursts
 })

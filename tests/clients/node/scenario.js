@@ -3,6 +3,7 @@
 // usage of a client program: node PROGRAM BOOTSTRAP SCENARIO TAG [ARGUMENT..]
 // Exit status 0 is a pass, 77 a skip with its reason as the last line, anything else a failure.
 import assert from 'node:assert/strict'
+import { createInterface } from 'node:readline'
 
 export const bootstrap = process.argv[2]
 export const big = 10 * 1000 * 1000
@@ -21,6 +22,14 @@ export async function until (what, state, limitMs = 30000) {
   while (!state()) {
     assert(Date.now() < end, `not within ${limitMs} ms: ${what}`)
     await new Promise(resolve => setTimeout(resolve, 10))
+  }
+}
+
+// Sends 1,000 values for each line of input, in ten calls.
+export async function sendBursts (send) {
+  for await (const line of createInterface({ input: process.stdin })) {
+    for (let first = 0; first < 1000; first += 100) await send(numbered(line, first, first + 100))
+    console.log('acknowledged')
   }
 }
 

@@ -6,7 +6,7 @@ import time
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 
-from scenario import BASE_TIME, BIG, TRANSACTIONS, main, matrix_values
+from scenario import BASE_TIME, BIG, TRANSACTIONS, bursts, main, matrix_values
 
 BOOTSTRAP = sys.argv[1]
 
@@ -188,8 +188,16 @@ async def read_topics(*topics):
         assert [m.value for m in await read(topic, 50)] == matrix_values(codec, 50), topic
 
 
+async def send_bursts(topic):
+    async with AIOKafkaProducer(bootstrap_servers=BOOTSTRAP, enable_idempotence=True,
+                                max_batch_size=1000) as producer:
+        for values in bursts():
+            await asyncio.gather(*[await producer.send(topic, value) for value in values])
+
+
 SCENARIOS = {"scenario_" + f.__name__: (lambda *a, f=f: asyncio.run(f(*a))) for f in (
     produce_consume, compression, sizes, headers, nulls, offsets_by_time, rebalance,
     committed_write, committed_read, transactions, write)}
 SCENARIOS["scenario_read"] = lambda tag, *topics: asyncio.run(read_topics(*topics))
+SCENARIOS["scenario_bursts"] = lambda topic: asyncio.run(send_bursts(topic))
 sys.exit(main(SCENARIOS))

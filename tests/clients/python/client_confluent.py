@@ -4,7 +4,7 @@ import sys
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from scenario import BASE_TIME, BIG, TRANSACTIONS, main, matrix_values, until
+from scenario import BASE_TIME, BIG, TRANSACTIONS, bursts, main, matrix_values, until
 
 BOOTSTRAP = sys.argv[1]
 
@@ -200,6 +200,16 @@ def scenario_transactions(tag):
 def scenario_write(tag, codec):
     send(tag, [{"value": v, "partition": 0} for v in matrix_values(codec, 50)],
          compression_type=codec)
+
+
+def scenario_bursts(topic):
+    producer = Producer({"bootstrap.servers": BOOTSTRAP, "enable.idempotence": True,
+                         "batch.num.messages": 2})  # it pipelines only below five records
+    errors = []
+    for values in bursts():
+        for value in values:
+            producer.produce(topic, value, on_delivery=lambda error, _: errors.append(error))
+        assert producer.flush(90) == 0 and not any(errors), set(errors)
 
 
 def scenario_read(tag, *topics):

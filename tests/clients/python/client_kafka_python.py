@@ -7,7 +7,7 @@ from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.admin import KafkaAdminClient, NewTopic
 from kafka.structs import OffsetAndMetadata
 
-from scenario import BASE_TIME, BIG, TRANSACTIONS, main, matrix_values
+from scenario import BASE_TIME, BIG, TRANSACTIONS, bursts, main, matrix_values
 
 BOOTSTRAP = sys.argv[1]
 
@@ -197,6 +197,14 @@ def scenario_transactions(tag):
 
 def scenario_write(tag, codec):
     send(tag, [{"value": v, "partition": 0} for v in matrix_values(codec, 50)], codec)
+
+
+def scenario_bursts(topic):
+    producer = KafkaProducer(bootstrap_servers=BOOTSTRAP, enable_idempotence=True, batch_size=1000)
+    for values in bursts():
+        for future in [producer.send(topic, value) for value in values]:
+            future.get(90)
+    producer.close()
 
 
 def scenario_read(tag, *topics):

@@ -33,6 +33,14 @@ def matrix_values(codec, count):
     return [("%s-%d-" % (codec, i)).encode() * 20 for i in range(count)]
 
 
+def bursts():
+    """The values of the scenario `bursts`: 1,000 for each line of input. An idempotent producer
+    sends them without waiting, and asks for the next ones when all are acknowledged."""
+    for line in sys.stdin:
+        yield [f"{line.strip()}{i}".encode() for i in range(1000)]
+        print("acknowledged", flush=True)
+
+
 def main(scenarios):
     """scenarios: the caller's globals()."""
     name = sys.argv[2]

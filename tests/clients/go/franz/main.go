@@ -317,12 +317,24 @@ func readTopics(args []string) {
 	}
 }
 
+func bursts(args []string) {
+	c := client(kgo.DefaultProduceTopic(args[0]), kgo.MetadataMinAge(100*time.Millisecond))
+	defer c.Close()
+	scenario.Bursts(func(values []string) {
+		var burst []*kgo.Record
+		for _, value := range values {
+			burst = append(burst, kgo.StringRecord(value))
+		}
+		scenario.Must(c.ProduceSync(ctx, burst...).FirstErr())
+	})
+}
+
 func main() {
 	defer cancel()
 	scenario.Main(map[string]func([]string){
 		"produce_consume": produceConsume, "compression": compression, "sizes": sizes,
 		"headers": headers, "nulls": nulls, "offsets_by_time": offsetsByTime, "rebalance": rebalance,
 		"committed_write": committedWrite, "committed_read": committedRead, "write": write,
-		"read": readTopics, "transactions": transactions,
+		"read": readTopics, "transactions": transactions, "bursts": bursts,
 	})
 }

@@ -399,11 +399,34 @@ func readTopics(args []string) {
 	}
 }
 
+func bursts(args []string) {
+	c := config()
+	c.Producer.Idempotent, c.Net.MaxOpenRequests = true, 1
+	producer, err := sarama.NewAsyncProducer(addresses(), c)
+	scenario.Must(err)
+	scenario.Bursts(func(values []string) {
+		go func() {
+			for _, message := range messages(values) {
+				message.Topic = args[0]
+				producer.Input() <- message
+			}
+		}()
+		for range values {
+			select {
+			case <-producer.Successes():
+			case failure := <-producer.Errors():
+				scenario.Must(failure)
+			}
+		}
+	})
+}
+
 func main() {
 	scenario.Main(map[string]func([]string){
 		"produce_consume": produceConsume, "compression": compression, "sizes": sizes,
 		"headers": headers, "nulls": nulls, "offsets_by_time": offsetsByTime, "rebalance": rebalance,
 		"committed_write": committedWrite, "committed_read": committedRead, "write": write,
 		"read": readTopics, "idempotent": idempotent, "admin": admin, "transactions": transactions,
+		"bursts": bursts,
 	})
 }

@@ -5,6 +5,7 @@
 package scenario
 
 import (
+	"bufio"
 	"fmt"
 	"os"
 	"strings"
@@ -49,6 +50,14 @@ func Numbered(prefix string, from, to int) []string {
 		values = append(values, fmt.Sprintf("%s%d", prefix, i))
 	}
 	return values
+}
+
+// Bursts calls send with 1,000 values for each line of input; it returns when they are acknowledged.
+func Bursts(send func(values []string)) {
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		send(Numbered(lines.Text(), 0, 1000))
+		fmt.Println("acknowledged")
+	}
 }
 
 // Same checks that two lists are equal.
