@@ -16,7 +16,7 @@
 #include "broker/replica/confirm.h"
 #include "broker/replica/group.h"
 #include "broker/replica/producers/id_ranges.h"
-#include "broker/replica/refused.h"
+#include "broker/replica/producers/refused.h"
 #include "storage/partition_log.h"
 
 /* Somebody who wants to know when the partition has more than it had, or has failed. */

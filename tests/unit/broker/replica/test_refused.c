@@ -1,5 +1,5 @@
 /* What comes behind a refused batch is refused alike, until that one comes again. */
-#include "broker/replica/refused.h"
+#include "broker/replica/producers/refused.h"
 
 #include <string.h>
 

@@ -14,8 +14,8 @@
  * Bounded: REFUSED_MOST producers for a partition, each for REFUSED_MS after its batch was refused
  * last; a producer that gave up hears OUT_OF_ORDER_SEQUENCE_NUMBER then.
  */
-#ifndef OTTLA_BROKER_REPLICA_REFUSED_H
-#define OTTLA_BROKER_REPLICA_REFUSED_H
+#ifndef OTTLA_BROKER_REPLICA_PRODUCERS_REFUSED_H
+#define OTTLA_BROKER_REPLICA_PRODUCERS_REFUSED_H
 
 #include <stdbool.h>
 #include <stdint.h>

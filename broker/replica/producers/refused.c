@@ -1,5 +1,5 @@
 /* A small array, the one that was refused longest ago first. Nothing here can fail. */
-#include "broker/replica/refused.h"
+#include "broker/replica/producers/refused.h"
 
 #include <assert.h>
 #include <stdbool.h>
