@@ -16,6 +16,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
+#include "broker/peer/lag.h"
 #include "broker/peer/peers.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
@@ -112,6 +113,23 @@ static void end_probe(struct probe *probe, bool has_source)
     free(probe);
 }
 
+/* A recovering replica helps to confirm a leader, but cannot elect the next one. At least half of
+ * the voters must therefore be in the ISR before this replica gives up its data. */
+static bool others_can_elect(const struct group *group)
+{
+    const struct broker *broker = group->shard->broker;
+    const struct partition_group *place =
+        topic_image_group(group->topic, group->partitions[0]->number);
+    uint64_t lag = lag_of(directory_lag(broker->directory, group->id), place);
+    int32_t voters;
+    int32_t in_sync = 0;
+    partition_group_original(place, &voters);
+    for (int32_t i = 0; i < place->replica_count; i++) {
+        in_sync += place->replicas[i] != broker->node_id && !lag_has(lag, i) ? 1 : 0;
+    }
+    return in_sync * 2 >= voters;
+}
+
 static void confirmed(struct peer_call *call, enum status status, struct slice body)
 {
     struct peer_confirm_response response = {0};
@@ -122,8 +140,9 @@ static void confirmed(struct peer_call *call, enum status status, struct slice b
                                       &response);
     }
     arena_free(&arena);
-    end_probe(container_of(call, struct probe, call),
-              status == STATUS_OK && response.error_code == KAFKA_NONE);
+    struct probe *probe = container_of(call, struct probe, call);
+    end_probe(probe, status == STATUS_OK && response.error_code == KAFKA_NONE &&
+                         !probe->group->closed && others_can_elect(probe->group));
 }
 
 static struct probe *new_probe(struct group *group)
