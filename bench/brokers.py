@@ -18,7 +18,7 @@ import socket
 import subprocess
 import sys
 import time
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 from bench_wire import answers
 
@@ -56,13 +56,15 @@ def whole():
 @contextmanager
 def running(command, **options):
     """The process, as of subprocess.Popen; it is killed when what is done with it fails."""
-    with whole():
-        process = subprocess.Popen(command, **options)
-    with process:
+    process = None
+    with ExitStack() as stack:
         try:
+            with whole():
+                process = stack.enter_context(subprocess.Popen(command, **options))
             yield process
         except BaseException:
-            process.kill()
+            if process is not None:
+                process.kill()
             raise
 
 
@@ -232,9 +234,11 @@ class Kafka(Broker):
         pid_file = os.path.join(self.node, "pid")
         if os.path.exists(pid_file):
             os.unlink(pid_file)
-        with running([self.script, "start-node", "1", "1"], env=env,
-                     stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as script:
+        with ExitStack() as stack:
             with whole():
+                script = stack.enter_context(running(
+                    [self.script, "start-node", "1", "1"], env=env,
+                    stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL))
                 while self.pid is None:
                     if script.poll() is not None:
                         raise BrokerError("setup-kafka.sh failed:\n" + self.log_tail())
