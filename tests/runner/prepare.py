@@ -14,6 +14,11 @@ PACKAGES = (
 )
 JAVA = "openjdk-17-jdk-headless maven libzookeeper-java"
 SANITIZERS = {"sanitize": "address,undefined", "threads": "thread"}
+# What a file of cases runs besides the broker.
+PROGRAMS = {
+    "acl_decisions": "tests/unit/broker/acl_decide",
+    "java_decisions": "tests/unit/broker/java_decide",
+}
 RUNTIMES = {"java": "jvm", "javac": "jvm", "keytool": "jvm", "mvn": "jvm", "go": "go"}
 
 
@@ -47,6 +52,8 @@ def targets_of(tests):
         keys = entries[test.name]["depends"] if test.name in entries else []
         paths = [os.path.relpath(targets[key]["filename"][0], BUILD) for key in keys]
         found.setdefault(variant_of(test), set()).update(paths or ["ottla"])
+        if program := PROGRAMS.get(test.name.partition(":")[0]):
+            found[variant_of(test)].add(program)
     return found
 
 
