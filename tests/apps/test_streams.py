@@ -71,7 +71,8 @@ class WordCount:
         if ends[0] > ends[1]:
             return True
         instance.process.send_signal(signal.SIGCONT)
-        self.write(3000)
+        if self.is_complete():  # on a slow machine, the backlog would otherwise grow without bound
+            self.write(3000)
         return False
 
 

@@ -76,6 +76,8 @@ def test_consumers_and_the_api_read_through_both_tiers():
 def test_delete_records_and_retention_remove_objects_and_no_more():
     with tiered() as (cluster, store):
         log = Log.create(cluster, "t", local_retention_bytes=6000).fill(210).wait_remote(120)
+        # An upload right after a restart may split a segment, which would change the counts below.
+        until("ten segments are uploaded", lambda: log.offset(LATEST_TIERED) == 199)
         with cluster.connect() as client:
             assert client.delete_records("t", 0, 43) == (43, 0)
         cluster.kill(1)

@@ -9,7 +9,9 @@ preloaded).
 And brokers with a clock that a test moves on (HeldClock; tests/chaos/clock_shim.c). Each library is
 compiled once for each process; without a compiler that raises.
 """
+import atexit
 import os
+import shutil
 import struct
 import subprocess
 import tempfile
@@ -22,10 +24,17 @@ CLOCK_SHIM = os.path.join(TOP, "tests", "chaos", "clock_shim.c")
 _built = {}
 
 
+def scratch(prefix):
+    """A directory that is removed when the test program exits."""
+    path = tempfile.mkdtemp(prefix=prefix)
+    atexit.register(shutil.rmtree, path, ignore_errors=True)
+    return path
+
+
 def shim(source=DISK_SHIM):
     """The library's path."""
     if source not in _built:
-        path = os.path.join(tempfile.mkdtemp(prefix="ottla-shim-"), "shim.so")
+        path = os.path.join(scratch("ottla-shim-"), "shim.so")
         subprocess.run([os.environ.get("CC", "cc"), "-std=gnu17", "-O1", "-Wall", "-Wextra",
                         "-shared", "-fPIC", source, "-o", path, "-ldl"], check=True)
         _built[source] = path
@@ -37,7 +46,7 @@ class HeldClock:
     goes on when it is told to. So no delay of the real world counts."""
 
     def __init__(self):
-        self.path = os.path.join(tempfile.mkdtemp(prefix="ottla-clock-"), "clock")
+        self.path = os.path.join(scratch("ottla-clock-"), "clock")
         with open(self.path, "wb") as file:
             file.write(bytes(16))
         self.env = {"LD_PRELOAD": shim(CLOCK_SHIM), "CLOCK_OFFSET": self.path}
