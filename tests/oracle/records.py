@@ -113,8 +113,6 @@ def fetch_session(world):
             side.learn("session", answer["sessionId"])
 
     def ask(epoch, topics, forgotten=()):
-        if not steps and first != I32:
-            first = 0  # only Kafka lets a new producer skip its first batch
         steps.append((epoch, len(topics), len(forgotten)))
         pair.note = "epoch, topics, forgotten: %s" % steps
         pair.call("Fetch", version, conn="session", maxWaitMs=0, minBytes=1, maxBytes=1 << 25,
