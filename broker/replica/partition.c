@@ -361,7 +361,8 @@ static bool check_producer(struct append *append, const struct producer_batch *b
         refuse_append(append, behind);
         return false;
     }
-    if (skips_first || answer.verdict == PRODUCER_OUT_OF_ORDER) {
+    if ((skips_first && !past_producers_is_foreign(partition, batch->producer_id)) ||
+        answer.verdict == PRODUCER_OUT_OF_ORDER) {
         refuse_producer(append, CAUSE_SEQUENCE);
         return false;
     }

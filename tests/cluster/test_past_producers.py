@@ -173,5 +173,22 @@ def test_a_first_batch_that_never_comes():
         cluster.kill(1)
 
 
+def test_a_producer_from_before_the_data_was_wiped():
+    with Cluster(1, SETTINGS) as cluster:
+        cluster.create_topic("t")
+        with at_leader(cluster) as client:
+            assert client.produce("t", 0, batch([b"v"], (3, 0), 17))[0] == NONE
+
+
+@cases.tag("slow")
+def test_a_foreign_producer_waits_where_the_metadata_may_lag():
+    with Cluster(2, SETTINGS, voters=1) as cluster:
+        cluster.create_on("t", [2])
+        later = batch([b"v"], (3, 0), 17)
+        with at_leader(cluster) as client:
+            assert client.produce("t", 0, later)[0] == NOT_ENOUGH_REPLICAS
+            wait_for("the batch", lambda: client.produce("t", 0, later)[0] == NONE, 90, 0.5)
+
+
 if __name__ == "__main__":
     cases.main("cluster", globals())

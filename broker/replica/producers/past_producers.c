@@ -81,6 +81,11 @@ void past_producers_open(struct partition *partition, const struct checkpoint_pa
     add_producers_with_state(partition); /* the log may be ahead of the journal */
 }
 
+bool past_producers_is_foreign(const struct partition *partition, int64_t producer_id)
+{
+    return producer_id >= partition->group->shard->replicas->cluster->next_producer_id;
+}
+
 bool past_producers_has(const struct partition *partition, int64_t producer_id)
 {
     for (const struct partition *log = partition; log != NULL; log = log->next_log) {
@@ -88,5 +93,7 @@ bool past_producers_has(const struct partition *partition, int64_t producer_id)
             return true;
         }
     }
-    return producer_id >= FIRST_UNTRACKED_ID;
+    bool is_only_broker = partition->group->shard->replicas->cluster->broker_count == 1;
+    return producer_id >= FIRST_UNTRACKED_ID ||
+           (is_only_broker && past_producers_is_foreign(partition, producer_id));
 }

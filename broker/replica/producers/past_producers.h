@@ -26,6 +26,10 @@ void past_producers_add(struct partition *partition, int64_t producer_id);
  * has allocated so far is added. */
 void past_producers_merge(struct partition *partition, struct view encoded);
 
+/* Whether the id is from another cluster, such as this one before its data was wiped. An id that
+ * another broker has just issued also looks so, until this node's metadata has caught up. */
+bool past_producers_is_foreign(const struct partition *partition, int64_t producer_id);
+
 /* Whether the producer may have written to the partition or to its delay store. */
 bool past_producers_has(const struct partition *partition, int64_t producer_id);
 
