@@ -284,47 +284,6 @@ static enum status load_segments(struct partition_log *log, const struct listing
     return STATUS_OK;
 }
 
-static enum status remove_segment_files(const struct listing *listing, int64_t base_offset)
-{
-    enum log_file_kind kinds[] = {LOG_FILE_LOG, LOG_FILE_INDEX, LOG_FILE_TIME_INDEX,
-        LOG_FILE_TXN_INDEX};
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        char path[FILE_PATH_MAX];
-        log_file_path(listing->directory, base_offset, kinds[i], path);
-        enum status status = file_remove(path);
-        if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-            return status;
-        }
-    }
-    return STATUS_OK;
-}
-
-/* Takes segments from `keep` on out of memory. */
-static void drop_behind(struct partition_log *log, size_t keep)
-{
-    struct log_content *content = log->content;
-    while (content->segment_count > keep) {
-        struct log_segment *segment = content->segments[--content->segment_count];
-        content->size_bytes -= segment->size_bytes;
-        log_segment_free(log->shard, segment);
-    }
-}
-
-/* The same for good: a removal that a power cut undoes would be found among what comes after. */
-static enum status remove_behind(struct partition_log *log, const struct listing *listing,
-    size_t keep)
-{
-    if (log->content->segment_count <= keep) {
-        return STATUS_OK;
-    }
-    enum status status = STATUS_OK;
-    for (size_t i = log->content->segment_count; i > keep && status == STATUS_OK; i--) {
-        status = remove_segment_files(listing, log->content->segments[i - 1]->base_offset);
-    }
-    drop_behind(log, keep);
-    return status == STATUS_OK ? file_sync_directory(listing->directory) : status;
-}
-
 /* Whether the segments end with the empty one that a log makes which starts anew, and those before
  * it, with all that is vouched for, did not go any more. */
 static bool is_begun_restart(const struct log_recover *recover, size_t number)
@@ -379,18 +338,7 @@ static enum status trust_segment(struct log_recover *recover, size_t number, boo
     return status;
 }
 
-/* What a segment's case, when it is not whole, means for those behind it. */
-static enum status stop_behind(struct log_recover *recover, const struct listing *listing,
-    size_t number, enum log_recover_case result)
-{
-    if (result == LOG_RECOVER_LOST || result == LOG_RECOVER_CORRUPT) {
-        drop_behind(recover->log, number + 1);
-        return STATUS_OK;
-    }
-    return remove_behind(recover->log, listing, number + 1);
-}
-
-static enum status recover_segments(struct log_recover *recover, const struct listing *listing)
+static enum status recover_segments(struct log_recover *recover)
 {
     struct log_content *content = recover->log->content;
     size_t first_read = log_segment_at(content, recover->scan_from);
@@ -413,13 +361,14 @@ static enum status recover_segments(struct log_recover *recover, const struct li
             return status;
         }
         if (result != LOG_RECOVER_WHOLE) {
-            return stop_behind(recover, listing, i, result);
+            log_recover_drop_after(recover->log, i + 1);
+            return STATUS_OK;
         }
         if (is_begun_restart(recover, i)) {
-            return remove_behind(recover->log, listing, i + 1);
+            return log_recover_remove_after(recover->log, i + 1);
         }
         if (note_gap(recover, i, recover->expected)) {
-            drop_behind(recover->log, i + 1);
+            log_recover_drop_after(recover->log, i + 1);
             return STATUS_OK;
         }
     }
@@ -464,6 +413,10 @@ static enum status plan(struct log_recover *recover, struct listing *listing)
     recover->scan_from = epochs ? recover->scan_from : first;
     listing->rebuilds_epochs = !epochs && recover->given->checksums.length > 0;
     recover->has_true_epochs = epochs && recover->given->checksums.length > 0;
+    for (size_t i = 0; i < log->content->epochs.count; i++) {
+        const struct log_epoch *entry = &log->content->epochs.entries[i];
+        log_epochs_note(&recover->listed_epochs, entry->epoch, entry->start_offset);
+    }
     log_epochs_cut_back(&log->content->epochs,
         recover->has_true_epochs ? recover->recovery_point : recover->scan_from);
     return STATUS_OK;
@@ -616,8 +569,9 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     }
     status = status == STATUS_OK ? plan(&recover, listing) : status;
     if (status == STATUS_OK) {
-        status = recover_segments(&recover, listing);
+        status = recover_segments(&recover);
     }
+    log_epochs_free(&recover.listed_epochs);
     if (status != STATUS_OK) {
         return status;
     }
@@ -738,7 +692,7 @@ enum status partition_log_cut_damage(struct partition_log *log)
              (int)log->identity.partition, recovery.next_offset);
     for (size_t i = 0; i < listing.segments.count && status == STATUS_OK; i++) {
         if (listing.segments.values[i] >= recovery.next_offset) {
-            status = remove_segment_files(&listing, listing.segments.values[i]);
+            status = log_recover_remove_files(log, listing.segments.values[i]);
         }
     }
     free_listing(&listing);

@@ -12,6 +12,7 @@
 #include "protocol/crc32c.h"
 #include "storage/log_aborted.h"
 #include "storage/bypass/log_places.h"
+#include "storage/verify/header_check.h"
 #include "storage/verify/open_check.h"
 
 enum { INDEX_BYTES_MAX = 256 * 1024 * 1024, SEARCH_WINDOW_BYTES = 1024 * 1024 };
@@ -287,11 +288,14 @@ static enum status check_batch(struct log_recover *recover, struct log_segment *
         || scan->position + batch_size_bytes(header) > INT32_MAX) {
         return STATUS_INVALID;
     }
-    if (header->base_offset < recover->recovery_point && !batch_has(header, BATCH_CONTROL)) {
-        return STATUS_OK;
+    status = header_check(recover, segment, scan, header);
+    if (status != STATUS_OK
+        || (header->base_offset < recover->recovery_point && !batch_has(header, BATCH_CONTROL))) {
+        return status;
     }
+    struct batch_header stored;
     status = log_scan_batch(scan, header, bytes);
-    return status == STATUS_OK ? batch_validate(*bytes, header) : status;
+    return status == STATUS_OK ? batch_validate(*bytes, &stored) : status;
 }
 
 static void take_batch(struct log_recover *recover, struct log_segment *segment, uint64_t position,
@@ -321,6 +325,47 @@ static void note_damage(struct log_recover *recover, const struct log_segment *s
     damage->offset = recover->expected;
     damage->resume_offset = resume_offset;
     damage->reason = reason;
+}
+
+enum status log_recover_remove_files(const struct partition_log *log, int64_t base_offset)
+{
+    enum log_file_kind kinds[] = {LOG_FILE_LOG, LOG_FILE_INDEX, LOG_FILE_TIME_INDEX,
+        LOG_FILE_TXN_INDEX};
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        char path[FILE_PATH_MAX];
+        log_content_path(log, base_offset, kinds[i], path);
+        enum status status = file_remove(path);
+        if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+            return status;
+        }
+    }
+    return STATUS_OK;
+}
+
+void log_recover_drop_after(struct partition_log *log, size_t keep)
+{
+    struct log_content *content = log->content;
+    while (content->segment_count > keep) {
+        struct log_segment *segment = content->segments[--content->segment_count];
+        content->size_bytes -= segment->size_bytes;
+        log_segment_free(log->shard, segment);
+    }
+}
+
+/* A removal that a power cut undoes would be found among what comes after. */
+enum status log_recover_remove_after(struct partition_log *log, size_t keep)
+{
+    char directory[FILE_PATH_MAX];
+    log_directory_path(&log->identity, directory);
+    if (log->content->segment_count <= keep) {
+        return STATUS_OK;
+    }
+    enum status status = STATUS_OK;
+    for (size_t i = log->content->segment_count; i > keep && status == STATUS_OK; i--) {
+        status = log_recover_remove_files(log, log->content->segments[i - 1]->base_offset);
+    }
+    log_recover_drop_after(log, keep);
+    return status == STATUS_OK ? file_sync_directory(directory) : status;
 }
 
 static enum status cut_tail(struct log_recover *recover, struct log_segment *segment,
@@ -368,7 +413,10 @@ static enum status settle_end(struct log_recover *recover, struct log_segment *s
         break;
     case LOG_RECOVER_UNSYNCED:
     case LOG_RECOVER_TORN:
-        status = cut_tail(recover, segment, position);
+        /* In the other order, a crash would leave a gap that looks like the cleaner's. */
+        status = log_recover_remove_after(recover->log,
+            log_segment_at(recover->log->content, segment->base_offset) + 1);
+        status = status == STATUS_OK ? cut_tail(recover, segment, position) : status;
         break;
     }
     struct log_content *content = recover->log->content;

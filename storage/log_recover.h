@@ -30,6 +30,7 @@ struct log_recover {
     int64_t committed;      /* the last segment's batches from here on may be uncommitted */
     bool expected_is_exact; /* false: a batch may start above it */
     bool has_true_epochs;   /* they match the checkpoint's checksum */
+    struct log_epochs listed_epochs; /* all of leader-epoch-checkpoint, also above R */
     uint64_t unknown_from;  /* of the segment: where corruption of unknown extent starts */
     const struct log_recovery *given;
 };
@@ -50,9 +51,17 @@ enum log_recover_case log_recover_judge(bool whole, int64_t expected, int64_t re
 MUST_USE enum status log_recover_trust(struct log_recover *recover, struct log_segment *segment);
 
 /* Reads a segment again. `is_last`: no other segment follows. On cases B and D fills in the log's
- * damage; on C and E the file is cut. Moves recover->expected behind the last good batch. */
+ * damage; on C and E the later segments are removed and the file is cut. Moves recover->expected
+ * behind the last good batch. */
 MUST_USE enum status log_recover_segment(struct log_recover *recover, struct log_segment *segment,
     bool is_last, enum log_recover_case *result);
+
+/* Removes a segment's files, without a sync. */
+MUST_USE enum status log_recover_remove_files(const struct partition_log *log, int64_t base_offset);
+
+/* Frees all but the first `keep` segments. The second one also removes their files durably. */
+void log_recover_drop_after(struct partition_log *log, size_t keep);
+MUST_USE enum status log_recover_remove_after(struct partition_log *log, size_t keep);
 
 /* Writes index entries that were made again, now. */
 MUST_USE enum status log_recover_save_indexes(struct log_recover *recover,

@@ -105,7 +105,8 @@ enum status leader_epochs_load(struct partition_log *log, const char *directory,
         status = log_epochs_load(&log->content->epochs, buffer_view(&text));
     }
     buffer_free(&text);
-    if (status == STATUS_OK && !log_checksums_match_epochs(log, given)) {
+    bool matches = log_checksums_match_epochs(log, given); /* also loads has_unordered_epochs */
+    if (status == STATUS_OK && !matches) {
         log_epochs_free(&log->content->epochs);
         status = STATUS_CORRUPT;
     }

@@ -63,7 +63,9 @@ static inline void sim_log_settle(struct sim_log *f)
 /* The log with it. */
 static inline void sim_log_close_shard(struct sim_log *f)
 {
-    partition_log_close(f->log);
+    if (f->log != NULL) {
+        partition_log_close(f->log);
+    }
     log_writer_stop(f->writer);
     log_shard_drain(f->shard);
     log_shard_free(f->shard);

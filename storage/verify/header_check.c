@@ -1,0 +1,86 @@
+/* Compares a batch's header with the next one. That is read only after a gap or an epoch change. */
+#include "storage/verify/header_check.h"
+
+#include "storage/verify/batch_check.h"
+
+static int32_t epoch_at(const struct log_epochs *epochs, int64_t offset)
+{
+    int32_t epoch = -1;
+    for (size_t i = 0; i < epochs->count && epochs->entries[i].start_offset <= offset; i++) {
+        epoch = epochs->entries[i].epoch;
+    }
+    return epoch;
+}
+
+/* Here and below, `next` is null at the end of the segment's batches. */
+static bool has_valid_gap(const struct log_recover *recover, const struct log_segment *segment,
+                          const struct batch_header *header, const struct batch_header *next)
+{
+    const struct log_content *content = recover->log->content;
+    size_t number = log_segment_at(content, segment->base_offset) + 1;
+    if (next != NULL) {
+        return batch_last_offset(header) < next->base_offset;
+    }
+    if (number < content->segment_count) {
+        return batch_last_offset(header) < content->segments[number]->base_offset;
+    }
+    return recover->expected < recover->recovery_point;
+}
+
+static bool has_valid_epoch(const struct log_recover *recover, const struct batch_header *header,
+                            const struct batch_header *next)
+{
+    const struct log_epochs *listed = &recover->listed_epochs;
+    int32_t previous = partition_log_latest_epoch(recover->log);
+    int32_t epoch = header->leader_epoch;
+    if (listed->count == 0 || header->base_offset < listed->entries[0].start_offset) {
+        bool is_peak = next != NULL && next->leader_epoch < epoch && next->leader_epoch >= previous;
+        return epoch >= previous && !is_peak;
+    }
+    /* The file is written with each sync, so it lacks only the epochs of unsynced batches. */
+    return batch_has_epoch(listed, header) ||
+           (epoch > listed->entries[listed->count - 1].epoch &&
+            (epoch == previous || (next != NULL && next->leader_epoch == epoch)));
+}
+
+enum status header_check(const struct log_recover *recover, const struct log_segment *segment,
+                         struct log_scan *scan, struct batch_header *header)
+{
+    if (recover->recovery_point < 0 || recover->given->is_only_copy) {
+        return STATUS_OK; /* the journal could not bring a truncated batch back */
+    }
+    int32_t previous = partition_log_latest_epoch(recover->log);
+    bool is_above = header->base_offset >= recover->recovery_point;
+    if (!is_above && recover->has_true_epochs) {
+        if (!batch_has_epoch(&recover->listed_epochs, header)) {
+            header->leader_epoch = epoch_at(&recover->listed_epochs, header->base_offset);
+        }
+        return STATUS_OK;
+    }
+    bool rebuilds_epochs = !recover->has_true_epochs && recover->given->checksums.length > 0;
+    bool checks_gap =
+        is_above && recover->expected_is_exact && header->base_offset > recover->expected;
+    bool checks_epoch =
+        (is_above || rebuilds_epochs) && !recover->log->content->has_unordered_epochs &&
+        (header->leader_epoch != previous || !batch_has_epoch(&recover->listed_epochs, header));
+    if (!checks_gap && !checks_epoch) {
+        return STATUS_OK;
+    }
+    struct batch_header following;
+    uint64_t position = scan->position;
+    log_scan_skip(scan, header);
+    enum status status = log_scan_header(scan, &following);
+    scan->position = position;
+    if (status == STATUS_IO) {
+        return status;
+    }
+    const struct batch_header *next = status == STATUS_OK ? &following : NULL;
+    if (checks_epoch && !has_valid_epoch(recover, header, next)) {
+        if (is_above) {
+            return STATUS_INVALID;
+        }
+        header->leader_epoch = previous < 0 && next != NULL ? next->leader_epoch : previous;
+    }
+    return !checks_gap || has_valid_gap(recover, segment, header, next) ? STATUS_OK
+                                                                        : STATUS_INVALID;
+}
