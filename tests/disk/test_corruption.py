@@ -11,7 +11,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 from account import log_says
 from client import NONE, batch, wait_for
-from cluster import log_bytes
+from cluster import Cluster, log_bytes
 from journal_dump import FRAME
 from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, flip, frames
 
@@ -207,6 +207,30 @@ def test_a_new_replica_does_not_copy_corruption():
     wait_for(
         "the copy", lambda: log_bytes(data.cluster[3].data_dir, "plain", 0) == data.whole_log, 60
     )
+
+
+@cases.tag("slow")
+def test_an_offline_replica_is_repaired_after_a_reassignment():
+    with Cluster(4, {"checkpoint.interval.ms": 3600000}) as cluster:
+        cluster.create_on("t", [1, 2, 3])
+        cluster.give_lead("t", 0, 1)
+        cluster.produce("t", 0, batch([b"value"]))
+        cluster.restart(1)  # writes its last checkpoint
+        cluster.wait_brokers(4)
+        topics = [{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": [2, 1, 4]}]}]
+        with cluster.connect(2) as client:
+            client.call("AlterPartitionReassignments", 0, timeoutMs=30000, topics=topics)
+        wait_for("the move", lambda: cluster.partition(2, "t", 0)["replicaNodes"] == [2, 1, 4])
+        wait_for("the removal", lambda: not os.path.exists(f"{cluster[3].data_dir}/t-0"))
+        cluster.kill(1)
+        (path,) = files(cluster[1], "t-0", ".log")
+        good = read(path)
+        os.truncate(path, len(good) // 2)
+        cluster.start(1)
+        log_says(cluster[1], "Other nodes have good copies of t-0")
+        cluster.give_lead("t", 0, 1)
+        with cluster.connect(1) as client:
+            assert client.fetch_to_end("t", 0)["records"] == good
 
 
 @cases.tag("slow")

@@ -6,9 +6,11 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/repair/peer_read.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
@@ -45,11 +47,23 @@ static bool is_voter(const struct raft_member *member)
     return (member->flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
 }
 
-static size_t count_voters(const struct group *group)
+/* An offline replica applies no entry, so its own members may be from before a reassignment. */
+static size_t list_voters(const struct group *group, int32_t voters[RAFT_MEMBERS_MAX])
 {
+    const struct partition_group *place = group_place(group);
     size_t count = 0;
+    if (place != NULL && group->storage != STATUS_OK) {
+        int32_t replica_count;
+        const int32_t *replicas = partition_group_original(place, &replica_count);
+        for (; count < (size_t)replica_count && count < RAFT_MEMBERS_MAX; count++) {
+            voters[count] = replicas[count];
+        }
+        return count;
+    }
     for (uint32_t i = 0; i < group->member_count; i++) {
-        count += is_voter(&group->members[i]) ? 1 : 0;
+        if (is_voter(&group->members[i])) {
+            voters[count++] = group->members[i].id;
+        }
     }
     return count;
 }
@@ -63,8 +77,10 @@ static int32_t other_leader(const struct group *group)
 
 bool source_check_is_possible(const struct group *group)
 {
+    int32_t voters[RAFT_MEMBERS_MAX];
     return raft_role(group->raft) != RAFT_LEADER &&
-           (other_leader(group) >= 0 || (count_voters(group) == 2 && group->storage != STATUS_OK));
+           (other_leader(group) >= 0 ||
+            (list_voters(group, voters) == 2 && group->storage != STATUS_OK));
 }
 
 void source_check_cancel(struct source_check *check)
@@ -238,14 +254,14 @@ void source_check_start(struct group *group, bool keeps_logs, struct source_chec
     check->has_leader = leader >= 0;
     check->voters[0] = leader;
     check->voter_count = check->has_leader ? 1 : 0;
-    for (uint32_t i = 0; i < group->member_count && check->voter_count < RAFT_MEMBERS_MAX; i++) {
-        int32_t node = group->members[i].id;
-        if (is_voter(&group->members[i]) && node != broker->node_id && node != leader &&
-            peers_is_alive(broker, node)) {
+    int32_t voters[RAFT_MEMBERS_MAX];
+    size_t voter_count = list_voters(group, voters);
+    for (size_t i = 0; i < voter_count && check->voter_count < RAFT_MEMBERS_MAX; i++) {
+        int32_t node = voters[i];
+        if (node != broker->node_id && node != leader && peers_is_alive(broker, node)) {
             check->voters[check->voter_count++] = node;
         }
     }
-    size_t voter_count = count_voters(group);
     check->missing_count = voter_count > 0 ? (voter_count + 1) / 2 : 1;
     list_logs(check, group, keeps_logs);
     *handle = check;
