@@ -50,3 +50,15 @@ bool lag_has(uint64_t lag, int32_t place)
     assert(place >= 0);
     return place < LAG_REPLICAS && (lag >> place & 1) != 0;
 }
+
+bool lag_half_is_in_sync(uint64_t lag, const struct partition_group *group, int32_t node)
+{
+    int32_t voters;
+    int32_t in_sync = 0;
+    partition_group_original(group, &voters);
+    for (int32_t i = 0; i < group->replica_count; i++) {
+        int32_t replica = group->replicas[i];
+        in_sync += replica != node && !lag_has(lag, i) && partition_group_was_on(group, replica);
+    }
+    return in_sync * 2 >= voters;
+}

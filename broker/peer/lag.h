@@ -27,4 +27,8 @@ uint64_t lag_with(uint64_t lag, int32_t place, bool lags);
 /* Whether the replica at that place of the list lags. */
 bool lag_has(uint64_t lag, int32_t place);
 
+/* Whether at least half of the replicas are in the ISR, not counting `node`. During a reassignment
+ * only the original replicas count, because an election needs their majority until it ends. */
+bool lag_half_is_in_sync(uint64_t lag, const struct partition_group *group, int32_t node);
+
 #endif

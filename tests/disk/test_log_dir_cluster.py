@@ -131,6 +131,34 @@ def test_nothing_is_rebuilt_without_a_majority():
 
 
 @cases.tag("slow")
+def test_nothing_is_rebuilt_while_another_replica_recovers():
+    """Node 2 confirms the leader, but could not elect the next one."""
+    with started() as cluster:
+        rate, value = "follower.replication.throttled.rate", bytes(200000)
+        for topic in ("t", "witness"):
+            create_in_second(cluster, topic, [3, 1, 2])
+        cluster.alter_configs(2, "t", {"follower.replication.throttled.replicas": "*"})
+        for _ in range(30):
+            cluster.produce("t", 0, batch([value]))
+        cluster.restart(3)  # empties its in-memory Raft log, which no throttle limits
+        cluster.give_lead("t", 0, 3)
+        configure(cluster[2], rate, "100000")
+        cluster[2].fault("EIO")
+        cluster.produce("witness", 0, batch([b"after"]))
+        log_says(cluster[2], "Rebuilding the replica of t-0")
+        wait_for("the ISR", lambda: 2 not in cluster.partition(1, "t", 0)["isrNodes"])
+        check_values(cluster, 2, "witness", b"before", b"after")
+        cluster[1].fault("EIO")
+        cluster.produce("witness", 0, batch([b"after"]))
+        wait_places(cluster[1], "witness", {0: cluster[1].data_dir})
+        check_values(cluster, 1, "witness", b"before", b"after")
+        assert places(cluster[1], "t") == {}
+        configure(cluster[2], rate, None)
+        wait_places(cluster[1], "t", {0: cluster[1].data_dir})
+        check_values(cluster, 1, "t", b"before", value)
+
+
+@cases.tag("slow")
 def test_one_of_two_replicas_is_rebuilt_once_its_directory_is_unlisted():
     with started() as cluster:
         create_in_second(cluster, "t", [1, 2])

@@ -121,13 +121,7 @@ static bool others_can_elect(const struct group *group)
     const struct partition_group *place =
         topic_image_group(group->topic, group->partitions[0]->number);
     uint64_t lag = lag_of(directory_lag(broker->directory, group->id), place);
-    int32_t voters;
-    int32_t in_sync = 0;
-    partition_group_original(place, &voters);
-    for (int32_t i = 0; i < place->replica_count; i++) {
-        in_sync += place->replicas[i] != broker->node_id && !lag_has(lag, i) ? 1 : 0;
-    }
-    return in_sync * 2 >= voters;
+    return lag_half_is_in_sync(lag, place, broker->node_id);
 }
 
 static void confirmed(struct peer_call *call, enum status status, struct slice body)

@@ -452,6 +452,17 @@ START_TEST(far_places_never_lag)
 }
 END_TEST
 
+START_TEST(a_new_replica_does_not_count_for_the_original_majority)
+{
+    static const int32_t ids[] = {1, 2, 4, 3, /* originally */ 1, 2, 3, /* reassignment */ 7};
+    const struct partition_group place = {
+        .replicas = ids, .replica_count = 4, .target_count = 3, .original_count = 3};
+    ck_assert(lag_half_is_in_sync(lag_with(0, 2, true), &place, 1));
+    ck_assert(!lag_half_is_in_sync(lag_with(0, 3, true), &place, 1));
+    ck_assert(lag_half_is_in_sync(lag_with(0, 3, true), &place, 3));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("in_sync");
@@ -468,6 +479,7 @@ int main(void)
     tcase_add_test(tests, who_wants_all_copies_waits_for_the_last);
     tcase_add_test(tests, who_waits_for_copies_hears_of_time_and_lost_replicas);
     tcase_add_test(tests, while_voters_change_the_copies_of_both_sets_count);
+    tcase_add_test(tests, a_new_replica_does_not_count_for_the_original_majority);
     tcase_add_test(tests, far_places_never_lag);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
