@@ -618,6 +618,7 @@ void broker_free(struct broker *broker)
 {
     close_acceptors(broker);
     backups_stop(broker);
+    scrubber_stop(broker->scrubber);
     remote_node_stop(broker->remote);
     data_dirs_stop(broker);
     close_shards(broker);

@@ -381,6 +381,13 @@ struct scrubber *scrubber_new(struct broker *broker)
     return scrubber;
 }
 
+void scrubber_stop(struct scrubber *scrubber)
+{
+    for (int i = 0; scrubber != NULL && i < scrubber->broker->shard_count; i++) {
+        shard_timer_stop(&scrubber->shards[i].timer);
+    }
+}
+
 void scrubber_free(struct scrubber *scrubber)
 {
     if (scrubber == NULL) {

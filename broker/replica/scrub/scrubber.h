@@ -26,6 +26,9 @@ struct scrub_status {
 /* After the shards and the data directories are open. */
 struct scrubber *scrubber_new(struct broker *broker);
 
+/* Stops its timers, before the shards are closed. Null is allowed. */
+void scrubber_stop(struct scrubber *scrubber);
+
 /* After the shards are closed. Null is allowed. */
 void scrubber_free(struct scrubber *scrubber);
 
