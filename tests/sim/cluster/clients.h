@@ -164,6 +164,9 @@ void member_next(struct client *client);
 void mover_next(struct client *client);
 void voters_next(struct client *client);
 
+/* Reassigns partition 0 of a topic to random nodes. `done` may be null. */
+void mover_reassign(struct caller *caller, const char *name, answered *done);
+
 /* Groups of members that nobody has joined yet. */
 void members_start(void);
 

@@ -6,6 +6,7 @@
 #include "broker/replica/dirs/dir_move.h"
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"
+#include "tests/sim/cluster/corruption/bit_flips.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -62,7 +63,7 @@ static void disturb(void *context, uint64_t tag)
         return;
     }
     node_enter_place(node->id);
-    if (world_chance(FAILURE_ONCE_IN)) {
+    if (world_chance(FAILURE_ONCE_IN) && (node->has_flipped_bits || bit_flips_are_repaired())) {
         const struct data_dir *dir = &node->broker->dirs[1 + world_random(2)];
         world_say("node %d: %s fails", node->id, dir->path);
         log_writer_fail(dir->writer, STATUS_IO);

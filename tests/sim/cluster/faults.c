@@ -280,6 +280,16 @@ static bool may_lose_disk(void)
     return true;
 }
 
+bool faults_may_lose_data(void)
+{
+    return active && may_lose_disk();
+}
+
+void faults_restart(struct sim_node *node)
+{
+    kill_node(node, world_chance(2));
+}
+
 static void lose_disk(struct sim_node *node)
 {
     if (node->broker == NULL || !may_lose_disk()) {

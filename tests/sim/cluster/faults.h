@@ -5,10 +5,19 @@
 #ifndef OTTLA_TESTS_SIM_CLUSTER_FAULTS_H
 #define OTTLA_TESTS_SIM_CLUSTER_FAULTS_H
 
+#include <stdbool.h>
+
 /* Faults happen from now on. */
 void faults_start(void);
 
 /* No more faults; what is broken is mended: nodes start, the network heals, disks are quick. */
 void faults_stop(void);
+
+/* Whether one node may lose data now, because all others have theirs. */
+bool faults_may_lose_data(void);
+
+/* Kills the node, perhaps with its power, and starts it a while later. */
+struct sim_node;
+void faults_restart(struct sim_node *node);
 
 #endif

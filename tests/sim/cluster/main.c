@@ -12,8 +12,8 @@
  * processors, unless there are few seeds. About every second cluster changes who votes on metadata:
  * the first node begins alone, others come and go, and nodes move. Every fourth of the other ones
  * has a single voter. Even seeds also run exactly-once pipelines (transactions/ledger.h).
- * With --tiers, topics are tiered and backed up to a faulty store (remote/sim_store.h).
- * With --balance, clusters of at least four nodes balance themselves (balance/operator.h).
+ * The seed also chooses the features of `struct features`. --tiers and --balance turn theirs on
+ * for every seed.
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -28,6 +28,9 @@
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/compaction/keyed_writer.h"
+#include "tests/sim/cluster/copies/importer.h"
+#include "tests/sim/cluster/copies/restorer.h"
+#include "tests/sim/cluster/corruption/bit_flips.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/delay/delay_writer.h"
 #include "tests/sim/cluster/faults.h"
@@ -73,12 +76,12 @@ static bool is_whole(void)
     for (int i = 0; i < cluster.count; i++) {
         all_known = all_known && check_is_known(cluster.nodes[i].id, false);
     }
-    return all_known && operator_is_settled() && check_is_whole(false);
+    return all_known && restorer_is_done() && operator_is_settled() && check_is_whole(false);
 }
 
 static bool is_over(void)
 {
-    return clients_are_done() && ledger_is_done() && delay_writers_are_done();
+    return clients_are_done() && ledger_is_done() && delay_writers_are_done() && importer_is_done();
 }
 
 static void require_soon(bool (*holds)(void), void (*tell)(void), const char *what)
@@ -153,6 +156,8 @@ static void finish(void)
     for (int i = 0; i < MODEL_PARTITIONS; i++) {
         model_check_read(i, model_end_offset(i));
     }
+    require_soon(bit_flips_are_repaired, tell_whole, "a corrupt replica is not repaired");
+    require_soon(restorer_is_done, tell_whole, "a restore does not end");
     require_soon(delay_model_is_settled, tell_delayed, "a record that is due is not delivered");
     delay_model_pass_time();
     require_soon(delay_model_is_settled, tell_delayed, "a delayed record is lost");
@@ -163,6 +168,8 @@ static void finish(void)
         fence_one();
     }
     check_replicas();
+    importer_check();
+    restorer_check();
 }
 
 struct outcome {
@@ -184,9 +191,37 @@ static int draw_nodes(void)
     return nodes;
 }
 
+struct features {
+    bool has_tiers;   /* with backups and restores: remote/sim_store.h, copies/restorer.h */
+    bool has_balance; /* balance/operator.h */
+    bool has_imports; /* copies/importer.h */
+    bool has_flips;   /* with scrubs: corruption/bit_flips.h */
+};
+
+static struct features forced;
+
+/* The draws are independent, so all combinations occur. They use a random sequence of their own, so
+ * a new feature changes only the seeds that get it. */
+static struct features draw_features(void)
+{
+    struct features features = forced;
+    world.random = ~world.seed;
+    features.has_tiers |= world_chance(8);
+    features.has_balance |= world_chance(10);
+    features.has_imports |= world_chance(3);
+    features.has_flips |= world_chance(2);
+    world.random = world.seed;
+    world_say("tiers %d, balancing %d, imports %d, flipped bits %d", features.has_tiers,
+              features.has_balance, features.has_imports, features.has_flips);
+    return features;
+}
+
 static struct outcome run(uint64_t seed, bool tell)
 {
     world_start(seed, tell);
+    const struct features features = draw_features();
+    sim_store.is_enabled = features.has_tiers;
+    operator_is_enabled = features.has_balance;
     check_start();
     sim_store_start();
     network_start(node_accept);
@@ -212,7 +247,14 @@ static struct outcome run(uint64_t seed, bool tell)
         keyed_writer_start();
     }
     delay_writers_start();
+    if (features.has_imports) {
+        importer_start();
+    }
+    restorer_start();
     run_for(CALM_MS);
+    if (features.has_flips) {
+        bit_flips_start();
+    }
     if (!world_chance(10)) {
         faults_start();
     }
@@ -221,6 +263,7 @@ static struct outcome run(uint64_t seed, bool tell)
     struct outcome outcome = {world.trace, model_acked_count(), world.now_ns, world.events_run};
     clients_end();
     cluster_end();
+    importer_end();
     sim_store_end();
     network_end();
     world_end();
@@ -281,12 +324,12 @@ static int take_options(int count, char **arguments)
             exit(0);
         }
         if (strcmp(option, "--tiers") == 0) {
-            sim_store.is_enabled = true;
+            forced.has_tiers = true;
             taken++;
             continue;
         }
         if (strcmp(option, "--balance") == 0) {
-            operator_is_enabled = true;
+            forced.has_balance = true;
             taken++;
             continue;
         }

@@ -111,6 +111,31 @@ static void alter(struct client *client, bool cancels)
                ALTER_VERSION, &request, altered);
 }
 
+static void ignore(void *owner, const void *message)
+{
+    (void)owner, (void)message;
+}
+
+void mover_reassign(struct caller *caller, const char *name, answered *done)
+{
+    int32_t replicas[REPLICAS_MOST];
+    int first = client_any_node();
+    for (int i = 0; i < REPLICAS_MOST; i++) {
+        replicas[i] = 1 + (first + i) % cluster.count;
+    }
+    struct alter_partition_reassignments_request_reassignable_partition part = {
+        .replicas = replicas, .replicas_count = REPLICAS_MOST};
+    struct alter_partition_reassignments_request_reassignable_topic topic = {
+        .name = view_text(name), .partitions = &part, .partitions_count = 1};
+    struct alter_partition_reassignments_request request =
+        alter_partition_reassignments_request_default;
+    request.timeout_ms = TIMEOUT_MS;
+    request.topics = &topic;
+    request.topics_count = 1;
+    caller_ask(caller, client_any_node(), API_ALTER_PARTITION_REASSIGNMENTS, ALTER_VERSION,
+               &request, done != NULL ? done : ignore);
+}
+
 /* ---- Leaders and partitions ---------------------------------------------------------------- */
 
 static void elected(void *owner, const void *message)

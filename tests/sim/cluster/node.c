@@ -570,7 +570,7 @@ void node_lose_disk(struct sim_node *node)
 bool node_is_whole(struct sim_node *node)
 {
     struct broker *broker = node->broker;
-    if (broker != NULL && dirs_has_offline(node)) {
+    if (node->has_flipped_bits || (broker != NULL && dirs_has_offline(node))) {
         return false;
     }
     if (!node->lost_disk) {

@@ -1,6 +1,5 @@
-/* With --balance, self-balancing is on, and an operator takes the mover's place: it drains,
- * uncordons, rebalances, pauses, cancels and changes the work topic's replication factor. Without
- * the option none of this draws a random number, so the other seeds keep their course. */
+/* In a run with self-balancing, an operator takes the mover's place: it drains, uncordons,
+ * rebalances, pauses, cancels and changes the work topic's replication factor. */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_BALANCE_OPERATOR_H
 #define OTTLA_TESTS_SIM_CLUSTER_BALANCE_OPERATOR_H
 

@@ -25,6 +25,7 @@
 #include "protocol/crc32c.h"
 #include "protocol/records.h"
 #include "storage/dirs/dir_table.h"
+#include "tests/sim/cluster/checks/check_records.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/node.h"
@@ -104,7 +105,7 @@ void check_end(void)
     check_strays_forget();
     check_steps_forget();
     check_losses_forget();
-    check_compaction_forget();
+    check_records_forget();
     struct term_leader *leader;
     struct term_leader *next_leader;
     HASH_ITER(hh, leaders, leader, next_leader) {
@@ -449,8 +450,8 @@ static void note_batch(const struct partition *partition, struct view batch)
     const struct committed *known = &history->batches[place];
     bool may_be_cleaned = partition->group->log_settings.compact &&
                           claims_is_held(&partition->group->claims, CLAIM_CATCH_UP);
-    if (partition->group->log_settings.compact) {
-        check_compaction_appended(partition, batch, is_new);
+    if (is_new && partition->group->topic != NULL) {
+        log_oracle_add(committed_log(history->key.topic, partition->number), batch);
     }
     world_require(may_be_cleaned || (known->crc == crc && known->length == batch.length),
                   "%s-%d offset %" PRId64 " on node %d differs from what node %d committed",
@@ -738,6 +739,7 @@ static const struct group *group_before(int node, uint64_t id)
 
 void check_replicas(void)
 {
+    check_segment_files();
     check_compaction();
     for (int n = 1; n < cluster.count; n++) {
         const struct sim_node *node = &cluster.nodes[n];

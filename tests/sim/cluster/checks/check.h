@@ -63,11 +63,8 @@ void check_losses_voter(const struct group *group, int32_t voter);
 bool check_losses_ended_here(uint64_t group);
 void check_losses_forget(void);
 
-/* Compacted topics: sees each batch that is appended, and whether it is the first copy; checks that
- * every replica's log is a compaction of what was committed. */
-void check_compaction_appended(const struct partition *partition, struct view batch, bool is_new);
+/* Checks that every replica of a compacted topic is a compaction of what was committed. */
 void check_compaction(void);
-void check_compaction_forget(void);
 
 /* Whether no replica holds a tombstone that was cleaned under delete.retention.ms=0. */
 bool check_compaction_is_purged(void);

@@ -1,60 +1,18 @@
 /* Every replica of every compacted partition, internal ones included, against the history of what
  * was committed (tests/sim/log_oracle.h). */
 #include <inttypes.h>
-#include <stdlib.h>
 
-#include "base/memory.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"
 #include "io/clock.h"
 #include "storage/compaction/log_cleaner.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/checks/check_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/log_oracle.h"
 #include "tests/sim/sim_clock.h"
-
-struct history {
-    struct history *next;
-    uint64_t group;
-    int32_t partition;
-    struct log_oracle oracle;
-};
-
-static struct history *histories;
-
-static struct log_oracle *oracle_of(const struct partition *partition)
-{
-    struct history *history = histories;
-    while (history != NULL &&
-           (history->group != partition->group->id || history->partition != partition->number)) {
-        history = history->next;
-    }
-    if (history == NULL) {
-        history = memory_new(sizeof *history);
-        *history = (struct history){histories, partition->group->id, partition->number};
-        histories = history;
-    }
-    return &history->oracle;
-}
-
-void check_compaction_appended(const struct partition *partition, struct view batch, bool is_new)
-{
-    if (is_new) {
-        log_oracle_add(oracle_of(partition), batch);
-    }
-}
-
-void check_compaction_forget(void)
-{
-    while (histories != NULL) {
-        struct history *next = histories->next;
-        log_oracle_free(&histories->oracle);
-        free(histories);
-        histories = next;
-    }
-}
 
 /* Whether `holds` is true of all replicas of compacted partitions. */
 static bool all_replicas(bool (*holds)(const struct partition *partition))
@@ -79,10 +37,10 @@ static bool is_sound(const struct partition *partition)
 {
     int32_t node = partition->group->shard->broker->node_id;
     node_enter_place(node);
-    const char *why = log_oracle_check(oracle_of(partition), partition->log);
-    why = log_cleaner_failure(partition->log) == STATUS_CORRUPT ? "it cannot be cleaned" : why;
-    world_require(why == NULL, "%s-%d on node %d: %s", topic_log_name(partition->group),
-                  partition->number, node, why);
+    check_log_against(committed_log(topic_log_id(partition->group), partition->number), partition);
+    world_require(log_cleaner_failure(partition->log) != STATUS_CORRUPT,
+                  "%s-%d on node %d cannot be cleaned", topic_log_name(partition->group),
+                  partition->number, node);
     node_leave_place(node);
     return true;
 }

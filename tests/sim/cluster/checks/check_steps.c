@@ -124,7 +124,8 @@ static void check_proposal(const struct group *group, struct view payload)
             end = batch_last_offset(&header) + 1;
         }
     }
-    world_require(offset == end, "group %" PRIu64 ": the leader gives offset %" PRId64
+    bool is_next = payload.data[0] == PAYLOAD_GAP_BATCH ? offset > end : offset == end;
+    world_require(is_next, "group %" PRIu64 ": the leader gives offset %" PRId64
                   " to a batch behind %" PRId64, group->id, offset, end);
 }
 
@@ -345,7 +346,7 @@ void __wrap_partition_append(struct partition *partition, struct append *append)
 void __wrap_partition_append(struct partition *partition, struct append *append)
 {
     assert(append->done != answered || append->is_admitted); /* it had to wait, and is back */
-    if (append->is_client && !append->is_admitted) {
+    if (append->is_client && !append->is_imported && !append->is_admitted) {
         tell_producer = append->done;
         append->done = answered;
     }

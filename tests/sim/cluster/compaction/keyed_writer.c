@@ -2,7 +2,6 @@
  * key that comes back on a replica is still there at the end. Failed requests are not repeated. */
 #include "tests/sim/cluster/compaction/keyed_writer.h"
 
-#include "messages/alter_partition_reassignments.h"
 #include "messages/create_topics.h"
 #include "messages/errors.h"
 #include "messages/produce.h"
@@ -11,9 +10,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
-#define TOPIC "compacted"
-
-enum { CREATE_VERSION = 5, PRODUCE_VERSION = 9, ALTER_VERSION = 1 };
+enum { CREATE_VERSION = 5, PRODUCE_VERSION = 9 };
 enum { TIMEOUT_MS = 1000, PACE_MS = 150, LIVE_KEYS = 24 };
 
 static struct {
@@ -52,7 +49,7 @@ static void create(void)
     };
     struct create_topics_request_creatable_topic topic =
         create_topics_request_creatable_topic_default;
-    topic.name = VIEW_LITERAL(TOPIC);
+    topic.name = VIEW_LITERAL(KEYED_TOPIC);
     topic.num_partitions = 1;
     topic.replication_factor = REPLICAS_MOST;
     topic.configs = configs;
@@ -70,26 +67,6 @@ static void reassigned(void *owner, const void *message)
     (void)owner;
     (void)message;
     later();
-}
-
-static void reassign(void)
-{
-    int32_t replicas[REPLICAS_MOST];
-    int first = client_any_node();
-    for (int i = 0; i < REPLICAS_MOST; i++) {
-        replicas[i] = 1 + (first + i) % cluster.count;
-    }
-    struct alter_partition_reassignments_request_reassignable_partition part = {
-        .replicas = replicas, .replicas_count = REPLICAS_MOST};
-    struct alter_partition_reassignments_request_reassignable_topic topic = {
-        .name = VIEW_LITERAL(TOPIC), .partitions = &part, .partitions_count = 1};
-    struct alter_partition_reassignments_request request =
-        alter_partition_reassignments_request_default;
-    request.timeout_ms = TIMEOUT_MS;
-    request.topics = &topic;
-    request.topics_count = 1;
-    caller_ask(&writer.caller, client_any_node(), API_ALTER_PARTITION_REASSIGNMENTS, ALTER_VERSION,
-               &request, reassigned);
 }
 
 static void produced(void *owner, const void *message)
@@ -128,7 +105,7 @@ static void produce(void)
         produce_request_partition_produce_data_default;
     part.records.bytes = buffer_view(&bytes);
     struct produce_request_topic_produce_data topic = {
-        .name = VIEW_LITERAL(TOPIC), .partition_data = &part, .partition_data_count = 1};
+        .name = VIEW_LITERAL(KEYED_TOPIC), .partition_data = &part, .partition_data_count = 1};
     struct produce_request request = {.transactional_id = VIEW_NULL,
                                       .acks = -1,
                                       .timeout_ms = TIMEOUT_MS,
@@ -148,7 +125,7 @@ static void next(void *context, uint64_t tag)
     if (!writer.has_topic) {
         create();
     } else if (cluster.count > REPLICAS_MOST && world_chance(40)) {
-        reassign();
+        mover_reassign(&writer.caller, KEYED_TOPIC, reassigned);
     } else {
         produce();
     }

@@ -13,6 +13,7 @@
 #include "storage/log_content.h"
 #include "storage/remote/local_tier.h"
 #include "storage/remote/partition_manifest.h"
+#include "tests/sim/cluster/checks/check_records.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/world.h"
@@ -61,6 +62,15 @@ static struct sim_object *require_object(const char *folder, const struct remote
     return object;
 }
 
+/* An imported log has offsets without a batch. */
+static bool has_batch_between(const struct committed *known, int64_t from, int64_t to)
+{
+    struct view history = buffer_view(&committed_log(known->topic_id, known->partition)->batches);
+    struct batch_header header;
+    return from < to && batch_read_header(take_batch_from(&history, from), &header) == STATUS_OK &&
+           header.base_offset < to;
+}
+
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 enum status __real_tier_log_appended(struct tier_log *tiers, struct view batch);
 enum status __wrap_tier_log_appended(struct tier_log *tiers, struct view batch);
@@ -85,7 +95,9 @@ enum status __wrap_tier_log_appended(struct tier_log *tiers, struct view batch)
     if (record.offset == known->next_record) {
         int64_t end = known->list.count > 0 ? segment_list_end(&known->list, INT64_MAX)
                                             : known->list.start_offset;
-        world_require(decoded.type != TIER_ADD || decoded.segment.base_offset <= end,
+        end = decoded.start_offset > end ? decoded.start_offset : end;
+        world_require(decoded.type != TIER_ADD ||
+                          !has_batch_between(known, end, decoded.segment.base_offset),
                       "%s-%d: the remote segments have a gap at offset %" PRId64,
                       topic_log_name(tiers->owner->group), known->partition, end);
         if (decoded.type == TIER_ADD && tiers->owner->group->shard->broker->remote->has_folder) {
@@ -101,9 +113,10 @@ void __wrap_local_tier_trim(struct partition_log *log, struct segment_limit rete
                             int64_t uploaded, int64_t now_ms)
 {
     const struct segment_list *list = &committed_of(log)->list;
+    int64_t start_before = log->start_offset;
     __real_local_tier_trim(log, retention, uploaded, now_ms);
     world_require(log->start_offset <= segment_list_end(list, INT64_MAX) ||
-                      log->start_offset <= list->start_offset,
+                      log->start_offset <= list->start_offset || log->start_offset == start_before,
                   "%s-%d: local data below offset %" PRId64 " is deleted before its upload",
                   log->identity.topic, log->identity.partition, log->start_offset);
 }

@@ -1,4 +1,4 @@
-/* The remote store of a run with --tiers: objects in memory, slow jobs, outages, and writes that
+/* The remote store of a run with tiers: objects in memory, slow jobs, outages, and writes that
  * take effect though they fail. Topics are tiered, and backups run on a schedule. */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_REMOTE_SIM_STORE_H
 #define OTTLA_TESTS_SIM_CLUSTER_REMOTE_SIM_STORE_H

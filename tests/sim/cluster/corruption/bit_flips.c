@@ -1,0 +1,148 @@
+/* Chooses the bits and drives the scrubber. A flip is found by whichever comes first: a client, a
+ * catch-up, the cleaner, an upload, a directory move, a restart or the scrub. */
+#include "tests/sim/cluster/corruption/bit_flips.h"
+
+#include <inttypes.h>
+
+#include "broker/replica/repair/repair.h"
+#include "broker/replica/replicas.h"
+#include "broker/replica/scrub/scrubber.h"
+#include "storage/log_content.h"
+#include "storage/verify/segment_check.h"
+#include "tests/sim/cluster/checks/check_records.h"
+#include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/world.h"
+#include "tests/sim/sim_file.h"
+
+enum { PACE_MS = 1500, MAX_LATENT_MS = 3000, POLL_MS = 300, MIN_VOTERS = 3 };
+
+static struct sim_node *victim;
+
+bool bit_flips_are_repaired(void)
+{
+    bool are_repaired = true;
+    for (int i = 0; i < cluster.count; i++) {
+        are_repaired &= !cluster.nodes[i].has_flipped_bits;
+    }
+    return are_repaired;
+}
+
+static bool has_other_copies(const struct group *group)
+{
+    int voters = 0;
+    for (uint32_t i = 0; i < group->member_count; i++) {
+        voters += (group->members[i].flags & RAFT_VOTER) != 0;
+    }
+    return voters >= MIN_VOTERS;
+}
+
+/* No checksum covers a base offset, so it can move unnoticed within a gap (docs/internals/
+ * storage.md, "Verification"). Only its last byte can move it by so little. */
+static bool may_move_within_gap(const char *path, uint64_t position)
+{
+    struct buffer file = {0};
+    struct view batch;
+    struct batch_header header;
+    bool may_move = true;
+    struct view rest =
+        file_read_whole(path, INT32_MAX, &file) == STATUS_OK ? buffer_view(&file) : VIEW_EMPTY;
+    while (batch_next(&rest, &batch, &header) == STATUS_OK) {
+        uint64_t start = (uint64_t)(batch.data - file.data);
+        if (position < start + batch.length) {
+            may_move = position == start + sizeof header.base_offset - 1;
+            break;
+        }
+    }
+    buffer_free(&file);
+    return may_move;
+}
+
+static void flip_in(const struct partition *partition)
+{
+    const struct partition_log *log = partition->log;
+    size_t count = partition_log_segment_count(log);
+    bool is_moving = claims_is_held(&partition->group->claims, CLAIM_STABLE);
+    if (node_current() != victim || count == 0 || !has_other_copies(partition->group) ||
+        !(is_moving || world_chance(3))) {
+        return;
+    }
+    struct log_segment *segment = log->content->segments[world_random(count)];
+    char path[FILE_PATH_MAX];
+    if (segment->synced_bytes == 0) {
+        return;
+    }
+    uint64_t position = world_random(segment->synced_bytes);
+    unsigned bit = (unsigned)world_random(8);
+    log_content_path(log, segment->base_offset, LOG_FILE_LOG, path);
+    if ((log_may_have_gaps(log) && may_move_within_gap(path, position)) ||
+        !sim_disk_flip(path, position, bit)) {
+        return;
+    }
+    world_say("node %d: bit %u of byte %" PRIu64 " flips in %s", victim->id, bit, position, path);
+    /* The simulated disk evicts no page. This is what a read does when it finds one missing. */
+    segment_forget_verified(segment);
+    victim->has_flipped_bits = true;
+}
+
+static bool is_serving(const struct sim_node *node)
+{
+    return node->broker != NULL && !node->is_paused && node->broker->serving;
+}
+
+static bool is_repairing(const struct broker *broker)
+{
+    size_t count = (size_t)broker->groups_catching_up;
+    for (int i = 0; i < broker->shard_count; i++) {
+        count += repair_count(broker->shards[i].replicas);
+    }
+    return count > 0;
+}
+
+static void flip(void *context, uint64_t tag);
+
+/* `life` is that of the process which got the last scrub request, or 0. */
+static void scrub(void *context, uint64_t life)
+{
+    if (is_serving(victim) && !is_repairing(victim->broker)) {
+        node_enter_place(victim->id);
+        struct scrub_status status = scrubber_status(victim->broker->scrubber);
+        if (life == victim->life && !status.is_running &&
+            status.pass.corrupt_ranges + status.pass.errors == 0) {
+            world_say("node %d: a scrub finds no corruption", victim->id);
+            victim->has_flipped_bits = false;
+        } else if (!status.is_running) {
+            scrubber_start(victim->broker->scrubber,
+                           victim->broker->remote != NULL && world_chance(8));
+            life = victim->life;
+        }
+        node_leave_place(victim->id);
+    }
+    world_after((uint64_t)POLL_MS * MS_NS, victim->has_flipped_bits ? scrub : flip, context, life);
+}
+
+static void flip(void *context, uint64_t tag)
+{
+    (void)tag;
+    if (clients_are_stopping()) {
+        return;
+    }
+    victim = node_find(client_any_node());
+    if (is_serving(victim) && faults_may_lose_data()) {
+        each_replica_log(flip_in);
+    }
+    if (!victim->has_flipped_bits) {
+        world_after(world_random(PACE_MS) * MS_NS, flip, context, 0);
+        return;
+    }
+    if (world_chance(4)) {
+        faults_restart(victim);
+    }
+    world_after(world_random(MAX_LATENT_MS) * MS_NS, scrub, context, 0);
+}
+
+void bit_flips_start(void)
+{
+    flip(NULL, 0);
+}
