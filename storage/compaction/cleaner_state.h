@@ -9,6 +9,7 @@
 
 #define PURGE_OFFSET_NAME "purge-offset"
 
+struct batch_place;
 struct cleaning;
 struct log_shard;
 struct partition_log;
@@ -19,6 +20,7 @@ struct cleaner_state {
     int64_t saved_allowed_offset;
     int64_t wanted_offset;
     struct cleaning *cleaning; /* in progress, or null */
+    int64_t first_offset;      /* where the latest cleaning started to read */
     enum status failure;
     uint64_t backoff_ms;
     uint64_t retry_ms; /* monotonic; no cleaning starts before it */
@@ -26,6 +28,10 @@ struct cleaner_state {
 
 /* The state of a log that has content; created at the first call. */
 struct cleaner_state *cleaner_state_of(struct partition_log *log);
+
+/* Where a cleaning starts to read the first segment: after its corrupt ranges below the log start
+ * offset, which nothing repairs. */
+struct batch_place cleaner_state_first_place(const struct partition_log *log);
 
 /* Reads the log's cleaner checkpoint. STATUS_CORRUPT: the file is unusable and counts as absent. */
 MUST_USE enum status cleaner_state_load(struct partition_log *log);

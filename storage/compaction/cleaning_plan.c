@@ -10,6 +10,7 @@
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_content.h"
 #include "storage/bypass/log_place.h"
+#include "storage/verify/segment_check.h"
 
 enum { CHECKPOINT_MAX_BYTES = 64 * 1024 };
 
@@ -164,11 +165,28 @@ static struct extent measure(const struct partition_log *log, int64_t now_ms)
     return extent;
 }
 
+struct batch_place cleaner_state_first_place(const struct partition_log *log)
+{
+    const struct log_segment *segment = log->content->segments[0];
+    struct batch_place place = {0, segment->base_offset};
+    for (size_t i = 0; segment->check != NULL && i < segment->check->corrupt_count; i++) {
+        const struct log_corruption *range = &segment->check->corrupt[i];
+        if (range->next_offset <= log->start_offset) {
+            place = (struct batch_place){range->position + range->length_bytes, range->next_offset};
+        }
+    }
+    return place;
+}
+
 struct cleaning_plan log_cleaner_plan(struct partition_log *log, int64_t now_ms)
 {
     struct cleaning_plan plan = {0};
     struct log_content *content = log->content;
     const struct cleaner_state *state = state_of(log);
+    if (state->failure == STATUS_CORRUPT && partition_log_segment_count(log) > 0 &&
+        cleaner_state_first_place(log).offset > state->first_offset) {
+        cleaner_state_of(log)->failure = STATUS_OK; /* the corrupt batch may be deleted now */
+    }
     if (content == NULL || content->segment_count == 0 || !log->settings->compact ||
         log->status != STATUS_OK || state->cleaning != NULL || log_place_exists(log, 0) ||
         (state->failure != STATUS_OK && clock_monotonic_ms() < state->retry_ms)) {

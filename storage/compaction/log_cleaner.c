@@ -21,6 +21,7 @@
 #include "storage/compaction/log_rewrite.h"
 #include "storage/log_content.h"
 #include "storage/verify/log_repair.h"
+#include "storage/verify/segment_check.h"
 
 enum { FIRST_RETRY_MS = 1000, MAX_RETRY_MS = 60000, THROTTLE_BURST_MS = 250 };
 
@@ -304,6 +305,9 @@ static void flushed(void *context, enum status status, int64_t synced_offset)
         cleaning->segments[i] = (struct source_segment){segment->base_offset, segment->size_bytes,
                                                         segment->aborted.written_bytes};
     }
+    struct batch_place first = cleaner_state_first_place(cleaning->log);
+    content->cleaner->first_offset = first.offset;
+    rewrite->first_position = first.position;
     rewrite->aborted = (struct aborted_window){.directory = cleaning->directory,
                                                .segments = cleaning->segments,
                                                .segment_count = content->segment_count};

@@ -34,7 +34,8 @@ static enum status read_batch(struct log_rewrite *rewrite, struct batch_header *
         if (opened != STATUS_OK) {
             return opened == STATUS_NOT_FOUND ? STATUS_CORRUPT : opened;
         }
-        log_scan_start(&rewrite->scan, rewrite->file, 0, source->size_bytes);
+        log_scan_start(&rewrite->scan, rewrite->file,
+                       rewrite->number == 0 ? rewrite->first_position : 0, source->size_bytes);
         log_scan_reserve(&rewrite->scan, rewrite->step_bytes);
         rewrite->next_offset = source->base_offset;
     }

@@ -28,6 +28,7 @@ struct log_rewrite {
     struct aborted_window aborted;
     struct cleaned_segment output;
     struct buffer producers; /* struct producer_info, by producer id */
+    uint64_t first_position; /* the first segment's bytes before it are dropped */
     size_t step_bytes;
     uint64_t max_segment_bytes;
     uint64_t max_index_bytes;

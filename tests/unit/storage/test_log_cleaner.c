@@ -330,6 +330,22 @@ START_TEST(horizons_expire_in_time)
 }
 END_TEST
 
+/* No replica repairs a deleted record. The new log start is in its segment, or in the next. */
+START_TEST(corruption_below_the_log_start_does_not_stop_the_cleaner)
+{
+    put(31, 3);
+    ck_assert(sim_disk_flip("/data/t-0/00000000000000000000.log", 150, 0));
+    ck_assert(clean());
+    ck_assert_int_eq(result.status, STATUS_CORRUPT);
+    ck_assert_int_eq(partition_log_delete_records(f.log, 1), STATUS_OK);
+    ck_assert(!clean());
+    ck_assert_int_eq(partition_log_delete_records(f.log, _i == 0 ? 2 : 12), STATUS_OK);
+    ck_assert(clean());
+    ck_assert_int_eq(result.status, STATUS_OK);
+    ck_assert_uint_eq(batch_count(), 4);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("log_cleaner");
@@ -350,6 +366,7 @@ int main(void)
     tcase_add_test(tests, a_full_disk_fails_the_cleaning_but_not_the_log);
     tcase_add_test(tests, more_keys_than_the_map_holds_take_several_passes);
     tcase_add_test(tests, a_lookup_by_time_skips_removed_records);
+    tcase_add_loop_test(tests, corruption_below_the_log_start_does_not_stop_the_cleaner, 0, 2);
     tcase_add_loop_test(tests, horizons_expire_in_time, 0, 5);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
