@@ -221,6 +221,7 @@ static void tick_group(struct group *group, uint64_t now_ms)
     }
     proposals_expire(group, now_ms);
     check_disk(group, now_ms);
+    group_loss_tick(group, now_ms);
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TICK, .hold = elections_hold(group)});
     in_sync_tick(group, now_ms);
 }

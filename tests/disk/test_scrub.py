@@ -56,6 +56,22 @@ def fill(cluster, topic, sizes):
     return total
 
 
+@cases.tag("slow")
+def test_a_discarded_replica_wakes_its_quiesced_leader():
+    with new_cluster(3) as cluster:
+        fill(cluster, "t", [100] * 3)
+        cluster.give_lead("t", 0, 2)
+        data_dir = cluster[1].data_dir
+        good = log_bytes(data_dir, "t", 0)
+        (path,) = files(cluster[1], "t-0", ".log")
+        os.link(path, f"{data_dir}/link")  # rules out a repair in place
+        flip(path, 100)
+        until("quiescence", lambda: metric(cluster, "ottla_raft_quiesced_groups") == 3)
+        scrub(cluster, "start")
+        wait_log(cluster[1], "No local data for t-0")
+        until("the copy", lambda: log_bytes(data_dir, "t", 0) == good)
+
+
 def test_every_corrupt_batch_is_found():
     chance = random.Random(OPTIONS.seed)
     with new_cluster(1) as cluster:

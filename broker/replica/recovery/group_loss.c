@@ -20,6 +20,7 @@
 #include "broker/replica/group_members.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/replicas.h"
+#include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -34,6 +35,7 @@ enum { ASK_MS = 1000, ANSWER_BYTES = 4096 };
 struct group_loss {
     struct group *group;
     struct peer_call call;
+    uint64_t next_ask_ms;        /* of group_loss_tick; 0 before the first tick */
     bool is_asking;
     bool is_marked;              /* in the journal, on the disk */
     bool lacks_checkpoint;       /* one that can be used is written first: with the broken one the
@@ -316,6 +318,27 @@ static void ask(struct group_loss *loss, int32_t leader)
     buffer_free(&body);
 }
 
+static bool may_ask(const struct group_loss *loss)
+{
+    return loss->is_marked && !loss->lacks_checkpoint && !loss->is_asking;
+}
+
+void group_loss_tick(struct group *group, uint64_t now_ms)
+{
+    struct group_loss *loss = group->loss;
+    if (loss == NULL || loss->term > 0 || now_ms < loss->next_ask_ms) {
+        return;
+    }
+    const struct broker *broker = group->shard->broker;
+    int32_t leader = directory_get(broker->directory, group->id).leader;
+    bool has_waited = loss->next_ask_ms > 0;
+    loss->next_ask_ms = now_ms + ASK_MS;
+    if (has_waited && may_ask(loss) && group->topic != NULL && group->storage == STATUS_OK &&
+        leader >= 0 && leader != broker->node_id && peers_is_alive(broker, leader)) {
+        ask(loss, leader);
+    }
+}
+
 static bool is_leaders(const struct raft_message *message)
 {
     return message->kind == RAFT_APPEND || message->kind == RAFT_HEARTBEAT;
@@ -333,8 +356,7 @@ bool group_loss_lets_pass(struct group *group, const struct raft_message *messag
     bool is_untold = group->catch_up_to == UINT64_MAX;
     assert(loss == NULL || loss->group == group);
     if (loss != NULL && !planted(PLANT_LEADER_BELIEVED)) {
-        bool may_ask = loss->is_marked && !loss->lacks_checkpoint && !loss->is_asking;
-        if (message->term > loss->term && may_ask && is_leaders(message)) {
+        if (message->term > loss->term && may_ask(loss) && is_leaders(message)) {
             ask(loss, message->from);
         }
         return asks_for_vote(message) || group_loss_lets_lead(group, message->term);

@@ -56,6 +56,10 @@ void group_loss_checkpointed(struct group *group);
 /* What the journal keeps of it with a vote. */
 void group_loss_fill(struct group *group, struct journal_record *vote);
 
+/* A quiesced leader sends nothing, and does not notice a replica that was discarded on a running
+ * node. A recovering replica that has confirmed no leader therefore asks the known one. */
+void group_loss_tick(struct group *group, uint64_t now_ms);
+
 /* Whether a message may be stepped. The first one of a leader in each term makes the group ask
  * whether it leads, and how far there is to go. */
 bool group_loss_lets_pass(struct group *group, const struct raft_message *message);
