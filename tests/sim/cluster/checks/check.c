@@ -665,12 +665,21 @@ struct epoch_list {
     size_t count;
 };
 
-/* Without those that ended where the log begins or before: when they go differs. */
-static struct epoch_list epochs_of(const struct partition_log *log)
+/* Without the epochs whose batches are all deleted, which a replica may or may not know. */
+static struct epoch_list epochs_of(const struct partition *partition)
 {
+    const struct partition_log *log = partition->log;
+    struct view history =
+        buffer_view(&committed_log(topic_log_id(partition->group), partition->number)->batches);
+    struct batch_header first;
+    int64_t start = partition_log_start(log);
+    if (batch_read_header(take_batch_from(&history, start), &first) == STATUS_OK) {
+        start = first.base_offset > start ? first.base_offset : start;
+    }
     struct epoch_list list;
     list.epochs = partition_log_epochs(log, &list.count);
-    while (list.count > 1 && list.epochs[1].start_offset <= partition_log_start(log)) {
+    list.count = start < partition_log_end(log) ? list.count : 0;
+    while (list.count > 1 && list.epochs[1].start_offset <= start) {
         list.epochs++;
         list.count--;
     }
@@ -714,7 +723,7 @@ static void compare_logs(const struct partition *a, const struct partition *b)
     if (a->group->log_settings.compact) {
         return; /* a copy of a compacted log lacks the batches with which some epochs began */
     }
-    struct epoch_list lists[2] = {epochs_of(a->log), epochs_of(b->log)};
+    struct epoch_list lists[2] = {epochs_of(a), epochs_of(b)};
     bool same = lists[0].count == lists[1].count;
     for (size_t i = 0; same && i < lists[0].count; i++) {
         same = lists[0].epochs[i].epoch == lists[1].epochs[i].epoch &&

@@ -106,26 +106,33 @@ static struct view skip_deleted(struct view bytes, int64_t start_offset, bool ha
     return bytes;
 }
 
+/* During the cleaner's swap, the segment's name still belongs to the old file. */
+static bool read_segment(struct partition_log *log, struct log_segment *segment, struct buffer *out)
+{
+    struct file *file;
+    size_t got = 0;
+    uint8_t *bytes = buffer_extend(out, segment->written_bytes);
+    return log_segment_file(log, segment, &file) == STATUS_OK &&
+           file_read(file, 0, bytes, out->length, &got) == STATUS_OK && got == out->length;
+}
+
 static void check_files_of(const struct partition *partition)
 {
-    const struct partition_log *log = partition->log;
+    struct partition_log *log = partition->log;
     const struct group *group = partition->group;
     bool is_exact = group->topic != NULL && !group->log_settings.compact;
     struct view history =
         buffer_view(&committed_log(topic_log_id(group), partition->number)->batches);
     for (size_t i = 0; i < partition_log_segment_count(log); i++) {
-        const struct log_segment *segment = log->content->segments[i];
+        struct log_segment *segment = log->content->segments[i];
         char path[FILE_PATH_MAX];
         struct buffer file = {0};
         if (segment->written_bytes == 0 || i < log_segment_at(log->content, log->start_offset)) {
             continue;
         }
         log_content_path(log, segment->base_offset, LOG_FILE_LOG, path);
-        world_require(file_read_whole(path, INT32_MAX, &file) == STATUS_OK, "node %d lacks %s",
+        world_require(read_segment(log, segment, &file), "node %d: %s is missing or short",
                       node_current()->id, path);
-        world_require(file.length >= segment->written_bytes || !is_exact, "node %d: %s is short",
-                      node_current()->id, path);
-        file.length = file.length < segment->written_bytes ? file.length : segment->written_bytes;
         struct view rest = buffer_view(&file);
         if (segment->base_offset < log->start_offset) {
             rest = skip_deleted(rest, log->start_offset, log_may_have_gaps(log));

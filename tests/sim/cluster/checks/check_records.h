@@ -17,7 +17,7 @@ void each_replica_log(void (*visit)(const struct partition *partition));
 /* Requires log_oracle_check to pass, in the context of the log's node. */
 void check_log_against(struct log_oracle *oracle, const struct partition *partition);
 
-/* Reads all segment files without the broker. Each batch must be valid, and a log that is not
+/* Reads the raw bytes of all segment files. Each batch must be valid, and a log that is not
  * compacted must have exactly the committed bytes. */
 void check_segment_files(void);
 
