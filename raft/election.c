@@ -51,6 +51,7 @@ void raft_become_follower(struct raft *raft, uint64_t term, int32_t leader)
     }
     raft->role = RAFT_FOLLOWER;
     raft->leader = leader;
+    raft->min_term = leader == RAFT_NO_NODE ? raft->min_term : 0;
     /* What is committed is in every later leader's log (§3.6.1); of the rest nothing is known. */
     raft->matched = planted(PLANT_MATCH_KEPT) ? raft->matched : raft->commit;
     raft->acked = 0;
@@ -112,12 +113,29 @@ static void count_ballots(struct raft *raft)
         if (raft->role == RAFT_PRE_CANDIDATE) {
             raft_campaign(raft, false);
         } else {
+            raft->min_term = 0;
             raft_begin_leading(raft);
         }
     } else if (raft_has_quorum(raft, said_no, 0)) {
         raft_reason(raft, "a majority refused");
         raft_become_follower(raft, raft->term, RAFT_NO_NODE);
     }
+}
+
+static uint32_t count_voters(const struct raft *raft, uint8_t flags)
+{
+    uint32_t voters = 0;
+    for (uint32_t i = 0; i < raft->active.count; i++) {
+        voters += (raft->active.members[i].flags & flags) != 0 ? 1 : 0;
+    }
+    return voters;
+}
+
+/* With fewer than three voters, all take part in an election, so none can know a later term. */
+static uint64_t election_term(const struct raft *raft)
+{
+    bool skips = raft->min_term > raft->term && count_voters(raft, RAFT_VOTER | RAFT_OLD_VOTER) > 2;
+    return skips ? raft->min_term : raft->term + 1;
 }
 
 void raft_campaign(struct raft *raft, bool ask_first)
@@ -138,7 +156,7 @@ void raft_campaign(struct raft *raft, bool ask_first)
         count_ballots(raft);
         return;
     }
-    raft->term++;
+    raft->term = election_term(raft);
     raft->voted_for = raft->id;
     raft_emit_save(raft);
     raft_emit_role(raft);
@@ -174,10 +192,7 @@ static uint32_t rank_without(const struct raft *raft, int32_t lost)
 /* Whether a majority takes every voter that is left when one is lost. */
 static bool needs_all_others(const struct raft *raft)
 {
-    uint32_t voters = 0;
-    for (uint32_t i = 0; i < raft->active.count; i++) {
-        voters += (raft->active.members[i].flags & RAFT_VOTER) != 0 ? 1 : 0;
-    }
+    uint32_t voters = count_voters(raft, RAFT_VOTER);
     return voters / 2 + 1 == voters - 1;
 }
 
@@ -338,6 +353,7 @@ void raft_handle_vote_request(struct raft *raft, const struct raft_message *mess
         reply->accepted = true;
         reply->forgot = raft->forgot;
         reply->term = message->term;
+        reply->hint_index = raft->min_term;
     } else {
         vote(raft, message->from);
     }
@@ -354,6 +370,9 @@ void raft_handle_vote_reply(struct raft *raft, const struct raft_message *messag
     struct raft_peer *peer = raft_find_peer(raft, message->from);
     if (peer == NULL) {
         return;
+    }
+    if (pre && message->hint_index > raft->min_term && message->hint_index <= RAFT_MIN_TERM_MAX) {
+        raft->min_term = (uint32_t)message->hint_index;
     }
     if (peer->ballot == RAFT_BALLOT_OPEN) {
         peer->ballot = !message->accepted ? RAFT_BALLOT_NO

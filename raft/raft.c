@@ -59,6 +59,7 @@ struct raft *raft_create(const struct raft_config *config)
     raft->transfer_to = RAFT_NO_NODE;
     raft->withdrawn = config->withdrawn;
     raft->forgot = config->forgot;
+    raft->min_term = config->min_term <= RAFT_MIN_TERM_MAX ? (uint32_t)config->min_term : 0;
     raft->told_leader = RAFT_NO_NODE;
     return raft;
 }

@@ -31,6 +31,8 @@ struct raft;
 #define RAFT_NO_NODE (-1)
 /* Members of one group, learners included. */
 #define RAFT_MEMBERS_MAX 1024
+/* A higher min_term is ignored: a term must stay a 32-bit leader epoch. */
+#define RAFT_MIN_TERM_MAX 2000000000u
 
 /* ---- Entries ------------------------------------------------------------------------------- */
 
@@ -76,7 +78,8 @@ MUST_USE enum status raft_members_decode(struct view payload, struct raft_member
 
 enum raft_message_kind {
     RAFT_PRE_VOTE = 1,    /* term = the one that would be asked for; index, log_term = last entry */
-    RAFT_PRE_VOTE_REPLY,  /* accepted; term = the asked term if accepted, else the answerer's */
+    RAFT_PRE_VOTE_REPLY,  /* accepted; term = the asked term if accepted, else the answerer's;
+                           * hint_index = its min_term */
     RAFT_VOTE,            /* index, log_term = last entry; transfer: sent by order of the leader */
     RAFT_VOTE_REPLY,      /* accepted */
     RAFT_APPEND,          /* index, log_term = entry before the first; commit; entries or none */
@@ -312,6 +315,9 @@ struct raft_config {
     const struct raft_member *members; /* as of start_index (from the checkpoint or the creation) */
     size_t member_count;
     uint64_t members_index; /* of the entry that made them; 0 = given at creation */
+    uint64_t min_term;      /* the stored term may be an old copy: until the node knows a leader,
+                             * an election with its pre-vote among three or more voters skips to
+                             * this term; 0 = none */
     bool withdrawn;         /* as after WITHDRAW */
     bool forgot;            /* it lost votes that it gave or entries that it acknowledged; until
                              * REJOIN it does not campaign, and of its votes one counts among an

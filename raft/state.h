@@ -90,6 +90,7 @@ struct raft {
     uint32_t read_capacity;
     int32_t transfer_to;
     uint32_t transfer_elapsed;
+    uint32_t min_term; /* raft_config; also that of the voters that granted a pre-vote */
 
     uint8_t role; /* enum raft_role */
     bool stale_tail; /* recovery: what follows start_index in the journal belongs to another log */

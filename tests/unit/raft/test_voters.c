@@ -344,6 +344,36 @@ START_TEST(the_next_in_line_does_not_wait_for_one_that_cannot_win)
 }
 END_TEST
 
+static const struct {
+    size_t voters;
+    uint64_t own, granted; /* the min_term of this node, and of the other voter */
+    bool knew_leader;
+    uint64_t term;
+} min_terms[] = {
+    {3, 500, 0, false, 500}, {3, 0, 700, true, 700}, {3, 500, 0, true, 2}, {2, 500, 700, false, 2},
+    {3, RAFT_MIN_TERM_MAX + 1, UINT64_MAX, false, 2},
+};
+
+START_TEST(an_election_after_a_start_skips_to_the_min_term)
+{
+    const struct raft_member members[] = {{1, RAFT_VOTER}, {2, RAFT_VOTER}, {3, RAFT_VOTER}};
+    struct raft_config config = node_config(members, min_terms[_i].voters);
+    struct node node;
+    config.term = 1;
+    config.min_term = min_terms[_i].own;
+    node_open(&node, &config);
+    node_start(&node);
+    if (min_terms[_i].knew_leader) {
+        node_message(&node, (struct raft_message){.kind = RAFT_HEARTBEAT, .from = 3, .term = 1});
+    }
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_CAMPAIGN});
+    node_message(&node, (struct raft_message){.kind = RAFT_PRE_VOTE_REPLY, .from = 2, .term = 2,
+        .accepted = true, .hint_index = min_terms[_i].granted});
+    ck_assert_uint_eq(raft_term(node.raft), min_terms[_i].term);
+    node_close(&node);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("voters");
@@ -360,6 +390,8 @@ int main(void)
     tcase_add_test(tests, a_learner_counts_when_it_is_promoted);
     tcase_add_loop_test(tests, the_next_in_line_does_not_wait_for_one_that_cannot_win, 0,
                         sizeof successions / sizeof *successions);
+    tcase_add_loop_test(tests, an_election_after_a_start_skips_to_the_min_term, 0,
+                        sizeof min_terms / sizeof *min_terms);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
