@@ -20,6 +20,14 @@ enum { METADATA_DIR = 0 };
 /* In log.dirs. */
 enum { DATA_DIRS_MAX = 64 };
 
+/* The diverged replicas that a directory keeps (replica/divergence/aside.h). */
+struct diverged_copies {
+    atomic_int copies;
+    uint64_t count_ms; /* when to count them next; this and the rest are shard 0's */
+    bool is_counted;
+    bool is_counting;
+};
+
 struct data_dir {
     struct broker *broker;
     int index; /* in the node's `dirs` */
@@ -38,6 +46,7 @@ struct data_dir {
     atomic_int detached_shards;
     struct log_writer *writer;
     struct write_pacer pacer;
+    struct diverged_copies diverged;
     _Atomic uint64_t mean_backlog_bytes; /* replica/bypass/run_queue.h */
     struct boot *boot;                   /* the journal's records at startup */
 };
@@ -46,6 +55,16 @@ struct data_dir {
 static inline bool data_dir_is_offline(const struct data_dir *dir)
 {
     return atomic_load(&dir->failure) != STATUS_OK;
+}
+
+/* The number of diverged replicas that these directories keep. */
+static inline int data_dirs_diverged_copies(const struct data_dir *dirs, int count)
+{
+    int copies = 0;
+    for (int i = 0; i < count; i++) {
+        copies += atomic_load(&dirs[i].diverged.copies);
+    }
+    return copies;
 }
 
 #endif

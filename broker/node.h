@@ -96,6 +96,7 @@ struct broker {
     struct admission *admission;
     struct throttle *throttle;
     struct scrubber *scrubber;
+    atomic_int diverged_groups; /* replicas that differ from their leader's */
     struct remote_node *remote; /* null without a remote store */
 
     /* diagnostics/ */

@@ -68,6 +68,8 @@ void peer_format_level_handle(struct request *request);
 void peer_raft_handle(struct request *request);
 void peer_leaders_handle(struct request *request);
 void peer_clean_handle(struct request *request);
+void peer_clock_handle(struct request *request);
+void peer_compare_handle(struct request *request);
 void sasl_handshake_handle(struct request *request);
 void sasl_authenticate_handle(struct request *request);
 void describe_user_scram_credentials_handle(struct request *request);

@@ -18,13 +18,16 @@ struct shard;
 /* Versions of peer.schema that this program speaks with other nodes. Who changes that page raises
  * the last one, and goes on speaking the one before with nodes that know no better: so a cluster is
  * upgraded node by node. */
-enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 3 };
+enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 4 };
 
 /* The protocol version that added format levels, and the message version of its PeerHello. */
 enum { HELLO_VERSION_FORMAT_LEVELS = 2, HELLO_BODY_FORMAT_LEVELS = 1 };
 
 /* Likewise for data links and histories. */
 enum { HELLO_VERSION_DATA_LINKS = 3, HELLO_BODY_DATA_LINKS = 2 };
+
+/* The protocol version that added PeerCompare and PeerClock. */
+enum { HELLO_VERSION_COMPARE = 4 };
 
 /* The history claim in a PeerHello request or response. */
 #define HELLO_CLAIM(hello)                                                                         \

@@ -661,8 +661,26 @@ void link_flush(struct peer_link *link)
     write_out(link);
 }
 
+static void send_clock(struct peer_link *link)
+{
+    enum { INTERVAL_MS = 500 };
+    uint64_t now_ms = clock_monotonic_ms();
+    if (link->state != LINK_UP || link->version < HELLO_VERSION_COMPARE ||
+        link->shard->number != 0 || now_ms < link->clock_due_ms) {
+        return;
+    }
+    const struct peer_clock_request request = {.time_ms = clock_wall_ms()};
+    struct buffer body = {0};
+    enum status status = message_encode_to(&peer_clock_request_type, 0, &request, &body);
+    assert(status == STATUS_OK);
+    link_request(link, API_PEER_CLOCK, 0, buffer_view(&body));
+    buffer_free(&body);
+    link->clock_due_ms = now_ms + INTERVAL_MS;
+}
+
 void link_beat(struct peer_link *link)
 {
+    send_clock(link);
     if (link->state == LINK_UP && !link->sent) {
         raft_outbox_write(&link->outbox, 0, link->out);
         write_out(link);

@@ -74,6 +74,7 @@ struct peer_link {
     int32_t correlation_id;      /* of the latest request */
     struct list calls;           /* struct peer_call, under way */
     bool sent;                   /* something since the last beat */
+    uint64_t clock_due_ms;       /* of the next PeerClock; monotonic */
     uint64_t dropped;            /* Raft messages that found no room; told once in a while */
     uint64_t dropped_told_ms;
     char said[200];              /* what was logged last, and when */

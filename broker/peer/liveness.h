@@ -43,6 +43,7 @@ struct liveness_node {
     _Atomic int32_t key;         /* node id + 1; 0: not in use */
     atomic_int incoming;         /* connections on which the node said hello */
     _Atomic uint64_t heard_ms;   /* monotonic */
+    _Atomic int64_t wall_ms;     /* from its last PeerClock; 0: there was none */
     atomic_int metadata;         /* enum liveness_metadata */
     _Atomic int16_t max_format_level; /* from its last accepted PeerHello; 0: there was none */
     atomic_bool is_disk_full;    /* by its latest Raft message */

@@ -34,6 +34,17 @@ void peers_call(struct shard *shard, struct peer_call *call, struct view body)
     call->correlation_id = link_request(link, call->api_key, call->api_version, body);
 }
 
+static bool is_older(const struct peer_link *link, int16_t version)
+{
+    return link != NULL && link->state == LINK_UP && link->version < version;
+}
+
+bool peers_is_older(struct shard *shard, int32_t node, int16_t version)
+{
+    const struct peer_link *link = shard->peers != NULL ? peers_link(shard, node) : NULL;
+    return link != NULL && (is_older(link, version) || is_older(link->data, version));
+}
+
 void peers_cancel(struct shard *shard, struct peer_call *call)
 {
     assert(shard->peers != NULL);

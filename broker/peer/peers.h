@@ -104,6 +104,9 @@ bool peers_is_alive(const struct broker *broker, int32_t node);
  * was killed is known so before all its connections are seen to end. On the shard's thread. */
 bool peers_is_doubtful(const struct shard *shard, int32_t node);
 
+/* Whether a link of this shard to the node is up, with a peer protocol below this version. */
+bool peers_is_older(struct shard *shard, int32_t node, int16_t version);
+
 /* Whether there are other nodes at all. Any thread. */
 bool peers_any(const struct broker *broker);
 

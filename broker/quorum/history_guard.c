@@ -248,6 +248,7 @@ void history_guard_tick(struct history_guard *guard, struct group *group, uint64
     history_guard_update(guard, group);
     keep_first(guard, group, now_ms);
     int32_t witness = find_witness(guard);
+    witness = witness >= 0 ? witness : divergence_witness(group);
     if (witness >= 0) {
         log_error(
             "cluster",

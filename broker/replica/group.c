@@ -187,7 +187,8 @@ static void send_out(struct group *group, struct raft_action *action)
         action->message.note = group->move;
         action->message.dir_full = replicas_of(group)->dir_count > 1 &&
                                    disk_space_is_full(group->dir->data->disk_space);
-        if (!full_disk_drops(group, &action->message)) {
+        if (!full_disk_drops(group, &action->message) &&
+            divergence_filter_reply(group, &action->message)) {
             peers_send(group->shard, group->id, &action->message,
                        expected_place(group, &action->message));
         }
@@ -391,6 +392,7 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
     struct replicas *replicas = replicas_of(group);
     struct raft_member self = {.id = group->shard->broker->node_id, .flags = RAFT_VOTER};
     bool alone = group->member_count == 0;
+    bool has_past = group->existed || boot != NULL || checkpoint->index > 0;
     struct raft_config config = {
         .id = self.id,
         .seed = group->id * 1000003u + (uint64_t)self.id,
@@ -401,6 +403,7 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
         .members_index = group->members_index,
         .withdrawn = group->storage != STATUS_OK,
         .forgot = group->loss != NULL,
+        .min_term = has_past ? divergence_min_term() : 0,
     };
     boot_start_window(boot, checkpoint, &config);
     group->raft = raft_create(&config);
@@ -602,6 +605,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
     group->id = start->id;
     group->shard = shard;
     group->dir = start->dir;
+    group->existed = start->existed && start->topic != NULL;
     group->machine = start->machine;
     group->machine_state = start->machine_state;
     group->start_deadline_ms = clock_monotonic_ms() + GROUP_START_MS;
@@ -681,6 +685,7 @@ void group_close(struct group *group, bool deleted)
     group_loss_end(group);
     unread_end(group);
     repair_end(group);
+    divergence_end(group);
     keep_time(group, false);
     install_cancel(group);
     if (group->machine != NULL) {

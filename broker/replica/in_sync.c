@@ -250,7 +250,7 @@ void in_sync_replicas_changed(struct group *group)
     }
 }
 
-void in_sync_lost(struct group *group, int32_t node)
+void in_sync_remove(struct group *group, int32_t node, const char *reason)
 {
     struct in_sync *in_sync = group->in_sync;
     assert(node != raft_id(group->raft));
@@ -260,7 +260,7 @@ void in_sync_lost(struct group *group, int32_t node)
             replica->lags = true;
             replica->is_awaited = false;
             replica->goal = raft_commit_index(group->raft);
-            changed(group, "a follower is unreachable");
+            changed(group, reason);
         }
     }
 }

@@ -33,8 +33,8 @@ void in_sync_replicas_changed(struct group *group);
 /* A tick of the group has passed. */
 void in_sync_tick(struct group *group, uint64_t now_ms);
 
-/* The node is lost. */
-void in_sync_lost(struct group *group, int32_t node);
+/* Removes the follower from the ISR until it has caught up again. `reason` is for the log. */
+void in_sync_remove(struct group *group, int32_t node, const char *reason);
 
 /* What is told of a group that is led here (lag.h); 0 of one that has no other replica. */
 uint64_t in_sync_lag(const struct group *group);

@@ -148,7 +148,7 @@ int16_t partition_follower_error(const struct partition *partition)
     const struct broker *broker = group->shard->broker;
     int32_t leader = raft_leader(group->raft);
     bool follows = leader != RAFT_NO_NODE && leader != broker->node_id &&
-                   peers_is_alive(broker, leader);
+                   peers_is_alive(broker, leader) && !divergence_is_possible(group);
     return follows ? KAFKA_NONE : error;
 }
 

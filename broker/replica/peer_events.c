@@ -77,7 +77,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
     }
     full_disk_note(group, message);
     if (group->takes_no_part || claims_is_held(&group->claims, CLAIM_FROZEN) ||
-        !group_loss_lets_pass(group, message)) {
+        !group_loss_lets_pass(group, message) || !divergence_admits(group, message)) {
         return;
     }
     struct raft_message answer;
@@ -118,7 +118,7 @@ void replicas_peer_lost(struct replicas *replicas, int32_t node)
             group_step(group, &(struct raft_event){.kind = RAFT_EVENT_PEER_LOST,
                                                    .hold = elections_hold(group),
                                                    .node = node});
-            in_sync_lost(group, node);
+            in_sync_remove(group, node, "a follower is unreachable");
         }
     }
 }

@@ -18,6 +18,8 @@
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/dirs/dir_failure.h"
 #include "broker/replica/dirs/dir_move.h"
+#include "broker/replica/divergence/aside.h"
+#include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
@@ -495,8 +497,8 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
     const struct config *config = replicas->shard->broker->config;
     int64_t every_ms = config_long(config, CONFIG_LOG_RETENTION_CHECK_INTERVAL_MS);
     replicas->next_retention_ms = now_ms + (uint64_t)every_ms;
-    int64_t wall_ms = clock_wall_ms();
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        int64_t wall_ms = leader_clock_expiry_ms(group);
         bool may_delete =
             group->storage == STATUS_OK && !claims_must_wait(&group->claims, CLAIM_TRIM);
         for (int32_t i = 0; i < group->partition_count && may_delete; i++) {
@@ -587,6 +589,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     unread_tick(replicas, now_ms, replicas_open_group);
     repair_end_finished(replicas);
     repair_tick(replicas, now_ms);
+    aside_tick(replicas->shard, now_ms);
     dir_failure_tick(replicas, now_ms);
     dir_move_tick(replicas, now_ms);
 }

@@ -129,6 +129,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has corrupt or unreadable data that is not repaired. Run ottla scrub status, and read its log."
+      - alert: OttlaReplicaDiverged
+        expr: ottla_diverged_partition_groups > 0 or ottla_diverged_copies > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has records that the leaders of their partitions lack. Run ottla doctor, and read its log."
       - alert: OttlaMirrorFailing
         expr: max by (job, mirror) (ottla_mirror_problems + ottla_mirror_stopped_topics) > 0
         for: 5m

@@ -34,6 +34,7 @@ struct cleaning {
     struct source_segment *segments;
     struct log_rewrite rewrite;
     struct cleaner_checkpoint checkpoint; /* the next one */
+    int64_t min_horizon_ms;
     struct cleaner_limits limits;
     struct cleaning_result result;
     double next_step_ms; /* by the throttle, on the monotonic clock */
@@ -147,8 +148,10 @@ static void save_checkpoint(struct cleaning *cleaning)
     assert(filter->last_tombstone < filter->end_offset);
     cleaner_checkpoint_purge(checkpoint, filter->purge_below);
     if (filter->last_tombstone >= checkpoint->clean_offset) {
+        int64_t time_ms = clock_wall_ms();
+        time_ms = time_ms > cleaning->min_horizon_ms ? time_ms : cleaning->min_horizon_ms;
         cleaner_checkpoint_add_horizon(
-            checkpoint, (struct cleaner_horizon){filter->last_tombstone + 1, clock_wall_ms()});
+            checkpoint, (struct cleaner_horizon){filter->last_tombstone + 1, time_ms});
     }
     checkpoint->clean_offset = filter->end_offset;
     checkpoint->clean_position = cleaning->rewrite.clean_position;
@@ -364,6 +367,7 @@ void log_cleaner_start(struct partition_log *log, const struct cleaning_plan *pl
     cleaning->done = done;
     cleaning->context = context;
     state->cleaning = cleaning;
+    cleaning->min_horizon_ms = plan->min_horizon_ms;
     prepare_rewrite(cleaning, plan);
     cleaning->rewrite.output.pacer = log_writer_pacer(log->shard->writer);
     log_cleaner_save_allowed(log);

@@ -25,6 +25,7 @@ struct cleaning_plan {
     int64_t overdue_ms; /* beyond max.compaction.lag.ms; 0 if it is not */
     int64_t end_offset;
     int64_t purge_below;
+    int64_t min_horizon_ms; /* the caller's: delete.retention.ms starts no earlier */
 };
 
 /* Plans the next cleaning. Also rolls an active segment that is too old or that holds offsets which

@@ -148,6 +148,8 @@ static void respond(struct request *request)
     response.time_ms = clock_wall_ms();
     response.resident_bytes = process_resident_bytes();
     response.pinned_bytes = pinned_bytes_read(broker->data_path);
+    response.diverged_groups = atomic_load(&broker->diverged_groups);
+    response.diverged_copies = data_dirs_diverged_copies(broker->dirs, broker->dir_count);
     diagnostics_read_space(broker, &node);
     response.disk_free_bytes = node.disk_free_bytes;
     response.disk_size_bytes = node.disk_size_bytes;

@@ -141,6 +141,8 @@ bool peer_access_allows_request(const struct request *request)
         group = ((const struct peer_read_request *)request->message)->group;
     } else if (request->api_key == API_PEER_CLEAN) {
         group = ((const struct peer_clean_request *)request->message)->group;
+    } else if (request->api_key == API_PEER_COMPARE) {
+        group = ((const struct peer_compare_request *)request->message)->group;
     }
     return peer_access_allows_group(request->connection, group);
 }

@@ -40,5 +40,11 @@ void render_corruption(struct exposition *out, const struct snapshot *snapshot)
                    "Rebuilds of indexes or leader epochs that did not match their log.");
     metric_counter(out, "ottla_log_verified_bytes_total", (double)all.verified_bytes,
                    "Bytes of batches that were verified for reads from segment files.");
+    metric_gauge(out, "ottla_diverged_partition_groups",
+                 atomic_load(&snapshot->broker->diverged_groups),
+                 "Partition groups whose replica on this node differs from the leader's.");
+    metric_gauge(out, "ottla_diverged_copies",
+                 data_dirs_diverged_copies(snapshot->broker->dirs, snapshot->broker->dir_count),
+                 "Diverged replicas that were moved aside and not removed yet.");
     render_scrubber(out, snapshot->broker->scrubber);
 }

@@ -12,6 +12,7 @@
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/compaction/purge_poll.h"
+#include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
@@ -177,11 +178,12 @@ static bool is_more_urgent(const struct cleaning_plan *plan, const struct candid
 static void visit(struct partition *partition, bool polls, struct candidate *best,
                   struct cleaner_stats *stats)
 {
-    int64_t now_ms = clock_wall_ms();
+    int64_t now_ms = leader_clock_expiry_ms(partition->group);
     if (polls) {
         purge_poll_start(partition);
     }
     struct cleaning_plan plan = log_cleaner_plan(partition->log, now_ms);
+    plan.min_horizon_ms = leader_clock_ms(partition->group);
     uint64_t permille = (uint64_t)(plan.dirty_ratio * 1000);
     stats->max_dirty_permille =
         permille > stats->max_dirty_permille ? permille : stats->max_dirty_permille;

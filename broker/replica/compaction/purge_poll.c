@@ -6,9 +6,9 @@
 
 #include "base/memory.h"
 #include "broker/peer/peers.h"
+#include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
-#include "io/clock.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
@@ -152,7 +152,7 @@ void purge_poll_start(struct partition *partition)
 {
     struct group *group = partition->group;
     struct partition_log *log = partition->log;
-    int64_t expired = log_cleaner_expired_offset(log, clock_wall_ms());
+    int64_t expired = log_cleaner_expired_offset(log, leader_clock_expiry_ms(group));
     int64_t allowed = log_cleaner_allowed_offset(log);
     struct raft_member leader = {.id = raft_leader(group->raft)};
     assert(group->storage == STATUS_OK && !group->closed);

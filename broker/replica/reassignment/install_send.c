@@ -236,7 +236,7 @@ int16_t install_read(struct group *group, int32_t number, int64_t offset, size_t
     if (partition == NULL || partition->log == NULL) {
         return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }
-    if (group->storage != STATUS_OK || partition->damaged) {
+    if (group->storage != STATUS_OK || partition->damaged || divergence_witness(group) >= 0) {
         return KAFKA_KAFKA_STORAGE_ERROR;
     }
     struct log_read read;

@@ -487,7 +487,8 @@ static int16_t objection(struct group *group, const struct install_order *order)
         !group_loss_lets_lead(group, order->term)) {
         return KAFKA_FENCED_LEADER_EPOCH;
     }
-    if (claims_must_wait(&group->claims, CLAIM_CATCH_UP)) {
+    if (claims_must_wait(&group->claims, CLAIM_CATCH_UP) ||
+        !divergence_allows_catch_up(group, order->leader, order->term)) {
         return KAFKA_OPERATION_NOT_ATTEMPTED;
     }
     return full_disk_stops_catch_up(group, order) ? KAFKA_KAFKA_STORAGE_ERROR : KAFKA_NONE;

@@ -3,6 +3,7 @@
 #include "broker/replica/recovery/group_discard.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
@@ -17,6 +18,8 @@ struct discard {
     struct log_job job;
     struct replicas *replicas;
     const char *groups_path;
+    char *folder;
+    int32_t *partitions; /* the number of each log */
     struct group_start start;
     enum status status;
     size_t pending;
@@ -46,13 +49,37 @@ static void renamed(void *context, enum status status)
     }
     replicas->discards_pending--;
     topic_image_unref(discard->start.topic);
+    free(discard->folder);
+    free(discard->partitions);
     free(discard);
+}
+
+/* The deletions that follow find nothing. */
+static enum status move_logs(const struct discard *discard)
+{
+    const char *data_path = discard->start.dir->data->path;
+    const struct view topic = discard->start.topic->name;
+    enum status status = file_make_path(discard->folder);
+    for (size_t i = 0; i < discard->log_count && status == STATUS_OK; i++) {
+        char from[FILE_PATH_MAX];
+        char to[FILE_PATH_MAX];
+        snprintf(from, sizeof from, "%s/%.*s-%d", data_path, (int)topic.length,
+                 (const char *)topic.data, discard->partitions[i]);
+        snprintf(to, sizeof to, "%s/%.*s-%d", discard->folder, (int)topic.length,
+                 (const char *)topic.data, discard->partitions[i]);
+        bool exists;
+        status = file_exists(from, &exists);
+        status = status == STATUS_OK && exists ? file_rename(from, to) : status;
+    }
+    status = status == STATUS_OK ? file_sync_directory(discard->folder) : status;
+    return status == STATUS_OK ? file_sync_directory(data_path) : status;
 }
 
 static enum status remove_checkpoint(struct log_job *job)
 {
     const struct discard *discard = container_of(job, struct discard, job);
-    return checkpoint_remove(discard->groups_path, discard->start.id);
+    enum status status = checkpoint_remove(discard->groups_path, discard->start.id);
+    return status == STATUS_OK && discard->folder != NULL ? move_logs(discard) : status;
 }
 
 static void checkpoint_removed(struct log_job *job, enum status status)
@@ -70,6 +97,11 @@ static void checkpoint_removed(struct log_job *job, enum status status)
 
 void group_discard(struct group *group)
 {
+    group_discard_to(group, NULL);
+}
+
+void group_discard_to(struct group *group, const char *folder)
+{
     struct replicas *replicas = group->shard->replicas;
     size_t count = (size_t)group->partition_count;
     assert(!group->leads && group->topic != NULL && count > 0);
@@ -84,6 +116,8 @@ void group_discard(struct group *group)
                                           .topic = topic_image_ref(group->topic),
                                           .existed = true,
                                           .is_discarded = true};
+    discard->folder = folder != NULL ? memory_copy_text(folder) : NULL;
+    discard->partitions = memory_new_zero(count, sizeof *discard->partitions);
     discard->pending = count;
     discard->log_count = count;
     replicas->discards_pending++;
@@ -91,6 +125,7 @@ void group_discard(struct group *group)
     group->io_pending++;
     group_close(group, false);
     for (size_t i = 0; i < count; i++) {
+        discard->partitions[i] = group->partitions[i]->number;
         discard->logs[i] = partition_remove(group->partitions[i], renamed, discard);
     }
     log_writer_submit(group->dir->writer, group->dir->logs, &discard->job);

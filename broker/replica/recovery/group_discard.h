@@ -10,4 +10,8 @@
  * again. */
 void group_discard(struct group *group);
 
+/* The same, but the partition directories move into `folder`, which exists in the same data
+ * directory. Null deletes them. */
+void group_discard_to(struct group *group, const char *folder);
+
 #endif

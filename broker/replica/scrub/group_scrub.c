@@ -3,13 +3,28 @@
 #include "broker/replica/scrub/group_scrub.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/log.h"
 #include "base/memory.h"
+#include "broker/replica/delay/delay_store.h"
+#include "broker/replica/divergence/compare.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
+#include "broker/replica/topic_logs.h"
 #include "storage/verify/log_scrub.h"
+
+/* The comparison of a partition's logs with the leader's. */
+struct range_scrub {
+    int log_index;
+    int64_t offset;
+    int64_t end_offset; /* 0: not known yet */
+    int32_t leader;
+    uint32_t differing; /* the replicas that differ from this one at `offset` */
+    uint32_t member;    /* the next one to ask about that */
+};
 
 struct group_scrub {
     struct shard *shard;
@@ -24,6 +39,8 @@ struct group_scrub {
     struct remote_job job;
     struct remote_segment segment;
     struct object_name folder;
+    struct range_scrub range;
+    struct comparison comparison;
 };
 
 struct group_scrub *group_scrub_new(struct shard *shard, uint64_t group_id, bool reads_remote,
@@ -87,6 +104,101 @@ static enum status step_local(struct group_scrub *scrub, const struct partition 
     }
     log_scrub_free(scrub->log);
     scrub->log = NULL;
+    return STATUS_NOT_FOUND;
+}
+
+static void skip_range(struct group_scrub *scrub)
+{
+    scrub->range = (struct range_scrub){.log_index = scrub->range.log_index + 1};
+}
+
+static void compared(struct comparison *comparison, enum compare_result result)
+{
+    struct group_scrub *scrub = container_of(comparison, struct group_scrub, comparison);
+    struct range_scrub *range = &scrub->range;
+    const struct group *group = replicas_group(scrub->shard->replicas, scrub->group_id);
+    if (range->differing > 0) {
+        range->differing += result == COMPARE_DIFFERENT && comparison->offset == range->offset;
+    } else if (result == COMPARE_DIFFERENT ||
+               (result == COMPARE_PASSED && comparison->offset > range->offset)) {
+        range->differing = result == COMPARE_DIFFERENT;
+        range->offset = comparison->offset;
+    } else {
+        if (result == COMPARE_FAILED && group != NULL) {
+            log_info("scrub", "Skipping the comparison of %s: its leader is not available.",
+                     GROUP_LABEL(group));
+        }
+        skip_range(scrub);
+    }
+    scrub->done(scrub->shard, &(struct scrub_step){.compared_bytes = comparison->read_bytes});
+}
+
+static enum status compare_with(struct group_scrub *scrub, int32_t log, int32_t node)
+{
+    scrub->comparison = (struct comparison){.shard = scrub->shard,
+                                            .group = scrub->group_id,
+                                            .kind = COMPARE_RANGE,
+                                            .node = node,
+                                            .log = log,
+                                            .offset = scrub->range.offset,
+                                            .done = compared};
+    compare_start(&scrub->comparison);
+    return STATUS_OK;
+}
+
+/* The leader may be the one that has diverged, so the other voters are asked too. */
+static enum status step_difference(struct group_scrub *scrub, const struct partition *log)
+{
+    struct range_scrub *range = &scrub->range;
+    struct group *group = log->group;
+    uint32_t voters = 0;
+    for (uint32_t i = 0; i < group->member_count; i++) {
+        int32_t node = group->members[i].id;
+        bool votes = (group->members[i].flags & RAFT_LEARNER) == 0;
+        voters += votes;
+        if (votes && i >= range->member && node != range->leader && node != raft_id(group->raft)) {
+            range->member = i + 1;
+            return compare_with(scrub, log->number, node);
+        }
+    }
+    struct scrub_step step = {.has_error = true};
+    store_fail(&step.problem, STATUS_CORRUPT,
+               "%s-%d: offset %" PRId64 " differs on %" PRIu32 " of %" PRIu32
+               " replicas, including the leader, node %d",
+               topic_log_name(group), log_owner_of(log->number), range->offset, range->differing,
+               voters, range->leader);
+    if (range->differing * 2 >= voters && raft_leader(group->raft) == range->leader) {
+        divergence_declare(group, "the scrubber has found other records on the other replicas");
+    }
+    skip_range(scrub);
+    scrub->done(scrub->shard, &step);
+    return STATUS_OK;
+}
+
+static enum status step_compare(struct group_scrub *scrub, const struct partition *partition)
+{
+    struct range_scrub *range = &scrub->range;
+    const struct group *group = partition->group;
+    int32_t leader = raft_leader(group->raft);
+    bool follows =
+        leader != RAFT_NO_NODE && leader != raft_id(group->raft) && !divergence_is_possible(group);
+    for (int i = 0; partition != NULL && partition->log != NULL;
+         partition = partition->next_log, i++) {
+        if (i < range->log_index) {
+            continue;
+        }
+        if (range->differing > 0) {
+            return step_difference(scrub, partition);
+        }
+        if (range->end_offset == 0) {
+            range->end_offset = partition_log_end(partition->log);
+        }
+        if (follows && range->offset < range->end_offset) {
+            range->leader = leader;
+            return compare_with(scrub, partition->number, leader);
+        }
+        skip_range(scrub);
+    }
     return STATUS_NOT_FOUND;
 }
 
@@ -159,6 +271,7 @@ enum status group_scrub_step(struct group_scrub *scrub)
         enum status status = claims_must_wait(&group->claims, CLAIM_READ)
                                  ? STATUS_BUSY
                                  : step_local(scrub, partition);
+        status = status == STATUS_NOT_FOUND ? step_compare(scrub, partition) : status;
         if (status == STATUS_NOT_FOUND && scrub->reads_remote) {
             status = step_remote(scrub, partition);
         }
@@ -166,6 +279,7 @@ enum status group_scrub_step(struct group_scrub *scrub)
             return status;
         }
         scrub->log_index = 0;
+        scrub->range = (struct range_scrub){0};
         scrub->remote_offset = scrub->remote_end = 0;
     }
     return STATUS_NOT_FOUND;

@@ -1,5 +1,6 @@
-/* The scrub of one replica, a step at a time: each of its logs, and on request the remote segments
- * of its partitions. Between steps it holds no pointer to the partition group. */
+/* The scrub of one replica, a step at a time: each of its logs, on a follower their comparison with
+ * the leader's, and on request the remote segments of its partitions. Between steps it holds no
+ * pointer to the partition group. */
 #ifndef OTTLA_BROKER_REPLICA_SCRUB_GROUP_SCRUB_H
 #define OTTLA_BROKER_REPLICA_SCRUB_GROUP_SCRUB_H
 
@@ -13,6 +14,7 @@ struct scrub_step {
     bool is_corrupt;            /* a local range, which repair.h takes over */
     bool has_error;             /* anything else, which nothing repairs */
     struct store_error problem; /* describes either */
+    uint64_t compared_bytes;    /* read a second time, for the comparison */
 };
 
 /* `done` gets the result of each step, perhaps inside group_scrub_step. */

@@ -209,7 +209,8 @@ static void step_done(struct shard *shard, const struct scrub_step *step)
         log_error("scrub", "Cannot verify %s.", step->problem.text);
     }
     pthread_mutex_lock(&scrubber->lock);
-    scrubber->step_bytes += step->read_bytes > MIN_STEP_BYTES ? step->read_bytes : MIN_STEP_BYTES;
+    uint64_t bytes = step->read_bytes + step->compared_bytes;
+    scrubber->step_bytes += bytes > MIN_STEP_BYTES ? bytes : MIN_STEP_BYTES;
     status->total_read_bytes += step->read_bytes;
     if (state->pass_number == scrubber->pass_number) {
         status->pass.read_bytes += (int64_t)step->read_bytes;

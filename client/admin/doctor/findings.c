@@ -183,6 +183,25 @@ static void check_history(struct exam *exam, const struct describe_load_response
     }
 }
 
+static void check_divergence(struct exam *exam, const struct describe_load_response *load)
+{
+    if (load->diverged_groups > 0) {
+        report(exam, SEVERITY_ERROR, "diverged",
+               text_format(exam->arena, "Replicas that differ from their leaders: %d.",
+                           load->diverged_groups),
+               "Start all other replicas, and read the broker's log (docs/failures.md, Volume "
+               "snapshots).");
+    }
+    if (load->diverged_copies > 0) {
+        report(exam, SEVERITY_WARNING, "diverged",
+               text_format(exam->arena,
+                           "Replicas that differed from their leaders and were moved aside: %d.",
+                           load->diverged_copies),
+               "Save the records that you need from diverged/ in the data directories, then remove "
+               "it.");
+    }
+}
+
 static void check_broker(struct exam *exam)
 {
     const struct broker_facts *broker = exam->broker;
@@ -195,6 +214,7 @@ static void check_broker(struct exam *exam)
         return;
     }
     check_address(exam);
+    check_divergence(exam, &broker->load);
     EACH(dir, broker->dirs) {
         check_directory(exam, dir);
     }

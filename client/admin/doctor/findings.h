@@ -6,8 +6,8 @@
 #include "client/util/json.h"
 
 #define DOCTOR_CHECKS                                                                             \
-    "address, backup, broker, certificate, disk, listener, partitions, quorum, racks, replicas, " \
-    "sync"
+    "address, backup, broker, certificate, disk, diverged, listener, partitions, quorum, racks, " \
+    "replicas, sync"
 
 enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_SKIPPED, SEVERITY_COUNT };
 

@@ -53,7 +53,12 @@ void check_compaction(void)
 static bool is_purged(const struct partition *partition)
 {
     const struct partition_log *log = partition->log;
-    sim_clock_set(world.now_ns, node_find(partition->group->shard->broker->node_id)->wall_ahead_ms);
+    const struct sim_node *leader = node_find(raft_leader(partition->group->raft));
+    int64_t ahead_ms = node_find(partition->group->shard->broker->node_id)->wall_ahead_ms;
+    /* Tombstones expire by the earlier of the two clocks. */
+    sim_clock_set(world.now_ns, leader != NULL && leader->wall_ahead_ms < ahead_ms
+                                    ? leader->wall_ahead_ms
+                                    : ahead_ms);
     if (log == NULL || partition->group->log_settings.delete_retention_ms > 0 ||
         log_cleaner_expired_offset(log, clock_wall_ms()) == 0) {
         return true;

@@ -198,7 +198,7 @@ START_TEST(who_is_lost_lags_until_it_is_back_with_everything)
     tick(world, 50);
     liveness_left(broker, liveness_add(broker->liveness, 3));
     bench_step(world->bench, (struct raft_event){.kind = RAFT_EVENT_PEER_LOST, .node = 3});
-    in_sync_lost(world->group, 3);
+    in_sync_remove(world->group, 3, "a follower is unreachable");
     ck_assert_uint_eq(told(world), 1);
     tick(world, 50);
     has(world, 3, 0); /* this was on its way */
@@ -403,7 +403,7 @@ START_TEST(who_waits_for_copies_hears_of_time_and_lost_replicas)
     proposals_expire(world->group, 20);
     ck_assert(waiters[0].told == 1 && waiters[0].status == STATUS_TIMEOUT);
     ck_assert_int_eq(waiters[1].told, 0);
-    in_sync_lost(world->group, 3);
+    in_sync_remove(world->group, 3, "a follower is unreachable");
     proposals_complete(world->group);
     ck_assert(waiters[1].told == 1 && waiters[1].status == STATUS_BUSY);
     uint64_t index = raft_last_index(world->group->raft);

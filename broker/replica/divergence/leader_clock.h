@@ -1,0 +1,17 @@
+/* The time by which a replica expires data. A follower's clock alone must not delete records, since
+ * that follower may be the next leader. */
+#ifndef OTTLA_BROKER_REPLICA_DIVERGENCE_LEADER_CLOCK_H
+#define OTTLA_BROKER_REPLICA_DIVERGENCE_LEADER_CLOCK_H
+
+#include <stdint.h>
+
+struct group;
+
+/* The leader's wall clock as of its last PeerClock; 0 without a leader. The local clock stands in
+ * for a leader of release 0.3.0 or older. */
+int64_t leader_clock_ms(const struct group *group);
+
+/* The earlier of that and the local clock. */
+int64_t leader_clock_expiry_ms(const struct group *group);
+
+#endif
