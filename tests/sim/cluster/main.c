@@ -36,6 +36,7 @@
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
+#include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/workers.h"
 #include "tests/sim/cluster/world.h"
@@ -369,6 +370,7 @@ static bool compares; /* two runs of the first */
 static void run_one(uint64_t number, struct tally *tally)
 {
     uint64_t seed = first_seed + number;
+    rollback_run(seed, tells);
     struct outcome outcome = run(seed, tells);
     if (number == 0 && compares) {
         world_require(run(seed, false).trace == outcome.trace, "the same seed gives another run");

@@ -29,6 +29,7 @@
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/voters.h"
 #include "tests/sim/cluster/world.h"
 
@@ -468,7 +469,7 @@ enum status __wrap_partition_log_append(struct partition_log *log, struct slice 
                                         int64_t now_ms)
 {
     const struct partition *partition = owner_of(log);
-    if (partition != NULL) {
+    if (partition != NULL && !rollback_has_happened) {
         note_batch(partition, slice_view(batch));
     }
     return __real_partition_log_append(log, batch, now_ms);

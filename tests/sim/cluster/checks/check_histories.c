@@ -1,8 +1,9 @@
-/* All nodes have one metadata history, and none may conclude otherwise. */
+/* Without a rollback, each log has one history, and no node may conclude otherwise. */
 #include "broker/peer/histories.h"
 #include "broker/peer/liveness.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/world.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
@@ -23,6 +24,12 @@ struct history_claim __wrap_histories_own_claim(struct histories *histories)
 
 void check_histories(const struct sim_node *node)
 {
+    if (rollback_has_happened) {
+        return;
+    }
+    world_require(atomic_load(&node->broker->diverged_groups) == 0 &&
+                      data_dirs_diverged_copies(node->broker->dirs, node->broker->dir_count) == 0,
+                  "node %d takes one of its replicas for diverged", node->id);
     for (int i = 0; i < cluster.count; i++) {
         const struct sim_node *other = &cluster.nodes[i];
         const struct liveness_node *seen = liveness_find(node->broker->liveness, other->id);
