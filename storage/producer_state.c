@@ -495,6 +495,9 @@ static struct producer_info info_of(const struct producer *producer, int64_t bel
         .timestamp_ms = producer->last_timestamp_ms,
         .coordinator_epoch = producer->coordinator_epoch,
         .transaction_first_offset = producer->transaction_first_offset};
+    if (last != NULL && count < producer->kept_count) {
+        info.timestamp_ms = last->timestamp_ms; /* the response to a duplicate returns it */
+    }
     undo_from(producer, below, &info);
     return info;
 }
@@ -527,7 +530,7 @@ static void each_below(const struct producer_state *state, int64_t below,
     HASH_ITER(hh, state->by_id, producer, next) {
         struct producer_info info = info_of(producer, below);
         bool is_later = producer->kept_count > 0 && kept_below(producer, below) == 0
-            && info.transaction_first_offset < 0;
+            && info.transaction_first_offset < 0 && info.coordinator_epoch < 0;
         if (info.epoch >= 0 && !is_later) { /* epoch -1: proposals only */
             sorted[count++] = producer;
         }

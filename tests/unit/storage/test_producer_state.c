@@ -225,6 +225,57 @@ START_TEST(snapshot_has_kafkas_layout_and_comes_back)
 }
 END_TEST
 
+/* 'b' is a batch, 't' a transactional one, 'm' a marker, and 'M' a marker with a new epoch. */
+static void replay(struct producer_state *state, const char *log, int64_t from)
+{
+    int16_t epoch = 0;
+    int32_t sequence = 0;
+    for (int64_t offset = 0; log[offset] != 0; offset++) {
+        bool is_marker = log[offset] == 'm' || log[offset] == 'M';
+        struct producer_batch next = batch(epoch, sequence, 1, offset);
+        next.is_transactional = log[offset] == 't';
+        epoch = (int16_t)(epoch + (log[offset] == 'M'));
+        sequence = log[offset] == 'M' ? 0 : sequence + !is_marker;
+        if (offset >= from && is_marker) {
+            producer_state_end_transaction(state, 7, epoch, (int32_t)offset, offset, offset * 10);
+        } else if (offset >= from) {
+            producer_state_update(state, &next);
+        }
+    }
+}
+
+static void check_recovery_from(const char *log, int64_t offset)
+{
+    struct producer_state *live = producer_state_new(10);
+    struct producer_state *recovered = producer_state_new(10);
+    struct buffer snapshot = {0};
+    struct buffer expected = {0};
+    replay(live, log, 0);
+    producer_state_save(live, offset, &snapshot);
+    ck_assert_int_eq(producer_state_load(recovered, buffer_view(&snapshot)), STATUS_OK);
+    replay(recovered, log, offset);
+    snapshot.length = 0;
+    producer_state_save(recovered, INT64_MAX, &snapshot);
+    producer_state_save(live, INT64_MAX, &expected);
+    ck_assert_msg(view_equal(buffer_view(&snapshot), buffer_view(&expected)), "%s from offset %d",
+        log, (int)offset);
+    buffer_free(&snapshot);
+    buffer_free(&expected);
+    producer_state_free(live);
+    producer_state_free(recovered);
+}
+
+START_TEST(a_snapshot_at_any_offset_and_the_later_batches_give_the_whole_state)
+{
+    const char *logs[] = {"bbbbbbbbbbbb", "tttttttt", "ttmtttttt", "ttMt", "tmtMttmttttttmt"};
+    for (size_t i = 0; i < sizeof logs / sizeof logs[0]; i++) {
+        for (size_t offset = 0; offset <= strlen(logs[i]); offset++) {
+            check_recovery_from(logs[i], (int64_t)offset);
+        }
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("producer_state");
@@ -241,6 +292,7 @@ int main(void)
     tcase_add_test(tests, marker_ends_a_transaction);
     tcase_add_test(tests, silent_producers_expire_and_the_number_is_bounded);
     tcase_add_test(tests, snapshot_has_kafkas_layout_and_comes_back);
+    tcase_add_test(tests, a_snapshot_at_any_offset_and_the_later_batches_give_the_whole_state);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
