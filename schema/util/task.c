@@ -14,6 +14,10 @@ void task_init(struct task *task)
 void task_free(struct task *task)
 {
     assert(task->handler == NULL);
+    if (task->meter != NULL) {
+        task->meter->bytes -= task->charged_bytes;
+    }
+    task->charged_bytes = 0;
     arena_free(&task->arena);
     task->steps = 0;
 }
@@ -39,6 +43,7 @@ void task_scoped(struct task *task, void (*run)(struct task *scope, void *contex
     struct task scope;
     jmp_buf *handler = task->handler;
     task_init(&scope);
+    scope.meter = task->meter;
     scope.steps = task->steps;
     scope.depth = task->depth;
     task->handler = NULL; /* a failure of the outer task would leak the scope */
@@ -70,6 +75,20 @@ void task_step(struct task *task, size_t steps)
     }
 }
 
+void task_charge(struct task *task, size_t bytes)
+{
+    struct task_meter *meter = task->meter;
+    if (meter == NULL) {
+        return;
+    }
+    if (bytes > meter->max_bytes - meter->bytes) {
+        meter->is_exceeded = true;
+        task_fail(task, TASK_LIMIT, "The work needs more memory than it has reserved");
+    }
+    meter->bytes += bytes;
+    task->charged_bytes += bytes;
+}
+
 void task_enter(struct task *task)
 {
     task_step(task, 1);
@@ -87,6 +106,7 @@ void task_leave(struct task *task)
 
 void *task_take(struct task *task, size_t count, size_t size)
 {
+    task_charge(task, count * size); /* the arena rejects a product that overflows */
     void *memory = arena_take(&task->arena, count, size);
     if (memory == NULL) {
         task_fail(task, TASK_LIMIT, "The work needs more than %zu KiB of memory",

@@ -25,8 +25,17 @@ enum {
 /* The library's failure codes. Callers may fail a task with higher ones. */
 enum { TASK_INVALID = 1, TASK_LIMIT = 2 };
 
+/* A further limit on the memory of a task and its scopes together. */
+struct task_meter {
+    size_t max_bytes;
+    size_t bytes;
+    bool is_exceeded; /* stays set, also if the failure is caught */
+};
+
 struct task {
     struct arena arena;
+    struct task_meter *meter; /* may be null */
+    size_t charged_bytes;
     size_t steps;
     int depth;
     jmp_buf *handler;
@@ -52,6 +61,9 @@ _Noreturn void task_fail(struct task *task, int code, const char *format, ...)
 
 /* Counts work against TASK_MAX_STEPS. */
 void task_step(struct task *task, size_t steps);
+
+/* Counts memory against the meter. task_take does that by itself. */
+void task_charge(struct task *task, size_t bytes);
 
 /* Brackets one level of recursion. */
 void task_enter(struct task *task);

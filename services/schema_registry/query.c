@@ -1,4 +1,4 @@
-/* Parameters, paging and ACL checks. */
+/* Parameters, paging, printing and ACL checks. */
 #include "services/schema_registry/query.h"
 
 #include <assert.h>
@@ -60,6 +60,53 @@ const struct doc *query_list(const struct query *query, struct vector docs)
     struct doc *list = doc_array(query->task);
     list->items = query_page(query, docs, INT32_MAX);
     return list;
+}
+
+struct printing {
+    struct query query;
+    const void *item;
+    struct buffer *out;
+};
+
+static void append_text(struct task *task, const char *text, struct buffer *out)
+{
+    task_charge(task, strlen(text));
+    buffer_append(out, text, strlen(text));
+}
+
+static void print_item(struct task *scope, void *context)
+{
+    struct printing *printing = context;
+    struct query *query = &printing->query;
+    size_t max_bytes = query->call->max_memory_bytes;
+    query->task = scope;
+    const char *text = doc_print(
+        scope, query->render != NULL ? query->render(query, printing->item) : printing->item, 0);
+    if (printing->out->length + strlen(text) + sizeof "]" > max_bytes) {
+        task_fail(scope, TASK_LIMIT,
+                  "The list is larger than %zu MiB. Read it in pages with 'offset' and 'limit', or "
+                  "raise ottla.memory.bytes.",
+                  max_bytes >> 20);
+    }
+    append_text(scope, text, printing->out);
+}
+
+void query_print(const struct query *query, const struct doc *result, struct buffer *out)
+{
+    struct task *task = query->task;
+    if (result->kind != DOC_ARRAY) {
+        append_text(task, result->kind == DOC_STRING ? result->text : doc_print(task, result, 0),
+                    out);
+        return;
+    }
+    append_text(task, "[", out);
+    for (int i = 0; i < result->items.count; i++) {
+        append_text(task, i > 0 ? "," : "", out);
+        size_t before = out->length;
+        task_scoped(task, print_item, &(struct printing){*query, result->items.items[i], out});
+        task_charge(task, out->length - before); /* the text outlives the scope */
+    }
+    append_text(task, "]", out);
 }
 
 bool query_selects(const struct query *query, bool is_deleted)

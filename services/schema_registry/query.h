@@ -15,6 +15,7 @@ enum registry_error {
     REGISTRY_NOT_ACCEPTABLE = 406,
     REGISTRY_UNSUPPORTED_MEDIA = 415,
     REGISTRY_UNPROCESSABLE = 422,
+    REGISTRY_BUSY = 503,
     REGISTRY_DENIED = 40301,
     REGISTRY_NO_SUBJECT = 40401,
     REGISTRY_NO_VERSION,
@@ -40,6 +41,11 @@ enum registry_error {
     REGISTRY_TIMEOUT,
 };
 
+struct query;
+
+/* Makes the document of one item of a list. The query's task lasts only for that item. */
+typedef const struct doc *query_renderer(const struct query *query, const void *item);
+
 struct query {
     struct task *task;
     const struct http_api_call *call;
@@ -53,6 +59,7 @@ struct query {
     struct vector parameters; /* struct doc_member of strings */
     const struct doc *body;
     struct changes changes;
+    query_renderer *render; /* for the items of the handler's array; null: they are documents */
 };
 
 /* The first value of a parameter, or null. */
@@ -69,6 +76,10 @@ struct vector query_page(const struct query *query, struct vector items, int32_t
 
 /* That page of documents as an array. */
 const struct doc *query_list(const struct query *query, struct vector docs);
+
+/* Appends the text of a handler's result. A list is rendered one item at a time, and fails beyond
+ * the call's max_memory_bytes. */
+void query_print(const struct query *query, const struct doc *result, struct buffer *out);
 
 /* Whether `deleted` and `deletedOnly` select an item. */
 bool query_selects(const struct query *query, bool is_deleted);

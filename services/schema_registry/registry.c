@@ -15,6 +15,7 @@
 
 enum { REQUEST_MAX_MS = 15000, IMMUTABLE_WAIT_MS = 1000, OUTAGE_RETRY_MS = 5000 };
 enum { SHORTCUT_MAX_BYTES = 128 * 1024, SHORTCUT_MAX_STEPS = 20000 };
+enum { FIRST_RESERVED_BYTES = 128 * 1024, RESERVATION_GROWTH = 4 };
 
 const struct registry_settings registry_defaults = {
     "_schemas", "schema-registry", "BACKWARD", 3, 1000, true, true};
@@ -32,7 +33,7 @@ struct attempt {
     struct query query;
     const struct registry_route *route;
     struct ticket ticket;
-    const char *response; /* null: it has no body */
+    struct buffer response; /* with a final zero; empty: it has no body */
 };
 
 static void find_route(struct task *task, void *context)
@@ -60,9 +61,11 @@ static void run_handler(struct task *task, void *context)
         query_authorize(query, attempt->route->operation, query->subject);
     }
     const struct doc *result = attempt->route->handle(query);
-    attempt->response = result == NULL               ? NULL
-                        : result->kind == DOC_STRING ? task_format(task, "%s", result->text)
-                                                     : doc_print(task, result, 0);
+    attempt->response.length = 0;
+    if (result != NULL) {
+        query_print(query, result, &attempt->response);
+        buffer_append(&attempt->response, "", 1);
+    }
     if (query->changes.records.count == 0) {
         return;
     }
@@ -84,6 +87,43 @@ static bool run(struct attempt *attempt)
     bool is_done = task_try(&attempt->task, run_handler, attempt);
     pthread_rwlock_unlock(&store->image_lock);
     return is_done && attempt->query.changes.records.count > 0;
+}
+
+/* For handlers that do not read the catalog. */
+static bool run_unlocked(struct attempt *attempt)
+{
+    return task_try(&attempt->task, run_handler, attempt);
+}
+
+/* A request must not wait for memory while it holds a lock. So a run that exceeds its reservation
+ * fails, and is repeated with a larger one. Only one request at a time has the largest, and the
+ * task's own limits bound that one. */
+static bool run_reserved(struct attempt *attempt, bool (*run_once)(struct attempt *attempt))
+{
+    struct http_api_call *call = attempt->access.call;
+    struct task *task = &attempt->task;
+    for (size_t bytes = FIRST_RESERVED_BYTES;; bytes *= RESERVATION_GROWTH) {
+        bool is_largest = bytes >= call->max_memory_bytes;
+        task_free(task);
+        buffer_free(&attempt->response);
+        if (!call->reserve(call, is_largest ? call->max_memory_bytes : bytes)) {
+            task->code = REGISTRY_BUSY;
+            snprintf(task->message, sizeof task->message,
+                     "Other requests hold the registry's memory. The request was not run.");
+            return false;
+        }
+        if (is_largest) {
+            /* Growth would copy the text. Pages that are never written take no memory. */
+            buffer_extend(&attempt->response, call->max_memory_bytes);
+        }
+        struct task_meter meter = {bytes};
+        task->meter = is_largest ? NULL : &meter;
+        bool result = run_once(attempt);
+        task->meter = NULL;
+        if (!meter.is_exceeded) {
+            return result;
+        }
+    }
 }
 
 static void fail_by_store(struct attempt *attempt)
@@ -115,7 +155,9 @@ static void commit(struct registry *registry, struct attempt *attempt)
         fail_by_store(attempt);
     }
     if (outcome != STORE_CONFLICT) {
-        access->call->audit(access->call, attempt->route->pattern, attempt->response,
+        const struct buffer *response = &attempt->response;
+        access->call->audit(access->call, attempt->route->pattern,
+                            response->length > 0 ? (const char *)response->data : NULL,
                             outcome == STORE_WRITTEN ? KAFKA_NONE : access->failure.code);
     }
 }
@@ -128,7 +170,7 @@ static bool serve_immutable(struct attempt *attempt)
     bool is_down = failed_ms != 0 && clock_monotonic_ms() < failed_ms + OUTAGE_RETRY_MS;
     access->deadline_ms = clock_monotonic_ms() + IMMUTABLE_WAIT_MS;
     bool is_current = !is_down && store_sync(access, access->call->arrival_ns);
-    bool has_records = run(attempt);
+    bool has_records = run_reserved(attempt, run);
     assert(!has_records);
     return is_current || attempt->task.code == 0;
 }
@@ -158,7 +200,7 @@ static void serve(struct registry *registry, struct attempt *attempt)
         return;
     }
     if ((attempt->route->flags & ROUTE_EXTERNAL) != 0) {
-        bool is_done = task_try(&attempt->task, run_handler, attempt);
+        bool is_done = run_reserved(attempt, run_unlocked);
         assert(is_done == (attempt->task.code == 0));
         return;
     }
@@ -166,7 +208,7 @@ static void serve(struct registry *registry, struct attempt *attempt)
     if ((attempt->route->flags & ROUTE_STATIC) == 0 &&
         !store_sync(access, access->call->arrival_ns)) {
         fail_by_store(attempt);
-    } else if (run(attempt)) {
+    } else if (run_reserved(attempt, run)) {
         commit(registry, attempt);
     }
 }
@@ -184,23 +226,28 @@ static void describe_error(struct task *task, void *context)
                  task_format(task, "%s%s", task->code == TASK_INVALID ? "Invalid schema: " : "",
                              task->message));
     attempt->access.call->status = code >= 1000 ? code / 100 : code;
-    attempt->response = doc_print(task, error, 0);
+    const char *text = doc_print(task, error, 0);
+    buffer_free(&attempt->response);
+    buffer_append(&attempt->response, text, strlen(text) + 1);
 }
 
 static void set_response(struct attempt *attempt)
 {
     struct http_api_call *call = attempt->access.call;
-    call->status = attempt->response != NULL ? HTTP_OK : HTTP_NOCONTENT;
+    call->status = attempt->response.length > 0 ? HTTP_OK : HTTP_NOCONTENT;
     const char *type = registry_response_type(call->accepted_type);
     call->content_type = type != NULL ? type : HTTP_REGISTRY_TYPE;
     if (attempt->task.code != 0) {
         task_free(&attempt->task);
-        attempt->task.arena.limit_bytes = TASK_MAX_BYTES;
         bool is_described = task_try(&attempt->task, describe_error, attempt);
         assert(is_described);
     }
-    if (attempt->response != NULL) {
-        buffer_append(&call->response, attempt->response, strlen(attempt->response));
+    if (attempt->response.length > 0) {
+        size_t length = attempt->response.length - 1;
+        call->response = (struct buffer){.data = memory_resize(attempt->response.data, length, 1),
+                                         .length = length,
+                                         .capacity = length};
+        attempt->response = (struct buffer){0};
     }
 }
 
@@ -212,6 +259,7 @@ static void handle(struct http_api_call *call)
     serve(registry, &attempt);
     set_response(&attempt);
     task_free(&attempt.task);
+    buffer_free(&attempt.response);
 }
 
 /* One sync covers all lookups that arrived before it. A large schema gets a thread. */
@@ -228,16 +276,19 @@ static enum http_shortcut try_shortcut(struct http_api_call *call)
     }
     struct attempt attempt = {{store, call}};
     task_init(&attempt.task);
-    attempt.task.arena.limit_bytes = SHORTCUT_MAX_BYTES;
+    struct task_meter meter = {SHORTCUT_MAX_BYTES};
+    attempt.task.meter = &meter;
     attempt.task.steps = TASK_MAX_STEPS - SHORTCUT_MAX_STEPS;
     bool is_done =
         task_try(&attempt.task, run_handler, &attempt) || attempt.task.code != TASK_LIMIT;
     pthread_rwlock_unlock(&store->image_lock);
+    attempt.task.meter = NULL;
     assert(attempt.query.changes.records.count == 0);
     if (is_done) {
         set_response(&attempt);
     }
     task_free(&attempt.task);
+    buffer_free(&attempt.response);
     return is_done ? SHORTCUT_TAKEN : SHORTCUT_NONE;
 }
 

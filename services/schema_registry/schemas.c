@@ -6,15 +6,26 @@
 #include "services/schema_registry/routes.h"
 #include "services/schema_registry/settings.h"
 
+struct rule_search {
+    const struct entry *entry;
+    const char *type;
+    bool is_found;
+};
+
+static void search_rules(struct task *scope, void *context)
+{
+    struct rule_search *search = context;
+    const struct content content = catalog_content(scope, search->entry);
+    EACH_IN(const struct doc, rule, content_rules(scope, &content)) {
+        search->is_found |= same_text(doc_get_text(scope, rule, "type"), search->type);
+    }
+}
+
 static bool has_rule_type(struct task *task, const struct entry *entry, const char *type)
 {
-    const struct content content = catalog_content(task, entry);
-    EACH_IN(const struct doc, rule, content_rules(task, &content)) {
-        if (same_text(doc_get_text(task, rule, "type"), type)) {
-            return true;
-        }
-    }
-    return false;
+    struct rule_search search = {entry, type};
+    task_scoped(task, search_rules, &search);
+    return search.is_found;
 }
 
 /* Adds the targets of the subjects that are aliases. `aliases` gets an array for each target. */
@@ -42,6 +53,20 @@ static struct vector with_targets(const struct query *query, struct vector subje
     return all;
 }
 
+struct listed_version {
+    const struct version *version;
+    const struct doc *aliases;
+};
+
+static const struct doc *render_listed(const struct query *query, const void *item)
+{
+    const struct listed_version *listed = item;
+    struct doc *object = render_version(query, listed->version, true);
+    bool has_aliases = doc_items(listed->aliases, DOC_ARRAY).count > 0;
+    doc_set(query->task, object, "aliases", has_aliases ? listed->aliases : NULL);
+    return object;
+}
+
 const struct doc *schemas_list(struct query *query)
 {
     struct task *task = query->task;
@@ -64,11 +89,10 @@ const struct doc *schemas_list(struct query *query)
     }
     EACH_IN(const struct version, version,
             query_page(query, versions, query->settings->search_limit)) {
-        struct doc *item = render_version(query, version, true);
-        const struct doc *names = dict_get(task, &aliases, version->subject->name);
-        doc_set(task, item, "aliases", doc_items(names, DOC_ARRAY).count > 0 ? names : NULL);
-        doc_push(task, list, item);
+        *VECTOR_NEW(task, &list->items, struct listed_version) =
+            (struct listed_version){version, dict_get(task, &aliases, version->subject->name)};
     }
+    query->render = render_listed;
     return list;
 }
 

@@ -35,12 +35,19 @@ static void run_line(struct task *task, void *context)
         return;
     }
     const char *path = strsep(&target, "?");
-    const struct http_api_call call = {
-        method, path, target != NULL ? target : "", view_text(run->line), "", .authorize = allow};
+    const struct http_api_call call = {method,
+                                       path,
+                                       target != NULL ? target : "",
+                                       view_text(run->line),
+                                       "",
+                                       .authorize = allow,
+                                       .max_memory_bytes = TASK_MAX_BYTES};
     struct query query = {task, &call, &registry_defaults, &run->catalog, "", .changes = {task}};
     const struct doc *result = registry_route(&query)->handle(&query);
     if (result != NULL) {
-        doc_print(task, result, 0);
+        static struct buffer response; /* a failed task would leak a local one */
+        response.length = 0;
+        query_print(&query, result, &response);
     }
     if (query.changes.records.count > 0) {
         records_add_marker(&query.changes, &run->catalog, "");

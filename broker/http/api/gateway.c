@@ -75,6 +75,8 @@ struct job {
     struct arena arena;
     pthread_t thread;
     bool has_thread;
+    bool waits_for_room; /* its response is not rejected because of other unsent ones */
+    bool is_repeated;    /* its response found no room, so it runs again when there is some */
     enum http_shortcut shortcut;
     atomic_bool is_done;
     struct event *delay; /* null: none */
@@ -315,27 +317,29 @@ static void start_waiting(struct http_gateway *gateway)
         if (!is_stopping(gateway) && follows_pacer(job)) {
             continue;
         }
+        bool lacks_room = job->is_repeated && gateway->unsent_bytes >= gateway->unsent_max_bytes;
         if (job->lookup == NULL && !http_request_is_parked(gateway->connections, job)) {
             free_job(job);
         } else if (is_stopping(gateway)) {
             reject(job, "The node is stopping. The request was not run.");
-        } else if (take_shortcut(job)) {
+        } else if (!lacks_room && take_shortcut(job)) {
             respond(job);
-        } else if (gateway->running < THREADS_MAX && start_thread(job)) {
+        } else if (!lacks_room && gateway->running < THREADS_MAX && start_thread(job)) {
             gateway->pacer = job->shortcut == SHORTCUT_LATER ? job : gateway->pacer;
             list_remove(at);
             list_push_back(&gateway->started, at);
             gateway->running++;
-        } else if (gateway->running == 0) {
+        } else if (!lacks_room && gateway->running == 0) {
             reject(job, "The node cannot start another thread.");
         } else if (must_give_way(job)) {
             reject(job, "The node is busy. The request was not run.");
         } else {
-            kept++;
+            kept += !lacks_room;
         }
     }
     atomic_store(&gateway->is_crowded, !list_is_empty(&gateway->waiting));
-    if (gateway->running > 0 && !evtimer_pending(gateway->watch, NULL)) {
+    bool has_jobs = gateway->running > 0 || !list_is_empty(&gateway->waiting);
+    if (has_jobs && !evtimer_pending(gateway->watch, NULL)) {
         evtimer_add(gateway->watch, &(struct timeval){.tv_usec = WATCH_US});
     }
 }
@@ -368,6 +372,16 @@ static void delay_over(evutil_socket_t fd, short what, void *job)
     respond(job);
 }
 
+/* Only for a GET, which changes nothing. */
+static void repeat_later(struct job *job)
+{
+    buffer_free(&job->call.response);
+    atomic_store(&job->is_done, false);
+    job->is_repeated = true;
+    list_remove(&job->link);
+    list_push_back(&job->gateway->waiting, &job->link);
+}
+
 /* A Kafka client is muted for its throttle time. Here the response waits for it. */
 static void finish(struct job *job)
 {
@@ -378,6 +392,10 @@ static void finish(struct job *job)
     bool has_room = gateway->unsent_bytes < gateway->unsent_max_bytes ||
                     call->response.length < SMALL_RESPONSE_BYTES ||
                     strcmp(call->method, "GET") != 0;
+    if (!has_room && job->waits_for_room && !is_stopping(gateway)) {
+        repeat_later(job);
+        return;
+    }
     gateway->unsent_bytes += call->response.length;
     if (!has_room) {
         reject(job, "Other clients have not read their responses yet.");
@@ -590,6 +608,7 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
     struct job *job = add_job(gateway);
     bool is_for_registry = http_service_of(request) == HTTP_SERVICE_REGISTRY;
     job->blocked_max_ms = is_for_registry ? REGISTRY_BLOCKED_MAX_MS : BLOCKED_MAX_MS;
+    job->waits_for_room = is_for_registry;
     http_request_set_aside(gateway->connections, request, is_for_registry);
     fill_call(job, request, principal);
     http_request_park(gateway->connections, request, job);
