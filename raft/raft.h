@@ -101,6 +101,7 @@ struct raft_message {
     bool transfer;
     bool sleep;
     bool withdrawn; /* APPEND_REPLY, HEARTBEAT_REPLY: the sender may not vote */
+    bool busy;      /* HEARTBEAT_REPLY, set by the caller: it drops appends, so resend none yet */
     bool forgot;    /* PRE_VOTE_REPLY, VOTE_REPLY: by one that has forgotten what it promised */
     bool dir_full;  /* the caller's, like `note` */
     int32_t from;

@@ -354,7 +354,7 @@ void raft_handle_heartbeat_reply(struct raft *raft, const struct raft_message *m
     match_up_to(raft, peer, message->hint_index);
     if (peer->state == RAFT_PEER_SNAPSHOT && peer->match >= raft->window.start_index) {
         raft_begin_probe(raft, peer, peer->match, false);
-    } else if (message->round > peer->round_sent) {
+    } else if (message->round > peer->round_sent && !message->busy) {
         /* This heartbeat left after the latest append, so that its answer tells what arrived. */
         find_loss(raft, peer, message);
     }

@@ -363,6 +363,13 @@ bool log_shard_is_behind(const struct log_shard *shard)
         shard->unwritten_bytes > BEHIND_MIN_BYTES && log_shard_jobs(shard) > 0;
 }
 
+size_t log_shard_excess_bytes(const struct log_shard *shard)
+{
+    size_t budget = shard->settings.tail_budget_bytes;
+    bool has_excess = shard->unwritten_bytes > budget && log_shard_jobs(shard) > 0;
+    return has_excess ? shard->unwritten_bytes - budget : 0;
+}
+
 void log_shard_read_stats(const struct log_shard *shard, struct log_shard_stats *stats)
 {
     *stats = shard->stats;

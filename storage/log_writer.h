@@ -174,6 +174,9 @@ size_t log_shard_jobs(const struct log_shard *shard);
  * in flight. Appending more would grow the tails without bound. */
 bool log_shard_is_behind(const struct log_shard *shard);
 
+/* The bytes of unwritten batches beyond the tail budget, while writes are in flight. */
+size_t log_shard_excess_bytes(const struct log_shard *shard);
+
 struct log_shard_stats {
     size_t tail_bytes;
     size_t open_files;

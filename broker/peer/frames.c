@@ -20,6 +20,7 @@ enum {
     FLAG_FORGOT = 16,
     FLAG_DISK_FULL = 32,
     FLAG_DIR_FULL = 64, /* the directory of this replica, on a node with several */
+    FLAG_BUSY = 128,
     MESSAGE_BYTES = 66,          /* on the wire, without entries */
     ENTRY_BYTES = 17,            /* without payload and pad */
     PAD_FROM_BYTES = 8 * 1024,   /* smaller payloads are copied on their way to the disk */
@@ -101,6 +102,7 @@ void raft_outbox_add(struct raft_outbox *outbox, uint64_t group,
         .flags = (int8_t)((message->accepted ? FLAG_ACCEPTED : 0) |
                           (message->transfer ? FLAG_TRANSFER : 0) |
                           (message->sleep ? FLAG_SLEEP : 0) |
+                          (message->busy ? FLAG_BUSY : 0) |
                           (message->withdrawn ? FLAG_WITHDRAWN : 0) |
                           (message->forgot ? FLAG_FORGOT : 0) |
                           (message->dir_full ? FLAG_DIR_FULL : 0) |
@@ -235,6 +237,7 @@ struct raft_message raft_message_of(const struct peer_raft_request_message *wire
         .accepted = (wire->flags & FLAG_ACCEPTED) != 0,
         .transfer = (wire->flags & FLAG_TRANSFER) != 0,
         .sleep = (wire->flags & FLAG_SLEEP) != 0,
+        .busy = (wire->flags & FLAG_BUSY) != 0,
         .withdrawn = (wire->flags & FLAG_WITHDRAWN) != 0,
         .forgot = (wire->flags & FLAG_FORGOT) != 0,
         .dir_full = (wire->flags & FLAG_DIR_FULL) != 0,

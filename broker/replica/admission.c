@@ -7,6 +7,7 @@
 
 #include "broker/node.h"
 #include "broker/replica/group_members.h"
+#include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
@@ -26,7 +27,7 @@ static bool is_full(const struct group *group)
 {
     const struct broker *broker = group->shard->broker;
     const struct admissions *here = &group->shard->replicas->admissions;
-    if (log_shard_is_behind(group->dir->logs)) {
+    if (log_shard_is_behind(group->dir->logs) || replay_limit_is_reached(group->dir)) {
         return true;
     }
     if (!group_is_replicated(group)) {
@@ -136,6 +137,7 @@ void admission_count(struct group *group)
         return;
     }
     group->under_way_bytes = now;
+    here->bytes += now - before;
     here->groups += (now > 0) - (before > 0);
     here->unpublished_bytes += (int64_t)(now - before);
     const struct broker *broker = group->shard->broker;

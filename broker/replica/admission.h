@@ -9,7 +9,8 @@
  * they would be ahead of the majority without end.
  *
  * Only groups with peers: what a node commits alone it has written. But appends of every group wait
- * while the log writer is behind, because unwritten batches cannot leave memory.
+ * while the log writer is behind, because unwritten batches cannot leave memory, and while the
+ * checkpoints are (memory/replay_limit.h).
  */
 #ifndef OTTLA_BROKER_REPLICA_ADMISSION_H
 #define OTTLA_BROKER_REPLICA_ADMISSION_H
@@ -20,6 +21,7 @@
 
 #include "base/list.h"
 #include "broker/net/shard.h"
+#include "broker/replica/memory/usage.h"
 
 struct append;
 struct group;
@@ -30,11 +32,14 @@ struct admission {
     _Atomic uint64_t bytes; /* under way in the groups that are led here */
     uint64_t usual_bytes;   /* beyond that a group has to have less than its share, and beyond twice
                              * that nothing is admitted but on a shard without anything under way */
+    struct memory_share backlog; /* memory/backlog.h */
+    struct memory_share replay;  /* memory/replay_limit.h */
 };
 
 /* Of a shard. */
 struct admissions {
     unsigned groups;        /* that have something under way */
+    uint64_t bytes;         /* in flight in those groups */
     int64_t unpublished_bytes; /* not yet added to the node's `bytes` */
     struct list waiting;    /* groups where somebody waits */
     struct shard_task task; /* looks at them */

@@ -34,6 +34,8 @@
 #include "broker/replica/in_sync.h"
 #include "broker/replica/reassignment/install.h"
 #include "broker/replica/linger.h"
+#include "broker/replica/memory/backlog.h"
+#include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/bypass/placed_boot.h"
 #include "broker/replica/proposals.h"
@@ -136,6 +138,7 @@ static void apply_up_to(struct group *group, uint64_t last)
         }
         group->applied_index = entry.index;
         group->applied_term = entry.term;
+        replay_limit_add(group, entry.payload.length);
     }
     mark_dirty(group);
     proposals_complete(group);
@@ -185,6 +188,8 @@ static void send_out(struct group *group, struct raft_action *action)
     switch ((enum raft_action_kind)action->kind) {
     case RAFT_ACTION_SEND:
         action->message.note = group->move;
+        action->message.busy =
+            action->message.kind == RAFT_HEARTBEAT_REPLY && backlog_blocks_appends(group);
         action->message.dir_full = replicas_of(group)->dir_count > 1 &&
                                    disk_space_is_full(group->dir->data->disk_space);
         if (!full_disk_drops(group, &action->message) &&
@@ -701,6 +706,7 @@ void group_close(struct group *group, bool deleted)
     confirms_end(group);
     admission_count(group);
     group_window_end(group);
+    replay_limit_forget(group);
     if (deleted && group->boot != NULL) {
         boot_release(group->boot);
     }

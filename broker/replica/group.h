@@ -73,6 +73,13 @@ struct group_machine {
     void (*close)(struct group *group);
 };
 
+/* A partition group's state in the limits of memory/. */
+struct group_memory {
+    int64_t replay_bytes; /* applied since its last checkpoint started */
+    bool is_waiting;      /* for room in the follower's backlog */
+    uint64_t waiting_since_ms;
+};
+
 struct group {
     UT_hash_handle by_id;             /* in the shard's replicas */
     uint64_t id;
@@ -107,6 +114,7 @@ struct group {
     uint32_t steps;                   /* nested ones under way */
     uint64_t window_bytes;            /* counted in the shard's */
     uint64_t under_way_bytes;         /* likewise; of proposals of this leader (admission.h) */
+    struct group_memory memory;
     struct list held;                 /* appends that wait for less to be so */
     struct list_link waiting;         /* in the shard's groups that have such */
     uint64_t catch_up_to;             /* what the leader had at first contact, or when confirmed;

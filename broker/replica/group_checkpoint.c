@@ -18,6 +18,7 @@
 #include "broker/replica/recovery/group_kept.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/group_members.h"
+#include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"
@@ -29,6 +30,7 @@ struct checkpoint_run {
     struct group *group;
     const char *groups_path;
     struct checkpoint checkpoint;
+    int64_t replay_bytes;
     unsigned waiting;
     enum status status;
 };
@@ -51,6 +53,7 @@ static void run_ended(struct checkpoint_run *run)
     group->checkpointing = false;
     group->checkpoint_again = false;
     replicas->checkpoints_pending--;
+    replay_limit_release(group, run->replay_bytes);
     placing_checkpoint_ended(group);
     checkpoint_free(&run->checkpoint);
     free(run);
@@ -119,10 +122,14 @@ void group_checkpoint(struct group *group)
     if (group->checkpointing || group->storage != STATUS_OK || group->closed ||
         !group_loss_lets_checkpoint(group)) {
         group->checkpoint_again = group->checkpointing;
+        if (!group->checkpointing) {
+            replay_limit_forget(group);
+        }
         return;
     }
     struct checkpoint_run *run = memory_new_zero(1, sizeof *run);
     run->group = group;
+    run->replay_bytes = replay_limit_cover(group);
     assert(group->applied_index >= group->marked_index);
     run->groups_path = log_dir_groups_path(group->dir->data->log_dir);
     run->checkpoint.group = group->id;

@@ -16,6 +16,7 @@
 #include "storage/journal/journal.h"
 
 enum { FIRST_QUEUED_RECORDS = 16 };
+enum { ENTRY_STATE_BYTES = 256 }; /* an unsynced entry's structs, here and in Raft */
 
 struct group_write {
     struct list_link link;   /* in the turn's writes, its operation's, then the group's held ones */
@@ -29,6 +30,7 @@ struct group_write {
     struct raft_event after; /* fed to Raft when it is durable; kind 0: nothing */
     size_t backlog_bytes;    /* as counted by the run queue */
     uint64_t cost;           /* likewise; 0: it was not queued */
+    int64_t follower_bytes;  /* counted in memory/backlog.h */
     bool is_ordered;         /* it completes after the group's earlier runs */
     bool has_runs;
     size_t count;
@@ -95,6 +97,7 @@ static void complete(struct group_write *write)
         write->status = group->placing.failure;
     }
     run_queue_count(&write->dir->runs, -(int64_t)write->backlog_bytes);
+    memory_usage_add(&write->dir->backlog, -write->follower_bytes);
     if (write->cost > 0) {
         end_queued(write);
     }
@@ -297,6 +300,7 @@ static void queue(struct group_write *write)
         queued->count = count;
         queued->after = write->after;
         queued->backlog_bytes += write->backlog_bytes;
+        queued->follower_bytes += write->follower_bytes;
         placing->queued = queued;
         memory_free(write);
         group->io_pending--;
@@ -346,6 +350,10 @@ void group_journal_append(struct group *group, uint64_t first, uint64_t last, ui
         max_bytes = bytes > max_bytes ? bytes : max_bytes;
     }
     run_queue_count(&group->dir->runs, (int64_t)write->backlog_bytes);
+    if (raft_role(group->raft) != RAFT_LEADER) {
+        write->follower_bytes = (int64_t)(journal_bytes(write) + write->count * ENTRY_STATE_BYTES);
+        memory_usage_add(&group->dir->backlog, write->follower_bytes);
+    }
     if (run_queue_takes(group, max_bytes)) {
         queue(write);
     } else {

@@ -49,12 +49,25 @@ static bool is_tail(const struct group *group, uint64_t entries, uint64_t bytes)
     return entries <= TAIL_ENTRIES && bytes <= TAIL_BYTES && bytes <= room_bytes(group);
 }
 
+/* A follower that is just behind the majority must not need a snapshot, so each group may keep
+ * TAIL_BYTES for it, until all together have twice the shard's budget. */
+static uint64_t max_lag_bytes(const struct group *group)
+{
+    const struct replicas *replicas = group->shard->replicas;
+    uint64_t room = room_bytes(group);
+    if (room >= TAIL_BYTES) {
+        return room < LAG_BYTES ? room : LAG_BYTES;
+    }
+    uint64_t max_bytes = 2 * replicas->window_max_bytes + replicas->admissions.bytes;
+    for (int i = 0; i < replicas->dir_count; i++) {
+        max_bytes += (uint64_t)replicas->dirs[i].backlog.bytes; /* it has its own share */
+    }
+    return replicas->window_bytes - group->window_bytes < max_bytes ? TAIL_BYTES : 0;
+}
+
 static uint64_t release_to(const struct group *group)
 {
     const struct raft *raft = group->raft;
-    uint64_t room = room_bytes(group);
-    /* A follower that is just behind the majority must not need a snapshot. */
-    uint64_t lag_max = room < TAIL_BYTES ? TAIL_BYTES : room < LAG_BYTES ? room : LAG_BYTES;
     uint64_t applied = group->applied_index;
     uint64_t beyond = raft_bytes_behind(raft, applied); /* not to be released anyway */
     uint64_t to = raft_start_index(raft);
@@ -62,6 +75,7 @@ static uint64_t release_to(const struct group *group)
     if (to >= applied || is_tail(group, applied - to, raft_bytes_behind(raft, to) - beyond)) {
         return to; /* as nearly always; the peers need not be asked */
     }
+    uint64_t lag_max = max_lag_bytes(group);
     uint64_t needed = needed_from(group);
     assert(needed <= applied);
     while (to < applied) {

@@ -16,6 +16,7 @@
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/group_role.h"
 #include "broker/replica/in_sync.h"
+#include "broker/replica/memory/backlog.h"
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
@@ -86,7 +87,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         answer.withdrawn = true;
         message = &answer;
     }
-    group_step(group, &(struct raft_event){.kind = RAFT_EVENT_MESSAGE, .message = message});
+    backlog_receive(group, message);
 }
 
 bool replicas_may_log(struct replicas *replicas, enum replicas_log what)

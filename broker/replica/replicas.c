@@ -25,6 +25,8 @@
 #include "broker/peer/directory.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/memory/backlog.h"
+#include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/tiering/remote_shard.h"
 #include "broker/replica/tiering/tier_retention.h"
@@ -50,6 +52,7 @@ static void drain_dirs(struct replicas *replicas)
 {
     for (int i = 0; i < replicas->dir_count; i++) {
         log_shard_drain(replicas->dirs[i].logs);
+        backlog_count_unwritten(&replicas->dirs[i]);
     }
 }
 
@@ -108,10 +111,30 @@ size_t replicas_max_open_files(const struct broker *broker)
     return open_files(broker) + (are_few ? (size_t)allowed / 8 : MAX_UNCACHED_FILES);
 }
 
+static void checkpoint_dir(struct shard_dir *dir)
+{
+    struct list_link *link;
+    while ((link = list_first(&dir->dirty)) != NULL) {
+        group_checkpoint(container_of(link, struct group, dirty));
+    }
+}
+
+/* The checkpoints start together, so that the log writer can group their syncs. */
+static void shorten_replay(struct shard_task *task)
+{
+    struct replicas *replicas = container_of(task, struct replicas, shorten_replay);
+    for (int i = 0; i < replicas->dir_count; i++) {
+        if (replicas->dirs[i].journal != NULL && replay_limit_is_near(&replicas->dirs[i])) {
+            checkpoint_dir(&replicas->dirs[i]);
+        }
+    }
+}
+
 static void open_dirs(struct replicas *replicas, const struct replicas_parts *parts)
 {
     struct broker *broker = replicas->shard->broker;
     size_t count = (size_t)broker->dir_count;
+    int part_count = broker->dir_count * broker->shard_count;
     struct log_shard_settings settings = {
         .tail_budget_bytes = parts->tail_bytes / count + 1, /* 0 would select the default */
         .open_file_limit = open_files(broker) / (size_t)broker->shard_count / count + 1,
@@ -130,6 +153,8 @@ static void open_dirs(struct replicas *replicas, const struct replicas_parts *pa
         dir->offline_ms = clock_monotonic_ms();
         dir->writer = dir->data->writer;
         dir->logs = log_shard_new(dir->writer, &settings);
+        dir->backlog = memory_usage_of(&broker->admission->backlog, part_count);
+        dir->replay = memory_usage_of(&broker->admission->replay, part_count);
         run_queue_init(&dir->runs, replicas->shard);
         list_init(&dir->writes);
         list_init(&dir->dirty);
@@ -158,6 +183,7 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
     elections_init(&replicas->elections, (int)config_long(config, CONFIG_OTTLA_ELECTIONS_MAX));
     linger_init(&replicas->linger, (uint32_t)config_int(config, CONFIG_OTTLA_REPLICA_LINGER_MS));
     replicas->submit.run = group_journal_submit;
+    replicas->shorten_replay.run = shorten_replay;
     for (int i = 0; i < REPLICAS_STEP_DEPTH; i++) {
         raft_actions_init(&replicas->actions[i]);
     }
@@ -463,14 +489,6 @@ void replicas_change(struct replicas *replicas, const struct image_changes *chan
     }
 }
 
-static void checkpoint_dir(struct shard_dir *dir)
-{
-    struct list_link *link;
-    while ((link = list_first(&dir->dirty)) != NULL) {
-        group_checkpoint(container_of(link, struct group, dirty));
-    }
-}
-
 static bool is_full(const struct shard_dir *dir)
 {
     return !dir->is_detached && disk_space_is_full(dir->data->disk_space);
@@ -583,6 +601,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
         checkpoint_due(replicas, &replicas->dirs[i], now_ms);
         checkpoint_ahead(replicas, &replicas->dirs[i]);
     }
+    shorten_replay(&replicas->shorten_replay); /* other shards may have filled the share */
     run_retention(replicas, now_ms);
     cleaner_tick(replicas, now_ms);
     remote_shard_tick(replicas, now_ms);

@@ -79,6 +79,7 @@ struct replicas {
     struct shard_dir *dirs;           /* one for each of the node's, in the same order */
     int dir_count;
     struct shard_task submit;         /* hands their writes over (group_journal.h) */
+    struct shard_task shorten_replay; /* starts checkpoints (memory/replay_limit.h) */
     struct dir_mover *mover;          /* dirs/dir_move.h; null with one directory */
     uint64_t next_rebuild_ms;         /* dirs/dir_failure.h */
     bool is_saving_dirs;              /* deferred_changes wait for the directory table */

@@ -312,6 +312,8 @@ static void read_limits(struct broker *broker)
     uint64_t admitted = (uint64_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES) / ADMITTED_PART;
     broker->admission->usual_bytes =
         admitted < memory->uncommitted_bytes ? admitted : memory->uncommitted_bytes;
+    broker->admission->backlog.max_bytes = (int64_t)memory->backlog_bytes;
+    broker->admission->replay.max_bytes = (int64_t)memory->replay_bytes;
     *broker->connection_limits = (struct connection_limits){
         .max_frame_bytes = (size_t)config_int(config, CONFIG_SOCKET_REQUEST_MAX_BYTES),
         .max_queued_bytes = (size_t)memory->frame_bytes / (size_t)broker->shard_count,

@@ -24,6 +24,8 @@ enum {
     TAIL_PART = 6,          /* a quarter, with the room for unwritten batches */
     RAFT_LOG_PART = 8,
     UNCOMMITTED_PART = 16,
+    BACKLOG_PART = 4,
+    REPLAY_QUARTERS = 3,
     REUSE_PART = 32,
     AGE_SECONDS = 10,
     FIRST_TRIM_SECONDS = 2,
@@ -100,6 +102,8 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
                                                   "ottla.fetch.tail.bytes", total / TAIL_PART),
         .raft_log_bytes = total / RAFT_LOG_PART,
         .uncommitted_bytes = total / UNCOMMITTED_PART,
+        .backlog_bytes = total / BACKLOG_PART,
+        .replay_bytes = total / 4 * REPLAY_QUARTERS,
         .reuse_bytes = total / REUSE_PART,
     };
 }

@@ -1,7 +1,7 @@
 /* The broker's memory budget (ottla.memory.bytes) and its division.
  *
- * Log tails and in-memory Raft logs get a quarter each, and request frames an eighth, or up to a
- * quarter by their key. The rest is for frames of other nodes, the journal's buffers, responses,
+ * Log tails, in-memory Raft logs and the followers' backlog get a quarter each, and request frames
+ * an eighth, or up to a quarter by their key. The rest is for the journal's buffers, responses,
  * metadata and the allocator's overhead.
  */
 #ifndef OTTLA_BROKER_SERVER_MEMORY_BUDGET_H
@@ -18,6 +18,8 @@ struct memory_budget {
     uint64_t tail_bytes;        /* writers are held back at 1.5 times this */
     uint64_t raft_log_bytes;    /* applied entries that are kept for followers */
     uint64_t uncommitted_bytes; /* twice this may be proposed and not committed */
+    uint64_t backlog_bytes;     /* data from leaders that waits for the disks */
+    uint64_t replay_bytes;      /* entries that a recovery loads, before other shares fill */
     uint64_t reuse_bytes;       /* freed memory that the shards keep together */
 };
 

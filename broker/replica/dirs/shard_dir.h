@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "broker/data_dir.h"
 #include "broker/replica/bypass/run_queue.h"
+#include "broker/replica/memory/usage.h"
 
 struct shard_dir {
     struct data_dir *data;
@@ -18,6 +19,11 @@ struct shard_dir {
     uint64_t offline_ms; /* when the shard learned of its failure */
     unsigned removals;   /* replicas whose files are being removed */
     bool is_detached;    /* an offline secondary directory: its replicas are placeholders */
+
+    struct memory_usage backlog; /* memory/backlog.h */
+    int64_t excess_bytes;        /* of that: unwritten batches */
+    struct memory_usage replay;  /* memory/replay_limit.h */
+    int64_t covered_bytes;       /* of that: entries whose checkpoint is in flight */
 };
 
 #endif

@@ -17,6 +17,7 @@
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/reassignment/install.h"
+#include "broker/replica/memory/backlog.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/producers/past_producers.h"
 #include "broker/replica/replicas.h"
@@ -37,13 +38,14 @@ enum {
     READ_BYTES = 1024 * 1024,
     ANSWER_BYTES = 4096,         /* of structs, when the answer is decoded */
     READ_MS = 10 * 1000,
+    BACKLOG_PAUSE_MS = 20,
     UNWRITTEN_BYTES_MAX = 16 * 1024 * 1024, /* read ahead of the log writer */
 };
 
 struct install {
     struct peer_call call;
     struct log_job job;
-    struct shard_timer pause;    /* held to a rate, here or by the leader */
+    struct shard_timer pause;    /* for a throttle, or for room in the backlog */
     struct list_link paused;     /* in the shard's installs that pause */
     struct group *group;
     struct install_order *order;
@@ -371,6 +373,7 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
     struct partition *partition = group_log(group, wanted->number, false);
     struct peer_read_response response;
     struct arena arena;
+    memory_usage_add(&group->dir->backlog, -READ_BYTES);
     arena_init(&arena, ANSWER_BYTES);
     int16_t error = KAFKA_NETWORK_EXCEPTION;
     if (status == STATUS_OK &&
@@ -437,6 +440,7 @@ static void read_more(struct install *install, const struct partition *partition
                                        .timeout_ms = READ_MS,
                                        .done = read_done};
     install->call.is_metadata = install->group->id == METADATA_GROUP_ID;
+    memory_usage_add(&install->group->dir->backlog, READ_BYTES);
     peers_call(install->group->shard, &install->call, buffer_view(&body));
     buffer_free(&body);
 }
@@ -466,6 +470,8 @@ static void advance(struct install *install)
                 throttle_wait_ms(install->group, partition->number, THROTTLE_FOLLOWER);
             if (wait_ms > 0) {
                 pause_for(install, wait_ms);
+            } else if (!backlog_admits_read(install->group)) {
+                pause_for(install, BACKLOG_PAUSE_MS);
             } else {
                 read_more(install, partition);
             }

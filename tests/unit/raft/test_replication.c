@@ -350,6 +350,25 @@ START_TEST(a_transfer_finds_a_voter_right_after_the_quorum_check)
 }
 END_TEST
 
+START_TEST(a_dropped_append_is_resent_when_the_follower_is_no_longer_busy)
+{
+    struct node node;
+    open_leader(&node, &raft_limits_default);
+    node_propose(&node, "dropped");
+    for (int round = 0; round < 3; round++) {
+        do {
+            node_tick(&node);
+        } while (node_sent(&node, RAFT_HEARTBEAT, 2) == NULL);
+        struct raft_message reply = {.kind = RAFT_HEARTBEAT_REPLY, .from = 2, .term = 1};
+        reply.round = node_sent(&node, RAFT_HEARTBEAT, 2)->round;
+        reply.busy = round < 2;
+        node_message(&node, reply);
+        ck_assert_int_eq(node_sent(&node, RAFT_APPEND, 2) == NULL, reply.busy);
+    }
+    node_close(&node);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("replication");
@@ -370,6 +389,7 @@ int main(void)
     tcase_add_test(tests, eager_commit_tells_idle_peers_at_once);
     tcase_add_test(tests, follower_at_rest_is_small);
     tcase_add_test(tests, a_transfer_finds_a_voter_right_after_the_quorum_check);
+    tcase_add_test(tests, a_dropped_append_is_resent_when_the_follower_is_no_longer_busy);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }

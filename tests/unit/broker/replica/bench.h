@@ -42,6 +42,10 @@ static inline struct bench *bench_new(size_t count)
     bench->shard.replicas = &bench->replicas;
     bench->replicas.window_max_bytes = (uint64_t)256 << 20;
     bench->dir.data = &bench->data_dir;
+    struct admission *admission = bench->broker.admission;
+    admission->backlog.max_bytes = admission->replay.max_bytes = INT32_MAX;
+    bench->dir.backlog = memory_usage_of(&admission->backlog, 1);
+    bench->dir.replay = memory_usage_of(&admission->replay, 1);
     bench->replicas.dirs = &bench->dir;
     bench->replicas.dir_count = 1;
     bench->group.dir = &bench->dir;

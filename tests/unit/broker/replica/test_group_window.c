@@ -102,6 +102,24 @@ START_TEST(a_leader_keeps_what_an_active_peer_lacks)
 }
 END_TEST
 
+START_TEST(a_small_lag_is_kept_only_up_to_twice_the_budget)
+{
+    struct bench *bench = bench_new(3);
+    bench_elect(bench);
+    bench_persisted(bench, 1, bench_propose(bench, 1000));
+    bench_message(bench, (struct raft_message){.kind = RAFT_APPEND_REPLY, .from = 2, .term = 1,
+                                               .accepted = true, .index = 1});
+    bench->group.applied_index = 1;
+    for (uint64_t released = 0; released < 2; released++) {
+        bench->replicas.window_bytes += bench->replicas.window_max_bytes;
+        group_window_release(&bench->group);
+        ck_assert_uint_eq(raft_start_index(bench->group.raft), released);
+    }
+    bench->replicas.window_bytes -= 2 * bench->replicas.window_max_bytes;
+    bench_free(bench);
+}
+END_TEST
+
 START_TEST(at_rest_nothing_is_kept)
 {
     struct bench *bench = bench_new(3);
@@ -127,6 +145,7 @@ int main(void)
     tcase_add_test(tests, a_shard_that_is_full_keeps_no_tails);
     tcase_add_test(tests, a_leader_keeps_what_an_active_peer_lacks);
     tcase_add_test(tests, at_rest_nothing_is_kept);
+    tcase_add_test(tests, a_small_lag_is_kept_only_up_to_twice_the_budget);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
