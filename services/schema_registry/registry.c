@@ -15,7 +15,7 @@
 
 enum { REQUEST_MAX_MS = 15000, IMMUTABLE_WAIT_MS = 1000, OUTAGE_RETRY_MS = 5000 };
 enum { SHORTCUT_MAX_BYTES = 128 * 1024, SHORTCUT_MAX_STEPS = 20000 };
-enum { FIRST_RESERVED_BYTES = 128 * 1024, RESERVATION_GROWTH = 4 };
+enum { FIRST_RESERVED_BYTES = 128 * 1024, RESERVATION_GROWTH = 4, MEMORY_WAIT_S = 30 };
 
 const struct registry_settings registry_defaults = {
     "_schemas", "schema-registry", "BACKWARD", 3, 1000, true, true};
@@ -95,6 +95,18 @@ static bool run_unlocked(struct attempt *attempt)
     return task_try(&attempt->task, run_handler, attempt);
 }
 
+/* Large requests take turns, and many serializers do not retry, so this outlasts one wait. */
+static bool reserve(struct http_api_call *call, size_t bytes)
+{
+    uint64_t end_ns = call->arrival_ns + MEMORY_WAIT_S * UINT64_C(1000000000);
+    while (!call->reserve(call, bytes)) {
+        if (atomic_load(&call->is_abandoned) || clock_monotonic_ns() >= end_ns) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* A request must not wait for memory while it holds a lock. So a run that exceeds its reservation
  * fails, and is repeated with a larger one. Only one request at a time has the largest, and the
  * task's own limits bound that one. */
@@ -106,7 +118,7 @@ static bool run_reserved(struct attempt *attempt, bool (*run_once)(struct attemp
         bool is_largest = bytes >= call->max_memory_bytes;
         task_free(task);
         buffer_free(&attempt->response);
-        if (!call->reserve(call, is_largest ? call->max_memory_bytes : bytes)) {
+        if (!reserve(call, is_largest ? call->max_memory_bytes : bytes)) {
             task->code = REGISTRY_BUSY;
             snprintf(task->message, sizeof task->message,
                      "Other requests hold the registry's memory. The request was not run.");

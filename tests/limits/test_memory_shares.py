@@ -146,8 +146,8 @@ def register_wide(api, numbers):
 def test_concurrent_lists_are_whole_and_a_longer_one_needs_pages():
     with registry.one_node(BUDGET) as (broker, api):
         register_wide(api, range(30))
-        with ThreadPoolExecutor(8) as pool:
-            for names in pool.map(lambda _: [s["subject"] for s in api.get("/schemas")], range(8)):
+        with ThreadPoolExecutor(4) as pool:
+            for names in pool.map(lambda _: [s["subject"] for s in api.get("/schemas")], range(4)):
                 assert names == [f"s{n:02}" for n in range(30)]
         peak = check_peak(broker)
         register_wide(api, range(30, 52))

@@ -34,7 +34,7 @@
 enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 4 * 1024 * 1024 };
 enum { UNSENT_PART = 8, SMALL_RESPONSE_BYTES = 64 * 1024 }; /* of the memory budget */
 /* With the handler's own time, these stay below HTTP_PARKED_S. */
-enum { QUEUE_MAX_MS = 20000, DELAY_MAX_MS = 10000 };
+enum { QUEUE_MAX_MS = 20000, REPEATED_MAX_MS = 30000, DELAY_MAX_MS = 10000 };
 enum { BLOCKED_MAX_MS = 1000, WATCH_US = 50000, PACER_MAX_MS = 50 };
 enum { REGISTRY_BLOCKED_MAX_MS = 10000 }; /* many serializers do not retry */
 
@@ -284,7 +284,7 @@ static bool start_thread(struct job *job)
 static bool must_give_way(const struct job *job)
 {
     uint64_t waited_ms = clock_monotonic_ms() - job->arrival_ms;
-    return waited_ms > QUEUE_MAX_MS ||
+    return waited_ms > (job->is_repeated ? REPEATED_MAX_MS : QUEUE_MAX_MS) ||
            (waited_ms > job->blocked_max_ms &&
             http_connections_blocked_ms(job->gateway->connections) > BLOCKED_MAX_MS);
 }
