@@ -75,6 +75,8 @@ class Network:
 
     def build(self):
         # Names of namespaces are mounts; here they are in nobody's way and vanish with this process.
+        if not os.path.isdir("/run/netns") and not os.access("/run", os.W_OK):
+            run("mount", "-t", "tmpfs", "none", "/run")
         os.makedirs("/run/netns", exist_ok=True)
         run("mount", "-t", "tmpfs", "none", "/run/netns")
         run("ip", "link", "add", "br0", "address", hardware(HUB), "type", "bridge")

@@ -84,6 +84,8 @@ def read_log(broker, topic, partition=0, shift=0):
         batches, offset = [], start
         while offset < end:
             more = split(client.fetch(topic, partition, offset).records, shift)
+            if not more and client.list_offset(topic, partition, -2)[2] > start:
+                return read_log(broker, topic, partition, shift)  # the log start offset has moved
             assert more, f"nothing at offset {offset} of {topic}-{partition}"
             batches += more
             offset = batches[-1][1]
