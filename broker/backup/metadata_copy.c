@@ -15,6 +15,9 @@
 /* Above the ids that the old cluster may have given out after the backup. */
 #define PRODUCER_ID_GAP ((int64_t)1 << 32)
 
+/* Above RAFT_MIN_TERM_MAX, which a wrong clock can reach, and with room for further elections. */
+enum { MAX_LEADER_EPOCH = 2100000000 };
+
 static bool is_cluster_default(const struct config_record *record)
 {
     enum config_key key;
@@ -164,7 +167,7 @@ struct view metadata_restore_topic(struct command *command,
 {
     if (topic->partition_count < 1 || topic->group_count < 1 ||
         topic->group_count > TOPIC_GROUPS_MOST || topic->replication_factor < 1 ||
-        topic->size_bytes < 0 || source->epoch < 0 || source->epoch > INT32_MAX / 2) {
+        topic->size_bytes < 0 || source->epoch < 0 || source->epoch > MAX_LEADER_EPOCH) {
         return VIEW_LITERAL("its metadata in the backup is invalid");
     }
     int32_t brokers = broker_count(command);
