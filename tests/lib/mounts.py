@@ -37,7 +37,7 @@ def enter_namespace(layer="disk"):
 def mount(*words):
     done = run("mount", *words)
     if done.returncode != 0:
-        raise cases.Skip(f"mount: {done.stdout.strip()}")
+        raise cases.Skip(f"needs root, to mount a file system: {done.stdout.strip()}")
 
 
 def tool(name):
