@@ -86,6 +86,7 @@ def python_task(tests, short, options):
     first = tests[0]
     task = Task(tests, [sys.executable, first.source], binaries=[broker_of(first)])
     task.env = {"OTTLA_BIN": str(broker_of(first)), "OTTLA_LAYER": first.layer}
+    task.env["OTTLA_BUILT"] = str(build_dir(""))
     if "asan" in first.tags:
         given = os.environ.get("ASAN_OPTIONS", "")
         task.env["ASAN_OPTIONS"] = "detect_stack_use_after_return=1:" + given
