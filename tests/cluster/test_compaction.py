@@ -237,9 +237,10 @@ def test_a_replica_that_missed_a_purge_is_copied_again():
         table.write([(b"doomed", None)])
         table.churn(10)
         wait_records(cluster, (1, 2), table.expected())
+        # One catch-up must bring both reassignments: after only the first, node 3 deletes its log.
+        reassign(cluster, [1, 2, 3])
         for node in (1, 2):
             cluster.restart(node)
-        reassign(cluster, [1, 2, 3])
         cluster.start(3)
         wait_records(cluster, cluster, table.expected())
         assert "Discarding the local replica" in cluster[3].log_tail(1000)
