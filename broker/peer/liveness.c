@@ -157,6 +157,7 @@ void liveness_told(struct broker *broker, int32_t node, struct uuid incarnation,
     atomic_store(&place->metadata, keeps_metadata ? LIVENESS_KEPT : LIVENESS_EMPTY);
     pthread_mutex_lock(&broker->liveness->lock);
     bool is_other = take_over(place, incarnation, clock_monotonic_ms());
+    place->listening = incarnation;
     pthread_mutex_unlock(&broker->liveness->lock);
     if (is_other) {
         process_replaced(broker, place);
@@ -170,6 +171,7 @@ bool liveness_join(struct broker *broker, struct liveness_node *node, struct uui
     pthread_mutex_lock(&liveness->lock);
     bool may_join = atomic_load(&node->incoming) == 0 ||
                     uuid_equal(node->incarnation, incarnation) ||
+                    (!uuid_is_zero(incarnation) && uuid_equal(node->listening, incarnation)) ||
                     !liveness_is_alive(node, now_ms);
     bool is_other = false;
     if (may_join) {

@@ -52,6 +52,7 @@ struct liveness_node {
     atomic_bool back_told;       /* and the shards were told so */
     uint32_t silent_ms;          /* nothing came for so long: it is lost */
     struct uuid incarnation;     /* of the process that said hello; guarded by the lock */
+    struct uuid listening;       /* of the process that last responded at its address; likewise */
     struct uuid controller;      /* likewise: its data directory, if it is a controller; or zero */
     _Atomic uint64_t since_ms;   /* when that process was first met */
 };
@@ -92,7 +93,8 @@ void liveness_heard(struct liveness_node *node, uint64_t now_ms);
 
 /* The node said hello on a connection; otherwise as liveness_told. False when another process with
  * the same node id is alive: one of the two has a wrong configuration, and together they would
- * break every promise. Any thread. */
+ * break every promise. The process at the node's address always joins, because the other may be a
+ * dead one whose PeerHello came late. Any thread. */
 MUST_USE bool liveness_join(struct broker *broker, struct liveness_node *node,
                             struct uuid incarnation, uint64_t now_ms);
 

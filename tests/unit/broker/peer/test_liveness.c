@@ -233,12 +233,32 @@ START_TEST(another_process_of_a_node_means_that_it_was_lost)
 }
 END_TEST
 
+/* The new process's first connection keeps the node alive, so no timeout would end the lockout. */
+START_TEST(a_late_hello_of_a_dead_process_does_not_lock_out_its_successor)
+{
+    struct broker *broker = open_world();
+    struct liveness_node *node = liveness_add(broker->liveness, 2);
+    const struct uuid dead = {{1}};
+    const struct uuid successor = {{2}};
+    ck_assert(liveness_join(broker, node, successor, 10));
+    liveness_told(broker, 2, dead, true);
+    liveness_told(broker, 2, successor, true);
+    ck_assert(liveness_join(broker, node, dead, 11));
+    liveness_left(broker, node);
+    ck_assert(liveness_join(broker, node, successor, 12));
+    ck_assert(!liveness_join(broker, node, dead, 13));
+    ck_assert_int_gt(told(broker), 0);
+    close_world(broker);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("liveness");
     TCase *tests = tcase_create("liveness");
     tcase_add_test(tests, each_node_has_one_place);
     tcase_add_test(tests, another_process_of_a_node_means_that_it_was_lost);
+    tcase_add_test(tests, a_late_hello_of_a_dead_process_does_not_lock_out_its_successor);
     tcase_add_test(tests, silence_is_told_once);
     tcase_add_test(tests, gone_is_who_is_lost_for_long);
     tcase_add_test(tests, the_last_connection_decides);
