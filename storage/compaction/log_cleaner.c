@@ -35,6 +35,7 @@ struct cleaning {
     struct log_rewrite rewrite;
     struct cleaner_checkpoint checkpoint; /* the next one */
     int64_t min_horizon_ms;
+    uint64_t repairs; /* the shard's count at the start */
     struct cleaner_limits limits;
     struct cleaning_result result;
     double next_step_ms; /* by the throttle, on the monotonic clock */
@@ -90,10 +91,12 @@ static void cleaned_up(struct log_job *job, enum status status)
     if (log != NULL) {
         assert(log->content->cleaner->cleaning == cleaning);
         log->content->cleaner->cleaning = NULL;
+        bool may_be_repaired = cleaning->result.status == STATUS_CORRUPT &&
+                               cleaning->repairs != log->shard->stats.repairs;
         if (cleaning->result.status == STATUS_OK) {
             log->content->cleaner->failure = STATUS_OK;
             log->content->cleaner->backoff_ms = 0;
-        } else if (cleaning->result.status != STATUS_CLOSED) {
+        } else if (cleaning->result.status != STATUS_CLOSED && !may_be_repaired) {
             note_failure(log, cleaning->result.status);
         }
         if (cleaning->result.status == STATUS_CORRUPT && cleaning->segments != NULL) {
@@ -364,6 +367,7 @@ void log_cleaner_start(struct partition_log *log, const struct cleaning_plan *pl
     cleaning->directory = memory_copy_text(directory);
     cleaning->checkpoint = state->checkpoint;
     cleaning->limits = *limits;
+    cleaning->repairs = log->shard->stats.repairs;
     cleaning->done = done;
     cleaning->context = context;
     state->cleaning = cleaning;

@@ -138,7 +138,7 @@ static void note_repaired(struct partition_log *log, struct log_segment *segment
     }
     struct cleaner_state *cleaner = log->content->cleaner;
     if (cleaner != NULL && cleaner->failure == STATUS_CORRUPT) {
-        cleaner->retry_ms = 0;
+        cleaner->failure = STATUS_OK;
     }
     log->shard->stats.repairs++;
     log_warn("log", "Repaired offsets %" PRId64 " to %" PRId64 " in %s from another replica.",
