@@ -12,8 +12,8 @@ import cases
 from account import log_says
 from client import NONE, batch, wait_for
 from cluster import Cluster, log_bytes
-from journal_dump import FRAME
-from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, flip, frames
+from journal_dump import FRAME, frames
+from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, flip
 
 CORRUPT_MESSAGE = 2
 # Positions in a batch. The CRC covers only the last two.
@@ -253,13 +253,15 @@ def test_a_replica_that_cannot_open_is_copied_again_once_good_copies_exist():
 def test_a_corrupt_journal_is_given_up_for_the_other_replicas():
     data = known_data(3)
     broker = data.cluster[1]
+    journal = os.path.join(broker.data_dir, "journal")
+    earlier = frames(journal)[-1].sequence
     data.cluster.start_all()
     data.wait_answered()
     data.cluster.kill(1)
     # The header of a record: its partition group is unknown.
-    newest = max(files(broker, "journal", ".journal"), key=lambda p: FRAME.unpack_from(read(p))[3])
-    with_records = [at for at, length in frames(newest) if length > FRAME.size]
-    flip(newest, with_records[len(with_records) // 2] + FRAME.size + 8)
+    with_records = [one for one in frames(journal) if one.pieces and one.sequence > earlier]
+    middle = with_records[len(with_records) // 2]
+    flip(middle.path, middle.position + FRAME.size + 8)
     data.cluster.start(1, wait=False)
     log_says(broker, "ERROR", "all partitions")
     data.wait_healed(1)
