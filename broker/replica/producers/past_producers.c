@@ -88,12 +88,12 @@ bool past_producers_is_foreign(const struct partition *partition, int64_t produc
 
 bool past_producers_has(const struct partition *partition, int64_t producer_id)
 {
+    bool is_only_broker = partition->group->shard->replicas->cluster->broker_count == 1;
     for (const struct partition *log = partition; log != NULL; log = log->next_log) {
         if (id_ranges_has(&log->past_producers, producer_id)) {
             return true;
         }
     }
-    bool is_only_broker = partition->group->shard->replicas->cluster->broker_count == 1;
     return producer_id >= FIRST_UNTRACKED_ID ||
            (is_only_broker && past_producers_is_foreign(partition, producer_id));
 }
