@@ -12,8 +12,8 @@ import cases
 from account import log_says
 from client import NONE, batch, wait_for
 from cluster import Cluster, log_bytes
-from journal_dump import FRAME, frames
-from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, flip
+from journal_dump import FRAME
+from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, flip, frames
 
 CORRUPT_MESSAGE = 2
 # Positions in a batch. The CRC covers only the last two.
@@ -250,18 +250,27 @@ def test_a_replica_that_cannot_open_is_copied_again_once_good_copies_exist():
     data.wait_healed(1)
 
 
+def record_frames(broker):
+    """(sequence, path, position) of the journal's frames that have records, the oldest first."""
+    found = []
+    for path in files(broker, "journal", ".journal"):
+        data = read(path)
+        positions = [at for at, length in frames(path) if length > FRAME.size]
+        found += [(FRAME.unpack_from(data, at)[2], path, at) for at in positions]
+    return sorted(found)
+
+
 def test_a_corrupt_journal_is_given_up_for_the_other_replicas():
     data = known_data(3)
     broker = data.cluster[1]
-    journal = os.path.join(broker.data_dir, "journal")
-    earlier = frames(journal)[-1].sequence
+    earlier = record_frames(broker)[-1]
     data.cluster.start_all()
     data.wait_answered()
     data.cluster.kill(1)
     # The header of a record: its partition group is unknown.
-    with_records = [one for one in frames(journal) if one.pieces and one.sequence > earlier]
-    middle = with_records[len(with_records) // 2]
-    flip(middle.path, middle.position + FRAME.size + 8)
+    with_records = [one for one in record_frames(broker) if one > earlier]
+    _, path, position = with_records[len(with_records) // 2]
+    flip(path, position + FRAME.size + 8)
     data.cluster.start(1, wait=False)
     log_says(broker, "ERROR", "all partitions")
     data.wait_healed(1)
