@@ -14,7 +14,7 @@ PACKAGES = (
 )
 JAVA = "openjdk-17-jdk-headless maven libzookeeper-java"
 SANITIZERS = {"sanitize": "address,undefined", "threads": "thread"}
-# What a file of cases runs besides the broker.
+# The programs that a file of cases runs besides the broker.
 PROGRAMS = {
     "acl_decisions": "tests/unit/broker/acl_decide",
     "java_decisions": "tests/unit/broker/java_decide",
