@@ -77,6 +77,7 @@ struct group_machine {
 struct group_memory {
     int64_t replay_bytes; /* applied since its last checkpoint started */
     bool is_waiting;      /* for room in the follower's backlog */
+    bool awaits_catch_up; /* backlog_begin_catch_up has rejected the latest one */
     uint64_t waiting_since_ms;
 };
 

@@ -22,6 +22,7 @@ struct shard_dir {
 
     struct memory_usage backlog; /* memory/backlog.h */
     int64_t excess_bytes;        /* of that: unwritten batches */
+    int catch_ups;               /* in progress */
     struct memory_usage replay;  /* memory/replay_limit.h */
     int64_t covered_bytes;       /* of that: entries whose checkpoint is in flight */
 };

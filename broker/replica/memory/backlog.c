@@ -57,9 +57,28 @@ bool backlog_admits_read(struct group *group)
     return admit(group, CATCH_UP_FRACTION);
 }
 
+static bool blocks_catch_up(const struct group *group)
+{
+    return group->dir->catch_ups > 0 &&
+           memory_usage_exceeds(&group->dir->backlog, CATCH_UP_FRACTION) && !is_exempt(group);
+}
+
+bool backlog_begin_catch_up(struct group *group)
+{
+    group->memory.awaits_catch_up = blocks_catch_up(group);
+    group->dir->catch_ups += !group->memory.awaits_catch_up;
+    return !group->memory.awaits_catch_up;
+}
+
+void backlog_end_catch_up(struct group *group)
+{
+    group->dir->catch_ups--;
+}
+
 bool backlog_blocks_appends(struct group *group)
 {
-    return group->memory.is_waiting && !has_room(group, APPEND_FRACTION);
+    return (group->memory.is_waiting && !has_room(group, APPEND_FRACTION)) ||
+           (group->memory.awaits_catch_up && blocks_catch_up(group));
 }
 
 /* An append after a gap adds nothing: Raft rejects it, which stops the leader's pipeline. */

@@ -17,6 +17,13 @@ bool backlog_blocks_appends(struct group *group);
 /* Whether a catch-up may send its next read now. If not, it must ask again. */
 bool backlog_admits_read(struct group *group);
 
+/* Whether a catch-up may start. A directory that is behind runs one at a time, because a leader has
+ * few slots for them, which other directories and nodes need too. */
+bool backlog_begin_catch_up(struct group *group);
+
+/* Ends a catch-up that was allowed to start. */
+void backlog_end_catch_up(struct group *group);
+
 /* Updates the count of the directory's unwritten batches. */
 void backlog_count_unwritten(struct shard_dir *dir);
 

@@ -66,6 +66,7 @@ static void end(struct install *install, int16_t error)
     struct install_order *order = install->order;
     assert(claims_is_held(&group->claims, CLAIM_CATCH_UP) && install->flushes == 0);
     claims_release(&group->claims, CLAIM_CATCH_UP);
+    backlog_end_catch_up(group);
     checkpoint_free(&install->checkpoint);
     adopted_producers_free(&install->producers);
     free(install);
@@ -507,6 +508,9 @@ void install_take(struct group *group, struct install_order *order)
     if (error == KAFKA_NONE && placing_exists(group, 0)) {
         /* The copy would overwrite or remove batches that the journal refers to. */
         group_make_room(group);
+        error = KAFKA_OPERATION_NOT_ATTEMPTED;
+    }
+    if (error == KAFKA_NONE && !backlog_begin_catch_up(group)) {
         error = KAFKA_OPERATION_NOT_ATTEMPTED;
     }
     if (error != KAFKA_NONE) {
