@@ -56,6 +56,7 @@ cli_sources = files(
   'shortcuts/consume.c',
   'shortcuts/doctor.c',
   'shortcuts/group.c',
+  'shortcuts/loss_report.c',
   'shortcuts/mirror.c',
   'shortcuts/people.c',
   'shortcuts/produce.c',

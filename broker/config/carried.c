@@ -1,0 +1,51 @@
+/* Compares the effective settings of a source with this cluster's defaults. */
+#include "broker/config/carried.h"
+
+#include <assert.h>
+
+#include "broker/config/remote/remote_keys.h"
+#include "broker/config/value.h"
+
+bool carried_key(enum config_key key)
+{
+    assert(config_keys[key].scope == CONFIG_SCOPE_TOPIC);
+    return config_keys[key].status == CONFIG_STATUS_SUPPORTED &&
+           key != TOPIC_CONFIG_MIN_INSYNC_REPLICAS &&
+           key != TOPIC_CONFIG_OTTLA_TOPIC_PARTITION_GROUPS &&
+           config_keys[key].check != CONFIG_CHECK_THROTTLED && !remote_key_is_for_topics(key);
+}
+
+enum carried carried_topic_config(const struct config *target, struct view name, struct view value,
+                                  bool is_override, struct arena *arena,
+                                  struct topic_override *override)
+{
+    struct view text;
+    enum config_source source;
+    enum config_key key;
+    if (!config_key_find(CONFIG_SCOPE_TOPIC, name, &key) || !carried_key(key) ||
+        value.data == NULL) {
+        return is_override ? CARRIED_NEVER : CARRIED_BY_DEFAULT;
+    }
+    if (topic_override_check(name, value, arena, override, &text) != STATUS_OK ||
+        topic_config_effective(target, NULL, 0, key, arena, &text, &source) != STATUS_OK) {
+        return CARRIED_INVALID;
+    }
+    assert(override->key == key);
+    return is_override || !view_equal(text, override->value) ? CARRIED_AS_OVERRIDE
+                                                             : CARRIED_BY_DEFAULT;
+}
+
+bool carried_acls_are_enforced(const struct config *config)
+{
+    return config_trim(config_text(config, CONFIG_AUTHORIZER_CLASS_NAME)).length > 0;
+}
+
+void carried_check_acls(const struct config *target, size_t acl_count, struct losses *losses)
+{
+    if (acl_count > 0 && !carried_acls_are_enforced(target)) {
+        losses_add(losses,
+                   "Access control: the source has %zu ACL%s, but authorizer.class.name is not set "
+                   "here, so every client may read and write every topic.",
+                   acl_count, acl_count == 1 ? "" : "s");
+    }
+}
