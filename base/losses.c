@@ -13,7 +13,7 @@ struct storage {
 };
 
 /* The whole list if the arena has no room for one. */
-static const struct view unlisted = {(const uint8_t *)"The losses cannot be listed.", 28};
+static struct view unlisted = {(const uint8_t *)"The losses cannot be listed.", 28};
 
 static struct view format_loss(struct arena *arena, const char *format, va_list arguments)
 {
@@ -35,7 +35,7 @@ void losses_add(struct losses *losses, const char *format, ...)
         losses->items = arena_take(losses->arena, 1, sizeof(struct storage));
     }
     if (losses->items == NULL || losses->items == &unlisted) {
-        *losses = (struct losses){losses->arena, (struct view *)&unlisted, 1, losses->omitted + 1};
+        *losses = (struct losses){losses->arena, &unlisted, 1, losses->omitted + 1};
         return;
     }
     struct view text = VIEW_NULL;
