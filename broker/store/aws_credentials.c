@@ -1,4 +1,5 @@
-/* Each source returns STATUS_NOT_FOUND if it is not set. None has a default link-local address. */
+/* Each source returns STATUS_NOT_FOUND if it is not set. No link-local address is contacted
+ * unless a key or a variable asks for it. */
 #include "broker/store/aws_credentials.h"
 
 #include <assert.h>
@@ -16,6 +17,8 @@
 
 /* AWS offers new credentials at least five minutes before the old ones expire. */
 enum { REFRESH_MS = 3 * 60 * 1000, RETRY_MS = 5000, RESPONSE_BYTES = 65536 };
+
+#define ECS_AGENT_URL "http://169.254.170.2"
 
 struct lookup {
     struct aws_credential_cache *cache;
@@ -194,18 +197,33 @@ static const char *header_of(struct lookup *lookup, const char *name, struct vie
                       (const char *)value.data);
 }
 
-static enum status from_container(struct lookup *lookup)
+static enum status request_container(struct lookup *lookup, const char *url)
 {
-    const char *url = aws_variable("AWS_CONTAINER_CREDENTIALS_FULL_URI", NULL);
     const char *path = aws_variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", NULL);
     struct view token = view_text(aws_variable("AWS_CONTAINER_AUTHORIZATION_TOKEN", ""));
-    if (url == NULL) {
-        return STATUS_NOT_FOUND;
-    }
     enum status status = path != NULL ? read_file(lookup, path, &token) : STATUS_OK;
     return status == STATUS_OK
                ? request_json(lookup, url, header_of(lookup, "Authorization", token))
                : status;
+}
+
+static enum status from_container(struct lookup *lookup)
+{
+    const char *url = aws_variable("AWS_CONTAINER_CREDENTIALS_FULL_URI", NULL);
+    return url != NULL ? request_container(lookup, url) : STATUS_NOT_FOUND;
+}
+
+static enum status from_task_role(struct lookup *lookup)
+{
+    const char *path = aws_variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", NULL);
+    const char *agent = aws_variable("AWS_CONTAINER_SERVICE_ENDPOINT", ECS_AGENT_URL);
+    if (path == NULL) {
+        return STATUS_NOT_FOUND;
+    }
+    return path[0] == '/'
+               ? request_container(lookup, ARENA_TEXT(&lookup->arena, "%s%s", agent, path))
+               : store_fail(&lookup->error, STATUS_INVALID,
+                            "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI must start with a slash");
 }
 
 /* IMDSv2: a session token, the name of the role, and then its credentials. */
@@ -246,6 +264,7 @@ static enum status search(struct lookup *lookup)
         {from_file, "the credentials file"},
         {from_container, "the container's endpoint"},
         {from_instance, "instance metadata"},
+        {from_task_role, "the ECS task role"},
     };
     struct aws_credentials *found = &lookup->found;
     for (size_t i = 0; i < sizeof sources / sizeof *sources; i++) {

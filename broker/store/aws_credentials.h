@@ -1,5 +1,5 @@
 /* AWS credentials, from the first source that is set: the keys, the environment, web identity, the
- * shared credentials file, a container's endpoint, or instance metadata. */
+ * shared credentials file, a container's endpoint, instance metadata, or an ECS task role. */
 #ifndef OTTLA_BROKER_STORE_AWS_CREDENTIALS_H
 #define OTTLA_BROKER_STORE_AWS_CREDENTIALS_H
 

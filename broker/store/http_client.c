@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "broker/store/xml.h"
 #include "security/curl.h"
@@ -19,6 +20,14 @@ static size_t on_data(char *bytes, size_t size, size_t count, void *context)
         return 0;
     }
     buffer_append(call->response, bytes, count);
+    return count;
+}
+
+static size_t on_header(const char *line, size_t size, size_t count, void *context)
+{
+    struct http_client_call *call = context;
+    assert(size == 1);
+    call->has_etag |= count > strlen("etag: \r\n") && strncasecmp(line, "etag:", 5) == 0;
     return count;
 }
 
@@ -60,6 +69,8 @@ static CURLcode perform(CURL *handle, struct http_client *client, struct http_cl
     curl.easy_setopt(handle, CURLOPT_LOW_SPEED_TIME, (client->timeout_ms + 999L) / 1000);
     curl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, on_data);
     curl.easy_setopt(handle, CURLOPT_WRITEDATA, call);
+    curl.easy_setopt(handle, CURLOPT_HEADERFUNCTION, on_header);
+    curl.easy_setopt(handle, CURLOPT_HEADERDATA, call);
     curl.easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
     curl.easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, on_progress);
     curl.easy_setopt(handle, CURLOPT_XFERINFODATA, client);
@@ -96,6 +107,9 @@ enum status http_client_run(struct http_client *client, struct http_client_call 
     pthread_mutex_unlock(&client->lock);
     if (code == CURLE_WRITE_ERROR) {
         return store_fail(error, STATUS_LIMIT, "the response is larger than expected");
+    }
+    if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
+        return store_fail(error, STATUS_IO, "%s", curl.easy_strerror(code));
     }
     return code == CURLE_OK
                ? STATUS_OK
@@ -138,13 +152,14 @@ enum status http_client_failure(const struct http_client_call *call, struct stor
     if (call->response->length <= ERROR_BYTES) {
         xml_find(buffer_view(call->response), "/Error/Code", code, sizeof code);
     }
-    bool is_transient =
-        call->status >= 500 || call->status == 429 || strcmp(code, "RequestTimeout") == 0;
+    bool is_transient = call->status >= 500 || call->status == 408 || call->status == 429 ||
+                        strcmp(code, "RequestTimeout") == 0;
     bool is_missing = call->status == 404 && strcmp(code, "NoSuchKey") == 0;
     return store_fail(error,
-                      is_missing     ? STATUS_NOT_FOUND
-                      : is_transient ? STATUS_BUSY
-                                     : STATUS_IO,
+                      is_missing            ? STATUS_NOT_FOUND
+                      : call->status == 416 ? STATUS_CORRUPT
+                      : is_transient        ? STATUS_BUSY
+                                            : STATUS_IO,
                       "HTTP status %ld%s%s%s", call->status, code[0] != '\0' ? ", " : "", code,
                       advice_for(code));
 }

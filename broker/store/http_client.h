@@ -8,7 +8,7 @@
 #include "base/arena.h"
 #include "storage/remote/object_store.h"
 
-enum { HTTP_CALL_HEADERS = 10 };
+enum { HTTP_CALL_HEADERS = 12 };
 
 /* A C string in an arena without a limit. */
 #define ARENA_TEXT(arena, ...) ((const char *)arena_format(arena, __VA_ARGS__).data)
@@ -29,6 +29,7 @@ struct http_client_call {
     size_t max_bytes;                           /* of the response's body */
     struct buffer *response;
     long status; /* the result */
+    bool has_etag;
 };
 
 /* STATUS_OK: a whole response came, whatever its status. */
@@ -39,7 +40,8 @@ MUST_USE enum status http_client_run(struct http_client *client, struct http_cli
 void http_client_add_header(struct http_client_call *call, const char *line);
 
 /* Describes a response that is no success by its status and AWS error code. STATUS_NOT_FOUND for a
- * missing object, STATUS_BUSY if another attempt may help, else STATUS_IO. */
+ * missing object, STATUS_CORRUPT for a truncated one, STATUS_BUSY if another attempt may help, else
+ * STATUS_IO. */
 enum status http_client_failure(const struct http_client_call *call, struct store_error *error);
 
 /* Closes the connections. */

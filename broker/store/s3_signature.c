@@ -70,7 +70,9 @@ void s3_sign(struct http_client_call *call, const struct s3_target *target,
         {"x-amz-content-sha256", payload},
         {"x-amz-date", moment},
         {"x-amz-security-token", credentials->token[0] != '\0' ? credentials->token : NULL},
-        {"x-amz-storage-class", target->storage_class},
+        {"x-amz-server-side-encryption", target->upload.encryption},
+        {"x-amz-server-side-encryption-aws-kms-key-id", target->upload.kms_key_id},
+        {"x-amz-storage-class", target->upload.storage_class},
     };
     const char *lines = "";
     const char *names = "";

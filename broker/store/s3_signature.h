@@ -4,12 +4,19 @@
 
 #include "broker/store/aws_credentials.h"
 
+/* The headers of an upload; a null one is not sent. */
+struct s3_upload_options {
+    const char *storage_class;
+    const char *encryption;
+    const char *kms_key_id;
+};
+
 struct s3_target {
     const char *region;
     const char *host;
-    const char *path;          /* needs no encoding */
-    const char *query;         /* sorted and encoded */
-    const char *storage_class; /* null: none */
+    const char *path;  /* needs no encoding */
+    const char *query; /* sorted and encoded */
+    struct s3_upload_options upload;
 };
 
 /* Adds the signed headers and Authorization to the call. OpenSSL must be loaded. */

@@ -1,7 +1,8 @@
-/* A request that fails transiently is repeated a few times; longer outages are the caller's. */
+/* A request that fails transiently is repeated for seconds; longer outages are the caller's. */
 #include "broker/store/s3_store.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -17,8 +18,9 @@
 #include "security/curl.h"
 #include "security/openssl.h"
 
-enum { ATTEMPTS = 4, BACKOFF_MS = 25, PAGE_BYTES = 8 * 1024 * 1024, MAX_PAGES = 10000 };
-enum { TOKEN_BYTES = 4096 };
+enum { MIN_BACKOFF_MS = 25, MAX_BACKOFF_MS = 3200, MAX_TIMEOUTS = 2 };
+enum { PAGE_BYTES = 8 * 1024 * 1024, MAX_PAGES = 10000 };
+enum { TOKEN_BYTES = 4096, ETAG_BYTES = 256, KMS_KEY_MAX_BYTES = 2048 };
 
 struct s3_store {
     struct object_store base;
@@ -29,7 +31,7 @@ struct s3_store {
     const char *host;
     const char *root;   /* "/", or "/BUCKET/" in path style */
     const char *prefix; /* a folder */
-    const char *storage_class;
+    struct s3_upload_options upload;
 };
 
 struct page {
@@ -46,6 +48,27 @@ static struct s3_store *s3_of(struct object_store *store)
     return container_of(store, struct s3_store, base);
 }
 
+/* A 2xx status may come with a gateway's page, or with S3's <Error> body. Neither is a write, and
+ * neither must make an object look corrupt. Objects start with a zero byte or a brace. */
+static bool is_confirmed(const struct http_client_call *call)
+{
+    struct view body = buffer_view(call->response);
+    char etag[ETAG_BYTES];
+    while (body.length > 0 && isspace(body.data[0])) {
+        body = view_slice(body, 1, body.length - 1);
+    }
+    if (strcmp(call->method, "PUT") == 0) {
+        return call->has_etag && (body.length == 0 || xml_find(body, "/ETag", etag, sizeof etag));
+    }
+    if (strcmp(call->method, "DELETE") == 0) {
+        return body.length == 0;
+    }
+    if (call->status == 206 || body.length == 0) {
+        return call->status == 206 || call->has_etag;
+    }
+    return body.data[0] != '<' && (call->has_etag || !isalpha(body.data[0]));
+}
+
 static enum status attempt(struct s3_store *s3, struct http_client_call call, const char *name,
                            const char *query, struct store_error *error)
 {
@@ -59,19 +82,36 @@ static enum status attempt(struct s3_store *s3, struct http_client_call call, co
     const struct s3_target target = {
         s3->credentials.region, s3->host,
         name == NULL ? s3->root : ARENA_TEXT(&arena, "%s%s%s", s3->root, s3->prefix, name), query,
-        call.body.length > 0 ? s3->storage_class : NULL};
+        call.body.length > 0 ? s3->upload : (struct s3_upload_options){0}};
     call.url = ARENA_TEXT(&arena, "%s%s%s%s%s", s3->scheme, s3->host, target.path,
                           query[0] != '\0' ? "?" : "", query);
     s3_sign(&call, &target, &credentials, &arena);
     status = http_client_run(&s3->http, &call, error);
     if (status == STATUS_OK && call.status / 100 != 2) {
         status = http_client_failure(&call, error);
+    } else if (status == STATUS_OK && name != NULL && !is_confirmed(&call)) {
+        http_client_failure(&call, error);
+        status = store_fail(error, STATUS_BUSY,
+                            "%s, but the response has no ETag or is an error page", error->text);
     }
     if (status != STATUS_OK && call.status == 403) {
         store_fail(error, status, "%s, with credentials from %s", error->text, credentials.source);
     }
     arena_free(&arena);
     return status;
+}
+
+/* Sleeps for up to 1.5 times `wait_ms`. False if the request should fail instead. */
+static bool back_off(const struct s3_store *s3, int wait_ms)
+{
+    if (wait_ms > MAX_BACKOFF_MS || wait_ms > s3->http.timeout_ms / 3) {
+        return false;
+    }
+    for (int left_ms = wait_ms + (int)random_below((uint64_t)wait_ms / 2);
+         left_ms > 0 && !s3->base.is_cancelled; left_ms -= MIN_BACKOFF_MS) {
+        poll(NULL, 0, left_ms < MIN_BACKOFF_MS ? left_ms : MIN_BACKOFF_MS);
+    }
+    return !s3->base.is_cancelled;
 }
 
 /* A request for an object, or with a query for the bucket. */
@@ -82,9 +122,12 @@ static enum status request(struct s3_store *s3, struct http_client_call call, co
     assert((name == NULL) == (query[0] != '\0'));
     call.response = call.response != NULL ? call.response : &unused;
     enum status status = attempt(s3, call, name, query, error);
-    for (int i = 1; i < ATTEMPTS && status == STATUS_BUSY && !s3->base.is_cancelled; i++) {
-        poll(NULL, 0, 1 + (int)random_below((uint64_t)BACKOFF_MS << i));
+    int timeouts = status == STATUS_TIMEOUT;
+    for (int wait_ms = MIN_BACKOFF_MS; (status == STATUS_BUSY || status == STATUS_TIMEOUT) &&
+                                       timeouts < MAX_TIMEOUTS && back_off(s3, wait_ms);
+         wait_ms *= 2) {
         status = attempt(s3, call, name, query, error);
+        timeouts += status == STATUS_TIMEOUT;
     }
     buffer_free(&unused);
     return status == STATUS_BUSY ? STATUS_IO : status;
@@ -223,6 +266,36 @@ static const char *set_endpoint(struct s3_store *s3, const char *bucket)
                : "ottla.remote.s3.path.style must be true or false";
 }
 
+static bool is_kms_key_id(const char *text)
+{
+    size_t length = 0;
+    while (isgraph((unsigned char)text[length])) {
+        length++;
+    }
+    return text[length] == '\0' && length <= KMS_KEY_MAX_BYTES;
+}
+
+static const char *set_upload_options(struct s3_store *s3)
+{
+    const char *class = setting(s3, CONFIG_OTTLA_REMOTE_S3_STORAGE_CLASS, NULL);
+    const char *key = setting(s3, CONFIG_OTTLA_REMOTE_S3_SSE_KMS_KEY_ID, NULL);
+    const char *sse = setting(s3, CONFIG_OTTLA_REMOTE_S3_SSE, key != NULL ? "aws:kms" : NULL);
+    bool is_kms = sse != NULL && (strcmp(sse, "aws:kms") == 0 || strcmp(sse, "aws:kms:dsse") == 0);
+    s3->upload = (struct s3_upload_options){class, sse, key};
+    if (class != NULL &&
+        (!is_word(class) || strcmp(class, "GLACIER") == 0 || strcmp(class, "DEEP_ARCHIVE") == 0)) {
+        return "ottla.remote.s3.storage.class must be a class whose objects can be read at once";
+    }
+    if (sse != NULL && !is_kms && strcmp(sse, "AES256") != 0) {
+        return "ottla.remote.s3.sse must be AES256, aws:kms or aws:kms:dsse";
+    }
+    if (key != NULL && (!is_kms || !is_kms_key_id(key))) {
+        return "ottla.remote.s3.sse.kms.key.id must be the id, alias or ARN of a key, and cannot "
+               "be used with AES256";
+    }
+    return NULL;
+}
+
 static const char *configure(struct s3_store *s3, const char *location)
 {
     if (location[0] == '\0' || !object_name_is_valid(location)) {
@@ -234,7 +307,6 @@ static const char *configure(struct s3_store *s3, const char *location)
         ARENA_TEXT(&s3->arena, "%s%s", location, location[strlen(location) - 1] == '/' ? "" : "/");
     assert(length > 0 && folder[length] == '/');
     s3->prefix = folder + length + 1;
-    s3->storage_class = setting(s3, CONFIG_OTTLA_REMOTE_S3_STORAGE_CLASS, NULL);
     s3->http.ca_file =
         setting(s3, CONFIG_OTTLA_REMOTE_S3_CA_LOCATION, aws_variable("AWS_CA_BUNDLE", NULL));
     s3->credentials.region =
@@ -243,12 +315,9 @@ static const char *configure(struct s3_store *s3, const char *location)
     if (!is_word(s3->credentials.region)) {
         return "ottla.remote.s3.region is not the name of a region";
     }
-    if (s3->storage_class != NULL &&
-        (!is_word(s3->storage_class) || strcmp(s3->storage_class, "GLACIER") == 0 ||
-         strcmp(s3->storage_class, "DEEP_ARCHIVE") == 0)) {
-        return "ottla.remote.s3.storage.class must be a class whose objects can be read at once";
-    }
-    return set_endpoint(s3, ARENA_TEXT(&s3->arena, "%.*s", length, location));
+    const char *fault = set_upload_options(s3);
+    return fault != NULL ? fault
+                         : set_endpoint(s3, ARENA_TEXT(&s3->arena, "%.*s", length, location));
 }
 
 struct object_store *s3_store_new(const struct config *config, const char *location,

@@ -77,6 +77,26 @@ def test_tiers_and_backups_work_through_503_resets_and_short_bodies():
         until("an empty prefix", lambda: not segments(s3, "faults"))
 
 
+def test_only_a_confirmed_response_counts_and_retries_last_for_seconds():
+    s3, page = server(), b"<html>Back soon</html>"
+    error = b"<Error><Code>InternalError</Code></Error>"
+
+    def reply_to(verb, replies):
+        s3.fault = lambda method, path: (
+            replies.pop() if replies and method == verb and path.endswith(".chunks") else None
+        )
+        return replies
+
+    with new_cluster(1, s3.settings("pages-of-gateways")) as cluster:
+        left = reply_to("PUT", [(200, b""), (200, page), (200, page, 0, "1"), (200, error, 0, "1")])
+        Log.create(cluster, "t").fill(60).wait_remote(40)  # 60 is "<" in the manifest
+        assert not left and Log(cluster, "t").read() == numbered(0, 60)
+        ottla(cluster, "backup", "create")
+        left = reply_to("GET", [(408, b""), (200, page), (200, b"Back soon"), *["503"] * 4])
+        ottla(cluster, "backup", "verify")
+        assert not left
+
+
 def test_a_hanging_store_delays_nothing_else():
     s3 = server()
     with (
@@ -166,6 +186,8 @@ def test_a_wrong_setting_is_named_and_no_secret_is():
     for key, value in (
         ("ottla.remote.url", f"s3://{KEY}:{SECRET}@bucket"),
         ("ottla.remote.s3.endpoint", "127.0.0.1:9"),
+        ("ottla.remote.s3.sse", "kms"),
+        ("ottla.remote.s3.sse.kms.key.id", "two words"),
         ("rsm.config.encryption.enabled", "true"),
     ):
         broker = Broker(good | {key: value}, NO_AWS).spawn()
@@ -175,6 +197,25 @@ def test_a_wrong_setting_is_named_and_no_secret_is():
             and SECRET not in broker.log_tail()
         )
         broker.close()
+
+
+def test_uploads_ask_for_server_side_encryption():
+    s3, header = server(), "x-amz-server-side-encryption"
+    key = "arn:aws:kms:eu-west-1:111122223333:alias/logs"
+    for name, value, sent in (
+        ("sse", "AES256", ("AES256", None)),
+        ("sse.kms.key.id", key, ("aws:kms", key)),
+    ):
+        # SeaweedFS has no key service here, and says so only after it has checked the signature.
+        expect(
+            "HTTP status 5" if sent[1] else "is available",
+            s3.settings(name) | {f"ottla.remote.s3.{name}": value, "ottla.remote.timeout.ms": 3000},
+        )
+        assert {
+            (method, headers[header], headers[f"{header}-aws-kms-key-id"])
+            for method, path, _, headers in s3.requests
+            if re.search(f"[/=]{name}[/%]", path)
+        } == {("GET", None, None), ("PUT", *sent)}
 
 
 def issue(request):
@@ -218,6 +259,11 @@ def test_credentials_come_from_every_source():
             {
                 "CONTAINER_CREDENTIALS_FULL_URI": f"{issuer}/role",
                 "CONTAINER_AUTHORIZATION_TOKEN_FILE": f"{home}/token",
+            },
+            {
+                "CONTAINER_SERVICE_ENDPOINT": issuer,
+                "CONTAINER_CREDENTIALS_RELATIVE_URI": "/v2/role",
+                "CONTAINER_AUTHORIZATION_TOKEN": "jwt",
             },
         ):
             expect("is available", bare, {f"AWS_{key}": value for key, value in env.items()})

@@ -51,8 +51,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     do_PUT = do_POST = do_DELETE = do_GET
 
-    def reply(self, status, body, missing=0):
+    def reply(self, status, body, missing=0, etag=None):
         self.send_response(status)
+        if etag:
+            self.send_header("ETag", etag)
         self.send_header("Content-Length", str(len(body) + missing))
         self.end_headers()
         self.wfile.write(body)
@@ -74,8 +76,9 @@ def serving(serve, tls=None):
 
 
 class S3:
-    """`fault(method, path)` returns None, "503", "reset", "short", "flip" or "hang". A reset or a
-    short body comes after the request took effect. A hang lasts until `fault` is replaced."""
+    """`fault(method, path)` returns None, "503", "reset", "short", "flip", "hang", or the arguments
+    of a reply. A reset or a short body comes after the request took effect. A hang lasts until
+    `fault` is replaced."""
 
     def __init__(self, port):
         self.port, self.url = port, None
@@ -92,6 +95,9 @@ class S3:
         self.requests.append((request.command, request.path, fault, request.headers))
         while fault == "hang" and self.fault is choose and not self.closed.wait(0.02):
             pass
+        if isinstance(fault, tuple):
+            request.reply(*fault)
+            return
         if fault == "503":
             request.reply(503, b"<Error><Code>SlowDown</Code></Error>")
             return
@@ -111,7 +117,9 @@ class S3:
             request.reply(response.status, body[: len(body) // 2], len(body) - len(body) // 2)
         else:
             request.reply(
-                response.status, body[:-1] + bytes([body[-1] ^ 1]) if fault == "flip" else body
+                response.status,
+                body[:-1] + bytes([body[-1] ^ 1]) if fault == "flip" else body,
+                etag=response.headers["ETag"],
             )
 
     def settings(self, prefix):
