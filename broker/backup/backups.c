@@ -124,7 +124,8 @@ static void plan(struct backups *backups, uint64_t now_ms)
             now_ms + interval_ms / (node->last_backup_ms > clock_wall_ms() ? 1 : 10);
         operation_add(backups, OPERATION_CREATE);
     }
-    if (node->is_verified && (node->needs_cleanup || backups->needs_full_cleanup)) {
+    if (node->is_verified &&
+        (node->needs_cleanup || backups->needs_full_cleanup || now_ms >= backups->grace_end_ms)) {
         operation_add(backups, OPERATION_CLEANUP);
     }
 }
@@ -174,7 +175,7 @@ void backups_free(struct broker *broker)
 {
     struct backups *backups = backups_of(broker);
     if (backups != NULL) {
-        assert(!backups->is_checking);
+        assert(!backups->check.is_running);
         operations_free(backups);
         round_clear(&backups->restores);
         free(backups->catalog.known.items);

@@ -38,6 +38,7 @@ bool backup_summary_parse(struct view json, struct backup_summary *summary)
                     &numbers[1], "topics", &numbers[2], "size_bytes", &numbers[3], "uploaded_bytes",
                     &numbers[4], "lineage", &lineage, "scheduled", &is_scheduled) == 0 &&
         uuid_parse(view_text(lineage), &summary->lineage) == STATUS_OK;
+    summary->adopted_ms = json_integer_value(json_object_get(root, "adopted_ms"));
     json_decref(root);
     summary->time_ms = numbers[1];
     summary->topic_count = numbers[2];
@@ -135,6 +136,7 @@ enum status catalog_add(struct object_store *store, const struct backup_summary 
         (json_int_t)summary->time_ms, "topics", (json_int_t)summary->topic_count, "size_bytes",
         (json_int_t)summary->size_bytes, "uploaded_bytes", (json_int_t)summary->uploaded_bytes,
         "lineage", lineage, "scheduled", summary->is_scheduled);
+    json_object_set_new(root, "adopted_ms", json_integer(summary->adopted_ms));
     char *text = json_dumps(root, JSON_INDENT(1));
     assert(text != NULL);
     enum status status = object_put(store, name_of(summary, "json").text, view_text(text), error);

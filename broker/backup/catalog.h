@@ -13,6 +13,7 @@ struct backup_summary {
     struct backup_name name;
     struct uuid store_id; /* of its cluster */
     struct uuid lineage;  /* the same for a cluster and those restored from it */
+    int64_t adopted_ms;   /* when that cluster had last adopted its folder; 0: never */
     bool is_scheduled;
     int64_t time_ms;
     int64_t topic_count;

@@ -1,8 +1,10 @@
 /* Deletes backups, and removes what deleted backups, failed attempts and deleted topics have left
  * in the cluster's folder. The segments of a live topic are left to its leaders' sweeps.
  *
- * A topic counts as deleted if its folder was listed before a ReadIndex whose image lacks it. */
+ * A topic counts as deleted if its folder was listed before a ReadIndex whose image lacks it. The
+ * folder then gets a marker with the time, and keeps all its segments for the grace period. */
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +12,7 @@
 #include "broker/backup/state.h"
 #include "broker/quorum/metadata_state.h"
 #include "io/clock.h"
+#include "storage/remote/reference_index.h"
 #include "storage/remote/sweep.h"
 
 /* For so long, the summary of a backup that has its metadata may still be on its way. */
@@ -60,7 +63,8 @@ static enum status apply_retention(struct remote_job *job)
         catalog_list(job->node->store, &operation->backups->catalog, &all, &job->error);
     for (size_t i = all.count; i > 0 && status == STATUS_OK; i--) {
         const struct backup_summary *summary = &all.items[i - 1];
-        if (!uuid_equal(summary->store_id, operation->summary.store_id)) {
+        if (!uuid_equal(summary->store_id, operation->summary.store_id) ||
+            summary->adopted_ms != operation->summary.adopted_ms) {
             continue;
         }
         if (newest_ms == 0) {
@@ -164,6 +168,7 @@ static enum status clean_partition(struct operation *operation, struct object_na
     struct object_store *store = job->node->store;
     const struct object_name manifests = object_name("%s" LAYOUT_BACKUPS, folder.text);
     struct buffer names = {0};
+    size_t left = 0;
     enum status status = object_list(store, manifests.text, NULL, &names, &job->error);
     EACH_OBJECT(name, &names) {
         struct backup_name backup;
@@ -174,17 +179,74 @@ static enum status clean_partition(struct operation *operation, struct object_na
             status =
                 object_remove(store, object_name("%s%s", manifests.text, name).text, &job->error);
             operation->progress += !is_dead;
+        } else {
+            left++;
         }
+    }
+    if (status == STATUS_OK && left == 1 && has_name(&names, REFERENCE_INDEX_NAME)) {
+        status = object_remove(store, object_name("%s" REFERENCE_INDEX_NAME, manifests.text).text,
+                               &job->error);
     }
     buffer_free(&names);
     if (status == STATUS_OK && is_dead) {
         struct sweep sweep = {folder, .epoch = INT32_MAX, .below = INT64_MAX,
-                              .max_removals = SIZE_MAX};
+                              .max_writes = SIZE_MAX};
         status = sweep_run(store, &sweep, &job->error);
         job->node->removed_objects += sweep.removals;
         remove_if_empty(store, manifests.text);
         remove_if_empty(store, folder.text);
     }
+    return status;
+}
+
+/* Sets the rest of a deleted topic's grace period, which the first call starts. Only a marker of
+ * the cluster's present history counts. */
+static enum status find_grace(struct operation *operation, const char *folder,
+                              const struct buffer *names, int64_t *left_ms)
+{
+    const struct object_name prefix =
+        object_name(LAYOUT_DELETED "%" PRId64 "-", operation->summary.adopted_ms);
+    int64_t grace_ms =
+        config_long(operation->backups->broker->config, CONFIG_OTTLA_REMOTE_DELETE_GRACE_MS);
+    int64_t now_ms = clock_wall_ms();
+    EACH_OBJECT(name, names) {
+        *left_ms = sweep_grace_left_ms(name, prefix.text, now_ms, grace_ms);
+        if (*left_ms >= 0) {
+            return STATUS_OK;
+        }
+    }
+    *left_ms = names->length > 0 ? grace_ms : 0;
+    return *left_ms == 0 ? STATUS_OK
+                         : object_put(operation->job.node->store,
+                                      object_name("%s%s%" PRId64, folder, prefix.text, now_ms).text,
+                                      LAYOUT_NO_CONTENT, &operation->job.error);
+}
+
+static bool is_partition_folder(const char *name)
+{
+    return strcmp(name + strspn(name, "0123456789"), "/") == 0;
+}
+
+/* The markers stay while a backup keeps a partition. */
+static enum status remove_topic_folder(struct remote_job *job, const char *folder)
+{
+    struct buffer names = {0};
+    enum status status = object_list(job->node->store, folder, NULL, &names, &job->error);
+    bool is_used = false;
+    EACH_OBJECT(name, &names) {
+        is_used |= is_partition_folder(name);
+    }
+    EACH_OBJECT(name, &names) {
+        if (status == STATUS_OK && !is_used &&
+            (strstr(name, LAYOUT_DELETED) == name || strcmp(name, "topic") == 0)) {
+            status = object_remove(job->node->store, object_name("%s%s", folder, name).text,
+                                   &job->error);
+        }
+    }
+    if (status == STATUS_OK && !is_used) {
+        remove_if_empty(job->node->store, folder);
+    }
+    buffer_free(&names);
     return status;
 }
 
@@ -194,19 +256,28 @@ static enum status clean_topic(struct operation *operation, const char *name,
     struct remote_job *job = &operation->job;
     const struct object_name folder =
         object_name("%s" LAYOUT_TOPICS "%s", job->node->folder.text, name);
-    struct buffer partitions = {0};
-    enum status status = object_list(job->node->store, folder.text, NULL, &partitions, &job->error);
-    EACH_OBJECT(partition, &partitions) {
-        if (status == STATUS_OK && strcmp(partition + strspn(partition, "0123456789"), "/") == 0) {
+    struct buffer names = {0};
+    int64_t wait_ms = 0;
+    enum status status = object_list(job->node->store, folder.text, NULL, &names, &job->error);
+    if (status == STATUS_OK && is_dead) {
+        status = find_grace(operation, folder.text, &names, &wait_ms);
+    }
+    if (is_dead && wait_ms == 0 && operation->is_restoring) { /* perhaps from this folder */
+        wait_ms = config_long(operation->backups->broker->config,
+                              CONFIG_REMOTE_LOG_MANAGER_TASK_INTERVAL_MS);
+    }
+    if (wait_ms > 0 && (operation->grace_left_ms == 0 || wait_ms < operation->grace_left_ms)) {
+        operation->grace_left_ms = wait_ms;
+    }
+    EACH_OBJECT(partition, &names) {
+        if (status == STATUS_OK && wait_ms == 0 && is_partition_folder(partition)) {
             status = clean_partition(operation, object_name("%s%s", folder.text, partition), kept,
                                      is_dead);
         }
     }
-    buffer_free(&partitions);
-    if (status == STATUS_OK && is_dead) {
-        remove_if_empty(job->node->store, folder.text);
-    }
-    return status;
+    buffer_free(&names);
+    return status == STATUS_OK && is_dead && wait_ms == 0 ? remove_topic_folder(job, folder.text)
+                                                          : status;
 }
 
 static enum status clean_topics(struct remote_job *job)
@@ -227,6 +298,9 @@ static enum status clean_topics(struct remote_job *job)
 
 static void cleaned(struct operation *operation)
 {
+    operation->backups->grace_end_ms =
+        operation->grace_left_ms > 0 ? clock_monotonic_ms() + (uint64_t)operation->grace_left_ms
+                                     : UINT64_MAX;
     if (operation->progress == 0) {
         operation_end(operation);
     } else {
@@ -251,6 +325,7 @@ void backup_cleanup(struct operation *operation)
     assert(operation->type == OPERATION_CLEANUP);
     operation->is_full = backups->needs_full_cleanup;
     backups->needs_full_cleanup = false;
+    backups->grace_end_ms = UINT64_MAX;
     backups->broker->remote->needs_cleanup = false;
     operation_job(operation, apply_retention, listed);
 }

@@ -109,9 +109,14 @@ static void metadata_written(struct operation *operation)
     operation_command(operation, NULL, confirmed);
 }
 
-static void leaders_released(struct operation *operation)
+static void history_advanced(struct operation *operation)
 {
     operation_job(operation, write_metadata, metadata_written);
+}
+
+static void leaders_released(struct operation *operation)
+{
+    operation_check_store(operation, STORE_NEED_ADVANCE, history_advanced);
 }
 
 static void complete(struct operation *operation)

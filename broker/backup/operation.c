@@ -20,6 +20,7 @@ static const struct {
     [OPERATION_VERIFY] = {"verify", "verify a backup", backup_verify},
     [OPERATION_DELETE] = {"delete", "delete a backup", backup_delete},
     [OPERATION_RESTORE] = {"restore", "restore a topic", backup_restore},
+    [OPERATION_ADOPT] = {"adopt", "adopt the remote store", store_adopt},
     [OPERATION_CLEANUP] = {"cleanup", "remove unused objects", backup_cleanup},
     [OPERATION_CLAIM] = {"claim", "create the cluster's folder in the remote store", store_claim},
     [OPERATION_RESTORE_CLUSTER] = {"restore", "restore the cluster from ottla.restore.url",
@@ -174,6 +175,21 @@ void operation_wait(struct operation *operation, uint64_t wait_ms,
     shard_timer_set(operation->round.shard, &operation->timer, wait_ms);
 }
 
+/* Only the cluster that has the folder's history may change the folder. */
+static void begin(struct operation *operation)
+{
+    enum operation_type type = operation->type;
+    bool only_reads = type == OPERATION_VERIFY || type == OPERATION_RESTORE;
+    operation->summary.adopted_ms = store_adopted_ms(backups_image(operation->backups));
+    if (type == OPERATION_RESTORE_CLUSTER || uuid_is_zero(operation->summary.store_id)) {
+        types[type].start(operation);
+    } else {
+        operation_check_store(
+            operation, only_reads || type == OPERATION_ADOPT ? STORE_NEED_STATE : STORE_NEED_SAME,
+            types[type].start);
+    }
+}
+
 struct operation *operation_add(struct backups *backups, enum operation_type type)
 {
     struct operation *operation = memory_new(sizeof *operation);
@@ -182,7 +198,7 @@ struct operation *operation_add(struct backups *backups, enum operation_type typ
         (struct operation){.backups = backups,
                            .type = type,
                            .epoch = (int32_t)raft_term(backups->broker->metadata->group->raft),
-                           .next = types[type].start,
+                           .next = begin,
                            .timer.run = timer_due,
                            .round = {&backups->broker->shards[0], .done = round_done}};
     arena_init(&operation->arena, SIZE_MAX / 2);

@@ -5,6 +5,7 @@
 
 #include "broker/backup/backups.h"
 #include "broker/backup/round.h"
+#include "broker/backup/store_check.h"
 #include "broker/config/topic_name.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/errors.h"
@@ -19,6 +20,7 @@ enum operation_type {
     OPERATION_VERIFY,
     OPERATION_DELETE,
     OPERATION_RESTORE,
+    OPERATION_ADOPT,
     OPERATION_CLEANUP, /* from here on, they are not a client's */
     OPERATION_CLAIM,
     OPERATION_RESTORE_CLUSTER,
@@ -54,17 +56,16 @@ struct operation {
     struct backup_metadata metadata;
     struct buffer live_folders;
     struct buffer dead_folders;
-    bool is_restoring; /* some topic is */
+    int64_t grace_left_ms;      /* the shortest of a deleted topic; 0: none */
+    struct history_token token; /* of an adoption */
+    bool is_restoring;          /* some topic is */
 };
 
 struct backups {
     struct broker *broker;
     struct catalog_cache catalog;
     struct uuid proposed_store_id;
-    struct remote_job check;
-    uint64_t check_ms;
-    bool is_checking;
-    bool checks_marker;
+    struct store_check check;
     bool defers_ready;
 
     /* On the active controller. */
@@ -78,6 +79,7 @@ struct backups {
     uint64_t retry_ms;    /* of its own operations */
     uint64_t schedule_ms; /* no scheduled backup starts earlier */
     uint64_t cleanup_ms;
+    uint64_t grace_end_ms;
     int broker_count;
     uint64_t brokers_changed_ms;
 
@@ -137,6 +139,7 @@ void backup_delete(struct operation *operation);
 void backup_restore(struct operation *operation);
 void backup_cleanup(struct operation *operation);
 void store_claim(struct operation *operation);
+void store_adopt(struct operation *operation);
 
 /* A job: sets `summary` to the backup that the operation names, or else to the newest that fits,
  * and reads its metadata unless it is to be deleted. */
@@ -145,9 +148,6 @@ enum status backup_find(struct remote_job *job);
 /* The topic of that name in a backup, or null. */
 const struct backup_metadata_topic *backup_find_topic(const struct backup_metadata *metadata,
                                                       const char *name);
-
-/* Reads the marker of the cluster's folder when that is due. */
-void store_check_tick(struct backups *backups, uint64_t now_ms);
 
 /* Follows the topics that are being restored, and opens those that are complete. */
 void restore_watch_tick(struct backups *backups, uint64_t now_ms);

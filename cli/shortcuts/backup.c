@@ -136,6 +136,22 @@ static int delete_backup(struct command *command)
     return code != 0 ? code : operate(command, "delete", "Deleted");
 }
 
+/* The backup uploads what the store lacks, and lists what is lost. */
+static int adopt(struct command *command)
+{
+    struct watched watched = {{.operation = VIEW_LITERAL("adopt")}};
+    int code = begin(command, 0, 0, "backup");
+    if (code != 0) {
+        return code;
+    }
+    if (!people_confirm(command, "Any other cluster that uses this cluster's folder loses its "
+                                 "tiered records there. Adopt the store?")) {
+        return 1;
+    }
+    return run(command, &watched) ? operate(command, "create", "Adopted the store, and created")
+                                  : people_error(command, "adopt the store");
+}
+
 static int list(struct command *command)
 {
     struct list_backups_response response;
@@ -191,6 +207,7 @@ int people_backup_main(int count, char **words)
         {"status", "Show recent operations and running restores.", status},
         {"verify", "Read and check a backup; the default is the newest.", verify},
         {"delete", "Delete a backup.", delete_backup},
+        {"adopt", "Use a new store, or the old one after a rollback, and back up.", adopt},
         {0},
     };
     static const struct command_spec spec = {

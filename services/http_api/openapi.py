@@ -597,7 +597,7 @@ def backup_paths() -> Json:
         folder=TEXT,
     )
     progress = {"backup": nullable(TEXT), "done_bytes": INT, "error": nullable(TEXT)}
-    kind, state = one_of("create verify delete restore"), one_of("running done failed")
+    kind, state = one_of("create verify delete restore adopt"), one_of("running done failed")
     status = members(
         operations=array(members(operation=kind, state=state, **progress)),
         restores=array(members(topic=TEXT, size_bytes=INT, **progress)),

@@ -9,6 +9,11 @@
 #define LAYOUT_MARKER "cluster.json"
 #define LAYOUT_TOPICS "topics/"
 #define LAYOUT_BACKUPS "backups/"
+#define LAYOUT_HISTORY "history/"
+#define LAYOUT_DELETED "deleted-"
+
+/* The body of an object whose name says everything. */
+#define LAYOUT_NO_CONTENT VIEW_LITERAL("{}")
 
 /* YYYYMMDDThhmmss.mmmZ-EPOCH: the time of its start, and the epoch of the active controller. */
 struct backup_name {

@@ -31,6 +31,7 @@ from tiering import (
     numbered,
     ottla,
     share_queue,
+    single,
     tiered,
     until,
     wait_log,
@@ -41,14 +42,6 @@ AUTHORIZER = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",
 }
-
-
-def single(settings):
-    """A node in single-node mode, which waits for no other broker."""
-    cluster = new_cluster(1, settings)
-    for key in ("controller.quorum.voters", "listeners"):
-        del cluster[1].overrides[key]
-    return cluster
 
 
 def create(cluster, *words):

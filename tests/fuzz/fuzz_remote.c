@@ -8,7 +8,10 @@
 #include "broker/store/xml.h"
 #include "storage/remote/chunk_index.h"
 #include "storage/remote/partition_manifest.h"
+#include "storage/remote/reference_index.h"
 #include "storage/remote/segment_list.h"
+#include "storage/remote/store_history.h"
+#include "storage/remote/sweep.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -36,6 +39,10 @@ static void read_binary(struct view body)
         assert(last.position + last.length == segment.size_bytes);
         chunk_index_aborted(object, 0, 10, check_aborted, NULL);
     }
+    struct reference_index references = {0};
+    reference_index_decode(object, &references);
+    assert(references.manifests.length > 0 || !reference_index_has(&references, 0));
+    reference_index_free(&references);
     partition_manifest_free(&manifest);
     buffer_free(&sealed);
     buffer_free(&again);
@@ -69,6 +76,9 @@ static void read_text(struct view input)
     if (backup_name_of_object(text, ".json", &summary.name)) {
         assert(backup_name_epoch(&summary.name) >= 0 && object_name_is_valid(text));
     }
+    struct history_token token = history_token_parse(input);
+    assert(history_token_parse(view_text(history_token_name(token).text)).number == token.number);
+    assert(sweep_grace_left_ms(text, "", 5000, 1000) <= 1000);
     backup_summary_parse(input, &summary);
     aws_credentials_parse(input, "default", &(struct aws_credentials){0});
     bool is_loaded = xml_load(&failure);

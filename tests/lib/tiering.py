@@ -20,6 +20,7 @@ SETTINGS = {
     **share.SETTINGS,
     "remote.log.storage.system.enable": "true",
     "remote.log.manager.task.interval.ms": 20,
+    "ottla.remote.delete.grace.ms": 0,
     "log.segment.delete.delay.ms": 0,
     "checkpoint.interval.ms": 1000,
     "offsets.topic.num.partitions": 2,
@@ -63,6 +64,26 @@ def directory():
 def new_cluster(count, settings, env=None, **options):
     each = {node: metrics.listener() for node in range(1, count + 1)}
     return Cluster(count, {**SETTINGS, **settings}, each, env={**NO_AWS, **(env or {})}, **options)
+
+
+def single(settings):
+    """A node in single-node mode, which waits for no other broker."""
+    cluster = new_cluster(1, settings)
+    for key in ("controller.quorum.voters", "listeners"):
+        del cluster[1].overrides[key]
+    return cluster
+
+
+def copy_disks(cluster):
+    """Restarts a single node. Returns a stopped one with its settings and a copy of its disk."""
+    wait_log(cluster[1], "this cluster's folder is")
+    copy = single(cluster[1].overrides)
+    cluster.stop(1)
+    subprocess.run(
+        ["cp", "-a", "--sparse=always", cluster[1].data_dir, copy[1].data_dir], check=True
+    )
+    cluster.start(1)
+    return copy
 
 
 @contextmanager

@@ -39,7 +39,8 @@ static void respond(struct remote_job *job, enum status status)
         response.backups[response.backups_count++] = (struct list_backups_response_backup){
             .name = arena_copy(&arena, view_text(summary->name.text)),
             .folder = folder,
-            .is_own = node->has_folder && view_is(folder, node->folder.text),
+            .is_own = node->has_folder && view_is(folder, node->folder.text) &&
+                      summary->adopted_ms == node->adopted_ms,
             .is_scheduled = summary->is_scheduled,
             .time_ms = summary->time_ms,
             .topic_count = summary->topic_count,

@@ -83,7 +83,7 @@ static enum status read_previous(struct remote_job *job)
                           &names, &job->error);
     status = status == STATUS_OK ? STATUS_NOT_FOUND : status;
     while (status == STATUS_NOT_FOUND && (name = newest_below(&names, name.text)).text[0] != '\0') {
-        status = check_trust(backup, &name);
+        status = remote_node_trusts(job->node, name.text) ? check_trust(backup, &name) : status;
     }
     buffer_free(&names);
     if (status == STATUS_OK) {

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -11,6 +12,7 @@
 #include "broker/store/store_url.h"
 #include "io/clock.h"
 #include "storage/log_read_pool.h"
+#include "storage/remote/layout.h"
 
 enum { LOG_INTERVAL_MS = 10000, MEMORY_PART = 8, CONTROL_THREADS = 6 };
 enum { SECOND_NS = 1000000000, BURST_NS = SECOND_NS / 4 };
@@ -58,6 +60,11 @@ void remote_job_submit(struct shard *shard, struct remote_job *job)
     if (pool == NULL || !log_read_pool_submit(pool, &job->work, (size_t)node->threads[job->lane])) {
         job_finished(&job->work, store_fail(&job->error, STATUS_LIMIT, "cannot start a thread"));
     }
+}
+
+bool remote_node_trusts(const struct remote_node *node, const char *backup)
+{
+    return strcmp(backup, backup_name_new(node->adopted_ms, 0).text) >= 0;
 }
 
 /* A new limit cancels the debt of the old one. */

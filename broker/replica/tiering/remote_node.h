@@ -29,10 +29,11 @@ struct remote_node {
 
     struct object_name folder; /* of this cluster; constant once has_folder is set */
     atomic_bool has_folder;
-    /* The folder's marker was read, so this node has the same store as the others. Without that it
-     * uploads nothing and deletes no local data. */
+    _Atomic int64_t adopted_ms; /* of the folder's last adoption; 0: none */
+    /* The folder has this cluster's marker and history. Without that, the node neither changes the
+     * folder nor deletes local data. */
     atomic_bool is_verified;
-    atomic_bool is_available; /* the last read of the marker succeeded */
+    atomic_bool is_available; /* the last check of the folder succeeded */
 
     /* Bounds on the metadata offset of every shard's topic images. */
     _Atomic int64_t min_metadata_offset;
@@ -80,6 +81,9 @@ void remote_node_stop(struct remote_node *node);
 
 /* Null is allowed. */
 void remote_node_free(struct remote_node *node);
+
+/* Whether a backup of this name in the cluster's folder has the cluster's history. */
+bool remote_node_trusts(const struct remote_node *node, const char *backup);
 
 /* Queues the job. */
 void remote_job_submit(struct shard *shard, struct remote_job *job);

@@ -16,9 +16,10 @@ struct tier_log {
     struct partition *records;
     struct log_settings settings;
     struct segment_list list;
-    enum sweep_need sweep; /* a hint for the leader */
-    int64_t expiry_end;    /* the offset after the last record that took segments off the list */
-    int64_t gap_end;       /* the local log has no batch between the remote end and this offset */
+    enum sweep_need sweep;    /* a hint for the leader */
+    uint64_t expiry_sweep_ms; /* no SWEEP_EXPIRED starts earlier */
+    int64_t expiry_end;       /* the offset after the last record that expired segments */
+    int64_t gap_end;          /* no local batch is between the remote end and this offset */
 };
 
 /* At startup: opens and replays the tier log, if there is one. As delay_store_recover. */

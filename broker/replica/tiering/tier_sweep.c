@@ -8,9 +8,11 @@
 #include "broker/replica/tiering/group_backup.h"
 #include "broker/replica/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
+#include "io/clock.h"
 #include "storage/remote/sweep.h"
 
-enum { REMOVALS_PER_TASK = 256 };
+/* Each sweep lists all segments that are in their grace period, so expiries are batched. */
+enum { WRITES_PER_TASK = 256, SWEEPS_PER_GRACE = 24 };
 
 struct sweep_task {
     struct remote_job job;
@@ -28,12 +30,24 @@ static enum status run_sweep(struct remote_job *job)
     return status;
 }
 
+static void schedule_next(const struct sweep_task *task, struct tier_log *tiers)
+{
+    uint64_t batch_ms = clock_monotonic_ms() + (uint64_t)task->sweep.grace_ms / SWEEPS_PER_GRACE;
+    uint64_t due_ms = batch_ms + (uint64_t)task->sweep.wait_ms;
+    if (task->sweep.wait_ms > 0 && due_ms < task->leader->sweep_ms) {
+        task->leader->sweep_ms = due_ms;
+    }
+    if (task->sweep.wait_ms > 0 && task->sweep.writes < WRITES_PER_TASK && tiers != NULL) {
+        tiers->expiry_sweep_ms = batch_ms;
+    }
+}
+
 /* An untiered partition whose sweep fails waits for the next period. */
 static void swept(struct remote_job *job, enum status status)
 {
     struct sweep_task *task = container_of(job, struct sweep_task, job);
     struct remote_leader *leader = task->leader;
-    bool has_more = task->sweep.removals == REMOVALS_PER_TASK;
+    bool has_more = task->sweep.writes >= WRITES_PER_TASK;
     struct tier_log *tiers = leader->group != NULL ? task->partition->tiers : NULL;
     assert(task->need != SWEEP_NONE);
     if (tiers != NULL && (has_more || status != STATUS_OK) && tiers->sweep < task->need) {
@@ -42,6 +56,7 @@ static void swept(struct remote_job *job, enum status status)
                leader->unswept < leader->group->partition_count) {
         leader->unswept++;
     }
+    schedule_next(task, tiers);
     /* Uploads go on at full speed where only removals fail. */
     leader->is_sweep_paused = status != STATUS_OK;
     remote_leader_done(leader, STATUS_OK, NULL);
@@ -63,7 +78,10 @@ static void start_partition(struct remote_leader *leader, struct partition *part
         {.folder = remote_folder_of(partition),
          .epoch = partition_epoch(partition),
          .below = is_partial ? segment_list_at(list, 0)->base_offset : INT64_MAX,
-         .max_removals = REMOVALS_PER_TASK}};
+         .max_writes = WRITES_PER_TASK,
+         .now_ms = clock_wall_ms(),
+         .grace_ms = config_long(leader->remote->shard->broker->config,
+                                 CONFIG_OTTLA_REMOTE_DELETE_GRACE_MS)}};
     for (size_t i = 0; i < list->count && !is_partial; i++) {
         buffer_append(&task->sweep.live, &segment_list_at(list, i)->id, sizeof(uint64_t));
     }
@@ -74,6 +92,7 @@ static void start_partition(struct remote_leader *leader, struct partition *part
 static bool is_due(const struct tier_log *tiers)
 {
     return tiers != NULL && tiers->sweep != SWEEP_NONE &&
+           (tiers->sweep == SWEEP_ALL || clock_monotonic_ms() >= tiers->expiry_sweep_ms) &&
            partition_log_synced(tiers->records->log) >= tiers->expiry_end;
 }
 

@@ -218,7 +218,8 @@ void check_remote_written(struct sim_object *object)
 static bool is_segment(const struct sim_object *object, uint64_t *id)
 {
     int64_t epoch;
-    return remote_segment_parse_name(strrchr(object->name.text, '/') + 1, id, &epoch);
+    return strstr(object->name.text, ".unused-") == NULL &&
+           remote_segment_parse_name(strrchr(object->name.text, '/') + 1, id, &epoch);
 }
 
 void check_remote_removing(struct sim_object *object)

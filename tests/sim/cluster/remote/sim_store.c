@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "broker/replica/tiering/remote_node.h"
+#include "storage/remote/reference_index.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -46,6 +47,10 @@ static enum status put(struct object_store *store, const char *name, struct view
     (void)store;
     if (status != STATUS_OK && world_chance(2)) {
         return status;
+    }
+    if (object != NULL && strstr(name, LAYOUT_BACKUPS REFERENCE_INDEX_NAME) != NULL) {
+        object->bytes.length = 0;
+        buffer_append(&object->bytes, bytes.data, bytes.length);
     }
     if (object != NULL) {
         world_require(view_equal(bytes, buffer_view(&object->bytes)), "%s is overwritten", name);
@@ -216,11 +221,16 @@ void sim_store_end(void)
 
 int sim_store_settings(const char **overrides)
 {
-    static const char *const settings[] = {
-        "ottla.remote.url=file:///store",          "remote.log.storage.system.enable=true",
-        "remote.log.manager.task.interval.ms=200", "ottla.remote.sweep.interval.ms=1500",
-        "ottla.remote.object.bytes=1024",          "ottla.remote.timeout.ms=1000",
-        "ottla.backup.interval.ms=1000",           "ottla.backup.retention.ms=3000",
+    const char *const settings[] = {
+        world.seed % 5 < 2 ? "ottla.remote.delete.grace.ms=700" : "ottla.remote.delete.grace.ms=0",
+        "ottla.remote.url=file:///store",
+        "remote.log.storage.system.enable=true",
+        "remote.log.manager.task.interval.ms=200",
+        "ottla.remote.sweep.interval.ms=1500",
+        "ottla.remote.object.bytes=1024",
+        "ottla.remote.timeout.ms=1000",
+        "ottla.backup.interval.ms=1000",
+        "ottla.backup.retention.ms=3000",
     };
     memcpy((void *)overrides, (const void *)settings, sizeof settings);
     return sim_store.is_enabled ? (int)(sizeof settings / sizeof *settings) : 0;

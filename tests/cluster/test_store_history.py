@@ -1,0 +1,146 @@
+#!/usr/bin/env python3
+"""Copies and rollbacks of disks and stores, their adoption, and the grace period."""
+
+import os
+import shutil
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+from client import batch
+from tiering import (
+    EARLIEST_LOCAL,
+    Log,
+    copy_disks,
+    directory,
+    metric,
+    numbered,
+    ottla,
+    single,
+    tiered,
+    until,
+    wait_log,
+)
+
+GRACE = "ottla.remote.delete.grace.ms"
+SWEEPING = {"ottla.remote.sweep.interval.ms": 100}
+FORKED = "has a history that this cluster lacks"
+ADOPT = "`ottla backup adopt --yes`"
+
+
+def newest_token(store):
+    return max((int(one.name[:18]) for one in store.path.glob("v1/*/history/*")), default=0)
+
+
+def test_a_copy_of_the_disks_changes_nothing_in_the_store():
+    with directory() as store, single(store.settings | SWEEPING) as live:
+        log = Log.create(live, "t").fill(30).wait_remote(20)
+        name = ottla(live, "backup", "create")["name"]
+        copy = copy_disks(live)
+        before = newest_token(store)
+        log.fill(70).wait_remote(60)
+        later = Log.create(live, "later").fill(30).wait_remote(20)
+        until("two more tokens", lambda: newest_token(store) > before + 1)
+        with copy:
+            wait_log(copy[1], FORKED)
+            assert Log(copy, "t").fill(90).read() == numbered(0, 90)
+            for words in (["create"], ["delete", name]):
+                assert ADOPT in ottla(copy, "backup", *words, status=1)
+            assert Log(copy, "t").offset(EARLIEST_LOCAL) == 20
+            for counter in ("available", "uploaded_bytes_total", "removed_objects_total"):
+                assert metric(copy, f"ottla_remote_{counter}") == 0
+        assert (log.read(), later.read()) == (numbered(0, 70), numbered(0, 30))
+        ottla(live, "backup", "create")
+
+
+def test_an_adoption_keeps_the_other_backups_but_does_not_build_on_them():
+    with directory() as store, single(store.settings) as first:
+        log = Log.create(first, "t", remote_storage_enable="false").fill(10)
+        second = copy_disks(first)
+        log.fill(15)
+        other = ottla(first, "backup", "create")["name"]
+        with second:
+            second.produce("t", 0, batch([b"second"] * 5))
+            own = ottla(second, "backup", "adopt", "--yes")["name"]
+            assert FORKED in ottla(first, "backup", "create", status=1)
+            second.restart(1)
+            assert ottla(second, "restore", "t", "--as", "own")["backup"] == own
+            assert Log(second, "own").read() == Log(second, "t").read()
+            ottla(second, "restore", "t", "--as", "other", "--backup", other)
+            assert Log(second, "other").read() == numbered(0, 15)
+
+
+def test_a_lost_or_older_store_is_used_only_after_its_adoption():
+    with tiered(3) as (cluster, store):
+        Log.create(cluster, "t", partitions=3, remote_storage_enable="false").fill(10)
+        ottla(cluster, "backup", "create")
+        for node in cluster:
+            cluster.kill(node)
+        older = shutil.copytree(store.path, store.path.with_name("older"))
+        shutil.rmtree(store.path)
+        for path, problem in ((store.path, "not the cluster's store"), (older, "recent history")):
+            for node in cluster:
+                cluster[node].overrides["ottla.remote.url"] = f"file://{path}"
+            cluster.start_all()
+            cluster.wait_led("t", 3)
+            error = ottla(cluster, "backup", "create", "--full", status=1)
+            assert problem in error and ADOPT in error, error
+            ottla(cluster, "backup", "adopt", "--yes")
+            ottla(cluster, "restore", "t", "--as", path.name)
+            assert Log(cluster, path.name).read() == numbered(0, 10)
+            for node in cluster:
+                cluster.kill(node)
+
+
+def test_a_marker_with_other_content_is_not_trusted():
+    with tiered() as (cluster, store):
+        ottla(cluster, "backup", "create")
+        (marker,) = store.path.glob("v1/*/cluster.json")
+        for text in ("<html>", '{"version": 1, "cluster_id": "another"}'):
+            marker.write_text(text)
+            assert "no valid cluster.json" in ottla(cluster, "backup", "create", status=1)
+
+
+def test_unused_segments_stay_for_a_day_also_across_a_restart():
+    def markers():
+        return [*store.path.rglob("*.unused-*[0-9]"), *store.path.rglob("deleted-*[0-9]")]
+
+    def restart_after(hours):
+        cluster.stop(1)
+        for path in markers():
+            stem, time_ms = path.name.rsplit("-", 1)
+            path.rename(path.with_name(f"{stem}-{int(time_ms) - hours * 3600000}"))
+        cluster.start(1)
+
+    with directory() as store:
+        cluster = single(store.settings | SWEEPING)
+        del cluster[1].overrides[GRACE]
+        with cluster:
+            log, _ = (Log.create(cluster, one).fill(50).wait_remote(40) for one in ("t", "gone"))
+            with cluster.connect() as client:
+                client.delete_records("t", 0, 20)
+                client.delete_topics(["gone"])
+            until("the markers", lambda: len(markers()) == 2 or len(store.files()) < 4)
+            restart_after(23)
+            stray = store.files("t-")[0].with_name(f"{90:020}.{1:010}.{7:016}.log")
+            stray.write_text("x")
+            until("a sweep", lambda: len(markers()) == 3 or not stray.exists())
+            assert len(store.files()) == 5
+            restart_after(2)
+            until("the removals", lambda: not store.files("gone", "") and len(store.files()) == 2)
+            assert stray.exists() and log.read() == numbered(20, 50)
+
+
+def test_a_short_grace_period_ends_before_the_periodic_sweep():
+    with tiered(1, {GRACE: 300}) as (cluster, store), cluster.connect() as client:
+        for topic in ("t", "gone"):
+            Log.create(cluster, topic).fill(30).wait_remote(20)
+        client.delete_records("t", 0, 20)
+        client.delete_topics(["gone"])
+        until("the removals", lambda: not store.files() and not store.files("gone", ""))
+        assert cluster.configs(4, "1", [GRACE]) == {GRACE: "300"}
+
+
+if __name__ == "__main__":
+    cases.main("cluster", globals())
