@@ -37,9 +37,9 @@ static int by_id_and_first(const void *left, const void *right)
     return a->id != b->id ? by_id(a, b) : (a->first > b->first) - (a->first < b->first);
 }
 
-static int by_name(const void *left, const void *right)
+static int newest_first(const void *left, const void *right)
 {
-    return memcmp(left, right, NAME_BYTES);
+    return memcmp(right, left, NAME_BYTES);
 }
 
 /* Sorts the runs, drops the empty ones, and joins those that touch. */
@@ -118,7 +118,7 @@ static void keep_listed(struct reference_index *index, const struct backup_name 
     uint32_t *numbers = memory_new_zero(count + 1, sizeof *numbers);
     for (size_t i = 0; i < count; i++) {
         const struct backup_name *found =
-            bsearch(&names[i], listed, listed_count, NAME_BYTES, by_name);
+            bsearch(&names[i], listed, listed_count, NAME_BYTES, newest_first);
         numbers[i + 1] = numbers[i] + (found != NULL);
         if (found != NULL) {
             is_known[found - listed] = true;
@@ -148,10 +148,22 @@ static void add_manifest(struct reference_index *index, const struct backup_name
     merge_runs(index);
 }
 
+static bool has_all(const struct reference_index *index, const struct buffer *wanted)
+{
+    const uint64_t *ids = (const void *)wanted->data;
+    for (size_t i = 0; i < wanted->length / sizeof *ids; i++) {
+        if (!reference_index_has(index, ids[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* A manifest that vanishes after it was listed is a failure: a newer one, which the listing missed,
  * may have taken over its segments. */
 static enum status update(struct object_store *store, const char *folder, struct buffer *listing,
-                          struct reference_index *index, struct store_error *error)
+                          const struct buffer *wanted, struct reference_index *index,
+                          struct store_error *error)
 {
     const struct object_name name = object_name("%s" LAYOUT_BACKUPS REFERENCE_INDEX_NAME, folder);
     const struct object_range all = {.length = INDEX_MAX_BYTES, .is_whole = true};
@@ -163,7 +175,7 @@ static enum status update(struct object_store *store, const char *folder, struct
         reference_index_decode(buffer_view(&bytes), index);
     }
     buffer_free(&bytes);
-    qsort(listed, count, NAME_BYTES, by_name);
+    qsort(listed, count, NAME_BYTES, newest_first);
     keep_listed(index, listed, count, is_known);
     size_t known_bytes = index->manifests.length;
     enum status status = STATUS_OK;
@@ -171,6 +183,9 @@ static enum status update(struct object_store *store, const char *folder, struct
         struct partition_manifest manifest = {0};
         if (is_known[i]) {
             continue;
+        }
+        if (has_all(index, wanted)) {
+            break;
         }
         status = partition_manifest_read(store, folder, listed[i].text, &manifest, error);
         if (status == STATUS_OK) {
@@ -186,7 +201,8 @@ static enum status update(struct object_store *store, const char *folder, struct
 }
 
 enum status reference_index_load(struct object_store *store, const char *folder,
-                                 struct reference_index *index, struct store_error *error)
+                                 const struct buffer *wanted, struct reference_index *index,
+                                 struct store_error *error)
 {
     struct buffer names = {0};
     struct buffer listing = {0};
@@ -199,7 +215,7 @@ enum status reference_index_load(struct object_store *store, const char *folder,
         }
     }
     if (status == STATUS_OK && listing.length > 0) {
-        status = update(store, folder, &listing, index, error);
+        status = update(store, folder, &listing, wanted, index, error);
     }
     buffer_free(&names);
     buffer_free(&listing);

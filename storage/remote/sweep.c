@@ -114,14 +114,18 @@ enum status sweep_run(struct object_store *store, struct sweep *sweep, struct st
     struct reference_index references = {0};
     struct buffer names = {0};
     struct buffer candidates = {0};
+    struct buffer ids = {0};
     assert(sweep->writes == 0 && sweep->max_writes > 0);
     enum status status =
         object_list(store, folder, object_name("%020" PRId64, sweep->below).text, &names, error);
     find_candidates(sweep, &names, &candidates);
     const struct entry *entries = (const void *)candidates.data;
     size_t count = candidates.length / sizeof *entries;
+    for (size_t i = 0; i < count; i++) {
+        buffer_append(&ids, &entries[i].id, sizeof entries[i].id);
+    }
     if (status == STATUS_OK && count > 0) {
-        status = reference_index_load(store, folder, &references, error);
+        status = reference_index_load(store, folder, &ids, &references, error);
     }
     for (size_t end = 0; end < count && status == STATUS_OK && sweep->writes < sweep->max_writes;) {
         const struct entry *first = &entries[end];
@@ -133,6 +137,7 @@ enum status sweep_run(struct object_store *store, struct sweep *sweep, struct st
                           first->is_live || reference_index_has(&references, first->id), error);
     }
     reference_index_free(&references);
+    buffer_free(&ids);
     buffer_free(&candidates);
     buffer_free(&names);
     return status;

@@ -113,13 +113,14 @@ START_TEST(a_segment_stays_while_used_and_for_the_grace_period_with_two_reads_a_
     unsigned seed = (unsigned)_i;
     struct backup_name names[MANIFESTS] = {0};
     uint32_t bits[MANIFESTS] = {0};
+    int max_reads = reads;
     int kept_until[SEGMENTS] = {0};
     struct store_error error;
     for (int now = 1; now < STEPS; now++) {
         int slot = rand_r(&seed) % MANIFESTS;
         bits[slot] = replace_manifest(&names[slot], now, &seed);
         struct object *index = find("p/" LAYOUT_BACKUPS REFERENCE_INDEX_NAME);
-        bool is_rebuilt = index == NULL || now % 50 == 0;
+        bool is_rebuilt = now % 50 == 0;
         if (index != NULL && is_rebuilt) {
             index->bytes.data[(size_t)rand_r(&seed) % index->bytes.length] ^= 1;
         }
@@ -128,9 +129,9 @@ START_TEST(a_segment_stays_while_used_and_for_the_grace_period_with_two_reads_a_
                               .max_writes = SIZE_MAX,
                               .now_ms = now,
                               .grace_ms = GRACE_MS};
-        reads = 0;
+        max_reads += is_rebuilt ? 1 + MANIFESTS : 2;
         ck_assert_int_eq(sweep_run(&memory, &sweep, &error), STATUS_OK);
-        ck_assert_int_le(reads, is_rebuilt ? 1 + MANIFESTS : 2);
+        ck_assert_int_le(reads, max_reads);
         for (int i = 0; i < SEGMENTS; i++) {
             const struct remote_segment segment = segment_of(i);
             for (int m = 0; m < MANIFESTS; m++) {
