@@ -37,10 +37,11 @@ def consumer(*topics, group=None, **settings):
 
 
 def take(c, count, limit_s=30):
+    """No poll times out during a join; see Member."""
     messages, end = [], time.monotonic() + limit_s
     while len(messages) < count:
         assert time.monotonic() < end, "%d of %d messages" % (len(messages), count)
-        for batch in c.poll(200, max_records=count - len(messages)).values():
+        for batch in c.poll(limit_s * 1000, max_records=count - len(messages)).values():
             messages += batch
     return messages
 
