@@ -12,6 +12,7 @@
 #include "client/util/interrupt.h"
 
 enum { READ_BYTES = 64 * 1024, REPORTED_FAILURES_MAX = 100 };
+enum { JSON_BYTES_PER_BYTE = 6 }; /* \u0000; the producer limits the decoded record */
 
 struct session {
     struct produce_lines *run;
@@ -82,7 +83,7 @@ static bool send_input(struct session *session, struct view input)
             struct last_failure failure;
             failure_set(&failure, KAFKA_MESSAGE_TOO_LARGE,
                         "Line %" PRId64 " is longer than max.request.size (%zu).", splitter->number,
-                        splitter->max_bytes);
+                        (size_t)session->run->settings.max_request_bytes);
             report(session, 1, (struct failure){failure.code, failure.message});
         } else if (!send_line(session, line, splitter->number)) {
             return false;
@@ -125,6 +126,7 @@ int produce_lines_run(struct client *client, struct produce_lines *run)
     assert(run->acknowledged == 0 && run->failed == 0);
     struct session session = {run, client,
                               .splitter.max_bytes = (size_t)run->settings.max_request_bytes};
+    session.splitter.max_bytes *= run->parse != NULL ? JSON_BYTES_PER_BYTE : 1;
     int interrupt = interrupt_open();
     client_settings(client)->interrupt_fd = interrupt;
     session.producer = producer_new(client, run->topic, &run->settings, delivered, &session);
