@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "broker/config/key_status.h"
+#include "broker/server/broker.h"
 #include "cli/format_voters.h"
 
 static bool find_voters(const struct config *config, struct arena *arena,
@@ -29,5 +30,6 @@ int takeover_command(const struct config *config, struct takeover_options option
         return 1;
     }
     options.find_voters = find_voters;
+    options.check_start = broker_check_start;
     return takeover_run(config, &options) ? 0 : 1;
 }

@@ -4,7 +4,7 @@
 
 #include "broker/takeover/takeover.h"
 
-/* Supplies options.find_voters. Returns the exit code. */
+/* Supplies the callbacks of the options. Returns the exit code. */
 int takeover_command(const struct config *config, struct takeover_options options);
 
 #endif

@@ -2,6 +2,7 @@
 #include "broker/config/carried.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/value.h"
@@ -35,6 +36,12 @@ enum carried carried_topic_config(const struct config *target, struct view name,
                                                              : CARRIED_BY_DEFAULT;
 }
 
+bool carried_guards_records(enum config_key key)
+{
+    const char *name = config_keys[key].name;
+    return strstr(name, "retention") != NULL || strstr(name, "cleanup") != NULL;
+}
+
 bool carried_acls_are_enforced(const struct config *config)
 {
     return config_trim(config_text(config, CONFIG_AUTHORIZER_CLASS_NAME)).length > 0;
@@ -44,8 +51,7 @@ void carried_check_acls(const struct config *target, size_t acl_count, struct lo
 {
     if (acl_count > 0 && !carried_acls_are_enforced(target)) {
         losses_add(losses,
-                   "Access control: the source has %zu ACL%s, but authorizer.class.name is not set "
-                   "here, so every client may read and write every topic.",
-                   acl_count, acl_count == 1 ? "" : "s");
+                   "Access control: the source has ACLs, but authorizer.class.name is not set "
+                   "here, so every client may read and write every topic.");
     }
 }

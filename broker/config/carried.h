@@ -22,6 +22,9 @@ enum carried carried_topic_config(const struct config *target, struct view name,
                                   bool is_override, struct arena *arena,
                                   struct topic_override *override);
 
+/* Whether the loss of this topic or broker key could delete records. */
+bool carried_guards_records(enum config_key key);
+
 /* Whether a node with this configuration enforces ACLs. */
 bool carried_acls_are_enforced(const struct config *config);
 

@@ -84,7 +84,9 @@ enum status http_listen(const struct config *config, bool has_tls, int *fd)
     struct view text = config_text(config, CONFIG_OTTLA_HTTP_LISTENER);
     struct view host = VIEW_EMPTY;
     uint16_t port = 0;
-    *fd = -1;
+    if (fd != NULL) {
+        *fd = -1;
+    }
     if (text.length == 0) {
         return STATUS_OK;
     }
@@ -94,6 +96,9 @@ enum status http_listen(const struct config *config, bool has_tls, int *fd)
                   "127.0.0.1:9404, or leave it empty to turn HTTP off.",
                   VIEW_PRINT(text));
         return STATUS_INVALID;
+    }
+    if (fd == NULL) {
+        return STATUS_OK;
     }
     int error = bind_host(host, port, fd);
     if (error == 0) {
@@ -115,12 +120,17 @@ enum status http_listen_for_registry(const char *key, struct view address, bool 
 {
     struct view host = VIEW_EMPTY;
     uint16_t port = 0;
-    *fd = -1;
+    if (fd != NULL) {
+        *fd = -1;
+    }
     if (!host_port_parse(address, &host, &port) ||
         memchr(address.data, '/', address.length) != NULL) {
         log_error("config", "%s=%.*s is invalid. Write host:port, as in 127.0.0.1:8081.", key,
                   VIEW_PRINT(address));
         return STATUS_INVALID;
+    }
+    if (fd == NULL) {
+        return STATUS_OK;
     }
     int error = bind_host(host, port, fd);
     assert((error == 0) == (*fd >= 0));

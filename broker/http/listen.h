@@ -10,7 +10,8 @@
 struct config;
 
 /* Sets *fd to a non-blocking listening socket, or to -1, and logs the outcome. It is no error if
- * the key is empty, or if it names port 9404, on any host, and that is taken. */
+ * the key is empty, or if it names port 9404, on any host, and that is taken. A null `fd` only
+ * checks the syntax. */
 MUST_USE enum status http_listen(const struct config *config, bool has_tls, int *fd);
 
 /* The same for a HOST:PORT that the setting `key` gives the registry. Any failure is an error. */

@@ -29,6 +29,7 @@
 #include "broker/node.h"
 #include "broker/security/node_security.h"
 
+enum { MAX_PORTS = 1 + HTTP_REGISTRY_MAX_LISTENERS };
 enum { BODY_PART = 32 }; /* of the memory budget, for requests as they arrive */
 
 struct http_server {
@@ -277,20 +278,27 @@ static void announce(const struct http_server *server, int socket_fd)
     }
 }
 
+/* Opens the plan's gate and its socket. A null `socket_fd` only checks the address. */
+static enum status open_port(struct http_server *plan, int *socket_fd)
+{
+    enum status status = http_gate_open(plan->broker, plan->address,
+                                        plan->next != NULL ? plan->next->gate : NULL, &plan->gate);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    bool has_tls = http_gate_security(plan->gate)->tls != NULL;
+    return plan->is_registry_port ? http_listen_for_registry("ottla.schema.registry.listener",
+                                                             plan->address, has_tls, socket_fd)
+                                  : http_listen(plan->broker->config, has_tls, socket_fd);
+}
+
 /* Puts a copy of `plan` at the head of the list, if its port can be bound. */
 static enum status add_server(struct http_server plan, struct http_server **list)
 {
     const struct config *config = plan.broker->config;
     int socket_fd = -1;
     plan.next = *list;
-    enum status status = http_gate_open(plan.broker, plan.address,
-                                        plan.next != NULL ? plan.next->gate : NULL, &plan.gate);
-    if (status == STATUS_OK) {
-        bool has_tls = http_gate_security(plan.gate)->tls != NULL;
-        status = plan.is_registry_port ? http_listen_for_registry("ottla.schema.registry.listener",
-                                                                  plan.address, has_tls, &socket_fd)
-                                       : http_listen(config, has_tls, &socket_fd);
-    }
+    enum status status = open_port(&plan, &socket_fd);
     if (socket_fd < 0) {
         http_gate_free(plan.gate);
         return status;
@@ -320,25 +328,58 @@ static enum status add_server(struct http_server plan, struct http_server **list
     return error == 0 ? STATUS_OK : STATUS_IO;
 }
 
-enum status http_server_start(struct broker *broker, const struct http_services *api,
-                              size_t budget_bytes, struct http_server **server)
+/* Fills a plan for each configured address. Returns their count, or -1. */
+static int plan_ports(struct http_server plan, struct http_server plans[MAX_PORTS])
 {
-    struct http_server plan = {broker, api, budget_bytes,
-                               config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)};
+    const struct config *config = plan.broker->config;
     uint32_t count;
-    const struct view *ports =
-        config_list(broker->config, CONFIG_OTTLA_SCHEMA_REGISTRY_LISTENER, &count);
-    *server = NULL;
+    const struct view *ports = config_list(config, CONFIG_OTTLA_SCHEMA_REGISTRY_LISTENER, &count);
     if (count > HTTP_REGISTRY_MAX_LISTENERS) {
         log_error("config", "ottla.schema.registry.listener takes at most %d addresses.",
                   HTTP_REGISTRY_MAX_LISTENERS);
-        return STATUS_INVALID;
+        return -1;
     }
-    enum status status = plan.address.length > 0 ? add_server(plan, server) : STATUS_OK;
+    int planned = 0;
+    plan.address = config_text(config, CONFIG_OTTLA_HTTP_LISTENER);
+    if (plan.address.length > 0) {
+        plans[planned++] = plan;
+    }
     plan.is_registry_port = true;
-    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         plan.address = ports[i];
-        status = add_server(plan, server);
+        plans[planned++] = plan;
+    }
+    return planned;
+}
+
+enum status http_server_start(struct broker *broker, const struct http_services *api,
+                              size_t budget_bytes, struct http_server **server)
+{
+    struct http_server plans[MAX_PORTS];
+    int count = plan_ports((struct http_server){broker, api, budget_bytes}, plans);
+    enum status status = count >= 0 ? STATUS_OK : STATUS_INVALID;
+    *server = NULL;
+    for (int i = 0; i < count && status == STATUS_OK; i++) {
+        status = add_server(plans[i], server);
+    }
+    return status;
+}
+
+enum status http_server_check(struct broker *broker, bool binds_ports)
+{
+    struct http_server plans[MAX_PORTS];
+    int count = plan_ports((struct http_server){broker}, plans);
+    enum status status = count >= 0 ? STATUS_OK : STATUS_INVALID;
+    for (int i = 0; i < count && status == STATUS_OK; i++) {
+        int socket_fd = -1;
+        plans[i].next = i > 0 ? &plans[i - 1] : NULL;
+        status = open_port(&plans[i], binds_ports ? &socket_fd : NULL);
+        if (socket_fd >= 0) {
+            close(socket_fd);
+        }
+    }
+    for (int i = 0; i < count; i++) {
+        http_gate_free(plans[i].gate);
     }
     return status;
 }

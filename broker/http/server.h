@@ -4,6 +4,7 @@
 #ifndef OTTLA_BROKER_HTTP_SERVER_H
 #define OTTLA_BROKER_HTTP_SERVER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/status.h"
@@ -23,5 +24,8 @@ void http_server_stop(struct http_server *server);
 
 /* After the broker is freed, whose shards may hold parts of a scrape. Null is allowed. */
 void http_server_free(struct http_server *server);
+
+/* Makes the checks of http_server_start, and leaves nothing open. */
+MUST_USE enum status http_server_check(struct broker *broker, bool binds_ports);
 
 #endif

@@ -730,7 +730,7 @@ enum status broker_configure(struct broker *broker)
         broker->config, broker->threaded ? machine_memory_limit_bytes() : UINT64_MAX,
         broker->shard_count);
     enum status status = resolve_listeners(broker);
-    if (status == STATUS_OK) {
+    if (status == STATUS_OK && broker->data_path == NULL) {
         status = choose_directory(broker);
     }
     if (status == STATUS_OK) {
@@ -758,17 +758,20 @@ enum status broker_configure(struct broker *broker)
     return status;
 }
 
+enum status broker_bind(struct broker *broker)
+{
+    read_limits(broker);
+    enum status status = open_shards(broker);
+    return status == STATUS_OK ? open_acceptors(broker) : status;
+}
+
 enum status broker_open(struct broker *broker)
 {
     enum status status = broker->security == NULL ? broker_configure(broker) : STATUS_OK;
     if (status != STATUS_OK) {
         return status;
     }
-    read_limits(broker);
-    status = open_shards(broker);
-    if (status == STATUS_OK) {
-        status = open_acceptors(broker);
-    }
+    status = broker_bind(broker);
     if (status == STATUS_OK) {
         status = open_storage(broker);
     }

@@ -103,6 +103,12 @@ struct broker *broker_new(const struct config *config, bool threaded);
  * security. It opens no port and no data. On failure one line in the log says why. */
 MUST_USE enum status broker_configure(struct broker *broker);
 
+/* The second part: creates the event loops, and binds the Kafka and MQTT listeners. */
+MUST_USE enum status broker_bind(struct broker *broker);
+
+/* Runs the checks of a start that need no data directory. On failure the log says why. */
+MUST_USE bool broker_check_start(const struct config *config, bool binds_ports);
+
 /* Opens ports, data directory and journal and starts the shards. On failure one line in the log
  * says why; stop and free it all the same. */
 MUST_USE enum status broker_open(struct broker *broker);

@@ -130,6 +130,23 @@ static int run_once(const struct config *config, const struct ready_listener *li
     return code;
 }
 
+bool broker_check_start(const struct config *config, bool binds_ports)
+{
+    enum log_level level = log_level();
+    uint32_t count;
+    log_set_level(level > LOG_ERROR ? level : LOG_ERROR); /* the start logs the rest */
+    raise_file_limit();
+    struct broker *broker = broker_new(config, true);
+    broker->data_path = view_copy_text(config_data_directories(config, &count)[0]);
+    bool can_start = broker_configure(broker) == STATUS_OK &&
+                     http_server_check(broker, binds_ports) == STATUS_OK &&
+                     (!binds_ports || broker_bind(broker) == STATUS_OK);
+    broker_stop(broker);
+    broker_free(broker);
+    log_set_level(level);
+    return can_start;
+}
+
 static void *resize_for_libevent(void *old, size_t size)
 {
     return memory_resize(old, size, 1);

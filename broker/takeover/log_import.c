@@ -28,6 +28,11 @@ struct import {
     struct buffer offsets;
     struct buffer times;
     struct buffer scratch;
+
+    /* Of the current segment. */
+    uint64_t batch_bytes; /* scanned so far, after any conversion */
+    int64_t max_timestamp;
+    bool is_converted;
 };
 
 static bool write_file(const char *to, int64_t offset, const char *suffix, struct view content)
@@ -85,7 +90,8 @@ static bool probe_batch(struct segment_walk *walk, const struct batch_header *he
 {
     struct probe *probe = walk->context;
     (void)batch;
-    if (probe->entry_offset >= 0 && probe->entry_offset != batch_last_offset(header)) {
+    if (walk->has_converted ||
+        (probe->entry_offset >= 0 && probe->entry_offset != batch_last_offset(header))) {
         return false;
     }
     probe->entry_offset = -1;
@@ -154,6 +160,7 @@ static bool check_indexes(struct import *import, struct kafka_segment *segment, 
            end.max_timestamp <= max.timestamp_ms && newest.last.base_offset >= 0 &&
            newest.last.max_timestamp == max.timestamp_ms;
     if (*fit) {
+        import->max_timestamp = max.timestamp_ms;
         /* Some releases name the record with that timestamp, and not the end of its batch. */
         store_be32(entry + sizeof max.timestamp_ms,
                    (uint32_t)(batch_last_offset(&newest.last) - segment->base_offset));
@@ -175,7 +182,15 @@ static bool index_batch(struct segment_walk *walk, const struct batch_header *he
 {
     struct import *import = walk->context;
     (void)batch;
-    log_replay_index(import->replay, walk->position, header);
+    uint64_t position = import->batch_bytes;
+    import->batch_bytes += batch_size_bytes(header);
+    if (import->batch_bytes > INT32_MAX) {
+        return false;
+    }
+    log_replay_index(import->replay, position, header);
+    if (header->max_timestamp > import->max_timestamp) {
+        import->max_timestamp = header->max_timestamp;
+    }
     if (walk->checks_crc) {
         log_epochs_note(&import->epochs, header->leader_epoch, header->base_offset);
     }
@@ -195,6 +210,10 @@ static bool scan_segment(struct import *import, struct kafka_segment *segment, b
     log_replay_roll(import->replay, segment->base_offset);
     if (!segment_walk(segment, &walk)) {
         return false;
+    }
+    import->is_converted = walk.has_converted;
+    if (import->batch_bytes > INT32_MAX) {
+        return TAKEOVER_FAIL("%s would exceed 2 GiB in the current record format.", segment->path);
     }
     if (walk.position == segment->size_bytes) {
         return true;
@@ -219,6 +238,9 @@ static bool import_segment(struct import *import, struct kafka_segment *segment,
     struct imported_log *result = import->result;
     int64_t base = segment->base_offset;
     bool fit = false;
+    import->batch_bytes = 0;
+    import->max_timestamp = 0;
+    import->is_converted = false;
     if (base < result->end_offset) {
         return TAKEOVER_FAIL("The offsets of %s overlap the previous segment.", segment->path);
     }
@@ -233,6 +255,9 @@ static bool import_segment(struct import *import, struct kafka_segment *segment,
     if ((!is_synced || !has_index) && base < import->replay_from) {
         import->replay_from = base; /* Kafka rebuilds the .txnindex in both cases */
     }
+    if (result->size_bytes == 0) {
+        result->oldest_segment_ms = import->max_timestamp;
+    }
     result->end_offset = segment->end_offset;
     result->size_bytes += (int64_t)segment->size_bytes;
     bool is_last = segment == &import->log.segments.items[import->log.segments.count - 1];
@@ -242,8 +267,10 @@ static bool import_segment(struct import *import, struct kafka_segment *segment,
     const struct replayed_indexes indexes =
         fit ? (struct replayed_indexes){buffer_view(&import->offsets), buffer_view(&import->times)}
             : log_replay_finish(import->replay);
-    return files_link(segment->path, segment_path(import->to, base, ".log").text,
-                      segment->size_bytes, &result->copied_bytes) &&
+    const struct path to = segment_path(import->to, base, ".log");
+    return (import->is_converted
+                ? segment_convert(*segment, to.text, &result->copied_bytes)
+                : files_link(segment->path, to.text, segment->size_bytes, &result->copied_bytes)) &&
            write_file(import->to, base, ".index", indexes.offsets) &&
            write_file(import->to, base, ".timeindex", indexes.times);
 }

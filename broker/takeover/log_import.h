@@ -1,7 +1,8 @@
 /* Makes a partition log from a partition folder of Kafka.
  *
  * Segments are hard links, and must never change. The log therefore ends in a new, empty segment,
- * a segment with a torn tail is copied, and all other files are copies. */
+ * a segment with a torn tail or with messages of magic 0 or 1 is copied, and all other files are
+ * copies. */
 #ifndef OTTLA_BROKER_TAKEOVER_LOG_IMPORT_H
 #define OTTLA_BROKER_TAKEOVER_LOG_IMPORT_H
 
@@ -13,6 +14,7 @@ struct imported_log {
     int32_t leader_epoch; /* the highest one found */
     int64_t size_bytes;
     int64_t copied_bytes;
+    int64_t oldest_segment_ms; /* the max timestamp of its first segment; 0: none */
 };
 
 /* Recovers the folder at `from` into the new folder `to`; with a null `to` it only reads. Synced

@@ -11,11 +11,11 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
-#include "protocol/legacy/message.h"
+#include "protocol/legacy/stored_messages.h"
 #include "storage/log_scan.h"
 
 enum { OFFSET_DIGITS = 20, READ_BYTES = 256 * 1024, MAX_UNPACKED_BYTES = 64 * 1024 * 1024 };
-enum { SEARCH_BYTES = 16 * 1024 * 1024 };
+enum { SEARCH_BYTES = 16 * 1024 * 1024, MERGE_BYTES = 16 * 1024 };
 
 bool segment_parse_name(const char *name, const char *suffix, int64_t *offset)
 {
@@ -35,7 +35,7 @@ struct path segment_path(const char *directory, int64_t offset, const char *suff
     return files_join(directory, name);
 }
 
-/* The checksum tells such a message from a torn tail, whose magic is often 0 too. */
+/* The checksum tells a message of magic 0 or 1 from a torn tail, whose magic is often 0 too. */
 static enum status find_old_message(struct file *file, uint64_t position, bool *is_old)
 {
     uint8_t bytes[LOG_SCAN_WINDOW_BYTES];
@@ -59,15 +59,62 @@ static enum status find_old_message(struct file *file, uint64_t position, bool *
     return STATUS_OK;
 }
 
-static enum status read_batch(const struct kafka_segment *segment, struct log_scan *scan,
-                              bool checks_crc, struct batch_header *header, struct view *batch)
+struct batch_reader {
+    struct log_scan scan;
+    uint64_t next_position; /* after the batch that was read */
+    struct buffer messages;
+    struct buffer converted;
+};
+
+static enum status read_messages(struct batch_reader *reader, size_t max_bytes)
 {
+    const struct log_scan *scan = &reader->scan;
+    uint64_t left = scan->end - scan->position;
+    size_t length = left < max_bytes ? left : max_bytes;
+    reader->messages.length = 0;
+    uint8_t *bytes = buffer_extend(&reader->messages, length);
+    enum status status =
+        file_read(scan->file, scan->position, bytes, length, &reader->messages.length);
+    return status == STATUS_OK && !is_message_set(buffer_view(&reader->messages)) ? STATUS_INVALID
+                                                                                  : status;
+}
+
+static enum status convert_messages(struct batch_reader *reader, struct batch_header *header,
+                                    struct view *batch)
+{
+    enum status status = read_messages(reader, MERGE_BYTES);
+    size_t first = status == STATUS_OK ? stored_message_bytes(buffer_view(&reader->messages)) : 0;
+    if (first > MERGE_BYTES) {
+        status = first <= STORED_MESSAGE_MAX_BYTES ? read_messages(reader, first) : STATUS_LIMIT;
+    }
+    if (status != STATUS_OK) {
+        return status;
+    }
+    struct view rest = buffer_view(&reader->messages);
+    reader->converted.length = 0;
+    status = stored_messages_convert(&rest, MERGE_BYTES, &reader->converted, header);
+    reader->next_position = reader->scan.position + reader->messages.length - rest.length;
+    *batch = buffer_view(&reader->converted);
+    return status;
+}
+
+static enum status read_batch(const struct kafka_segment *segment, struct batch_reader *reader,
+                              struct segment_walk *walk, struct batch_header *header,
+                              struct view *batch)
+{
+    struct log_scan *scan = &reader->scan;
     assert(segment->end_offset >= segment->base_offset);
     *batch = VIEW_NULL;
     enum status status = log_scan_header(scan, header);
-    if (status == STATUS_OK && (checks_crc || batch_has(header, BATCH_CONTROL))) {
-        status = log_scan_batch(scan, header, batch);
-        status = status == STATUS_OK ? batch_validate(*batch, header) : status;
+    if (status == STATUS_UNSUPPORTED || status == STATUS_TRUNCATED) {
+        status = convert_messages(reader, header, batch);
+        walk->has_converted |= status == STATUS_OK;
+    } else if (status == STATUS_OK) {
+        reader->next_position = scan->position + batch_size_bytes(header);
+        if (walk->checks_crc || batch_has(header, BATCH_CONTROL)) {
+            status = log_scan_batch(scan, header, batch);
+            status = status == STATUS_OK ? batch_validate(*batch, header) : status;
+        }
     }
     if (status == STATUS_OK &&
         (header->base_offset < segment->end_offset || header->last_offset_delta == INT32_MAX ||
@@ -80,7 +127,7 @@ static enum status read_batch(const struct kafka_segment *segment, struct log_sc
 bool segment_walk(struct kafka_segment *segment, struct segment_walk *walk)
 {
     struct file *file;
-    struct log_scan scan;
+    struct batch_reader reader = {0};
     struct batch_header header;
     struct view batch;
     enum status status;
@@ -88,32 +135,82 @@ bool segment_walk(struct kafka_segment *segment, struct segment_walk *walk)
     if (!files_check(file_open(segment->path, FILE_READ, &file), "read", segment->path)) {
         return false;
     }
-    log_scan_start(&scan, file, walk->position, segment->size_bytes);
+    log_scan_start(&reader.scan, file, walk->position, segment->size_bytes);
     if (walk->checks_crc) {
-        log_scan_reserve(&scan, READ_BYTES);
+        log_scan_reserve(&reader.scan, READ_BYTES);
     }
     segment->end_offset = segment->base_offset;
-    while ((status = read_batch(segment, &scan, walk->checks_crc, &header, &batch)) == STATUS_OK) {
+    while ((status = read_batch(segment, &reader, walk, &header, &batch)) == STATUS_OK) {
         segment->end_offset = batch_last_offset(&header) + 1;
         if (walk->each != NULL && !walk->each(walk, &header, batch)) {
             break;
         }
-        log_scan_skip(&scan, &header);
-        walk->position = scan.position;
+        walk->position = reader.scan.position = reader.next_position;
     }
     bool is_old = false;
     if (status != STATUS_OK && status != STATUS_NOT_FOUND && status != STATUS_IO) {
-        status = find_old_message(file, scan.position, &is_old);
+        status = find_old_message(file, walk->position, &is_old);
     }
-    log_scan_free(&scan);
+    log_scan_free(&reader.scan);
+    buffer_free(&reader.messages);
+    buffer_free(&reader.converted);
     file_unref(file);
     if (is_old) {
-        return TAKEOVER_FAIL(
-            "%s has messages in the format before Kafka 0.11, which Ottla does not "
-            "store.",
-            segment->path);
+        return TAKEOVER_FAIL("%s has a message of magic 0 or 1 at position %" PRIu64
+                             " that cannot be converted.",
+                             segment->path, walk->position);
     }
     return status != STATUS_IO || files_check(status, "read", segment->path);
+}
+
+struct segment_writer {
+    struct file *file;
+    uint64_t position;
+    struct buffer pending;
+    enum status status;
+};
+
+static void flush(struct segment_writer *writer)
+{
+    const struct iovec part = {writer->pending.data, writer->pending.length};
+    if (writer->status == STATUS_OK && part.iov_len > 0) {
+        writer->status = file_write(writer->file, writer->position, &part, 1);
+    }
+    writer->position += part.iov_len;
+    writer->pending.length = 0;
+}
+
+static bool write_batch(struct segment_walk *walk, const struct batch_header *header,
+                        struct view batch)
+{
+    struct segment_writer *writer = walk->context;
+    assert(batch.length == batch_size_bytes(header));
+    buffer_append(&writer->pending, batch.data, batch.length);
+    if (writer->pending.length >= READ_BYTES) {
+        flush(writer);
+    }
+    return writer->status == STATUS_OK;
+}
+
+bool segment_convert(struct kafka_segment segment, const char *to, int64_t *copied_bytes)
+{
+    struct segment_writer writer = {.status = STATUS_OK};
+    struct segment_walk walk = {0, true, write_batch, &writer};
+    struct stat info;
+    if (!files_stat(segment.path, true, &info) || !files_check_new(to) ||
+        !files_check(file_open(to, FILE_WRITE | FILE_CREATE, &writer.file), "create", to)) {
+        return false;
+    }
+    bool is_read = segment_walk(&segment, &walk);
+    flush(&writer);
+    /* Magic 0 has no timestamps, so retention goes by this time. */
+    (void)futimens(file_descriptor(writer.file), (struct timespec[]){info.st_atim, info.st_mtim});
+    file_unref(writer.file);
+    buffer_free(&writer.pending);
+    *copied_bytes += (int64_t)writer.position;
+    return is_read && files_check(writer.status, "write", to) &&
+           (walk.position == segment.size_bytes ||
+            TAKEOVER_FAIL("%s is corrupt at position %" PRIu64 ".", segment.path, walk.position));
 }
 
 static int64_t first_cleaned_offset(struct strings names)

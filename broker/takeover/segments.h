@@ -30,6 +30,7 @@ struct segment_walk {
     /* May be null; false ends the walk. Without checks_crc only a control batch has its bytes. */
     bool (*each)(struct segment_walk *walk, const struct batch_header *header, struct view batch);
     void *context;
+    bool has_converted; /* a batch was made from messages of magic 0 or 1 */
 };
 
 /* False, after it has logged the cause, ends the reading. */
@@ -49,8 +50,12 @@ bool segments_list(struct arena *arena, const char *path, struct kafka_log *log)
 bool segment_read_index(const struct kafka_log *log, const struct kafka_segment *segment,
                         const char *suffix, struct buffer *content);
 
-/* Walks up to the first invalid batch. Fails on a read error, and on a message of magic 0 or 1. */
+/* Walks up to the first invalid batch. Messages of magic 0 and 1 are visited as batches. Fails on
+ * a read error, and on such a message that has a valid checksum but cannot be converted. */
 bool segment_walk(struct kafka_segment *segment, struct segment_walk *walk);
+
+/* Writes the batches of that walk to a new file, and adds its size to *copied_bytes. */
+bool segment_convert(struct kafka_segment segment, const char *to, int64_t *copied_bytes);
 
 /* Visits the records. Invalid bytes fail, unless `may_be_torn` and no valid batch follows them. */
 bool segment_read_records(struct kafka_segment *segment, bool may_be_torn, record_visitor *visit,

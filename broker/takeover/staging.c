@@ -188,6 +188,7 @@ static bool add_topic(struct build *build, struct catalog_topic *topic)
                     &(struct topic_record){view_text(topic->name), topic->id});
     record_list_add(&build->records, &partition_groups_record_type, 0, &groups);
     build->staging->partition_count += count;
+    settings_keep_old_records(build->catalog, topic, &build->records);
     return settings_add_topic(build->catalog, topic->name, &build->records);
 }
 

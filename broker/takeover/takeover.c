@@ -204,7 +204,9 @@ static bool take_over(struct takeover *takeover)
     assert(workspace->phase == PHASE_NONE);
     bool is_done =
         read_catalog(takeover, &catalog) &&
-        takeover->options->find_voters(takeover->config, &takeover->arena, &staging.voters);
+        takeover->options->find_voters(takeover->config, &takeover->arena, &staging.voters) &&
+        takeover->options->check_start(takeover->config,
+                                       takeover->options->action == TAKEOVER_START);
     EACH(dir, catalog.dirs) {
         is_done = is_done && workspace_measure(&takeover->arena, dir->path, &original);
     }

@@ -25,6 +25,9 @@ struct takeover_options {
     /* This node as the only voter of a dynamic quorum. False, with a message, if it cannot be. */
     bool (*find_voters)(const struct config *config, struct arena *arena,
                         struct quorum_list *voters);
+    /* False, with a message, if the broker would not start. Only a start tries its ports: another
+     * command may run beside Kafka, or in another container. */
+    bool (*check_start)(const struct config *config, bool binds_ports);
 };
 
 /* First completes an action that was interrupted. */

@@ -192,13 +192,45 @@ static int64_t timestamp_of(const struct up_conversion *up)
     return is_stamped ? up->outer.timestamp : up->head.timestamp;
 }
 
+/* Stored offsets have gaps after a compaction. False unless they ascend and fit one batch. */
+static bool advance_offset(struct up_conversion *up)
+{
+    struct batch_header *header = &up->header;
+    int64_t offset = up->options.is_stored ? up->head.offset : header->record_count;
+    if (header->record_count == 0) {
+        header->base_offset = offset;
+        return offset >= 0;
+    }
+    if (offset <= batch_last_offset(header) || offset - header->base_offset >= INT32_MAX) {
+        return false;
+    }
+    header->last_offset_delta = (int32_t)(offset - header->base_offset);
+    return true;
+}
+
+/* Only a wrapper of magic 1 has relative offsets. */
+static bool finish_stored(struct up_conversion *up)
+{
+    struct batch_header *header = &up->header;
+    if (up->magic == 0) {
+        return true;
+    }
+    if (up->outer.offset < header->last_offset_delta) {
+        return false;
+    }
+    header->base_offset = up->outer.offset - header->last_offset_delta;
+    header->attributes =
+        (int16_t)(header->attributes | (up->outer.attributes & BATCH_LOG_APPEND_TIME));
+    return true;
+}
+
 /* Writes the record up to its key. A null value and an empty one have lengths of the same size. */
 static enum status begin_record(struct up_conversion *up, int64_t *credit)
 {
     struct message_head *head = &up->head;
     struct batch_header *header = &up->header;
     if (!message_head_read(up->gathered, up->magic, head) ||
-        (head->attributes & BATCH_COMPRESSION_MASK) != COMPRESSION_NONE) {
+        (head->attributes & BATCH_COMPRESSION_MASK) != COMPRESSION_NONE || !advance_offset(up)) {
         return STATUS_INVALID;
     }
     int64_t timestamp = timestamp_of(up);
@@ -207,7 +239,7 @@ static enum status begin_record(struct up_conversion *up, int64_t *credit)
     int64_t delta = (int64_t)((uint64_t)timestamp - (uint64_t)header->base_timestamp);
     size_t key_bytes = head->key_length > 0 ? (size_t)head->key_length : 0;
     size_t value_bytes = message_value_bytes(head);
-    size_t size = 1 + varint_size(delta) + varint_size(header->record_count) +
+    size_t size = 1 + varint_size(delta) + varint_size(header->last_offset_delta) +
                   varint_size(head->key_length) + key_bytes + varint_size((int64_t)value_bytes) +
                   value_bytes + 1;
     if (size > INT32_MAX || header->record_count == INT32_MAX) {
@@ -217,7 +249,8 @@ static enum status begin_record(struct up_conversion *up, int64_t *credit)
     size_t length = varint_store(bytes, (int64_t)size);
     bytes[length++] = 0; /* attributes */
     length += varint_store(bytes + length, delta);
-    length += varint_store(bytes + length, header->record_count++);
+    length += varint_store(bytes + length, header->last_offset_delta);
+    header->record_count++;
     length += varint_store(bytes + length, head->key_length);
     emit(up, (struct view){bytes, length}, credit);
     up->crc = message_crc(0, (struct view){up->gathered + MESSAGE_MAGIC_AT,
@@ -302,7 +335,9 @@ enum status up_conversion_run(struct up_conversion *conversion, int64_t *credit,
     }
     assert(up->header.record_count > 0);
     size_t prefix_bytes = up->options.prefix_bytes;
-    up->header.last_offset_delta = up->header.record_count - 1;
+    if (up->options.is_stored && !finish_stored(up)) {
+        return STATUS_INVALID;
+    }
     batch_seal(up->output.data + prefix_bytes, up->output.length - prefix_bytes, &up->header);
     *output = buffer_view(&up->output);
     *header = up->header;

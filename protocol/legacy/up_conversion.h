@@ -17,6 +17,7 @@ struct up_conversion_options {
     int32_t level;
     size_t max_bytes;    /* of the batch, and of each message as it was sent */
     size_t prefix_bytes; /* room in front of the batch */
+    bool is_stored;      /* keeps offsets and the timestamp type; for stored_messages.h */
 };
 
 /* Starts on records that satisfy is_message_set. They must outlive the conversion. */

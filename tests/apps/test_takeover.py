@@ -202,10 +202,11 @@ def test_old_formats_and_settings():
             client.create_topic("small", message_format_version="2.0", **configs)
             produce(client, "old", 0, wire.batch([b"magic 1"]))
             code, output = kafka.ottla("takeover", "--dry-run")
-            assert code == 1 and "old-0" in output and "before Kafka 0.11" in output, output
-            client.delete_topics(["old"])
+            assert code == 0, output
         kafka.stop()
         with kafka.successor() as ottla, Client(ottla.port) as client:
+            (old,) = wire.read_batches(client.fetch("old", 0, 0).records)
+            assert old["records"][0]["value"] == b"magic 1"
             assert "message.format.version of topic small is left out" in ottla.log_tail()
             assert client.produce("small", 0, wire.batch([b"x"], [1]))[0] == 32
             for _ in range(3):

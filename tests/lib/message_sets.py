@@ -9,6 +9,8 @@ import struct
 import zlib
 from typing import NamedTuple
 
+from kcat import kcat
+
 NONE, GZIP, SNAPPY, LZ4, ZSTD = range(5)
 CODECS = (NONE, GZIP, SNAPPY, LZ4)
 LOG_APPEND_TIME = 8
@@ -152,3 +154,31 @@ def consume(client, version, topic, limit=1 << 20):
             assert not partition["records"], "a cut message"
             return found
         found += new
+
+
+def stored_log(chance, now_ms):
+    """A compacted log of every magic and codec: [(next offset, bytes)], and consume()'s lines."""
+    stored, lines, offset = [], [], 0
+    for magic, codec in [(m, c) for m in (0, 1) for c in (*CODECS, NONE, NONE) for _ in range(3)]:
+        base, messages = offset, []
+        flag = LOG_APPEND_TIME * magic * (chance.random() < 0.3)
+        for _ in range(chance.randint(1, 4) if codec else 1):
+            offset += chance.choice((0, 0, 5))
+            value = chance.choice((None, b"v", b"v", b"w" * 20000))
+            messages.append(Message(offset, b"k%d" % offset, value, now_ms - chance.randrange(99)))
+            offset += 1
+        outer = messages[-1]
+        if codec:
+            inner = (one._replace(offset=one.offset - magic * base) for one in messages)
+            packed = compress(codec, b"".join(encode(magic, one) for one in inner), magic)
+            outer = Message(outer.offset, None, packed, now_ms)
+        stored.append((offset, encode(magic, outer, codec | flag)))
+        for one in messages:
+            time = (outer if flag else one).timestamp if magic else -1
+            lines.append(f"{one.offset} {time} k{one.offset} {(one.value or b'NULL').decode()}")
+    return stored, lines
+
+
+def consume(broker, topic):
+    words = ("-e", "-q", "-Z", "-X", "check.crcs=true", "-f", "%o %T %k %s\n")
+    return kcat(broker.bootstrap, "-C", "-t", topic, *words)
