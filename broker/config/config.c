@@ -19,7 +19,7 @@
 #include "broker/config/process_settings.h"
 #include "base/properties.h"
 #include "broker/config/value.h"
-#include "broker/config/variable_text.h"
+#include "broker/config/syntax/variable_text.h"
 #include "io/java_options.h"
 #include "security/java/providers.h"
 

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "base/log.h"
-#include "broker/config/duration.h"
+#include "broker/config/syntax/duration.h"
 #include "broker/config/value.h"
 
 #define KAFKA_GROUP_PACKAGE "org.apache.kafka.coordinator.group."

@@ -8,10 +8,11 @@ config_keys_c = custom_target('config_keys_c', output: 'keys.c',
   input: config_keys_tsv, depend_files: generate_keys,
   command: [python, generate_keys, 'source', '@INPUT@', '@OUTPUT@'])
 config_lib = static_library('config', config_keys_h, config_keys_c,
-  'address_limit.c', 'carried.c',
-  'config.c', 'cordon.c', 'describe.c', 'duration.c', 'endpoint.c', 'group_keys.c',
+  'carried.c',
+  'config.c', 'cordon.c', 'describe.c', 'endpoint.c', 'group_keys.c',
   'environment.c', 'key_status.c', 'listener_keys.c', 'listeners.c', 'remote/remote_keys.c',
-  'settings.c', 'store_keys.c', 'topic_config.c', 'topic_name.c', 'value.c', 'variable_text.c',
+  'settings.c', 'store_keys.c', 'topic_config.c', 'topic_name.c', 'value.c',
+  'syntax/address_limit.c', 'syntax/duration.c', 'syntax/variable_text.c',
   c_args: cc.get_supported_arguments('-Wno-string-conversion'), # clang, on assert(!"text")
   include_directories: root, dependencies: [base_dep, io_pure_dep, protocol_dep, security_dep])
 config_dep = declare_dependency(link_with: config_lib, include_directories: root,

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "broker/config/address_limit.h"
+#include "broker/config/syntax/address_limit.h"
 
 enum { LONGEST_NUMBER = 64, LONGEST_SHOWN = 200 };
 

@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "broker/config/address_limit.h"
+#include "broker/config/syntax/address_limit.h"
 #include "broker/config/describe.h"
 #include "broker/config/value.h"
 #include "broker/controller/group_change.h"

@@ -9,7 +9,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/config/address_limit.h"
+#include "broker/config/syntax/address_limit.h"
 
 enum { NS_PER_MS = 1000000, NS_PER_S = 1000000000, MAPPED_PREFIX_BYTES = 12 };
 

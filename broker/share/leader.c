@@ -10,7 +10,7 @@
 #include "broker/share/dead_letters.h"
 #include "broker/share/shard_state.h"
 #include "broker/share/state_messages.h"
-#include "broker/config/duration.h"
+#include "broker/config/syntax/duration.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"

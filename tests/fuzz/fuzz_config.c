@@ -7,7 +7,7 @@
 
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
-#include "broker/config/variable_text.h"
+#include "broker/config/syntax/variable_text.h"
 #include "io/java_options.h"
 
 enum { ARENA_BYTES = 1 << 20 };

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "broker/config/describe.h"
-#include "broker/config/duration.h"
+#include "broker/config/syntax/duration.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/group_config_table.h"
 #include "messages/ottla_records.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/properties.h"
-#include "broker/config/variable_text.h"
+#include "broker/config/syntax/variable_text.h"
 #include "broker/security/principal_rules.h"
 #include "security/jaas.h"
 #include "security/kerberos/rules.h"

@@ -1,8 +1,8 @@
 /* Backslashes in the value of a variable. Kafka's images copy the value into a properties file,
  * where they escape characters and continue lines; taken literally they are ordinary characters.
  * The literal reading comes first wherever it can be meant. */
-#ifndef OTTLA_BROKER_CONFIG_VARIABLE_TEXT_H
-#define OTTLA_BROKER_CONFIG_VARIABLE_TEXT_H
+#ifndef OTTLA_BROKER_CONFIG_SYNTAX_VARIABLE_TEXT_H
+#define OTTLA_BROKER_CONFIG_SYNTAX_VARIABLE_TEXT_H
 
 #include "base/arena.h"
 #include "base/status.h"

@@ -1,7 +1,7 @@
 /* The entries of max.connections.per.ip.overrides: "host:count", separated by commas. The host is
  * a name, an IPv4 address, or an IPv6 address with or without brackets. */
-#ifndef OTTLA_BROKER_CONFIG_ADDRESS_LIMIT_H
-#define OTTLA_BROKER_CONFIG_ADDRESS_LIMIT_H
+#ifndef OTTLA_BROKER_CONFIG_SYNTAX_ADDRESS_LIMIT_H
+#define OTTLA_BROKER_CONFIG_SYNTAX_ADDRESS_LIMIT_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* The reading depends on whether a backslash can be part of a valid value of the key. */
-#include "broker/config/variable_text.h"
+#include "broker/config/syntax/variable_text.h"
 
 #include <assert.h>
 #include <ctype.h>

@@ -1,6 +1,6 @@
 /* The by_duration form of share.auto.offset.reset. */
-#ifndef OTTLA_BROKER_CONFIG_DURATION_H
-#define OTTLA_BROKER_CONFIG_DURATION_H
+#ifndef OTTLA_BROKER_CONFIG_SYNTAX_DURATION_H
+#define OTTLA_BROKER_CONFIG_SYNTAX_DURATION_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* ISO 8601 durations of days, hours, minutes and seconds. Letters may have either case, and the
  * whole and each part may have a sign. */
-#include "broker/config/duration.h"
+#include "broker/config/syntax/duration.h"
 
 #include <assert.h>
 #include <ctype.h>

@@ -1,5 +1,5 @@
 /* Parser of max.connections.per.ip.overrides. As in Kafka, the count follows the last colon. */
-#include "broker/config/address_limit.h"
+#include "broker/config/syntax/address_limit.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
