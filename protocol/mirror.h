@@ -18,6 +18,8 @@ enum mirror_update {
     MIRROR_SYNC_TOPIC, /* creates the topic, or changes its partition count and configs */
     MIRROR_STOP_TOPIC,
     MIRROR_ADVANCE, /* the work of the current state is done */
+    MIRROR_PIN_SOURCE,
+    MIRROR_NOTE_GAP,
 };
 
 /* The operations of AlterMirror. They are words so that the audit log is readable. */
@@ -29,7 +31,20 @@ enum mirror_update {
 #define MIRROR_FORCE_PROMOTE "force-promote"
 #define MIRROR_DELETE "delete"
 
-enum { MIRRORS_MAX = 16 };
+#define MIRROR_NEEDS_LEVEL_7 \
+    "Accepting a loss and naming the source's id need cluster format level 7. Upgrade all nodes."
+
+enum { MIRRORS_MAX = 16, MIRROR_SOURCE_ID_MAX_BYTES = 255 };
+
+/* The operations of broker/replica/import/staged_delays.h. */
+enum staging_step {
+    STAGING_NONE,
+    STAGING_INSPECT,
+    STAGING_DISCARD,
+    STAGING_APPEND,
+    STAGING_COMPLETE,
+    STAGING_RELEASE,
+};
 
 /* Whether a mirror in this state reads from its source. */
 static inline bool mirror_is_copying(int state)

@@ -195,6 +195,7 @@ static const struct service services[] = {
     {API_DESCRIBE_MIRRORS, ON_BROKER, CLUSTER(DESCRIBE), describe_mirrors_handle},
     {API_UPDATE_MIRROR, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION), update_mirror_handle,
      access_respond_with_error, update_mirror_check, .changes = true, .is_routine = true},
+    {API_READ_DELAYED, ON_BROKER, EACH(READ, TOPIC), read_delayed_handle},
     {API_START_BACKUP_OPERATION, ON_BROKER | INSIDE, CLUSTER(ALTER), backup_operations_handle,
      access_respond_with_error, backup_operations_check, .changes = true},
     {API_DESCRIBE_BACKUP_OPERATIONS, ON_BROKER | INSIDE, CLUSTER(DESCRIBE),

@@ -2,15 +2,16 @@
  * and its MirrorTopicRecord are written together, so the topic is never writable. */
 #include <assert.h>
 
-#include "broker/config/remote/remote_keys.h"
+#include "broker/config/carried.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "broker/controller/mirrors.h"
 #include "broker/controller/topic_change.h"
 #include "broker/controller/topic_plan.h"
+#include "broker/metadata/format_level.h"
 #include "protocol/mirror.h"
 
-enum { USUAL_REPLICATION_FACTOR = 3, MAX_SKIPPED_CONFIGS = 64 };
+enum { USUAL_REPLICATION_FACTOR = 3, MAX_SKIPPED_CONFIGS = 64, MAX_GAPS = 100 };
 
 struct update {
     struct command command;
@@ -19,19 +20,6 @@ struct update {
     struct refusal refusal;
     struct view overrides[TOPIC_CONFIG_COUNT]; /* by key; null: none */
 };
-
-static bool is_local_config(enum config_key key)
-{
-    struct view name = view_text(config_keys[key].name);
-    return view_is(name, "min.insync.replicas") || view_is(name, "ottla.topic.partition.groups") ||
-           config_keys[key].check == CONFIG_CHECK_THROTTLED || remote_key_is_for_topics(key);
-}
-
-bool mirror_follows_config(enum config_key key)
-{
-    assert(config_keys[key].scope == CONFIG_SCOPE_TOPIC);
-    return config_keys[key].status == CONFIG_STATUS_SUPPORTED && !is_local_config(key);
-}
 
 struct refusal mirror_check_change(const struct controller *controller,
                                    const struct topic_image *topic, const char *subject,
@@ -49,28 +37,26 @@ struct refusal mirror_check_change(const struct controller *controller,
                                          VIEW_PRINT(mirrored->mirror), subject)};
 }
 
-/* A default of the source becomes an override if this cluster's differs: a shorter retention here
- * would delete records. Returns false if the config cannot be copied. */
+/* Returns false if the config is left out. */
 static bool take_config(struct update *update, const struct update_mirror_request_config *config)
 {
     struct arena *arena = update->command.arena;
     struct topic_override override;
-    struct view text;
-    enum config_source source;
     enum config_key key;
-    if (!config_key_find(CONFIG_SCOPE_TOPIC, config->name, &key) || !mirror_follows_config(key)) {
-        return !config->is_override;
+    enum carried carried =
+        carried_topic_config(controller_config(update->command.controller), config->name,
+                             config->value, config->is_override, arena, &override);
+    if (carried == CARRIED_AS_OVERRIDE) {
+        update->overrides[override.key - TOPIC_CONFIG_FIRST] = override.value;
+    } else if (carried == CARRIED_INVALID &&
+               config_key_find(CONFIG_SCOPE_TOPIC, config->name, &key) &&
+               carried_guards_records(key)) {
+        update->refusal = (struct refusal){
+            KAFKA_INVALID_CONFIG,
+            arena_format(arena, "%s=%.*s is not valid here, and the default could delete records.",
+                         config_keys[key].name, VIEW_PRINT(config->value))};
     }
-    if (topic_override_check(config->name, config->value, arena, &override, &text) != STATUS_OK ||
-        topic_config_effective(controller_config(update->command.controller), NULL, 0, key, arena,
-                               &text, &source) != STATUS_OK) {
-        return false;
-    }
-    assert(override.key == key);
-    if (config->is_override || !view_equal(text, override.value)) {
-        update->overrides[key - TOPIC_CONFIG_FIRST] = override.value;
-    }
-    return true;
+    return carried == CARRIED_AS_OVERRIDE || carried == CARRIED_BY_DEFAULT;
 }
 
 static enum status take_configs(struct update *update)
@@ -134,7 +120,7 @@ static enum status change_topic(struct update *update, const struct topic_image 
     for (int i = 0; i < TOPIC_CONFIG_COUNT; i++) {
         enum config_key key = (enum config_key)(TOPIC_CONFIG_FIRST + i);
         struct view value = update->overrides[i];
-        if (mirror_follows_config(key)) {
+        if (carried_key(key)) {
             changes[count++] = (struct config_wish){view_text(config_keys[key].name), value,
                                                     value.data != NULL ? CONFIG_OPERATION_SET
                                                                        : CONFIG_OPERATION_DELETE};
@@ -168,6 +154,45 @@ static void stop_topic(struct update *update, struct mirror_topic_record record,
     }
 }
 
+/* A partition has one entry, which grows. Noting the same gap again changes nothing. */
+static void note_gap(struct update *update, struct mirror_topic_record record)
+{
+    const struct update_mirror_request *request = update->request;
+    struct mirror_topic_record_gap gaps[MAX_GAPS];
+    int64_t first = request->gap_first_offset;
+    int32_t at = record.gaps_count;
+    for (int32_t i = 0; i < record.gaps_count && record.gaps_count <= MAX_GAPS; i++) {
+        gaps[i] = record.gaps[i];
+        at = gaps[i].partition == request->gap_partition ? i : at;
+    }
+    if (at < 0 || at >= MAX_GAPS || first < 0) {
+        return;
+    }
+    if (at == record.gaps_count) {
+        gaps[record.gaps_count++] =
+            (struct mirror_topic_record_gap){request->gap_partition, first, first};
+    }
+    first = first > gaps[at].end_offset ? first : gaps[at].end_offset;
+    if (request->gap_end_offset > first) {
+        gaps[at].missed += request->gap_end_offset - first;
+        gaps[at].end_offset = request->gap_end_offset;
+        record.gaps = gaps;
+        record_list_add(update->command.records, &mirror_topic_record_type, 0, &record);
+    }
+}
+
+/* The revision stays, so the threads keep running. */
+static void pin_source(struct update *update, struct mirror_record mirror)
+{
+    struct view id = update->request->source_id;
+    if (mirror.source_id.length == 0 && id.length <= MIRROR_SOURCE_ID_MAX_BYTES) {
+        mirror.source_id = id;
+        record_list_add(update->command.records, &mirror_record_type, 0, &mirror);
+    } else if (!view_equal(mirror.source_id, id)) {
+        update->refusal.error = KAFKA_INCONSISTENT_CLUSTER_ID;
+    }
+}
+
 static enum status update_topic(struct update *update)
 {
     const struct update_mirror_request *request = update->request;
@@ -183,14 +208,17 @@ static enum status update_topic(struct update *update)
                          "from the mirror's topic pattern.")};
         return STATUS_OK;
     }
-    if (request->update == MIRROR_STOP_TOPIC) {
-        if (topic != NULL && uuid_equal(topic->id, request->topic_id)) {
+    if (request->update != MIRROR_SYNC_TOPIC) {
+        bool is_same = topic != NULL && uuid_equal(topic->id, request->topic_id);
+        if (is_same && request->update == MIRROR_NOTE_GAP) {
+            note_gap(update, *mirrored);
+        } else if (is_same) {
             stop_topic(update, *mirrored, request->stop_reason);
         }
         return STATUS_OK;
     }
     enum status status = take_configs(update);
-    if (status != STATUS_OK) {
+    if (status != STATUS_OK || update->refusal.error != KAFKA_NONE) {
         return status;
     }
     return topic == NULL ? create_topic(update) : change_topic(update, topic);
@@ -208,6 +236,7 @@ enum status controller_update_mirror(const struct controller *controller,
     const struct mirror_record *mirror =
         mirror_image_find(image_mirrors(controller->image), request->name);
     struct update update = {.request = request, .response = response};
+    bool has_level = image_format_level(controller->image) >= FORMAT_LEVEL_CUTOVER;
     *response = update_mirror_response_default;
     enum status status = command_start(&update.command, &unrestricted, arena, records);
     if (status != STATUS_OK) {
@@ -218,8 +247,16 @@ enum status controller_update_mirror(const struct controller *controller,
         update.refusal =
             (struct refusal){KAFKA_INVALID_UPDATE_VERSION, VIEW_LITERAL("The mirror has changed.")};
     } else if (request->update == MIRROR_ADVANCE && next_states[mirror->state] != 0) {
-        mirror_record_state(mirror, next_states[mirror->state], records);
-    } else if ((request->update == MIRROR_SYNC_TOPIC || request->update == MIRROR_STOP_TOPIC) &&
+        struct mirror_record next = *mirror;
+        if (has_level && mirror->state == MIRROR_DRAINING) {
+            next.losses = request->losses;
+            next.losses_count = request->losses_count;
+        }
+        mirror_record_state(&next, next_states[mirror->state], records);
+    } else if (request->update == MIRROR_PIN_SOURCE && has_level) {
+        pin_source(&update, *mirror);
+    } else if ((request->update == MIRROR_SYNC_TOPIC || request->update == MIRROR_STOP_TOPIC ||
+                (request->update == MIRROR_NOTE_GAP && has_level)) &&
                mirror_is_copying(mirror->state)) {
         status = update_topic(&update);
     } else {

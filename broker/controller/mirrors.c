@@ -5,6 +5,7 @@
 
 #include "broker/config/topic_name.h"
 #include "broker/controller/command.h"
+#include "broker/metadata/format_level.h"
 #include "io/random.h"
 #include "protocol/mirror.h"
 
@@ -38,6 +39,7 @@ static struct refusal define(struct mirror_record mirror,
         mirror.source = request->source;
         mirror.settings = request->settings;
     }
+    mirror.source_id = request->source_id.data != NULL ? request->source_id : mirror.source_id;
     mirror.pattern = request->pattern.data != NULL ? request->pattern : mirror.pattern;
     mirror.copies_acls = request->copies_acls != -1 ? request->copies_acls : mirror.copies_acls;
     mirror.throttle = request->throttle != -1 ? request->throttle : mirror.throttle;
@@ -51,6 +53,9 @@ static struct refusal define(struct mirror_record mirror,
     }
     if (mirror.source.length > INT16_MAX || mirror.pattern.length > INT16_MAX) {
         return invalid("The source or the topic pattern exceeds 32767 bytes.");
+    }
+    if (mirror.source_id.length > MIRROR_SOURCE_ID_MAX_BYTES) {
+        return invalid("The source's cluster id exceeds 255 bytes.");
     }
     if (mirror.throttle < 0) {
         return invalid("The throttle must not be negative.");
@@ -85,12 +90,14 @@ static struct refusal create(const struct mirror_image *image,
 
 /* The copier compares each log with its source again, and stops the topic if the cause remains. */
 static void retry_stopped_topics(const struct mirror_image *image, struct view mirror,
-                                 struct record_list *records)
+                                 bool clears_gaps, struct record_list *records)
 {
     for (size_t i = 0; i < record_table_count(image->topics); i++) {
         struct mirror_topic_record topic =
             *(const struct mirror_topic_record *)record_table_at(image->topics, i);
-        if (topic.stop_reason.data != NULL && view_equal(topic.mirror, mirror)) {
+        if ((topic.stop_reason.data != NULL || (clears_gaps && topic.gaps_count > 0)) &&
+            view_equal(topic.mirror, mirror)) {
+            topic.gaps_count = clears_gaps ? 0 : topic.gaps_count;
             topic.stop_reason = VIEW_NULL;
             record_list_add(records, &mirror_topic_record_type, 0, &topic);
         }
@@ -118,6 +125,10 @@ struct refusal controller_alter_mirror(const struct controller *controller,
                                        struct arena *arena, struct record_list *records)
 {
     const struct mirror_image *image = image_mirrors(controller->image);
+    if ((request->accepts_loss || request->source_id.data != NULL) &&
+        image_format_level(controller->image) < FORMAT_LEVEL_CUTOVER) {
+        return (struct refusal){KAFKA_UNSUPPORTED_VERSION, VIEW_LITERAL(MIRROR_NEEDS_LEVEL_7)};
+    }
     if (view_is(request->operation, MIRROR_CREATE)) {
         return create(image, request, arena, records);
     }
@@ -140,8 +151,11 @@ struct refusal controller_alter_mirror(const struct controller *controller,
         return define(*mirror, request, records);
     }
     if (state == MIRROR_RUNNING) {
-        retry_stopped_topics(image, mirror->name, records);
+        retry_stopped_topics(image, mirror->name, request->accepts_loss, records);
     }
-    mirror_record_state(mirror, mirror->state == MIRROR_PROMOTED ? MIRROR_DELETED : state, records);
+    struct mirror_record changed = *mirror;
+    changed.accepts_loss = request->accepts_loss;
+    mirror_record_state(&changed, mirror->state == MIRROR_PROMOTED ? MIRROR_DELETED : state,
+                        records);
     return REFUSAL_NONE;
 }

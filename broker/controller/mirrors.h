@@ -20,9 +20,6 @@ MUST_USE enum status controller_update_mirror(const struct controller *controlle
 void mirror_record_state(const struct mirror_record *mirror, int state,
                          struct record_list *records);
 
-/* Whether a mirrored topic takes this config from its source. */
-bool mirror_follows_config(enum config_key key);
-
 /* Rejects a client's change of something that a mirrored topic takes from its source. */
 struct refusal mirror_check_change(const struct controller *controller,
                                    const struct topic_image *topic, const char *subject,

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "broker/config/carried.h"
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
@@ -181,7 +182,7 @@ static struct refusal record_differences(const struct changer *changer)
         }
         struct refusal refusal = mirror_check_change(
             changer->command->controller, topic, config_keys[key].name, changer->command->arena);
-        if (refusal.error != KAFKA_NONE && mirror_follows_config(key)) {
+        if (refusal.error != KAFKA_NONE && carried_key(key)) {
             return refusal;
         }
         record_key(changer, key, new);

@@ -23,6 +23,7 @@ enum {
     FORMAT_LEVEL_BALANCE = 6,        /* the balancer's requests and reassignments */
     FORMAT_LEVEL_GRANTS = 7,         /* grants for two replicas and for unclean elections */
     FORMAT_LEVEL_STORE_HISTORY = 7,  /* the history and adoption of the remote store's folder */
+    FORMAT_LEVEL_CUTOVER = 7,        /* a mirror's source id, gaps, losses and delayed records */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

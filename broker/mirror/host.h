@@ -6,6 +6,7 @@
 
 #include "base/arena.h"
 #include "base/buffer.h"
+#include "base/losses.h"
 #include "messages/mirrors.h"
 #include "protocol/mirror.h"
 
@@ -17,6 +18,15 @@ enum mirror_role {
     MIRROR_ROLES
 };
 
+/* The fields are those of broker/replica/import/staged_delays.h. */
+struct mirror_staging {
+    enum staging_step step;
+    struct view batches;
+    int64_t position;
+    int64_t final_offset;
+    int64_t first_offset;
+};
+
 /* The fields are those of broker/replica/import/import.h. */
 struct mirror_append {
     uint64_t group_id;
@@ -25,6 +35,7 @@ struct mirror_append {
     struct view batches;
     int64_t log_start;
     bool aborts_transactions;
+    struct mirror_staging staging; /* runs first */
 
     int16_t error;
     int64_t start_offset;
@@ -39,12 +50,20 @@ struct mirror_report {
     struct describe_mirrors_response_problem *problems;
     int32_t problems_count;
     int64_t synced_ms; /* the wall time of the coordinator's last sync; 0: none */
+
+    /* As in DescribeMirrors. */
+    int64_t check_id;
+    bool is_incomplete;
+    struct losses losses;
+    struct losses pending;
+    struct losses warnings;
 };
 
 /* The coordinator's memory of what it has copied. It outlives a restart of the thread. */
 struct mirror_memos {
     struct buffer offsets;
     struct buffer acls;
+    uint64_t source_hash; /* of the id of the cluster that both are about */
 };
 
 struct mirror_host {
@@ -53,6 +72,7 @@ struct mirror_host {
     struct mirror_memos memos;
     _Atomic size_t memory_bytes; /* for batches in flight */
     size_t max_response_bytes;
+    _Atomic int64_t check_id; /* the latest that a client has asked for */
 
     /* The way into this cluster, as in broker/http/api/call.h. Requests have the node's rights. */
     const char *address;
@@ -67,6 +87,8 @@ struct mirror_host {
     /* Waits for those appends and stores their results. It must follow each begin_appends. False
      * if the node stops first; no further append may begin then. */
     bool (*end_appends)(struct mirror_host *host, struct mirror_append *appends);
+    /* carried_check_acls for this node. */
+    void (*check_acls)(struct mirror_host *host, size_t acl_count, struct losses *losses);
     /* Replaces the thread's report, and takes over its arena. */
     void (*publish)(struct mirror_host *host, enum mirror_role role, struct mirror_report report);
 };

@@ -168,6 +168,14 @@ struct mirror_sample mirrors_sample(const struct mirrors *mirrors,
     return sample;
 }
 
+void mirrors_ask_check(struct mirrors *mirrors, struct view name, int64_t check_id)
+{
+    struct mirror_runner *runner = mirrors != NULL ? find_runner(mirrors, name) : NULL;
+    if (runner != NULL) {
+        runner->host.check_id = check_id;
+    }
+}
+
 bool mirrors_is_coordinator(const struct broker *broker, const struct cluster_image *cluster)
 {
     assert(cluster_image_find(cluster, broker->node_id) != NULL);

@@ -34,4 +34,7 @@ struct mirror_sample mirrors_sample(const struct mirrors *mirrors,
 /* Whether this broker coordinates all mirrors: it is the live one with the lowest id. */
 bool mirrors_is_coordinator(const struct broker *broker, const struct cluster_image *cluster);
 
+/* Asks the mirror's coordinator for a check, if it runs here. It needs the lock. */
+void mirrors_ask_check(struct mirrors *mirrors, struct view name, int64_t check_id);
+
 #endif

@@ -7,8 +7,10 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "broker/config/carried.h"
 #include "broker/net/local_socket.h"
 #include "broker/replica/import/import.h"
+#include "broker/replica/import/staged_delays.h"
 #include "broker/replica/replicas.h"
 #include "messages/errors.h"
 
@@ -16,6 +18,7 @@ enum { THREAD_STACK_BYTES = 1024 * 1024, RESPONSE_PART = 4 };
 
 struct runner_import {
     struct import import;
+    struct staged_delays staged;
     struct mail mail;
     struct mirror_runner *runner;
     size_t bytes;
@@ -38,6 +41,7 @@ static void import_done(struct import *import)
     struct mirror_runner *runner = own->runner;
     struct mirror_node *node = runner->node;
     import_free(import);
+    buffer_free(&own->staged.batches);
     pthread_mutex_lock(&node->lock);
     assert(runner->pending_imports > 0);
     runner->copied_bytes += import->error == KAFKA_NONE ? own->bytes : 0;
@@ -45,6 +49,13 @@ static void import_done(struct import *import)
         pthread_cond_broadcast(&node->appended);
     }
     pthread_mutex_unlock(&node->lock);
+}
+
+static void staging_done(struct shard_task *task)
+{
+    struct runner_import *own = container_of(task, struct runner_import, staged.done);
+    own->import.error = own->staged.error;
+    import_start(own->staged.shard, &own->import);
 }
 
 /* The revision fences a copier that has not seen a pause or a promotion yet. */
@@ -58,6 +69,8 @@ static void import_arrived(struct shard *shard, struct mail *mail)
         atomic_load(&shard->broker->stopping)) {
         own->import.error = KAFKA_NOT_LEADER_OR_FOLLOWER;
         import_done(&own->import);
+    } else if (own->staged.step != STAGING_NONE) {
+        staged_delays_run(shard, own->import.group_id, own->import.partition, &own->staged);
     } else {
         import_start(shard, &own->import);
     }
@@ -79,6 +92,13 @@ static void begin_appends(struct mirror_host *host, const struct mirror_append *
                                       .mail.run = import_arrived,
                                       .runner = runner,
                                       .bytes = append->batches.length};
+        const struct mirror_staging *staging = &append->staging;
+        own->staged =
+            (struct staged_delays){staging->step, .position = staging->position,
+                                   .final_offset = staging->final_offset, .done.run = staging_done};
+        if (staging->batches.length > 0) {
+            buffer_append(&own->staged.batches, staging->batches.data, staging->batches.length);
+        }
         import_add(&own->import, append->batches);
         shard_post_batched(broker_shard_of(runner->node->broker, append->group_id), &own->mail);
     }
@@ -101,6 +121,9 @@ static bool end_appends(struct mirror_host *host, struct mirror_append *appends)
     }
     for (int32_t i = 0; i < runner->import_count; i++) {
         const struct import *import = &runner->imports[i].import;
+        const struct staged_delays *staged = &runner->imports[i].staged;
+        appends[i].staging = (struct mirror_staging){staged->step, VIEW_EMPTY, staged->position,
+                                                     staged->final_offset, staged->first_offset};
         appends[i].error = import->error;
         appends[i].start_offset = import->start_offset;
         appends[i].end_offset = import->end_offset;
@@ -108,6 +131,11 @@ static bool end_appends(struct mirror_host *host, struct mirror_append *appends)
     free(runner->imports);
     runner->imports = NULL;
     return true;
+}
+
+static void check_acls(struct mirror_host *host, size_t acl_count, struct losses *losses)
+{
+    carried_check_acls(runner_of(host)->node->broker->config, acl_count, losses);
 }
 
 static void publish(struct mirror_host *host, enum mirror_role role, struct mirror_report report)
@@ -141,6 +169,7 @@ struct mirror_runner *mirror_runner_new(struct mirror_node *node)
         .dial = node->dial,
         .begin_appends = begin_appends,
         .end_appends = end_appends,
+        .check_acls = check_acls,
         .publish = publish};
     return runner;
 }

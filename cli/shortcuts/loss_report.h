@@ -5,12 +5,12 @@
 #include "cli/command/command.h"
 
 /* `only_with` names the sub-commands, or is null. */
-#define OPTION_ACCEPT_LOSS(only_with)                                                        \
-    {                                                                                        \
+#define OPTION_ACCEPT_LOSS(only_with)                                                              \
+    {                                                                                              \
         "accept-loss", NULL, "Go ahead without the items that are listed as losses.", 0, only_with \
     }
-#define OPTION_DRY_RUN(only_with)                                               \
-    {                                                                           \
+#define OPTION_DRY_RUN(only_with)                                             \
+    {                                                                         \
         "dry-run", NULL, "List the losses, and change nothing.", 0, only_with \
     }
 

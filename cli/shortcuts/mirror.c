@@ -2,15 +2,16 @@
 #include "cli/shortcuts/people.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "cli/shortcuts/loss_report.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/mirrors/mirrors.h"
 #include "io/clock.h"
 
-enum { POLL_MS = 100, DEFAULT_TIMEOUT_S = 60 };
+enum { POLL_MS = 100, DEFAULT_TIMEOUT_S = 60, MIN_CHECK_MS = 10000, PROGRESS_LINE_MS = 5000 };
 
 #define DEFINING "create|alter"
 
@@ -26,7 +27,10 @@ static const struct option_spec options[] = {
      OPTION_INT32, DEFINING},
     {"partitions", NULL, "Also show each partition's offsets.", 0, "status"},
     {"force", NULL, "Do not wait for the source; records that are not copied yet are left behind.",
-     0, "promote"},
+     0, "promote|delete"},
+    OPTION_DRY_RUN("promote"),
+    OPTION_ACCEPT_LOSS("promote|resume|delete"),
+    {"source-id", "id", "Follow the source under this new cluster id.", 0, "alter"},
     {"timeout", "seconds", "How long to wait for a change to complete (60).", OPTION_INT32,
      DEFINING "|pause|resume|promote|delete"},
     OPTION_YES,
@@ -115,6 +119,33 @@ static bool is_complete(struct mirror_statuses found, struct view operation)
     return found.count > 0 && (!mirror_is_copying(state) || found.items->synced_ms > 0);
 }
 
+/* Only its losses keep the mirror from the promotion. */
+static bool is_blocked(const struct mirror_status *mirror)
+{
+    return mirror != NULL && mirror->definition->state == MIRROR_DRAINING &&
+           mirror->findings->losses_count > 0 && mirror->findings->check_id == 0;
+}
+
+static void print_problems(const struct command *command, const struct mirror_status *mirror)
+{
+    struct arena *arena = command->arena;
+    fflush(stdout);
+    EACH_FIELD(warning, mirror->findings->warnings) {
+        command_error("Warning: %s", report_printable(arena, *warning));
+    }
+    EACH(problem, mirror->problems) {
+        command_error("%s%s%s", report_printable(arena, problem->topic),
+                      problem->topic.length > 0 ? ": " : "",
+                      report_printable(arena, problem->message));
+    }
+}
+
+static int print_pending(const struct command *command, const struct mirror_status *mirror)
+{
+    return loss_report(command, "Still to copy:", mirror->findings->pending,
+                       mirror->findings->pending_count, true);
+}
+
 static int print_outcome(const struct command *command, const struct mirror_status *mirror,
                          bool is_done)
 {
@@ -134,13 +165,17 @@ static int print_outcome(const struct command *command, const struct mirror_stat
     report_done(
         command, mirror_status_json(mirror, false),
         text_format(arena, "Mirror %s is %s. %s", mirror->name, mirror_state_name(state), topics));
-    fflush(stdout);
-    EACH(problem, mirror->problems) {
-        command_error("%s%s%s", report_printable(arena, problem->topic),
-                      problem->topic.length > 0 ? ": " : "",
-                      report_printable(arena, problem->message));
+    print_problems(command, mirror);
+    if (is_blocked(mirror) || state == MIRROR_PROMOTED) {
+        return loss_report(
+            command,
+            is_blocked(mirror)
+                ? "The promotion waits, because it would leave this behind (`resume` cancels it):"
+                : "The promotion has left this behind:",
+            mirror->findings->losses, mirror->findings->losses_count, is_done);
     }
     if (!is_done) {
+        print_pending(command, mirror);
         return command_error("Timed out. The brokers carry on; see `ottla mirror status %s`.%s",
                              mirror->name,
                              state == MIRROR_DRAINING
@@ -148,16 +183,42 @@ static int print_outcome(const struct command *command, const struct mirror_stat
                                    "not wait for the source."
                                  : "");
     }
-    return mirror->problems.count > 0 && mirror_is_copying(state)
+    return mirror->problems.count > mirror->gap_count && mirror_is_copying(state)
                ? command_error(
                      "The mirror keeps trying. `ottla mirror alter` changes its settings.")
                : 0;
 }
 
+/* Without a terminal, it prints a line from time to time. */
+static void show_progress(struct arena *arena, const struct mirror_status *mirror,
+                          uint64_t *line_ms)
+{
+    struct view detail = VIEW_EMPTY;
+    if (mirror->problems.count > mirror->gap_count) {
+        detail = mirror->problems.items[mirror->problems.count - 1].message;
+    } else if (mirror->findings->pending_count > 0) {
+        detail = mirror->findings->pending[0];
+    }
+    int64_t lag = mirror_lag(mirror);
+    const char *line = text_format(arena, "Waiting; the lag is %s. %s",
+                                   lag >= 0 ? text_number(arena, lag) : "unknown",
+                                   report_printable(arena, detail));
+    people_progress("%.79s", line);
+    if (!isatty(STDERR_FILENO) && clock_monotonic_ms() >= *line_ms) {
+        command_error("%s", line);
+        *line_ms = clock_monotonic_ms() + PROGRESS_LINE_MS;
+    }
+}
+
+static uint64_t timeout_ms(const struct command *command)
+{
+    return (uint64_t)options_number(command->options, "timeout", DEFAULT_TIMEOUT_S) * 1000;
+}
+
 static int await(struct command *command, struct view operation)
 {
-    uint64_t timeout_s = (uint64_t)options_number(command->options, "timeout", DEFAULT_TIMEOUT_S);
-    uint64_t deadline_ms = clock_monotonic_ms() + timeout_s * 1000;
+    uint64_t line_ms = clock_monotonic_ms() + PROGRESS_LINE_MS;
+    uint64_t deadline_ms = clock_monotonic_ms() + timeout_ms(command);
     int code = -1;
     while (code < 0) {
         struct mirror_statuses found;
@@ -165,15 +226,14 @@ static int await(struct command *command, struct view operation)
         array_arena_init(&arena);
         if (!admin_list_mirrors(command->client, &arena, name_of(command), &found)) {
             code = people_error(command, "follow the change of mirror %s", name_of(command));
-        } else if (is_complete(found, operation) || clock_monotonic_ms() >= deadline_ms) {
+        } else if (is_complete(found, operation) || clock_monotonic_ms() >= deadline_ms ||
+                   (view_is(operation, MIRROR_PROMOTE) && found.is_settled &&
+                    is_blocked(found.items) && !options_has(command->options, "accept-loss"))) {
             people_progress("%s", "");
             code = print_outcome(command, found.items, is_complete(found, operation));
         } else {
-            if (found.count > 0 && found.items->problems.count > 0) {
-                people_progress("%.79s",
-                                report_printable(&arena, found.items->problems.items->message));
-            } else if (found.count > 0 && mirror_lag(found.items) >= 0) {
-                people_progress("Waiting; the lag is %" PRId64, mirror_lag(found.items));
+            if (found.count > 0) {
+                show_progress(&arena, found.items, &line_ms);
             }
             poll(NULL, 0, POLL_MS);
         }
@@ -204,10 +264,44 @@ static bool read_source_settings(struct command *command, struct view *settings)
     return error == NULL || command_error("%s", error) == 0;
 }
 
+static const struct mirror_status *check(struct command *command)
+{
+    uint64_t wait_ms = timeout_ms(command) > MIN_CHECK_MS ? timeout_ms(command) : MIN_CHECK_MS;
+    people_progress("Comparing the mirror with its source");
+    const struct mirror_status *mirror =
+        admin_check_mirror(command->client, command->arena, name_of(command), wait_ms);
+    people_progress("%s", "");
+    return mirror;
+}
+
+/* For an operation that ends the mirror without draining it. --force does not ask the source. */
+static int review_end(struct command *command, const char *operation)
+{
+    bool is_forced = options_has(command->options, "force");
+    const struct mirror_status *mirror =
+        admin_describe_mirror(command->client, command->arena, name_of(command));
+    bool has_copies = mirror != NULL && mirror->topics.count > 0;
+    mirror = has_copies && !is_forced ? check(command) : mirror;
+    if (mirror == NULL) {
+        return people_error(command, "%s mirror %s", operation, name_of(command));
+    }
+    struct losses losses = mirror_left_behind(command->arena, mirror);
+    if (has_copies && is_forced) {
+        losses_add(
+            &losses,
+            "Any delayed records that wait at the source, and its changes since the last sync.");
+    }
+    print_problems(command, mirror);
+    return loss_report(command, "Without a complete promotion, this is left behind:", losses.items,
+                       losses.count, is_forced || options_has(command->options, "accept-loss"));
+}
+
+/* An operation with a question ends the mirror at once. */
 static int change(struct command *command, const char *operation, const char *question)
 {
     const struct options *given = command->options;
     int code = begin(command, 1);
+    code = code == 0 && question != NULL ? review_end(command, operation) : code;
     if (code != 0) {
         return code;
     }
@@ -219,6 +313,8 @@ static int change(struct command *command, const char *operation, const char *qu
         .pattern = view_text(options_value(given, "topics")),
         .copies_acls =
             (int8_t)(options_count(given, "acls|no-acls") > 0 ? options_has(given, "acls") : -1),
+        .source_id = view_text(options_value(given, "source-id")),
+        .accepts_loss = question == NULL && options_has(given, "accept-loss"),
         .throttle = options_number(given, "throttle", -1),
         .sync_interval_ms = (int32_t)options_number(given, "sync-interval-ms", -1)};
     if ((options_count(given, "from|command-config") == 2 &&
@@ -242,8 +338,8 @@ static int alter(struct command *command)
     if (options_count(command->options, "acls|no-acls") == 2) {
         return command_usage_error(command, "Give either --acls or --no-acls.");
     }
-    if (options_count(command->options, "from|topics|acls|no-acls|throttle|sync-interval-ms") ==
-        0) {
+    if (options_count(command->options,
+                      "from|topics|acls|no-acls|throttle|sync-interval-ms|source-id") == 0) {
         return command_usage_error(command, "Name a change. New credentials need --from too.");
     }
     return change(command, MIRROR_ALTER, NULL);
@@ -259,8 +355,40 @@ static int resume(struct command *command)
     return change(command, MIRROR_RESUME, NULL);
 }
 
+static int rehearse(struct command *command)
+{
+    int code = begin(command, 1);
+    if (code != 0) {
+        return code;
+    }
+    const struct mirror_status *mirror = check(command);
+    if (mirror == NULL) {
+        return people_error(command, "check mirror %s", name_of(command));
+    }
+    const struct describe_mirrors_response_mirror *found = mirror->findings;
+    bool is_forced =
+        options_has(command->options, "force") || mirror->definition->state >= MIRROR_PROMOTING;
+    bool is_accepted = is_forced || options_has(command->options, "accept-loss");
+    bool is_compared = found->check_id != 0 && !found->is_incomplete;
+    const char *verdict = !is_compared ? "was not compared with its source"
+                          : found->losses_count > 0
+                              ? "can be promoted only with a loss"
+                              : "can be promoted without a loss once it has drained";
+    report_done(command, mirror_status_json(mirror, false),
+                text_format(command->arena, "Mirror %s is %s, and %s. Nothing was changed.",
+                            mirror->name, mirror_state_name(mirror->definition->state), verdict));
+    print_problems(command, mirror);
+    print_pending(command, mirror);
+    code = loss_report(command, "A promotion leaves this behind:", found->losses,
+                       found->losses_count, is_accepted);
+    return is_compared || is_forced ? code : 1;
+}
+
 static int promote(struct command *command)
 {
+    if (options_has(command->options, "dry-run")) {
+        return rehearse(command);
+    }
     return options_has(command->options, "force")
                ? change(command, MIRROR_FORCE_PROMOTE,
                         "Promote now, without the records that are not copied yet?")

@@ -64,7 +64,8 @@ bool admin_share_offsets(struct client *client, struct arena *arena, const char 
         const char *name = text_of(arena, topic->topic_name);
         EACH_FIELD(found, topic->partitions) {
             struct share_offset *offset = ARRAY_PUSH(arena, *offsets);
-            *offset = (struct share_offset){{name, found->partition_index}, -1, -1, -1};
+            *offset = (struct share_offset){
+                {name, found->partition_index}, -1, -1, -1, found->error_code};
             if (found->error_code == KAFKA_NONE && found->start_offset >= 0) {
                 offset->start = found->start_offset;
                 offset->leader_epoch = found->leader_epoch;

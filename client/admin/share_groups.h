@@ -9,6 +9,7 @@ struct share_offset {
     int64_t start; /* this and the others: -1 if unknown */
     int32_t leader_epoch;
     int64_t lag; /* the records from the start offset on that await delivery */
+    int16_t error_code;
 };
 
 struct share_offsets {
@@ -20,7 +21,7 @@ struct share_offsets {
 MUST_USE bool admin_describe_share_group(struct client *client, struct arena *arena, const char *id,
                                          struct group_description *group);
 
-/* The state of each partition of the group. A partition with an error has only its key. */
+/* The state of each partition of the group. A partition with an error has no figures. */
 MUST_USE bool admin_share_offsets(struct client *client, struct arena *arena, const char *group,
                                   struct share_offsets *offsets);
 

@@ -141,6 +141,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Mirror {{ $labels.mirror }} does not copy everything. Run ottla mirror status."
+      - alert: OttlaMirrorMissedRecords
+        expr: max by (job, mirror) (ottla_mirror_missed_offsets) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The source of mirror {{ $labels.mirror }} deleted records before they were copied."
+      - alert: OttlaMirrorPaused
+        expr: max by (job, mirror) (ottla_mirror_state{state="paused"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} is paused, so its copy falls behind."
       - alert: OttlaConsumerLagGrowing
         expr: >-
           sum by (job, consumergroup, topic) (kafka_consumergroup_lag) > 1000

@@ -5,6 +5,8 @@
 
 #include "services/http_api/handlers.h"
 
+enum { CHECK_MS = 8000 };
+
 json_t *api_list_mirrors(struct exchange *exchange)
 {
     struct page page = api_page(exchange);
@@ -24,14 +26,18 @@ json_t *api_list_mirrors(struct exchange *exchange)
 json_t *api_get_mirror(struct exchange *exchange)
 {
     bool has_partitions = api_query_flag(exchange, "partitions");
+    bool checks = api_query_flag(exchange, "check");
+    if (!api_ready(exchange)) {
+        return NULL;
+    }
     const struct mirror_status *mirror =
-        api_ready(exchange)
-            ? admin_describe_mirror(exchange->client, exchange->arena, exchange->name)
-            : NULL;
+        checks ? admin_check_mirror(exchange->client, exchange->arena, exchange->name, CHECK_MS)
+               : admin_describe_mirror(exchange->client, exchange->arena, exchange->name);
     if (mirror == NULL) {
         return NULL;
     }
-    size_t items = (size_t)mirror->problems.count;
+    size_t items = (size_t)mirror->problems.count + (size_t)mirror->findings->losses_count +
+                   (size_t)mirror->findings->pending_count;
     EACH(topic, mirror->topics) {
         items += 1 + (has_partitions ? (size_t)topic->definition->partition_count : 0);
     }
@@ -77,7 +83,9 @@ json_t *api_create_mirror(struct exchange *exchange)
 
 json_t *api_alter_mirror(struct exchange *exchange)
 {
-    return change(exchange, MIRROR_ALTER, read_definition(exchange, false));
+    struct alter_mirror_request request = read_definition(exchange, false);
+    request.source_id = view_text(api_text(exchange, exchange->body, "source_id", false));
+    return change(exchange, MIRROR_ALTER, request);
 }
 
 json_t *api_pause_mirror(struct exchange *exchange)
@@ -87,17 +95,42 @@ json_t *api_pause_mirror(struct exchange *exchange)
 
 json_t *api_resume_mirror(struct exchange *exchange)
 {
-    return change(exchange, MIRROR_RESUME, alter_mirror_request_default);
+    struct alter_mirror_request request = alter_mirror_request_default;
+    request.accepts_loss = api_query_flag(exchange, "accept_loss");
+    return change(exchange, MIRROR_RESUME, request);
 }
 
 json_t *api_promote_mirror(struct exchange *exchange)
 {
     bool is_forced = api_flag(exchange, exchange->body, "force");
-    return change(exchange, is_forced ? MIRROR_FORCE_PROMOTE : MIRROR_PROMOTE,
-                  alter_mirror_request_default);
+    struct alter_mirror_request request = alter_mirror_request_default;
+    request.accepts_loss = api_flag(exchange, exchange->body, "accept_loss") && !is_forced;
+    return change(exchange, is_forced ? MIRROR_FORCE_PROMOTE : MIRROR_PROMOTE, request);
+}
+
+static bool leaves_nothing(struct exchange *exchange)
+{
+    struct client *client = exchange->client;
+    const struct mirror_status *mirror =
+        admin_describe_mirror(client, exchange->arena, exchange->name);
+    if (mirror != NULL && mirror->topics.count > 0) {
+        mirror = admin_check_mirror(client, exchange->arena, exchange->name, CHECK_MS);
+    }
+    if (mirror == NULL) {
+        return false;
+    }
+    struct losses losses = mirror_left_behind(exchange->arena, mirror);
+    return losses.count == 0 ||
+           failure_set(client_last_failure(client), KAFKA_INVALID_REQUEST,
+                       "Promote the mirror first, or accept the loss (accept_loss). %.*s%s",
+                       VIEW_PRINT(losses.items[0]),
+                       losses.count > 1 ? " More is left behind." : "");
 }
 
 json_t *api_delete_mirror(struct exchange *exchange)
 {
-    return change(exchange, MIRROR_DELETE, alter_mirror_request_default);
+    bool accepts_loss = api_query_flag(exchange, "accept_loss");
+    return api_ready(exchange) && (accepts_loss || leaves_nothing(exchange))
+               ? change(exchange, MIRROR_DELETE, alter_mirror_request_default)
+               : NULL;
 }

@@ -624,6 +624,10 @@ def mirror_paths() -> Json:
         acls=FLAG,
         throttle_bytes=KNOWN_INT,
         sync_interval_ms=INT,
+        source_id=nullable(TEXT),
+        losses_=about(array(members(loss=TEXT)), "What a promotion cannot carry."),
+        pending_=about(array(members(pending=TEXT)), "What is not copied yet."),
+        warnings_=array(members(warning=TEXT)),
         topics=array(topic),
         problems=array(members(topic=nullable(TEXT), problem=TEXT)),
         partitions_=array(partition),
@@ -638,19 +642,26 @@ def mirror_paths() -> Json:
     }
     summary = members(**common, topic_count=INT, problem_count=INT)
     new_mirror = body(name=TEXT, source=source, **options)
-    promotion = body(force_=about(FLAG, "Does not wait for the source's end."))
+    accept = {"accept_loss_": about(FLAG, "Goes ahead without what cannot be copied.")}
+    promotion = body(force_=about(FLAG, "Does not wait for the source's end."), **accept)
+    details = {"partitions_": FLAG, "check_": about(FLAG, "First compares it with its source.")}
+    changes = body(source_=source, source_id_=about(TEXT, "Its new cluster id."), **options)
     return {
         "/mirrors": {
             "get": operation("The mirrors.", page(summary), query=PAGING),
             "post": operation("Creates a mirror.", takes=new_mirror, statuses=(201,)),
         },
         "/mirrors/{mirror}": {
-            "get": operation("A mirror's status.", status, query={"partitions_": FLAG}),
-            "patch": operation("Changes a mirror.", takes=body(source_=source, **options)),
-            "delete": operation("Starts to delete a mirror. Its topics become writable."),
+            "get": operation("A mirror's status.", status, query=details),
+            "patch": operation("Changes a mirror.", takes=changes),
+            "delete": operation(
+                "Starts to delete a mirror. Its topics become writable.", query=accept
+            ),
         },
         "/mirrors/{mirror}/pause": {"post": operation("Pauses a mirror.")},
-        "/mirrors/{mirror}/resume": {"post": operation("Resumes a mirror and its stopped topics.")},
+        "/mirrors/{mirror}/resume": {
+            "post": operation("Resumes a mirror and its stopped topics.", query=accept)
+        },
         "/mirrors/{mirror}/promote": {
             "post": operation("Starts a promotion, which ends in `promoted`.", takes=promotion)
         },

@@ -53,9 +53,10 @@ static bool change(struct client *client, struct arena *arena, struct bindings a
     return true;
 }
 
-static bool apply(struct mirror_session *session, struct arena *arena, struct bindings source,
-                  struct buffer *at_source)
+static bool apply(struct mirror_round *round, struct bindings source, struct buffer *at_source)
 {
+    struct mirror_session *session = round->session;
+    struct arena *arena = round->arena;
     struct bindings local = {0};
     struct bindings added = {0};
     struct bindings deleted = {0};
@@ -75,6 +76,12 @@ static bool apply(struct mirror_session *session, struct arena *arena, struct bi
         }
     }
     buffer_free(&here);
+    if (round->is_read_only) {
+        if (added.count + deleted.count > 0) {
+            losses_add(&session->report.pending, "Changes of ACLs are not copied yet.");
+        }
+        return true;
+    }
     if (!change(session->local, arena, deleted, admin_delete_acls)) {
         return false;
     }
@@ -82,17 +89,43 @@ static bool apply(struct mirror_session *session, struct arena *arena, struct bi
     return change(session->local, arena, added, admin_create_acls);
 }
 
-void mirror_sync_acls(struct mirror_session *session, struct arena *arena)
+static void report_failure(struct mirror_round *round, const char *action, struct failure failure)
 {
+    if (failure.code == KAFKA_SECURITY_DISABLED ||
+        failure.code == KAFKA_CLUSTER_AUTHORIZATION_FAILED) {
+        mirror_lasting_problem(round, NULL, action, failure.message);
+    } else {
+        mirror_problem(round->session, NULL, action, failure.message);
+    }
+}
+
+void mirror_sync_acls(struct mirror_round *round)
+{
+    struct mirror_session *session = round->session;
     struct bindings source = {0};
     struct buffer at_source = {0};
     assert(session->host->mirror->copies_acls);
-    if (!list_acls(session->source, arena, &source, &at_source)) {
-        mirror_problem(session, NULL, "Cannot read the source's ACLs",
-                       client_failure(session->source).message);
-    } else if (!apply(session, arena, source, &at_source)) {
-        mirror_problem(session, NULL, "Cannot write the ACLs",
-                       client_failure(session->local).message);
+    if (!list_acls(session->source, round->arena, &source, &at_source) ||
+        !mirror_confirm_source(round, round->witness)) {
+        report_failure(round, "Cannot read the source's ACLs", client_failure(session->source));
+    } else if (!apply(round, source, &at_source)) {
+        report_failure(round, "Cannot write the ACLs", client_failure(session->local));
     }
     buffer_free(&at_source);
+}
+
+bool mirror_opens_access(struct mirror_round *round)
+{
+    struct mirror_session *session = round->session;
+    struct losses unenforced = {round->arena};
+    struct bindings acls = {0};
+    struct buffer hashes = {0};
+    session->host->check_acls(session->host, 1, &unenforced);
+    if (unenforced.count == 0) {
+        return false;
+    }
+    bool is_listed = list_acls(session->source, round->arena, &acls, &hashes);
+    buffer_free(&hashes);
+    return is_listed ? acls.count > 0
+                     : client_failure(session->source).code == KAFKA_CLUSTER_AUTHORIZATION_FAILED;
 }

@@ -118,9 +118,13 @@ void copier_flush(struct copier *copier)
  * then fails, because the source has those batches too. */
 void copier_probe(struct copier *copier)
 {
+    int state = (uint8_t)copier->session.host->mirror->state;
     const struct mirror_append probe = {.expected_end = -1,
-                                        .aborts_transactions =
-                                            mirror_is_sealing(copier->session.host->mirror->state)};
+                                        .aborts_transactions = mirror_is_sealing(state),
+                                        .staging.step = mirror_is_sealing(state) ? STAGING_RELEASE
+                                                        : state == MIRROR_DRAINING
+                                                            ? STAGING_NONE
+                                                            : STAGING_DISCARD};
     assert(count_of(&copier->in_flight) == 0);
     EACH(copy, copier->assignment) {
         if (copy->phase == COPY_UNKNOWN) {

@@ -22,7 +22,7 @@ void copy_assignment_replace(struct copy_assignment *assignment, struct arena ar
 {
     static const struct copy fresh = {
         .end_offset = -1, .leader = -1, .fetching_from = -1, .source_end = -1};
-    struct copy_assignment next = {arena};
+    struct copy_assignment next = {arena, mirror};
     int32_t led = 0;
     EACH_FIELD(topic, mirror->topics) {
         led += topic->led_count;
@@ -79,10 +79,14 @@ void copy_fail_at_source(struct copy *copy, int error)
 {
     fail(copy, error, false);
     copy->leader = -1;
+    if (uuid_is_zero(copy->topic->source_topic_id)) {
+        copy->source_end = -1; /* it may be another topic now */
+    }
 }
 
 void copy_fail_locally(struct copy *copy, int error)
 {
     fail(copy, error, true);
     copy->phase = COPY_UNKNOWN;
+    copy->staged_end = 0;
 }

@@ -25,8 +25,15 @@ struct copy {
     int32_t fetching_from; /* the source broker with a Fetch in flight, or -1 */
     int64_t source_start;  /* known only after an offset was out of range */
     int64_t source_end;    /* -1 until the tip is verified */
+    bool was_fetched;
     bool is_out_of_range;
     int empty_fetches; /* consecutive ones below the source's end */
+
+    int64_t final_offset; /* of the source's delayed records, when they were last counted */
+    uint64_t final_since_ms;
+    int64_t staged_first; /* the source's offsets of those that are staged here; 0: none */
+    int64_t staged_end;
+    int staging_error;
 
     int error;
     bool is_local_error;
@@ -35,6 +42,7 @@ struct copy {
 
 struct copy_assignment {
     struct arena arena;
+    const struct describe_mirrors_response_mirror *mirror;
     struct copy *items; /* sorted by key */
     int32_t count;
     struct {

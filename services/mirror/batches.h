@@ -2,6 +2,7 @@
 #ifndef OTTLA_SERVICES_MIRROR_BATCHES_H
 #define OTTLA_SERVICES_MIRROR_BATCHES_H
 
+#include "messages/mirrors.h"
 #include "protocol/records.h"
 
 /* A cluster's own producer ids are below this, and copied ones are not. */
@@ -12,8 +13,7 @@
 enum batches_fault {
     BATCHES_VALID,
     BATCHES_CORRUPT,
-    BATCHES_OLD_FORMAT, /* magic 0 or 1 */
-    BATCHES_DIVERGED,   /* the source's log does not continue the local one */
+    BATCHES_DIVERGED, /* the source's log does not continue the local one */
 };
 
 /* The end of a local log. */
@@ -21,7 +21,17 @@ struct log_tip {
     int64_t next_offset;
     struct batch_header last; /* without records: there is none to compare */
     bool is_verified;         /* the source has that batch too, or has removed it */
+    bool is_converted;        /* the batches to take were messages of magic 0 or 1 */
 };
+
+/* Converts the messages of magic 0 and 1 at the start of the records, each to one batch, so that
+ * the result does not depend on the fetch offset. A fault is returned only if none is converted. */
+enum batches_fault batches_convert(struct view records, struct buffer *batches);
+
+/* Appends a waiting record as a batch of an intake log, with the same due time. False if it is not
+ * a valid delayed record. */
+MUST_USE bool batches_add_delayed(const struct read_delayed_response_record *waiting,
+                                  int64_t now_ms, struct buffer *batches);
 
 /* Takes the whole batches from the tip's offset on, and advances the tip. Their producer ids are
  * mapped in place. A fault is returned only if no batch precedes it. */

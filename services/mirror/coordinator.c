@@ -1,14 +1,17 @@
 /* The coordinator's rounds. Draining ends when the source has stood still for QUIET_MS, the copy
- * has reached its end, and a later sync of the group offsets has met no problem. */
+ * has reached its end, and a later sync of the group offsets has met no problem and no loss that
+ * the operator has not accepted. A check is such a round without the promotion. */
 #include "services/mirror/coordinator.h"
 
 #include <assert.h>
+#include <stdatomic.h>
 
-#include "client/admin/offsets.h"
+#include "base/log.h"
 #include "io/clock.h"
 #include "services/mirror/memo.h"
 
 enum { STANDBY_MS = 500, DRAINING_MS = 250, SEALING_MS = 50, QUIET_MS = 1000 };
+enum { CHECK_POLL_MS = 200, CHECK_KEPT_MS = 1000, CHECK_PATIENCE_MS = 4000 };
 
 struct mirror_coordinator {
     struct mirror_session session;
@@ -17,7 +20,24 @@ struct mirror_coordinator {
     uint64_t ends_hash; /* of the source's end offsets */
     uint64_t ends_since_ms;
     bool has_grown;
+    bool has_compared_access;
+    bool opens_access;
+    int64_t check_id; /* of the last check that began */
+    int check_rounds;
+    uint64_t check_deadline_ms; /* for the copiers' positions; 0: no check is in progress */
 };
+
+void mirror_lasting_problem(struct mirror_round *round, const char *topic, const char *action,
+                            const char *cause)
+{
+    struct mirror_report *report = &round->session->report;
+    losses_add(&report->losses, "%s%s%s%s%s", topic != NULL ? topic : "", topic != NULL ? ": " : "",
+               action, cause != NULL ? ": " : "", cause != NULL ? cause : "");
+    if (round->lasting_problems < MIRROR_MAX_PROBLEMS / 2) { /* the others need room too */
+        mirror_problem(round->session, topic, action, cause);
+        round->lasting_problems++;
+    }
+}
 
 static void advance(struct mirror_coordinator *self)
 {
@@ -26,6 +46,14 @@ static void advance(struct mirror_coordinator *self)
     struct update_mirror_response response;
     assert(session->host->mirror->state >= MIRROR_DRAINING);
     request.update = MIRROR_ADVANCE;
+    EACH(loss, session->report.losses) {
+        log_warn("mirror", "Mirror %s is promoted with a loss. %.*s", session->name,
+                 VIEW_PRINT(*loss));
+        *ADMIN_PUSH(&self->arena, request.losses) = *loss;
+    }
+    EACH(warning, session->report.warnings) {
+        *ADMIN_PUSH(&self->arena, request.losses) = *warning;
+    }
     if (!mirror_update(session, request, &self->arena, &response)) {
         mirror_problem(session, NULL, "Cannot change the mirror's state",
                        client_failure(session->local).message);
@@ -59,35 +87,12 @@ static bool is_quiet(struct mirror_coordinator *self, uint64_t ends_hash)
     return now_ms - self->ends_since_ms >= QUIET_MS;
 }
 
-static bool is_drained(struct mirror_coordinator *self, const struct mirror_status *status)
+static bool is_drained(struct mirror_coordinator *self, struct mirror_round *round)
 {
-    struct client *source = self->session.source;
-    struct topic_partitions keys = {0};
-    struct partition_offsets ends;
-    EACH(topic, status->topics) {
-        if (topic->definition->stop_reason.data != NULL) {
-            return false;
-        }
-        for (int32_t p = 0; p < topic->definition->partition_count; p++) {
-            *ARRAY_PUSH(&self->arena, keys) = (struct topic_partition){topic->name, p};
-        }
-    }
-    if (!admin_list_offsets(source, &self->arena, keys, ADMIN_LATEST, &ends) ||
-        !admin_check_offsets(source, ends)) {
-        return mirror_problem(&self->session, NULL, "Cannot read the source's end offsets",
-                              client_failure(source).message);
-    }
-    bool is_copied = true;
-    uint64_t hash = 0;
-    EACH(end, ends) {
-        const struct mirror_topic_status *topic = ARRAY_FIND(status->topics, end->key.topic);
-        assert(topic != NULL);
-        const struct mirror_partition_status *copy = &topic->partitions[end->key.partition];
-        is_copied &= end->offset >= 0 && copy->end_offset == end->offset &&
-                     copy->source_end_offset == end->offset;
-        hash = memo_hash_number(hash, end->offset);
-    }
-    return is_quiet(self, hash) && is_copied;
+    const struct mirror_report *report = &self->session.report;
+    uint64_t hash;
+    return report->problems_count == round->lasting_problems && mirror_compare_ends(round, &hash) &&
+           is_quiet(self, hash) && report->pending.count == 0;
 }
 
 static const struct mirror_status *read_status(struct mirror_coordinator *self)
@@ -101,27 +106,100 @@ static const struct mirror_status *read_status(struct mirror_coordinator *self)
                : NULL;
 }
 
-static void sync_all(struct mirror_coordinator *self, const struct mirror_status *status)
+/* The source is asked once, because its log may note each denied request. */
+static void warn_of_open_access(struct mirror_coordinator *self, struct mirror_round *round)
 {
-    struct mirror_session *session = &self->session;
-    const char *error = mirror_open_source(session);
+    struct mirror_host *host = self->session.host;
+    if (!self->has_compared_access) {
+        self->opens_access = mirror_opens_access(round);
+        self->has_compared_access = true;
+    }
+    host->check_acls(host, self->opens_access, &self->session.report.warnings);
+}
+
+static bool begin_sync(struct mirror_coordinator *self, struct mirror_round *round)
+{
+    const char *error = mirror_open_source(&self->session);
     if (error != NULL) {
-        mirror_problem(session, NULL, "Cannot use the client settings", error);
-        return;
+        return mirror_problem(&self->session, NULL, "Cannot use the client settings", error);
     }
-    if (!mirror_sync_topics(session, &self->arena, status, &self->synced_topics) ||
-        (status = read_status(self)) == NULL) {
-        return;
+    if (!mirror_identify_source(round)) {
+        return false;
     }
-    bool is_final = session->host->mirror->state == MIRROR_DRAINING &&
-                    session->report.problems_count == 0 && is_drained(self, status);
-    mirror_sync_groups(session, &self->arena, status);
-    if (session->host->mirror->copies_acls) {
-        mirror_sync_acls(session, &self->arena);
+    warn_of_open_access(self, round);
+    mirror_sync_topics(round, &self->synced_topics);
+    round->status = read_status(self);
+    return round->status != NULL;
+}
+
+static void sync_rest(struct mirror_round *round)
+{
+    EACH(topic, round->status->topics) {
+        if (topic->definition->stop_reason.data != NULL) {
+            losses_add(&round->session->report.losses,
+                       "%s: the topic is stopped, so its later records and offsets are not copied.",
+                       topic->name);
+        }
     }
-    if (is_final && session->report.problems_count == 0 && is_drained(self, status)) {
+    mirror_sync_groups(round);
+    if (round->session->host->mirror->copies_acls) {
+        mirror_sync_acls(round);
+    }
+}
+
+/* The losses are published only if nothing else keeps the mirror from its promotion. */
+static void sync_all(struct mirror_coordinator *self, struct mirror_round *round)
+{
+    const struct mirror_record *mirror = self->session.host->mirror;
+    struct losses *losses = &self->session.report.losses;
+    if (begin_sync(self, round)) {
+        round->is_thorough = mirror->state == MIRROR_DRAINING && is_drained(self, round);
+        sync_rest(round);
+    }
+    if (!round->is_thorough || !is_drained(self, round)) {
+        *losses = (struct losses){losses->arena};
+    } else if (losses->count == 0 || mirror->accepts_loss) {
         advance(self);
+        *losses = (struct losses){losses->arena};
     }
+}
+
+static bool has_positions(const struct mirror_round *round)
+{
+    bool is_known = true;
+    EACH(topic, round->status->topics) {
+        EACH_OF(copy, topic->partitions, topic->definition->partition_count) {
+            is_known &= (round->is_read_only ? copy->end_offset : copy->source_end_offset) >= 0 ||
+                        mirror_followed_topic(round, topic->name) == NULL;
+        }
+    }
+    return is_known;
+}
+
+/* The copiers' reports are a moment old, so a check with pending items is repeated once. */
+static void check(struct mirror_coordinator *self, struct mirror_round *round)
+{
+    struct mirror_report *report = &self->session.report;
+    uint64_t hash;
+    bool is_compared = begin_sync(self, round);
+    bool repeats = round->status == NULL;
+    round->is_thorough = true;
+    if (is_compared) {
+        sync_rest(round);
+        is_compared = mirror_compare_ends(round, &hash);
+        repeats = !has_positions(round) || (report->pending.count > 0 && self->check_rounds++ == 0);
+    }
+    if (repeats && clock_monotonic_ms() < self->check_deadline_ms) {
+        report->losses = (struct losses){&report->arena};
+        return;
+    }
+    report->is_incomplete =
+        !is_compared || !has_positions(round) || report->problems_count > round->lasting_problems;
+    if (report->is_incomplete) {
+        losses_add(&report->pending, MIRROR_NOT_COMPARED);
+    }
+    report->check_id = self->check_id;
+    self->check_deadline_ms = 0;
 }
 
 /* Returns the time until the next round. */
@@ -129,35 +207,68 @@ static uint64_t run_round(struct mirror_coordinator *self)
 {
     struct mirror_session *session = &self->session;
     const struct mirror_record *mirror = session->host->mirror;
-    const struct mirror_status *status = NULL;
+    struct mirror_round round = {session, &self->arena,
+                                 .is_read_only = mirror->state == MIRROR_PAUSED};
     bool is_coordinator = false;
-    if (mirror->state == MIRROR_PAUSED) {
+    if (round.is_read_only && self->check_deadline_ms == 0) {
         return INT32_MAX;
     }
     if (mirror_describe(session, &self->arena, &is_coordinator) == NULL || !is_coordinator ||
-        (status = read_status(self)) == NULL) {
+        (round.status = read_status(self)) == NULL) {
         buffer_free(&self->synced_topics);
+        self->check_deadline_ms = 0;
         return STANDBY_MS;
     }
     if (mirror_is_sealing(mirror->state)) {
-        if (is_sealed(status)) {
+        if (is_sealed(round.status)) {
             advance(self);
         }
         return SEALING_MS;
     }
-    sync_all(self, status);
-    session->report.synced_ms = clock_wall_ms();
     assert(mirror->sync_interval_ms > 0);
-    return mirror->state == MIRROR_DRAINING ? DRAINING_MS : (uint64_t)mirror->sync_interval_ms;
+    uint64_t wait_ms =
+        mirror->state == MIRROR_DRAINING ? DRAINING_MS : (uint64_t)mirror->sync_interval_ms;
+    if (self->check_deadline_ms != 0) {
+        check(self, &round);
+        wait_ms = self->check_deadline_ms != 0 ? STANDBY_MS : CHECK_KEPT_MS;
+    } else {
+        sync_all(self, &round);
+    }
+    session->report.synced_ms = clock_wall_ms();
+    return wait_ms;
+}
+
+/* Waits so long, or until a client asks for a check whose result is not published. A client asks
+ * until it has the result. False if the thread must end. */
+static bool await_round(struct mirror_coordinator *self, uint64_t wait_ms, int64_t published_id)
+{
+    do {
+        uint64_t step_ms = wait_ms < CHECK_POLL_MS ? wait_ms : CHECK_POLL_MS;
+        if (!mirror_sleep(&self->session, step_ms)) {
+            return false;
+        }
+        wait_ms -= step_ms;
+        int64_t asked = atomic_exchange(&self->session.host->check_id, 0);
+        if (asked != 0 && asked != published_id && self->check_deadline_ms == 0) {
+            self->check_id = asked;
+            self->check_rounds = 0;
+            self->check_deadline_ms = clock_monotonic_ms() + CHECK_PATIENCE_MS;
+            break;
+        }
+    } while (wait_ms > 0);
+    return true;
 }
 
 void mirror_coordinator_run(struct mirror_host *host)
 {
     struct mirror_coordinator self = {0};
+    int64_t published_id = 0;
     mirror_session_open(&self.session, host, MIRROR_COORDINATOR);
     array_arena_init(&self.arena);
-    for (uint64_t wait_ms = 0; mirror_sleep(&self.session, wait_ms);) {
+    host->check_id = 0;
+    for (uint64_t wait_ms = 0; await_round(&self, wait_ms, published_id);) {
         wait_ms = run_round(&self);
+        published_id = self.session.report.check_id;
         mirror_publish(&self.session);
         arena_free(&self.arena);
     }

@@ -8,12 +8,45 @@
 /* The thread's function. */
 void mirror_coordinator_run(struct mirror_host *host);
 
-/* The steps of a round. Each adds its failures to the session's report. `synced` is a memo of the
- * topics that are up to date. mirror_sync_topics is false if the source's topics are unknown. */
-bool mirror_sync_topics(struct mirror_session *session, struct arena *arena,
-                        const struct mirror_status *status, struct buffer *synced);
-void mirror_sync_groups(struct mirror_session *session, struct arena *arena,
-                        const struct mirror_status *status);
-void mirror_sync_acls(struct mirror_session *session, struct arena *arena);
+/* One round. Its steps add their failures and losses to the session's report. */
+struct mirror_round {
+    struct mirror_session *session;
+    struct arena *arena;
+    const struct mirror_status *status;
+    bool is_read_only; /* the check of a paused mirror */
+    bool is_thorough;  /* a check, or the mirror is drained */
+
+    struct view source_id;
+    struct topic_infos topics; /* of the source */
+    const char *witness;       /* a mirrored topic that the source still has; null: none */
+    int32_t lasting_problems;  /* those of the report that are losses too */
+};
+
+/* Adds a problem that no retry removes. A promotion can accept it as a loss. */
+void mirror_lasting_problem(struct mirror_round *round, const char *topic, const char *action,
+                            const char *cause);
+
+/* source_identity.c: lists the source's topics. False unless it is the cluster that was copied. */
+MUST_USE bool mirror_identify_source(struct mirror_round *round);
+
+/* source_identity.c: whether the cluster and this topic, which may be null, are still those of the
+ * round. It follows a read of the source, because a retry may have reached their successors. */
+MUST_USE bool mirror_confirm_source(struct mirror_round *round, const char *topic);
+
+/* source_identity.c: the mirrored topic, unless it is stopped or the source no longer has it. */
+const struct mirror_topic_status *mirror_followed_topic(const struct mirror_round *round,
+                                                        const char *name);
+
+/* The steps that copy. `synced` is a memo of the topics that are up to date. */
+void mirror_sync_topics(struct mirror_round *round, struct buffer *synced);
+void mirror_sync_groups(struct mirror_round *round);
+void mirror_sync_acls(struct mirror_round *round);
+
+/* acl_sync.c: whether the source restricts access and this node does not. */
+bool mirror_opens_access(struct mirror_round *round);
+
+/* drain.c: reports the records that are not copied yet as pending. The hash changes when the source
+ * gets a record. False after a problem. */
+MUST_USE bool mirror_compare_ends(struct mirror_round *round, uint64_t *ends_hash);
 
 #endif

@@ -36,7 +36,12 @@ static void report(struct copier *copier)
                 .partition = copy->key.partition,
                 .end_offset = copy->end_offset,
                 .source_end_offset = is_failing && !copy->is_local_error ? -1 : copy->source_end,
-                .is_sealed = mirror_is_sealing(session->host->mirror->state)};
+                .is_sealed = mirror_is_sealing(session->host->mirror->state),
+                .staged_end_offset = copy->end_offset >= copy->staged_first ? copy->staged_end : 0};
+        }
+        if (copy->staging_error != KAFKA_NONE) {
+            mirror_problem(session, copy->key.topic, "Cannot copy the delayed records",
+                           failure_default_message(copy->staging_error));
         }
         if (!is_failing) {
             continue;
@@ -73,6 +78,9 @@ static void refresh(struct copier *copier)
     }
     copy_assignment_replace(&copier->assignment, arena, mirror);
     copier_probe(copier);
+    if (mirror->state == MIRROR_DRAINING && mirror->has_level7) {
+        copier_stage_delayed(copier);
+    }
     report(copier);
     if (mirror_is_copying(mirror->state)) {
         copier_look_up(copier);

@@ -11,6 +11,9 @@
 
 enum { COPIER_MAX_SOURCE_BROKERS = 1024 };
 
+#define COPIER_LAST_COPY \
+    "Save the records that only this cluster has; deleting the topic here copies it again."
+
 /* A broker of the source, which has at most one Fetch in flight. */
 struct source_broker {
     int32_t id;
@@ -54,6 +57,10 @@ void copier_probe(struct copier *copier);
 
 /* appends.c: stops the partition's topic. */
 void copier_stop_topic(struct copier *copier, struct copy *copy, const char *reason);
+
+/* delayed_copy.c: while draining, stages the delayed records that wait at the source. No append may
+ * be in flight. */
+void copier_stage_delayed(struct copier *copier);
 
 /* source_positions.c: looks up unknown leaders, and resolves offsets that were out of range. */
 void copier_look_up(struct copier *copier);

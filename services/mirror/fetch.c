@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "io/clock.h"
 #include "protocol/control.h"
+#include "protocol/legacy/message.h"
 #include "services/mirror/copier.h"
 
 enum { MAX_WAIT_MS = 250, LAST_FETCH_BY_NAME = 12, RECONNECT_MS = 500, MAX_THROTTLE_MS = 60000 };
@@ -133,14 +134,11 @@ static void reject_batches(struct copier *copier, struct copy *copy, enum batche
         copy_fail_at_source(copy, KAFKA_CORRUPT_MESSAGE);
         return;
     }
-    const char *reason = text_format(
-        &copier->scratch,
-        fault == BATCHES_DIVERGED
-            ? "The source has truncated partition %d: its records before offset %" PRId64
-              " differ from the copy. Delete the topic here to copy it again."
-            : "Partition %d has messages in a format from before Kafka 0.11 at offset %" PRId64
-              ". Resume the mirror once the source has deleted them.",
-        copy->key.partition, copy->tip.next_offset);
+    const char *reason =
+        text_format(&copier->scratch,
+                    "The source has truncated partition %d: its records before offset %" PRId64
+                    " differ from the copy. " COPIER_LAST_COPY,
+                    copy->key.partition, copy->tip.next_offset);
     copier_stop_topic(copier, copy, reason);
 }
 
@@ -162,8 +160,7 @@ static struct view close_final_gap(struct copier *copier, struct copy *copy, int
 }
 
 /* Markers are among the records that the source may have deleted before they were copied. */
-static void follow_log_start(struct copier *copier, struct copy *copy,
-                             const struct fetch_response_partition_data *data,
+static void follow_log_start(struct copy *copy, const struct fetch_response_partition_data *data,
                              struct mirror_append *append)
 {
     if (copy->source_start > copy->tip.next_offset && copy->source_start == data->high_watermark) {
@@ -175,13 +172,63 @@ static void follow_log_start(struct copier *copier, struct copy *copy,
     append->log_start = start < end ? start : end;
     append->aborts_transactions =
         copy->source_start > append->expected_end && end > append->expected_end;
-    if (append->aborts_transactions && append->expected_end > 0) {
-        log_warn("mirror",
-                 "The source of mirror %s deleted offsets %" PRId64 " to %" PRId64
-                 " of %s-%d before they were copied.",
-                 copier->session.name, append->expected_end, copy->source_start - 1,
-                 copy->key.topic, copy->key.partition);
+}
+
+/* The log start offset of a topic without an id may be that of its successor, and following it
+ * would delete the whole copy. Returns whether the copy may go on behind the gap. */
+static bool pass_gap(struct copier *copier, struct copy *copy, int64_t first_offset)
+{
+    struct mirror_session *session = &copier->session;
+    struct update_mirror_response response;
+    const struct update_mirror_request request = {.update = MIRROR_NOTE_GAP,
+                                                  .topic = copy->topic->name,
+                                                  .topic_id = copy->topic->topic_id,
+                                                  .stop_reason = VIEW_EMPTY,
+                                                  .gap_partition = copy->key.partition,
+                                                  .gap_first_offset = first_offset,
+                                                  .gap_end_offset = copy->source_start};
+    const struct mirror_record *mirror = session->host->mirror;
+    bool is_accepted = mirror->accepts_loss && mirror->state == MIRROR_RUNNING;
+    if (first_offset > copy->start_offset && uuid_is_zero(copy->topic->source_topic_id) &&
+        !is_accepted) {
+        copier_stop_topic(
+            copier, copy,
+            text_format(
+                &copier->scratch,
+                "Partition %d starts at offset %" PRId64 " at the source, beyond the copy. "
+                "Without a topic id, it may be another topic. `resume --accept-loss` deletes "
+                "the records here, and goes on from there.",
+                copy->key.partition, copy->source_start));
+        return false;
     }
+    if (copier->assignment.mirror->has_level7 &&
+        !mirror_update(session, request, &copier->scratch, &response)) {
+        copy_fail_locally(copy, KAFKA_NOT_CONTROLLER);
+        return false;
+    }
+    log_warn("mirror",
+             "The source of mirror %s deleted offsets %" PRId64 " to %" PRId64
+             " of %s-%d before they were copied.",
+             session->name, first_offset, copy->source_start - 1, copy->key.topic,
+             copy->key.partition);
+    return true;
+}
+
+static enum batches_fault take_records(struct copier *copier, struct copy *copy,
+                                       struct view records, struct view *taken)
+{
+    copy->tip.is_converted = is_message_set(records);
+    if (copy->tip.is_converted) {
+        struct buffer batches = {0};
+        enum batches_fault fault = batches_convert(records, &batches);
+        records = arena_copy(&copier->scratch, buffer_view(&batches));
+        buffer_free(&batches);
+        if (fault != BATCHES_VALID) {
+            return fault;
+        }
+    }
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): the records are in this thread's buffer
+    return batches_take((uint8_t *)(uintptr_t)records.data, records.length, &copy->tip, taken);
 }
 
 /* `is_exhausted`: the response has no records, and no limit is the reason. */
@@ -200,10 +247,7 @@ static void take_partition(struct copier *copier, struct copy *copy,
         copy_fail_at_source(copy, error);
         return;
     }
-    // NOLINTNEXTLINE(performance-no-int-to-ptr): the response is in this thread's buffer
-    uint8_t *records = (uint8_t *)(uintptr_t)data->records.bytes.data;
-    enum batches_fault fault =
-        batches_take(records, data->records.bytes.length, &copy->tip, &append.batches);
+    enum batches_fault fault = take_records(copier, copy, data->records.bytes, &append.batches);
     if (fault != BATCHES_VALID) {
         reject_batches(copier, copy, fault);
         return;
@@ -216,7 +260,12 @@ static void take_partition(struct copier *copier, struct copy *copy,
     if (must_verify(copy)) {
         return;
     }
-    follow_log_start(copier, copy, data, &append);
+    follow_log_start(copy, data, &append);
+    if (append.aborts_transactions && (append.expected_end > 0 || copy->was_fetched) &&
+        !pass_gap(copier, copy, append.expected_end)) {
+        return;
+    }
+    copy->was_fetched = true;
     int64_t end = copy->tip.next_offset;
     copy->source_end = data->high_watermark > end ? data->high_watermark : end;
     if (!copy->is_local_error || copy->source_end == copy->end_offset) {

@@ -11,7 +11,7 @@
 #include "io/clock.h"
 #include "services/mirror/memo.h"
 
-enum { BACKOFF_MS = 50, BACKOFF_MAX_MS = 500, MAX_PROBLEMS = 100 };
+enum { BACKOFF_MS = 50, BACKOFF_MAX_MS = 500 };
 
 #define CLIENT_ID "ottla-mirror"
 
@@ -28,6 +28,13 @@ static bool admit_response(void *context, int api, size_t bytes, struct last_fai
     (void)bytes;
     (void)failure;
     return true;
+}
+
+static void start_report(struct mirror_report *report)
+{
+    const struct losses none = {&report->arena};
+    *report = (struct mirror_report){.losses = none, .pending = none, .warnings = none};
+    array_arena_init(&report->arena);
 }
 
 void mirror_session_open(struct mirror_session *session, struct mirror_host *host,
@@ -56,7 +63,7 @@ void mirror_session_open(struct mirror_session *session, struct mirror_host *hos
                                                         .interrupt_fd = host->interrupt_fd,
                                                         .proxy = &session->proxy});
     array_arena_init(&session->settings);
-    array_arena_init(&session->report.arena);
+    start_report(&session->report);
 }
 
 void mirror_session_close(struct mirror_session *session)
@@ -100,7 +107,7 @@ const char *mirror_open_source(struct mirror_session *session)
 {
     const struct mirror_record *mirror = session->host->mirror;
     struct arena *arena = &session->settings;
-    assert(mirror_is_copying(mirror->state));
+    assert(mirror->state < MIRROR_PROMOTING);
     if (session->source != NULL) {
         return NULL;
     }
@@ -175,13 +182,18 @@ bool mirror_stop_topic(struct mirror_session *session,
     return is_stopped;
 }
 
-/* Kafka has topic ids from 2.8 on. */
-bool mirror_is_same_topic(const struct describe_mirrors_response_topic *local,
-                          const struct topic_info *source)
+enum identity mirror_topic_identity(const struct describe_mirrors_response_topic *local,
+                                    const struct topic_info *source)
 {
-    assert(source->error_code == KAFKA_NONE);
-    return uuid_is_zero(local->source_topic_id) || uuid_is_zero(source->id) ||
-           uuid_equal(local->source_topic_id, source->id);
+    return identity_of_uuid(local->source_topic_id, source->id);
+}
+
+struct view mirror_source_id(struct mirror_session *session, struct arena *arena)
+{
+    struct cluster_info cluster;
+    bool has_id = client_cluster(session->source, arena, &cluster) && cluster.id != NULL;
+    return has_id ? arena_format(arena, "%.*s", MIRROR_SOURCE_ID_MAX_BYTES, cluster.id)
+                  : VIEW_EMPTY;
 }
 
 bool mirror_problem(struct mirror_session *session, const char *topic, const char *action,
@@ -189,7 +201,7 @@ bool mirror_problem(struct mirror_session *session, const char *topic, const cha
 {
     struct mirror_report *report = &session->report;
     assert(action != NULL);
-    if (report->problems_count < MAX_PROBLEMS) {
+    if (report->problems_count < MIRROR_MAX_PROBLEMS) {
         *ADMIN_PUSH(&report->arena, report->problems) = (struct describe_mirrors_response_problem){
             topic != NULL ? arena_format(&report->arena, "%.249s", topic) : VIEW_NULL,
             arena_format(&report->arena, "%.500s%s%.1000s", action, cause != NULL ? ": " : "",
@@ -214,8 +226,13 @@ void mirror_publish(struct mirror_session *session)
                      VIEW_PRINT(problem->message));
         }
     }
+    EACH(warning, session->report.warnings) {
+        memo_add(&logged, memo_hash(0, *warning));
+        if (!memo_has(&session->logged, memo_hash(0, *warning))) {
+            log_warn("mirror", "Mirror %s: %.*s", session->name, VIEW_PRINT(*warning));
+        }
+    }
     memo_replace(&session->logged, &logged);
     session->host->publish(session->host, session->role, session->report);
-    session->report = (struct mirror_report){0};
-    array_arena_init(&session->report.arena);
+    start_report(&session->report);
 }

@@ -2,10 +2,11 @@
 #ifndef OTTLA_SERVICES_MIRROR_SESSION_H
 #define OTTLA_SERVICES_MIRROR_SESSION_H
 
+#include "base/identity.h"
 #include "broker/mirror/host.h"
 #include "client/admin/mirrors/mirrors.h"
 
-enum { MIRROR_CALL_MS = 5000 };
+enum { MIRROR_CALL_MS = 5000, MIRROR_MAX_PROBLEMS = 100 };
 
 #define MIRROR_DESCRIPTION describe_mirrors_response_mirror
 
@@ -19,6 +20,7 @@ struct mirror_session {
     struct arena settings;       /* of that client */
     struct mirror_report report; /* the next one */
     struct buffer logged;        /* a memo of the last report's problems */
+    enum { SOURCE_UNKNOWN, SOURCE_WITH_DELAYS, SOURCE_WITHOUT_DELAYS } source_kind;
 };
 
 /* Makes no connection yet. The session must not move. */
@@ -44,9 +46,13 @@ MUST_USE bool mirror_update(struct mirror_session *session, struct update_mirror
 bool mirror_stop_topic(struct mirror_session *session,
                        const struct describe_mirrors_response_topic *topic, const char *reason);
 
-/* Whether the source has the topic from which the local one was copied, and not a later one. */
-bool mirror_is_same_topic(const struct describe_mirrors_response_topic *local,
-                          const struct topic_info *source);
+/* Whether the source has the topic from which the local one was copied, and not a later one. Kafka
+ * has topic ids from 2.8 on. */
+enum identity mirror_topic_identity(const struct describe_mirrors_response_topic *local,
+                                    const struct topic_info *source);
+
+/* The cluster id in the source's last Metadata response; empty if it has none. */
+struct view mirror_source_id(struct mirror_session *session, struct arena *arena);
 
 /* Adds "action: cause" to the report. The topic and the cause may be null. Returns false. */
 bool mirror_problem(struct mirror_session *session, const char *topic, const char *action,

@@ -33,7 +33,8 @@ static void set_leader(struct copier *copier, struct copy *copy, const struct to
         topic != NULL ? client_find_partition(topic, copy->key.partition) : NULL;
     if (topic != NULL && topic->error_code != KAFKA_NONE) {
         copy_fail_at_source(copy, topic->error_code);
-    } else if (partition == NULL || !mirror_is_same_topic(copy->topic, topic)) {
+    } else if (partition == NULL ||
+               mirror_topic_identity(copy->topic, topic) == IDENTITY_DIFFERENT) {
         copy_fail_at_source(copy, KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
     } else if (partition->leader < 0 || !add_broker(copier, partition->leader)) {
         copy_fail_at_source(copy, KAFKA_LEADER_NOT_AVAILABLE);
@@ -51,6 +52,12 @@ static bool fetch_metadata(struct copier *copier, struct strings names, struct t
         !client_fetch_topics_once(source, &names, client_retry_start(source).deadline,
                                   &copier->scratch, topics)) {
         error = client_failure(source).message;
+    }
+    struct view pinned = copier->assignment.mirror->source_id;
+    if (error == NULL && pinned.length > 0 &&
+        identity_of_text(pinned, mirror_source_id(&copier->session, &copier->scratch)) !=
+            IDENTITY_SAME) {
+        error = "It is another cluster.";
     }
     return error == NULL ||
            failure_set(&copier->connection_failure, KAFKA_NETWORK_EXCEPTION, "%s", error);
@@ -94,8 +101,7 @@ static void resolve_range(struct copier *copier, struct copy *copy, int64_t star
         copier_stop_topic(copier, copy,
                           text_format(&copier->scratch,
                                       "The source has truncated partition %d to offset %" PRId64
-                                      "; the copy ends at %" PRId64
-                                      ". Delete the topic here to copy it again.",
+                                      "; the copy ends at %" PRId64 ". " COPIER_LAST_COPY,
                                       copy->key.partition, end, copy->tip.next_offset));
     }
     copy->source_start = start;

@@ -96,7 +96,7 @@ def test_a_gap_at_the_end_of_a_compacted_log_is_kept():
 
 
 @cases.tag("slow")
-def test_corrupt_and_old_batches_are_not_copied():
+def test_corrupt_batches_are_not_copied():
     good = batch([b"value"])
     with ScriptedSource() as source, Broker() as target:
         source.append(good)
@@ -104,13 +104,9 @@ def test_corrupt_and_old_batches_are_not_copied():
         mirror = Mirror(target).create(source)
         mirror.wait_problem(TOPIC, "Cannot fetch partition 0")
         assert mirror.status()["lag"] is None
-        source.batches[1] = (2, source.batches[1][1][:16] + b"\1" + good[17:])
-        mirror.wait_problem(TOPIC, "before Kafka 0.11 at offset 1")
         assert read_log(target, TOPIC)[1] == 1
-        source.start = 2
-        source.append(good)
-        mirror.run("resume")
-        mirror.wait_end(TOPIC, 0, 3)
+        source.batches[1] = (2, source.batches[1][1][:8] + good[8:])
+        mirror.wait_end(TOPIC, 0, 2)
 
 
 OPTIONS = None

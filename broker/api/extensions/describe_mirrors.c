@@ -20,7 +20,13 @@ describe_topic(struct request *request, const struct topic_image *topic,
         .stop_reason = record->stop_reason,
         .partition_count = topic->partition_count,
         .is_compacted = topic_image_settings(topic)->compacts,
-        .led = request_take(request, (size_t)topic->partition_count, sizeof *out.led)};
+        .led = request_take(request, (size_t)topic->partition_count, sizeof *out.led),
+        .gaps = request_take(request, (size_t)record->gaps_count, sizeof *out.gaps)};
+    for (int32_t i = 0; i < record->gaps_count; i++) {
+        const struct mirror_topic_record_gap *gap = &record->gaps[i];
+        out.gaps[out.gaps_count++] = (struct describe_mirrors_response_gap){
+            gap->partition, gap->first_offset, gap->end_offset, gap->missed};
+    }
     for (int32_t p = 0; p < topic->partition_count; p++) {
         uint64_t group_id = topic_image_group(topic, p)->id;
         if (directory_get(broker->directory, group_id).leader == broker->node_id) {
@@ -51,6 +57,7 @@ static struct describe_mirrors_response_mirror describe(struct request *request,
     const struct mirror_report *copier = sample.reports[MIRROR_COPIER];
     const struct mirror_report *coordinator = sample.reports[MIRROR_COORDINATOR];
     assert(coordinator->progress_count == 0);
+    bool is_over = mirror->state >= MIRROR_PROMOTING;
     size_t problems = (size_t)copier->problems_count + (size_t)coordinator->problems_count;
     struct describe_mirrors_response_mirror out = {
         .name = mirror->name,
@@ -62,6 +69,17 @@ static struct describe_mirrors_response_mirror describe(struct request *request,
         .throttle = mirror->throttle,
         .sync_interval_ms = mirror->sync_interval_ms,
         .synced_ms = coordinator->synced_ms,
+        .source_id = mirror->source_id,
+        .can_check = true,
+        .has_level7 = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_CUTOVER,
+        .check_id = coordinator->check_id,
+        .is_incomplete = coordinator->is_incomplete,
+        .losses = is_over ? mirror->losses : coordinator->losses.items,
+        .losses_count = is_over ? mirror->losses_count : coordinator->losses.count,
+        .pending = coordinator->pending.items,
+        .pending_count = coordinator->pending.count,
+        .warnings = coordinator->warnings.items,
+        .warnings_count = coordinator->warnings.count,
         .progress = copier->progress,
         .progress_count = copier->progress_count,
         .problems = request_take(request, problems, sizeof *out.problems)};
@@ -84,6 +102,9 @@ void describe_mirrors_handle(struct request *request)
         .is_coordinator = mirrors_is_coordinator(broker, cluster),
         .mirrors = request_take(request, count, sizeof *response.mirrors)};
     mirrors_lock(broker->mirrors);
+    if (message->check_id != 0) {
+        mirrors_ask_check(broker->mirrors, message->name, message->check_id);
+    }
     for (size_t i = 0; i < count; i++) {
         const struct mirror_record *mirror = record_table_at(cluster->mirrors.mirrors, i);
         if (message->name.data == NULL || view_equal(message->name, mirror->name)) {

@@ -9,6 +9,7 @@ struct request;
 /* Each takes over a request of its API. */
 void describe_load_handle(struct request *request);
 void list_delayed_handle(struct request *request);
+void read_delayed_handle(struct request *request);
 void describe_rebalance_handle(struct request *request);
 void describe_placement_handle(struct request *request);
 void balance_handle(struct request *request);

@@ -14,11 +14,13 @@
 struct waiting {
     struct uuid topic_id;
     int64_t records;
+    int32_t partition;
 };
 
 struct delayed_part {
     struct part part;
     struct buffer found; /* struct waiting; the request's arena is for its home shard only */
+    bool is_loading;
 };
 
 static void sample(struct shard *shard, struct part *base)
@@ -28,8 +30,10 @@ static void sample(struct shard *shard, struct part *base)
     for (struct list_link *at = list_first(leaders); at != NULL; at = list_next(leaders, at)) {
         const struct delay_store *store = container_of(at, struct delay_store, leader.active);
         const struct waiting waiting = {store->logs[LOG_RECORDS]->group->topic->id,
-                                        delay_leader_waiting(store)};
+                                        delay_leader_waiting(store),
+                                        store->logs[LOG_RECORDS]->number};
         assert(store->leader.is_active);
+        part->is_loading |= !store->leader.is_loaded && !delay_leader_is_held(store);
         if (waiting.records > 0) {
             buffer_append(&part->found, &waiting, sizeof waiting);
         }
@@ -48,7 +52,7 @@ static void add_topics(struct request *request, const struct buffer *found,
         if (topic != NULL &&
             request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC, topic->name)) {
             response->topics[response->topics_count++] =
-                (struct list_delayed_response_topic){topic->name, all[i].records};
+                (struct list_delayed_response_topic){topic->name, all[i].records, all[i].partition};
         }
     }
 }
@@ -65,6 +69,7 @@ static void respond(struct request *request)
     response.topics = request_take(request, total + 1, sizeof *response.topics);
     for (int i = 0; i < count; i++) {
         add_topics(request, &parts[i].found, &response);
+        response.is_loading |= parts[i].is_loading;
         buffer_free(&parts[i].found);
     }
     request_answer(request, request->home, &response);

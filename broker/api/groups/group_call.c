@@ -60,6 +60,7 @@ struct coordinator_context group_call_context(struct request *request)
         .version = request->api_version,
         .client_id = named ? request->client_id : VIEW_EMPTY,
         .client_host = client_host(request),
+        .is_service = request->connection != NULL && request->connection->is_service,
     };
 }
 

@@ -39,6 +39,7 @@ struct coordinator_context {
     struct view client_host; /* as Kafka stores it: "/127.0.0.1" */
     void *token;             /* opaque, returned with the response */
     struct arena *arena;     /* lives until the response is given */
+    bool is_service;         /* the request is from a node's own service, such as a mirror */
 };
 
 #endif

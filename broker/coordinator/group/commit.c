@@ -246,6 +246,25 @@ static enum kafka_error check_modern(const struct committing *committing,
     return error;
 }
 
+/* A mirror may commit for a group that has members, unless they subscribe to one of the topics. */
+static enum kafka_error admit_mirror(const struct committing *committing, enum kafka_error error,
+                                     const struct consumer_group *group,
+                                     const struct modern_group *modern)
+{
+    if (error != KAFKA_UNKNOWN_MEMBER_ID || !committing->request->context->is_service) {
+        return error;
+    }
+    for (size_t i = 0; i < committing->topic_count; i++) {
+        const struct found_topic *found = &committing->found[i];
+        if (found->error == KAFKA_NONE &&
+            (modern != NULL ? modern_is_subscribed(modern, found->topic.name)
+                            : consumer_group_is_subscribed(group, found->topic.name))) {
+            return error;
+        }
+    }
+    return KAFKA_NONE;
+}
+
 /* The group, made when a client that is in none commits to it for the first time. */
 static enum kafka_error find_group(const struct committing *committing,
                                    struct consumer_group **group)
@@ -256,14 +275,15 @@ static enum kafka_error find_group(const struct committing *committing,
     *group = coordinator_group(coordinator, committing->group_id);
     const struct modern_group *modern = modern_find(coordinator->modern, committing->group_id);
     if (modern != NULL) {
-        enum kafka_error error = check_modern(committing, modern);
+        enum kafka_error error =
+            admit_mirror(committing, check_modern(committing, modern), NULL, modern);
         if (error == KAFKA_NONE && *group == NULL) {
             *group = coordinator_group_make(coordinator, committing->group_id);
         }
         return error;
     }
     if (*group != NULL) {
-        return check_member(committing, *group);
+        return admit_mirror(committing, check_member(committing, *group), *group, NULL);
     }
     if (committing->generation >= 0) {
         return committing->request->context->version >= first_not_found ? KAFKA_GROUP_ID_NOT_FOUND

@@ -65,6 +65,21 @@ static void render_stopped(struct scope *scope)
     metric_sample(scope->out, buffer_view(&scope->labels), count);
 }
 
+static void render_missed(struct scope *scope)
+{
+    int64_t count = 0;
+    for (size_t i = 0; i < record_table_count(scope->image->topics); i++) {
+        const struct mirror_topic_record *topic = record_table_at(scope->image->topics, i);
+        for (int32_t k = 0; k < topic->gaps_count && view_equal(topic->mirror, scope->mirror->name);
+             k++) {
+            if (__builtin_add_overflow(count, topic->gaps[k].missed, &count)) {
+                count = INT64_MAX;
+            }
+        }
+    }
+    metric_sample(scope->out, buffer_view(&scope->labels), count);
+}
+
 static const struct {
     const char *name;
     enum metric_type type;
@@ -80,6 +95,8 @@ static const struct {
      "Problems that this broker reports in the mirror's status."},
     {"ottla_mirror_stopped_topics", METRIC_GAUGE, render_stopped,
      "Topics that the mirror has stopped copying."},
+    {"ottla_mirror_missed_offsets", METRIC_GAUGE, render_missed,
+     "Offsets that the source deleted before they were copied, until that loss is accepted."},
 };
 
 void render_mirrors(struct exposition *out, const struct snapshot *snapshot)

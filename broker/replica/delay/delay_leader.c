@@ -21,6 +21,7 @@ enum {
     STEP_MAX_BYTES = 2 * 1024 * 1024,
     STEP_INTERVAL_MS = 10, /* without a backlog */
     WAIT_MAX_MS = 1000,    /* the wall clock may jump, and retention expires batches */
+    HELD_POLL_MS = 100,
     TURN_STEPS_MAX = 64,
     PENDING_MAX_BYTES = 4 * 1024 * 1024,
     /* Runs are read in small chunks. Each load ends a step, and the next reads all runs again. */
@@ -37,12 +38,23 @@ static struct delay_queue *queue_of(const struct delay_store *store)
     return &group_of(store)->shard->replicas->delay_queue;
 }
 
+bool delay_leader_is_held(const struct delay_store *store)
+{
+    const struct group *group = group_of(store);
+    return group->is_restoring ||
+           mirror_image_topic(&group->shard->replicas->cluster->mirrors, group->topic->id) != NULL;
+}
+
 static void enqueue(struct delay_store *store)
 {
     struct delay_leader *leader = &store->leader;
     assert(leader->is_active && leader->pending_bytes == 0 && !leader->is_reading);
     shard_timer_stop(&leader->timer);
     if (group_of(store)->is_restoring) {
+        return;
+    }
+    if (delay_leader_is_held(store)) {
+        shard_timer_set(group_of(store)->shard, &leader->timer, HELD_POLL_MS);
         return;
     }
     if (!list_contains(&leader->link)) {

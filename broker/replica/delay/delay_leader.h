@@ -51,6 +51,9 @@ void delay_leader_stop(struct delay_store *store);
 /* The intake log may have new records. Does nothing on a follower. */
 void delay_leader_wake(struct delay_store *store);
 
+/* Whether the topic is mirrored or being restored, so that nothing may be delivered. */
+bool delay_leader_is_held(const struct delay_store *store);
+
 /* The number of waiting records; 0 on a follower. Unsorted batches count with all their offsets. */
 int64_t delay_leader_waiting(const struct delay_store *store);
 

@@ -99,6 +99,9 @@ bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
     if (has_dirs && cluster.nodes.count > 1 && admin_describe_quorum(client, arena, &quorum)) {
         facts->voter_count = quorum.voters.count;
     }
+    if (has_setup && !admin_list_mirrors(client, arena, NULL, &facts->mirrors)) {
+        facts->mirror_failure = last_failure(client, arena);
+    }
     settings->api_timeout_ms = saved.api_timeout_ms; /* the store may be far away */
     if (has_setup) {
         ask_for_backups(client, arena, facts);

@@ -3,6 +3,7 @@
 #define OTTLA_CLIENT_ADMIN_DOCTOR_FACTS_H
 
 #include "client/admin/log_dirs.h"
+#include "client/admin/mirrors/mirrors.h"
 #include "messages/extensions.h"
 
 struct broker_facts {
@@ -20,7 +21,9 @@ struct cluster_facts {
         int32_t count;
     } brokers; /* sorted by id */
     struct topic_infos topics;
-    int32_t voter_count; /* 0: unknown */
+    struct mirror_statuses mirrors;
+    const char *mirror_failure; /* null, or why they are unknown */
+    int32_t voter_count;        /* 0: unknown */
     enum { BACKUPS_UNKNOWN, BACKUPS_NO_STORE, BACKUPS_FAILED, BACKUPS_LISTED } backups;
     const char *backup_failure;
     int64_t last_backup_ms; /* of this cluster; 0: none */

@@ -387,6 +387,45 @@ static void check_racks(struct exam *exam)
     }
 }
 
+/* Mirrors ------------------------------------------------------------------------------------- */
+
+static void check_mirror(struct exam *exam, const struct mirror_status *mirror)
+{
+    struct arena *arena = exam->arena;
+    if (mirror->definition->state == MIRROR_PAUSED) {
+        report(exam, SEVERITY_WARNING, "mirror",
+               text_format(arena, "Mirror %s is paused, so its copy falls behind.", mirror->name),
+               "To copy again, run: ottla mirror resume NAME");
+    }
+    if (mirror->problems.count > 0) {
+        const struct describe_mirrors_response_problem *first = mirror->problems.items;
+        report(exam, mirror->problems.count > mirror->gap_count ? SEVERITY_ERROR : SEVERITY_WARNING,
+               "mirror",
+               text_format(arena, "Mirror %s does not copy everything. %s%s%s", mirror->name,
+                           text_of(arena, first->topic), first->topic.length > 0 ? ": " : "",
+                           text_of(arena, first->message)),
+               "For all its problems, run: ottla mirror status NAME");
+    }
+    EACH_FIELD(warning, mirror->findings->warnings) {
+        report(exam, SEVERITY_WARNING, "mirror",
+               text_format(arena, "Mirror %s: %.*s", mirror->name, VIEW_PRINT(*warning)),
+               "See docs/mirror.md.");
+    }
+}
+
+static void check_mirrors(struct exam *exam)
+{
+    if (exam->facts->mirror_failure != NULL) {
+        report(exam, SEVERITY_SKIPPED, "mirror",
+               text_format(exam->arena, "The mirrors cannot be listed: %s",
+                           exam->facts->mirror_failure),
+               "Run: ottla mirror list");
+    }
+    EACH(mirror, exam->facts->mirrors) {
+        check_mirror(exam, mirror);
+    }
+}
+
 /* Backups ------------------------------------------------------------------------------------- */
 
 static void check_backups(struct exam *exam)
@@ -433,6 +472,7 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
     }
     exam.broker = NULL;
     check_replication(&exam);
+    check_mirrors(&exam);
     if (facts->brokers.count > 1) {
         check_racks(&exam);
     }

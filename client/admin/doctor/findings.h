@@ -5,9 +5,9 @@
 #include "client/admin/doctor/facts.h"
 #include "client/util/json.h"
 
-#define DOCTOR_CHECKS                                                                             \
-    "address, backup, broker, certificate, disk, diverged, listener, partitions, quorum, racks, " \
-    "replicas, sync"
+#define DOCTOR_CHECKS                                                                      \
+    "address, backup, broker, certificate, disk, diverged, listener, mirror, partitions, " \
+    "quorum, racks, replicas, sync"
 
 enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_SKIPPED, SEVERITY_COUNT };
 

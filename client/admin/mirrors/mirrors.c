@@ -2,13 +2,15 @@
 #include "client/admin/mirrors/mirrors.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "client/admin/extensions.h"
 #include "client/util/pattern.h"
 #include "io/clock.h"
+#include "io/random.h"
 
-enum { MAX_SETTINGS = 1000, MAX_PARTITIONS = 1 << 24 };
+enum { MAX_SETTINGS = 1000, MAX_PARTITIONS = 1 << 24, CHECK_POLL_MS = 100 };
 
 struct view mirror_settings_encode(struct arena *arena, struct props props)
 {
@@ -62,6 +64,15 @@ bool admin_alter_mirror(struct client *client, struct arena *arena,
     if (error != NULL) {
         return client_check(client, FAILURE_ARGUMENT, view_text(error));
     }
+    if (request->accepts_loss || request->source_id.data != NULL) {
+        /* An older controller would ignore these fields. */
+        const struct mirror_status *mirror =
+            admin_describe_mirror(client, arena, text_of(arena, request->name));
+        if (mirror == NULL || !mirror->definition->has_level7) {
+            return mirror != NULL && client_check(client, KAFKA_UNSUPPORTED_VERSION,
+                                                  VIEW_LITERAL(MIRROR_NEEDS_LEVEL_7));
+        }
+    }
     return client_request(client, TO_CONTROLLER, API_ALTER_MIRROR, request, arena, &response) &&
            client_check(client, response.error_code, response.error_message);
 }
@@ -69,7 +80,7 @@ bool admin_alter_mirror(struct client *client, struct arena *arena,
 static struct mirror_status status_of(struct arena *arena,
                                       const struct describe_mirrors_response_mirror *mirror)
 {
-    struct mirror_status status = {text_of(arena, mirror->name), mirror};
+    struct mirror_status status = {text_of(arena, mirror->name), mirror, .findings = mirror};
     EACH_FIELD(topic, mirror->topics) {
         if (topic->partition_count < 0 || topic->partition_count > MAX_PARTITIONS) {
             continue;
@@ -85,6 +96,17 @@ static struct mirror_status status_of(struct arena *arena,
             *ARRAY_PUSH(arena, status.problems) =
                 (struct describe_mirrors_response_problem){topic->name, topic->stop_reason};
         }
+        EACH_FIELD(gap, topic->gaps) {
+            status.gap_count++;
+            *ARRAY_PUSH(arena, status.problems) = (struct describe_mirrors_response_problem){
+                topic->name,
+                arena_format(arena,
+                             "The source deleted %" PRId64
+                             " offsets of partition %d before they were "
+                             "copied, from %" PRId64 " and below %" PRId64
+                             ". `resume --accept-loss` clears this.",
+                             gap->missed, gap->partition, gap->first_offset, gap->end_offset)};
+        }
     }
     ARRAY_SORT(status.topics, array_compare_names);
     return status;
@@ -95,16 +117,19 @@ static void add_report(struct arena *arena, struct mirror_status *status,
                        const struct describe_mirrors_response_mirror *report)
 {
     assert(uuid_equal(report->revision, status->definition->revision));
-    status->synced_ms =
-        report->synced_ms > status->synced_ms ? report->synced_ms : status->synced_ms;
+    if (report->synced_ms > status->synced_ms) {
+        status->synced_ms = report->synced_ms;
+        status->findings = report;
+    }
     EACH_FIELD(progress, report->progress) {
         const struct mirror_topic_status *topic =
             ARRAY_FIND(status->topics, text_of(arena, progress->topic));
         if (topic != NULL && uuid_equal(topic->definition->topic_id, progress->topic_id) &&
             progress->partition >= 0 && progress->partition < topic->definition->partition_count &&
             progress->end_offset > topic->partitions[progress->partition].end_offset) {
-            topic->partitions[progress->partition] = (struct mirror_partition_status){
-                progress->end_offset, progress->source_end_offset, progress->is_sealed};
+            topic->partitions[progress->partition] =
+                (struct mirror_partition_status){progress->end_offset, progress->source_end_offset,
+                                                 progress->is_sealed, progress->staged_end_offset};
         }
     }
     EACH_FIELD(problem, report->problems) {
@@ -133,10 +158,9 @@ static void add_broker(struct arena *arena, const struct describe_mirrors_respon
     }
 }
 
-bool admin_list_mirrors(struct client *client, struct arena *arena, const char *name,
-                        struct mirror_statuses *mirrors)
+static bool list_mirrors(struct client *client, struct arena *arena,
+                         struct describe_mirrors_request request, struct mirror_statuses *mirrors)
 {
-    const struct describe_mirrors_request request = {view_text(name)};
     struct describe_mirrors_response response;
     struct cluster_info cluster;
     *mirrors = (struct mirror_statuses){.is_settled = true};
@@ -162,13 +186,100 @@ bool admin_list_mirrors(struct client *client, struct arena *arena, const char *
     return true;
 }
 
-const struct mirror_status *admin_describe_mirror(struct client *client, struct arena *arena,
-                                                  const char *name)
+bool admin_list_mirrors(struct client *client, struct arena *arena, const char *name,
+                        struct mirror_statuses *mirrors)
+{
+    return list_mirrors(client, arena, (struct describe_mirrors_request){view_text(name)}, mirrors);
+}
+
+static struct mirror_status *describe(struct client *client, struct arena *arena, const char *name,
+                                      int64_t check_id)
 {
     assert(name != NULL);
+    const struct describe_mirrors_request request = {view_text(name), check_id};
     struct mirror_statuses mirrors;
-    if (admin_list_mirrors(client, arena, name, &mirrors) && mirrors.count == 0) {
+    if (list_mirrors(client, arena, request, &mirrors) && mirrors.count == 0) {
         client_check(client, KAFKA_RESOURCE_NOT_FOUND, VIEW_LITERAL("The mirror does not exist."));
     }
     return mirrors.items;
+}
+
+const struct mirror_status *admin_describe_mirror(struct client *client, struct arena *arena,
+                                                  const char *name)
+{
+    return describe(client, arena, name, 0);
+}
+
+/* A coordinator of release 0.3.0 makes no check. */
+static bool is_checked(const struct mirror_status *mirror, int64_t check_id)
+{
+    return mirror == NULL || mirror->findings->check_id == check_id ||
+           mirror->definition->state >= MIRROR_PROMOTING || !mirror->findings->can_check;
+}
+
+const struct mirror_status *admin_check_mirror(struct client *client, struct arena *arena,
+                                               const char *name, uint64_t wait_ms)
+{
+    int64_t check_id = (int64_t)random_below(INT64_MAX) + 1;
+    uint64_t deadline_ms = clock_monotonic_ms() + wait_ms;
+    for (bool is_ready = false; !is_ready && clock_monotonic_ms() < deadline_ms;) {
+        struct arena scratch;
+        array_arena_init(&scratch);
+        const struct mirror_status *polled = describe(client, &scratch, name, check_id);
+        bool has_failed = polled == NULL;
+        is_ready = is_checked(polled, check_id);
+        arena_free(&scratch);
+        if (has_failed) {
+            return NULL;
+        }
+        poll(NULL, 0, is_ready ? 0 : CHECK_POLL_MS);
+    }
+    struct mirror_status *mirror = describe(client, arena, name, 0);
+    if (!is_checked(mirror, check_id)) {
+        struct describe_mirrors_response_mirror *late = array_new(arena, 1, sizeof *late);
+        late->is_incomplete = true;
+        late->check_id = check_id;
+        *ADMIN_PUSH(arena, late->pending) = VIEW_LITERAL(MIRROR_NOT_COMPARED);
+        *ARRAY_PUSH(arena, mirror->problems) = (struct describe_mirrors_response_problem){
+            VIEW_NULL, VIEW_LITERAL("The check has timed out.")};
+        mirror->findings = late;
+    }
+    return mirror;
+}
+
+static void add_lags(struct losses *losses, const struct mirror_status *mirror)
+{
+    EACH(topic, mirror->topics) {
+        EACH_OF(copy, topic->partitions, topic->definition->partition_count) {
+            int number = (int)(copy - topic->partitions);
+            if (copy->end_offset < 0) {
+                losses_add(losses, "%s-%d: the lag is unknown.", topic->name, number);
+            } else if (copy->source_end_offset < 0) {
+                losses_add(losses, "%s-%d: any offsets from %" PRId64 " on are not copied.",
+                           topic->name, number, copy->end_offset);
+            } else if (copy->source_end_offset > copy->end_offset) {
+                losses_add(losses, "%s-%d: offsets %" PRId64 " to %" PRId64 " are not copied.",
+                           topic->name, number, copy->end_offset, copy->source_end_offset - 1);
+            }
+        }
+    }
+}
+
+struct losses mirror_left_behind(struct arena *arena, const struct mirror_status *mirror)
+{
+    struct losses losses = {arena};
+    if (mirror->definition->state >= MIRROR_PROMOTING || mirror->topics.count == 0) {
+        return losses;
+    }
+    EACH_FIELD(loss, mirror->findings->losses) {
+        losses_add(&losses, "%.*s", VIEW_PRINT(*loss));
+    }
+    if (mirror->findings->check_id == 0) {
+        add_lags(&losses, mirror);
+        return losses;
+    }
+    EACH_FIELD(item, mirror->findings->pending) {
+        losses_add(&losses, "%.*s", VIEW_PRINT(*item));
+    }
+    return losses;
 }

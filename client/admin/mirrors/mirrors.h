@@ -2,15 +2,20 @@
 #ifndef OTTLA_CLIENT_ADMIN_MIRRORS_MIRRORS_H
 #define OTTLA_CLIENT_ADMIN_MIRRORS_MIRRORS_H
 
+#include "base/losses.h"
 #include "client/admin/partitions.h"
 #include "client/util/json.h"
 #include "messages/mirrors.h"
 #include "protocol/mirror.h"
 
+#define MIRROR_NOT_COMPARED \
+    "The mirror cannot be compared with its source, which may have more data."
+
 struct mirror_partition_status {
     int64_t end_offset; /* both are -1 while unknown */
     int64_t source_end_offset;
     bool is_sealed;
+    int64_t staged_end; /* the copy reaches this offset with its staged delayed records; 0: none */
 };
 
 struct mirror_topic_status {
@@ -30,7 +35,10 @@ struct mirror_status {
     struct {
         struct describe_mirrors_response_problem *items;
         int32_t count;
-    } problems; /* with the stopped topics */
+    } problems;        /* with the stopped topics and the gaps */
+    int32_t gap_count; /* of these; a gap does not hold up the mirror */
+    /* The coordinator's report, with losses, pending items and warnings; else the definition. */
+    const struct describe_mirrors_response_mirror *findings;
 };
 
 struct mirror_statuses {
@@ -50,6 +58,15 @@ MUST_USE bool admin_list_mirrors(struct client *client, struct arena *arena, con
 /* One mirror; null after a failure, which is KAFKA_RESOURCE_NOT_FOUND if there is none. */
 const struct mirror_status *admin_describe_mirror(struct client *client, struct arena *arena,
                                                   const char *name);
+
+/* The same after the coordinator has compared the mirror with its source. If it has not within the
+ * time, that is a pending item. */
+const struct mirror_status *admin_check_mirror(struct client *client, struct arena *arena,
+                                               const char *name, uint64_t wait_ms);
+
+/* What a forced promotion or a deletion would leave behind: by a check if the status has one, else
+ * by the lag. */
+struct losses mirror_left_behind(struct arena *arena, const struct mirror_status *mirror);
 
 /* Converts between client properties and the `settings` of a mirror. */
 struct view mirror_settings_encode(struct arena *arena, struct props props);

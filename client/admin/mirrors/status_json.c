@@ -60,6 +60,19 @@ static json_t *partitions_json(const struct mirror_status *mirror)
     return rows;
 }
 
+/* An empty list is left out. */
+static void add_list(json_t *status, const char *key, const char *column, const struct view *items,
+                     int32_t count)
+{
+    if (count > 0) {
+        json_t *rows = json_array();
+        EACH_OF(item, items, count) {
+            json_array_append_new(rows, json_pack("{so}", column, json_of_text(*item)));
+        }
+        json_object_set_new(status, key, rows);
+    }
+}
+
 json_t *mirror_status_json(const struct mirror_status *mirror, bool has_partitions)
 {
     const struct describe_mirrors_response_mirror *definition = mirror->definition;
@@ -85,6 +98,13 @@ json_t *mirror_status_json(const struct mirror_status *mirror, bool has_partitio
         definition->sync_interval_ms, "lag", json_of_number(mirror_lag(mirror)), "topics", topics,
         "problems", problems);
     assert(status != NULL);
+    const struct describe_mirrors_response_mirror *found = mirror->findings;
+    json_object_set_new(status, "source_id", json_of_text(definition->source_id));
+    add_list(status, "losses", "loss", found->losses, found->losses_count);
+    add_list(status, "warnings", "warning", found->warnings, found->warnings_count);
+    if (found->check_id != 0 || definition->state == MIRROR_DRAINING) {
+        add_list(status, "pending", "pending", found->pending, found->pending_count);
+    }
     if (has_partitions) {
         json_object_set_new(status, "partitions", partitions_json(mirror));
     }

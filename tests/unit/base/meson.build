@@ -1,4 +1,5 @@
-foreach name : ['arena', 'block', 'buffer', 'histogram', 'memory_cache', 'utf8', 'uuid', 'view']
+foreach name : ['arena', 'block', 'buffer', 'histogram', 'losses',
+  'memory_cache', 'utf8', 'uuid', 'view']
   test(name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [base_dep, check]), suite: ['unit', 'base'], protocol: 'tap')
 endforeach

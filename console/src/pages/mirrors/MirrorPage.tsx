@@ -13,6 +13,7 @@ import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { DeleteDialog, PromoteDialog } from "./dialogs";
+import { Findings } from "./Findings";
 import { StateBadge } from "./StateBadge";
 import type { Mirror, MirrorTopic } from "./types";
 
@@ -56,7 +57,7 @@ function Actions({ mirror, onDone }: { mirror: Mirror; onDone: () => void }) {
       <DialogButton
         needs={ALTER_CLUSTER}
         icon="trash"
-        dialog={(onClose) => <DeleteDialog name={name} onClose={onClose} />}
+        dialog={(onClose) => <DeleteDialog name={name} isActive={isActive} onClose={onClose} />}
       >
         Delete
       </DialogButton>
@@ -94,6 +95,7 @@ function Details({ mirror }: { mirror: Mirror }) {
         <Facts
           items={[
             ["Bootstrap servers", mirror.source],
+            ["Cluster id", mirror.source_id ?? "Unknown"],
             ["Topic pattern", mirror.pattern],
             ["ACLs", mirror.acls ? "Copied" : "Not copied"],
           ]}
@@ -123,6 +125,7 @@ export function MirrorPage({ name }: { name: string }) {
         badges={mirror && <StateBadge state={mirror.state} />}
         actions={mirror && <Actions mirror={mirror} onDone={load.reload} />}
       />
+      {mirror && <Findings mirror={mirror} />}
       <Loaded load={load} what="this mirror" needs="Describe on the cluster" framed>
         {(loaded) => <Details mirror={loaded} />}
       </Loaded>

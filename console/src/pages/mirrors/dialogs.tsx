@@ -4,8 +4,11 @@ import { ConfirmDialog, FormDialog } from "../../components/Dialog";
 import { Checkbox, TextField } from "../../components/Fields";
 import { type Pair, PairsField } from "../../components/PairsField";
 import { toast } from "../../components/Toasts";
+import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href, navigate } from "../../lib/router";
+import { Findings } from "./Findings";
+import type { Mirror } from "./types";
 
 const COMMON_SETTINGS = [
   "security.protocol",
@@ -81,9 +84,35 @@ interface DialogProps {
   onClose: () => void;
 }
 
+interface LossProps {
+  name: string;
+  value: boolean;
+  onChange: (value: boolean) => void;
+}
+
+function LossCheck({ name, value, onChange }: LossProps) {
+  const { data, error } = useApi<Mirror>(path`/mirrors/${name}` + "?check=true");
+  return (
+    <>
+      <Checkbox
+        label="Accept the loss"
+        hint="Goes ahead without the items that cannot be copied."
+        value={value}
+        onChange={onChange}
+      />
+      {data ? (
+        <Findings mirror={data} />
+      ) : (
+        <p class="muted">{error?.message ?? "Comparing the mirror with its source…"}</p>
+      )}
+    </>
+  );
+}
+
 export function PromoteDialog({ name, onClose }: DialogProps) {
   const [force, setForce] = useState(false);
-  const promote = () => api.post(path`/mirrors/${name}/promote`, { force });
+  const [accepts, setAccepts] = useState(false);
+  const promote = () => api.post(path`/mirrors/${name}/promote`, { force, accept_loss: accepts });
   return (
     <ConfirmDialog
       title="Promote mirror"
@@ -101,13 +130,15 @@ export function PromoteDialog({ name, onClose }: DialogProps) {
         value={force}
         onChange={setForce}
       />
+      <LossCheck name={name} value={accepts} onChange={setAccepts} />
     </ConfirmDialog>
   );
 }
 
-export function DeleteDialog({ name, onClose }: DialogProps) {
+export function DeleteDialog({ name, isActive, onClose }: DialogProps & { isActive: boolean }) {
+  const [accepts, setAccepts] = useState(false);
   const remove = async () => {
-    await api.delete(path`/mirrors/${name}`);
+    await api.delete(path`/mirrors/${name}` + (accepts ? "?accept_loss=true" : ""));
     navigate(href("/mirrors"));
   };
   return (
@@ -119,6 +150,7 @@ export function DeleteDialog({ name, onClose }: DialogProps) {
       onClose={onClose}
     >
       <p>Copying ends at once and cannot be resumed. The topics stay, and become writable.</p>
+      {isActive && <LossCheck name={name} value={accepts} onChange={setAccepts} />}
     </ConfirmDialog>
   );
 }

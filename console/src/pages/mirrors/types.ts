@@ -20,4 +20,8 @@ export interface Mirror extends Omit<MirrorSummary, "topic_count" | "problem_cou
   throttle_bytes: number | null;
   topics: MirrorTopic[];
   problems: { topic: string | null; problem: string }[];
+  source_id: string | null;
+  losses?: { loss: string }[];
+  pending?: { pending: string }[];
+  warnings?: { warning: string }[];
 }
