@@ -305,7 +305,7 @@ def test_old_messages_keep_their_offsets():
         source.append(wire.batch([b"new"], [7]))
         mirror.wait_end(TOPIC, 0, source.end)
         expected.append(f"{source.end - 1} 7 NULL new")
-        assert message_sets.consume(target, TOPIC) == expected
+        assert message_sets.read_lines(target, TOPIC) == expected
 
 
 def test_the_way_back_takes_a_large_binary_record():

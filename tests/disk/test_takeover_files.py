@@ -129,7 +129,7 @@ def test_old_messages_are_converted():
         replace_log(broker, "t", log + torn)
         before = kafka_files.contents(broker.data_dir)
         with broker:
-            assert message_sets.consume(broker, "t") == [*lines, f"{end} {now_ms} NULL new"]
+            assert message_sets.read_lines(broker, "t") == [*lines, f"{end} {now_ms} NULL new"]
             broker.stop()
             takeover(broker, "--undo")
             assert kafka_files.contents(broker.data_dir) == before

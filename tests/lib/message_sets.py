@@ -157,7 +157,7 @@ def consume(client, version, topic, limit=1 << 20):
 
 
 def stored_log(chance, now_ms):
-    """A compacted log of every magic and codec: [(next offset, bytes)], and consume()'s lines."""
+    """A compacted log of every magic and codec: [(next offset, bytes)], and its read_lines()."""
     stored, lines, offset = [], [], 0
     for magic, codec in [(m, c) for m in (0, 1) for c in (*CODECS, NONE, NONE) for _ in range(3)]:
         base, messages = offset, []
@@ -179,6 +179,6 @@ def stored_log(chance, now_ms):
     return stored, lines
 
 
-def consume(broker, topic):
+def read_lines(broker, topic):
     words = ("-e", "-q", "-Z", "-X", "check.crcs=true", "-f", "%o %T %k %s\n")
     return kcat(broker.bootstrap, "-C", "-t", topic, *words)
