@@ -2,11 +2,13 @@
 #include "broker/backup/backups.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/backup/state.h"
+#include "broker/config/value.h"
 #include "broker/quorum/metadata_state.h"
 #include "io/clock.h"
 
@@ -38,10 +40,36 @@ const struct image *backups_image(const struct backups *backups)
     return backups->broker->metadata->image;
 }
 
+struct view backups_read(const struct image *image, const char *key)
+{
+    return image_config(image, CONFIG_RESOURCE_REMOTE, VIEW_EMPTY, view_text(key));
+}
+
+void backups_record(struct record_list *records, const char *key, const char *text)
+{
+    record_list_add(records, &config_record_type, 0,
+                    &(struct config_record){CONFIG_RESOURCE_REMOTE, VIEW_EMPTY, view_text(key),
+                                            view_text(text)});
+}
+
+int64_t backups_read_time(const struct image *image, const char *key)
+{
+    struct view text = backups_read(image, key);
+    int64_t time_ms;
+    return text.data != NULL && config_number_parse(text, &time_ms) ? time_ms : 0;
+}
+
+void backups_record_time(struct record_list *records, const char *key, int64_t time_ms)
+{
+    char text[24];
+    snprintf(text, sizeof text, "%" PRId64, time_ms);
+    backups_record(records, key, text);
+}
+
 struct uuid backups_read_id(const struct image *image, const char *key)
 {
     struct uuid id;
-    struct view text = image_config(image, CONFIG_RESOURCE_REMOTE, VIEW_EMPTY, view_text(key));
+    struct view text = backups_read(image, key);
     return text.data != NULL && uuid_parse(text, &id) == STATUS_OK ? id : (struct uuid){0};
 }
 
@@ -50,9 +78,7 @@ void backups_record_id(struct record_list *records, const char *key, struct uuid
     char text[UUID_TEXT_LENGTH + 1];
     assert(!uuid_is_zero(id));
     uuid_text(id, text);
-    record_list_add(records, &config_record_type, 0,
-                    &(struct config_record){CONFIG_RESOURCE_REMOTE, VIEW_EMPTY, view_text(key),
-                                            view_text(text)});
+    backups_record(records, key, text);
 }
 
 bool backups_is_controller(const struct broker *broker)
@@ -100,7 +126,17 @@ static bool is_backup_due(const struct backups *backups, uint64_t now_ms)
     int64_t age_ms = clock_wall_ms() - broker->remote->last_backup_ms;
     return interval_ms > 0 && backups->has_listed && now_ms >= backups->schedule_ms &&
            (age_ms >= interval_ms || age_ms < 0) && image_topic_count(backups_image(backups)) > 0 &&
-           backups->restores.topic_count == 0;
+           (backups->restores.topic_count == 0 || restore_is_blocked(backups));
+}
+
+static bool is_verification_due(const struct backups *backups, uint64_t now_ms)
+{
+    const struct remote_node *node = backups->broker->remote;
+    int64_t interval_ms =
+        config_long(backups->broker->config, CONFIG_OTTLA_BACKUP_VERIFY_INTERVAL_MS);
+    return interval_ms > 0 && node->is_verified && node->last_backup_ms > 0 &&
+           now_ms >= backups->verify_ms && node->verified_ms > 0 &&
+           llabs(clock_wall_ms() - node->verified_ms) >= interval_ms;
 }
 
 static void plan(struct backups *backups, uint64_t now_ms)
@@ -128,6 +164,9 @@ static void plan(struct backups *backups, uint64_t now_ms)
         (node->needs_cleanup || backups->needs_full_cleanup || now_ms >= backups->grace_end_ms)) {
         operation_add(backups, OPERATION_CLEANUP);
     }
+    if (is_verification_due(backups, now_ms)) {
+        operation_add(backups, OPERATION_VERIFY_SLICE);
+    }
 }
 
 void backups_tick(struct broker *broker, uint64_t now_ms)
@@ -139,6 +178,8 @@ void backups_tick(struct broker *broker, uint64_t now_ms)
     const struct image *image = backups_image(backups);
     remote_node_configure(broker->remote, image_broker_config(image));
     store_check_tick(backups, now_ms);
+    broker->remote->verified_ms = backups_read_time(image, VERIFIED_KEY);
+    broker->remote->damaged_backup_ms = backups_read_time(image, DAMAGED_KEY);
     if (backups->defers_ready && may_serve(backups) && !broker->stopping) {
         broker->ready(broker);
     }
@@ -157,6 +198,7 @@ void backups_tick(struct broker *broker, uint64_t now_ms)
         backups->brokers_changed_ms = now_ms;
     }
     restore_watch_tick(backups, now_ms);
+    publisher_tick(backups, now_ms);
     if (list_is_empty(&backups->queue) && now_ms >= backups->retry_ms) {
         plan(backups, now_ms);
     }
@@ -178,6 +220,7 @@ void backups_free(struct broker *broker)
         assert(!backups->check.is_running);
         operations_free(backups);
         round_clear(&backups->restores);
+        publisher_free(&backups->publisher);
         free(backups->catalog.known.items);
         pthread_mutex_destroy(&backups->catalog.lock);
         free(backups);

@@ -29,7 +29,8 @@ const char *backups_start(struct broker *broker,
                           const struct start_backup_operation_request *request);
 
 /* On the active controller. The arena has no limit. */
-void backups_describe(struct broker *broker, struct arena *arena,
+void backups_describe(struct broker *broker,
+                      const struct describe_backup_operations_request *request, struct arena *arena,
                       struct describe_backup_operations_response *response);
 
 /* The cache for catalog_list, on a node with a store. From any thread. */

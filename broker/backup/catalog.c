@@ -6,10 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/identity.h"
 #include "base/memory.h"
 #include "protocol/codec.h"
 
-enum { SUMMARY_VERSION = 1, SUMMARY_MAX_BYTES = 4096, METADATA_MAX_BYTES = 128 * 1024 * 1024 };
+/* Release 0.3.0 must not take a partial backup for a complete one. */
+enum { SUMMARY_VERSION = 1, PARTIAL_VERSION = 2 };
+enum { SUMMARY_MAX_BYTES = 4096, METADATA_MAX_BYTES = 128 * 1024 * 1024 };
 enum { MAX_BACKUPS = 100000 };
 
 static struct object_name name_of(const struct backup_summary *summary, const char *suffix)
@@ -27,6 +30,46 @@ static int by_name(const void *left, const void *right)
     return order != 0 ? order : memcmp(a->store_id.bytes, b->store_id.bytes, UUID_BYTES);
 }
 
+bool backup_same_writer(const struct backup_summary *a, const struct backup_summary *b)
+{
+    return identity_of_uuid(a->store_id, b->store_id) == IDENTITY_SAME &&
+           a->adopted_ms == b->adopted_ms;
+}
+
+struct backup_metadata_topic *backup_find_topic(const struct backup_metadata *metadata,
+                                                struct view name)
+{
+    for (int32_t i = 0; i < metadata->topics_count; i++) {
+        if (view_equal(metadata->topics[i].name, name)) {
+            return &metadata->topics[i];
+        }
+    }
+    return NULL;
+}
+
+struct backup_metadata_config *backup_find_config(const struct backup_metadata_topic *topic,
+                                                  struct view name)
+{
+    for (int32_t i = 0; i < topic->configs_count; i++) {
+        if (view_equal(topic->configs[i].name, name)) {
+            return &topic->configs[i];
+        }
+    }
+    return NULL;
+}
+
+static void get_name(const json_t *root, const char *key, struct backup_name *name)
+{
+    backup_name_parse(view_text(json_string_value(json_object_get(root, key))), name);
+}
+
+static void set_name(json_t *root, const char *key, const struct backup_name *name)
+{
+    if (name->text[0] != '\0') {
+        json_object_set_new(root, key, json_string(name->text));
+    }
+}
+
 bool backup_summary_parse(struct view json, struct backup_summary *summary)
 {
     json_t *root = json_loadb((const char *)json.data, json.length, 0, NULL);
@@ -38,6 +81,9 @@ bool backup_summary_parse(struct view json, struct backup_summary *summary)
                     &numbers[1], "topics", &numbers[2], "size_bytes", &numbers[3], "uploaded_bytes",
                     &numbers[4], "lineage", &lineage, "scheduled", &is_scheduled) == 0 &&
         uuid_parse(view_text(lineage), &summary->lineage) == STATUS_OK;
+    get_name(root, "parent", &summary->parent);
+    get_name(root, "keeps_from", &summary->keeps_from);
+    get_name(root, "keeps_to", &summary->keeps_to);
     summary->adopted_ms = json_integer_value(json_object_get(root, "adopted_ms"));
     json_decref(root);
     summary->time_ms = numbers[1];
@@ -45,7 +91,8 @@ bool backup_summary_parse(struct view json, struct backup_summary *summary)
     summary->size_bytes = numbers[3];
     summary->uploaded_bytes = numbers[4];
     summary->is_scheduled = is_scheduled != 0;
-    return is_valid && numbers[0] == SUMMARY_VERSION &&
+    summary->is_partial = numbers[0] == PARTIAL_VERSION;
+    return is_valid && (numbers[0] == SUMMARY_VERSION || summary->is_partial) &&
            (numbers[1] | numbers[2] | numbers[3] | numbers[4]) >= 0;
 }
 
@@ -132,10 +179,14 @@ enum status catalog_add(struct object_store *store, const struct backup_summary 
     assert(!uuid_is_zero(summary->lineage));
     uuid_text(summary->lineage, lineage);
     json_t *root = json_pack(
-        "{s:i, s:I, s:I, s:I, s:I, s:s, s:b}", "version", SUMMARY_VERSION, "time_ms",
+        "{s:i, s:I, s:I, s:I, s:I, s:s, s:b}", "version",
+        summary->is_partial ? PARTIAL_VERSION : SUMMARY_VERSION, "time_ms",
         (json_int_t)summary->time_ms, "topics", (json_int_t)summary->topic_count, "size_bytes",
         (json_int_t)summary->size_bytes, "uploaded_bytes", (json_int_t)summary->uploaded_bytes,
         "lineage", lineage, "scheduled", summary->is_scheduled);
+    set_name(root, "parent", &summary->parent);
+    set_name(root, "keeps_from", &summary->keeps_from);
+    set_name(root, "keeps_to", &summary->keeps_to);
     json_object_set_new(root, "adopted_ms", json_integer(summary->adopted_ms));
     char *text = json_dumps(root, JSON_INDENT(1));
     assert(text != NULL);
@@ -153,27 +204,32 @@ enum status catalog_remove(struct object_store *store, const struct backup_summa
                                : status;
 }
 
+void catalog_encode_metadata(const struct backup_metadata *metadata, struct buffer *out)
+{
+    envelope_begin(out);
+    enum status status = message_encode_to(&backup_metadata_type, 0, metadata, out);
+    assert(status == STATUS_OK);
+    envelope_end(out);
+}
+
 enum status catalog_write_metadata(struct object_store *store, const struct backup_summary *summary,
                                    const struct backup_metadata *metadata,
                                    struct store_error *error)
 {
     struct buffer bytes = {0};
-    envelope_begin(&bytes);
-    enum status status = message_encode_to(&backup_metadata_type, 0, metadata, &bytes);
-    assert(status == STATUS_OK);
-    envelope_end(&bytes);
-    status = bytes.length <= METADATA_MAX_BYTES
-                 ? object_put(store, name_of(summary, "metadata").text, buffer_view(&bytes), error)
-                 : store_fail(error, STATUS_LIMIT, "the metadata is larger than 128 MiB");
+    catalog_encode_metadata(metadata, &bytes);
+    enum status status =
+        bytes.length <= METADATA_MAX_BYTES
+            ? object_put(store, name_of(summary, "metadata").text, buffer_view(&bytes), error)
+            : store_fail(error, STATUS_LIMIT, "the metadata is larger than 128 MiB");
     buffer_free(&bytes);
     return status;
 }
 
-enum status catalog_read_metadata(struct object_store *store, const struct backup_summary *summary,
-                                  struct arena *arena, struct backup_metadata *metadata,
-                                  struct store_error *error)
+static enum status read_object(struct object_store *store, struct object_name name,
+                               struct arena *arena, struct backup_metadata *metadata,
+                               struct store_error *error)
 {
-    const struct object_name name = name_of(summary, "metadata");
     const struct object_range all = {.length = METADATA_MAX_BYTES, .is_whole = true};
     struct buffer bytes = {0};
     enum status status = object_get(store, name.text, all, &bytes, error);
@@ -189,4 +245,22 @@ enum status catalog_read_metadata(struct object_store *store, const struct backu
     }
     buffer_free(&bytes);
     return status;
+}
+
+enum status catalog_read_metadata(struct object_store *store, const struct backup_summary *summary,
+                                  struct arena *arena, struct backup_metadata *metadata,
+                                  struct store_error *error)
+{
+    return read_object(store, name_of(summary, "metadata"), arena, metadata, error);
+}
+
+enum status catalog_read_description(struct object_store *store, const char *folder,
+                                     struct arena *arena, struct backup_metadata *description,
+                                     struct store_error *error)
+{
+    const struct object_name name = object_name("%s" LAYOUT_DESCRIPTION, folder);
+    enum status status = read_object(store, name, arena, description, error);
+    return status == STATUS_OK && description->topics_count != 1
+               ? store_fail(error, STATUS_CORRUPT, "%s is corrupt", name.text)
+               : status;
 }

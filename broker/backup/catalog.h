@@ -19,6 +19,11 @@ struct backup_summary {
     int64_t topic_count;
     int64_t size_bytes;
     int64_t uploaded_bytes;
+    struct backup_name parent; /* from which that cluster was restored; empty: none, or unknown */
+    bool is_partial;
+    /* The range of the backups that have the last complete copies of its partial topics. */
+    struct backup_name keeps_from;
+    struct backup_name keeps_to;
 };
 
 /* Oldest first. Free `items`. */
@@ -37,6 +42,17 @@ struct catalog_cache {
 /* The backups of all clusters in the store. */
 MUST_USE enum status catalog_list(struct object_store *store, struct catalog_cache *cache,
                                   struct backup_summaries *found, struct store_error *error);
+
+/* Whether both were made by one cluster, with one history. */
+bool backup_same_writer(const struct backup_summary *a, const struct backup_summary *b);
+
+/* The topic of that name in a backup, or null. */
+struct backup_metadata_topic *backup_find_topic(const struct backup_metadata *metadata,
+                                                struct view name);
+
+/* The topic's override of that name, or null. */
+struct backup_metadata_config *backup_find_config(const struct backup_metadata_topic *topic,
+                                                  struct view name);
 
 /* Reads all fields but the name and the store id. */
 bool backup_summary_parse(struct view json, struct backup_summary *summary);
@@ -61,5 +77,14 @@ MUST_USE enum status catalog_read_metadata(struct object_store *store,
                                            const struct backup_summary *summary,
                                            struct arena *arena, struct backup_metadata *metadata,
                                            struct store_error *error);
+
+/* Writes the bytes of a metadata object to an empty buffer. */
+void catalog_encode_metadata(const struct backup_metadata *metadata, struct buffer *out);
+
+/* Reads the description in a tiered topic's folder, which has exactly that topic. */
+MUST_USE enum status catalog_read_description(struct object_store *store, const char *folder,
+                                              struct arena *arena,
+                                              struct backup_metadata *description,
+                                              struct store_error *error);
 
 #endif

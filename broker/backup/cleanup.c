@@ -63,14 +63,15 @@ static enum status apply_retention(struct remote_job *job)
         catalog_list(job->node->store, &operation->backups->catalog, &all, &job->error);
     for (size_t i = all.count; i > 0 && status == STATUS_OK; i--) {
         const struct backup_summary *summary = &all.items[i - 1];
-        if (!uuid_equal(summary->store_id, operation->summary.store_id) ||
-            summary->adopted_ms != operation->summary.adopted_ms) {
+        if (!backup_same_writer(summary, &operation->summary)) {
             continue;
         }
         if (newest_ms == 0) {
             newest_ms = summary->time_ms;
+            job->node->is_backup_partial = summary->is_partial;
         } else if (summary->is_scheduled && retention_ms >= 0 && !operation->is_restoring &&
-                   clock_wall_ms() - summary->time_ms > retention_ms) {
+                   clock_wall_ms() - summary->time_ms > retention_ms &&
+                   !backup_is_last_copy(&all, i - 1)) {
             operation->is_full = true;
             status = remove_backup(job, summary, "by ottla.backup.retention.ms");
         }
@@ -238,7 +239,7 @@ static enum status remove_topic_folder(struct remote_job *job, const char *folde
     }
     EACH_OBJECT(name, &names) {
         if (status == STATUS_OK && !is_used &&
-            (strstr(name, LAYOUT_DELETED) == name || strcmp(name, "topic") == 0)) {
+            (strstr(name, LAYOUT_DELETED) == name || strcmp(name, LAYOUT_DESCRIPTION) == 0)) {
             status = object_remove(job->node->store, object_name("%s%s", folder, name).text,
                                    &job->error);
         }

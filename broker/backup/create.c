@@ -1,6 +1,6 @@
 /* Creates a backup: takes the leaders through the phases, then stores the metadata and the summary.
  * After a leader change it starts again under a new name, and the other leaders reuse their
- * uploads. */
+ * uploads. A partition group without a leader is left out, which makes the backup partial. */
 #include <assert.h>
 #include <inttypes.h>
 
@@ -30,18 +30,42 @@ static void enter(struct operation *operation, enum backup_phase phase)
 {
     assert(phase <= BACKUP_COPY);
     operation->progress_ms = clock_monotonic_ms();
+    operation->round.request.wants_defaults = phase == BACKUP_PREPARE;
     round_enter(&operation->round, phase);
     send_phase(operation);
+}
+
+static bool may_be_partial(const struct operation *operation)
+{
+    return image_format_level(backups_image(operation->backups)) >= FORMAT_LEVEL_PARTIAL;
+}
+
+/* Starts the report of an attempt with the topics that it leaves out. */
+static void reset_report(struct operation *operation, const struct image *image)
+{
+    const struct topic_image *topic;
+    operation->losses = operation->notes = (struct losses){&operation->report};
+    for (uint32_t cursor = 0; (topic = image_next_topic(image, &cursor)) != NULL;) {
+        if (topic_image_settings(topic)->is_restoring) {
+            losses_add(&operation->losses, "%.*s: the topic is missing: its restore is blocked.",
+                       VIEW_PRINT(topic->name));
+        }
+    }
 }
 
 void backup_create(struct operation *operation)
 {
     const struct image *image = backups_image(operation->backups);
-    if (operation->is_restoring || uuid_is_zero(operation->summary.store_id)) {
+    if (operation->backups->awaits_reports) {
+        operation_wait(operation, COPY_POLL_MS, backup_create);
+        return;
+    }
+    bool is_restoring = operation->is_restoring &&
+                        !(restore_is_blocked(operation->backups) && may_be_partial(operation));
+    if (is_restoring || uuid_is_zero(operation->summary.store_id)) {
         store_fail(&operation->error, STATUS_BUSY, "%s",
-                   operation->is_restoring
-                       ? "a restore is running"
-                       : "the remote store is not available; see the controller's log");
+                   is_restoring ? "a restore is running"
+                                : "the remote store is not available; see the controller's log");
         operation_end(operation);
         return;
     }
@@ -51,6 +75,7 @@ void backup_create(struct operation *operation)
     operation->backup = operation->summary.name;
     operation->next_group_id = image_next_group_id(image);
     operation->partition_count = image_partition_count(image);
+    reset_report(operation, image);
     round_select(&operation->round, image, false);
     operation->round.request.metadata_offset = operation->backups->broker->metadata->rounds_end;
     enter(operation, BACKUP_PREPARE);
@@ -76,8 +101,11 @@ static void abandon(struct operation *operation, const char *reason, bool may_re
 static enum status write_metadata(struct remote_job *job)
 {
     struct operation *operation = container_of(job, struct operation, job);
-    return catalog_write_metadata(job->node->store, &operation->summary, &operation->metadata,
-                                  &job->error);
+    enum status status =
+        operation->summary.is_partial ? backup_describe_partial(operation) : STATUS_OK;
+    return status != STATUS_OK ? status
+                               : catalog_write_metadata(job->node->store, &operation->summary,
+                                                        &operation->metadata, &job->error);
 }
 
 static enum status write_summary(struct remote_job *job)
@@ -91,22 +119,40 @@ static enum status write_summary(struct remote_job *job)
                  summary->name.text, summary->topic_count, summary->size_bytes,
                  summary->uploaded_bytes);
         job->node->last_backup_ms = summary->time_ms;
+        job->node->is_backup_partial = summary->is_partial;
         job->node->needs_cleanup = true;
     }
     return status;
 }
 
+static void partial_written(struct operation *operation)
+{
+    operation_fail_for_losses(operation);
+    operation_end(operation);
+}
+
+static void start_verification_schedule(struct metadata_command *command, struct image *image,
+                                        struct record_list *records)
+{
+    if (may_be_partial(container_of(command, struct operation, command)) &&
+        backups_read_time(image, VERIFIED_KEY) == 0) {
+        backups_record_time(records, VERIFIED_KEY, clock_wall_ms());
+    }
+}
+
 static void confirmed(struct operation *operation)
 {
     operation->backups->needs_full_cleanup |= operation->attempts > 0;
-    operation_job(operation, write_summary, operation_end);
+    operation_job(operation, write_summary,
+                  operation->summary.is_partial && !operation->accepts_loss ? partial_written
+                                                                            : operation_end);
 }
 
 /* After this ReadIndex, every later controller's cleanup sees the metadata and spares the
  * backup. */
 static void metadata_written(struct operation *operation)
 {
-    operation_command(operation, NULL, confirmed);
+    operation_command(operation, start_verification_schedule, confirmed);
 }
 
 static void history_advanced(struct operation *operation)
@@ -124,6 +170,9 @@ static void complete(struct operation *operation)
     struct round *round = &operation->round;
     struct backup_metadata *metadata = &operation->metadata;
     assert(metadata->topics_count == 0);
+    metadata->defaults = operation->defaults.items;
+    metadata->defaults_count = operation->defaults.count;
+    operation->summary.is_partial = operation->losses.count > 0;
     metadata->topics =
         arena_take(&operation->arena, round->topic_count + 1, sizeof *metadata->topics);
     for (size_t i = 0; i < round->topic_count; i++) {
@@ -132,6 +181,8 @@ static void complete(struct operation *operation)
             !view_is(topic->image->name, TOPIC_TRANSACTION_STATE)) {
             metadata->topics[metadata->topics_count++] =
                 metadata_copy_topic(topic->image, topic->bytes, &operation->arena);
+            metadata->topics[metadata->topics_count - 1].is_partial = topic->is_partial;
+            operation->summary.is_partial |= topic->is_partial;
             operation->summary.size_bytes += topic->bytes;
             operation->summary.topic_count += !topic->image->is_internal;
         }
@@ -188,13 +239,42 @@ static const struct round_group *find_unfinished(struct operation *operation)
     return found;
 }
 
+/* A partition group whose leader has been silent for so long is skipped, which after the first
+ * phase takes a new attempt. */
+static void drop_silent_groups(struct operation *operation, uint64_t timeout_ms)
+{
+    struct round *round = &operation->round;
+    uint64_t now_ms = clock_monotonic_ms();
+    for (size_t i = 0; i < round->group_count && may_be_partial(operation); i++) {
+        struct round_group *group = &round->groups[i];
+        const struct topic_image *topic = group->topic->image;
+        if (group->progress.state != BACKUP_PENDING || now_ms - group->heard_ms <= timeout_ms) {
+            continue;
+        }
+        if (round->request.phase != BACKUP_PREPARE) {
+            group->progress.state = BACKUP_LOST;
+            continue;
+        }
+        round_skip(group);
+        if (view_is(topic->name, TOPIC_TRANSACTION_STATE)) {
+            losses_add(&operation->losses, "%s has no leader, so transactions may be torn.",
+                       partition_label(topic, group->id).text);
+        } else {
+            losses_add(&operation->notes, "%s has no leader that responds%s%s.",
+                       partition_label(topic, group->id).text, round->has_problem ? "; " : "",
+                       round->problem.text);
+        }
+    }
+}
+
 static void evaluate(struct operation *operation)
 {
     const struct round *round = &operation->round;
-    const struct round_group *group = find_unfinished(operation);
     bool is_cutting = round->request.phase != BACKUP_PREPARE && round->request.phase != BACKUP_COPY;
     uint64_t timeout_ms =
         (uint64_t)config_int(operation->backups->broker->config, CONFIG_OTTLA_REMOTE_TIMEOUT_MS);
+    drop_silent_groups(operation, timeout_ms);
+    const struct round_group *group = find_unfinished(operation);
     uint64_t waited_ms = clock_monotonic_ms() - operation->progress_ms;
     struct store_error reason;
     assert(round->request.phase <= BACKUP_COPY);

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "broker/backup/lineage.h"
 #include "broker/config/describe.h"
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/value.h"
@@ -184,7 +185,8 @@ struct view metadata_restore_topic(struct command *command,
     if (refusal.error != KAFKA_NONE) {
         return refusal.why;
     }
-    plan.id = source->is_cluster ? topic->topic_id : plan.id;
+    plan.id = source->is_cluster ? topic->topic_id
+                                 : lineage_topic_id(plan.id, topic->topic_id, &source->backup);
     topic_plan_record(command, &plan);
     struct view why = add_configs(command, topic, name);
     record_list_add(

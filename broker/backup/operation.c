@@ -9,6 +9,8 @@
 #include "broker/quorum/metadata_state.h"
 #include "io/clock.h"
 
+#define RESTORE_V2 "restore.v2"
+
 enum { MAX_LISTED = 16, RETRY_MS = 2000, LOG_INTERVAL_MS = 30000 };
 
 static const struct {
@@ -25,6 +27,7 @@ static const struct {
     [OPERATION_CLAIM] = {"claim", "create the cluster's folder in the remote store", store_claim},
     [OPERATION_RESTORE_CLUSTER] = {"restore", "restore the cluster from ottla.restore.url",
                                    backup_restore},
+    [OPERATION_VERIFY_SLICE] = {"verify", "verify a backup", backup_verify},
 };
 
 /* The one after `previous`, or the first for null. */
@@ -54,6 +57,50 @@ static void release(struct operation *operation)
     buffer_free(&operation->dead_folders);
 }
 
+static void destroy(struct operation *operation)
+{
+    arena_free(&operation->report);
+    buffer_free(&operation->offsets);
+    free(operation);
+}
+
+struct object_store *operation_store(const struct operation *operation)
+{
+    const struct remote_node *node = operation->backups->broker->remote;
+    return operation->type == OPERATION_RESTORE_CLUSTER ? node->source : node->store;
+}
+
+void operation_add_stored_losses(struct operation *operation)
+{
+    for (int32_t i = 0; i < operation->metadata.losses_count; i++) {
+        losses_add(&operation->losses, "%.*s", VIEW_PRINT(operation->metadata.losses[i]));
+    }
+}
+
+/* The text has the first loss, which is all that a client of release 0.3.0 shows. */
+void operation_fail_for_losses(struct operation *operation)
+{
+    struct view first = operation->losses.count > 0 ? operation->losses.items[0]
+                                                    : VIEW_LITERAL("objects are lost.");
+    first.length -= first.length > 0; /* its full stop */
+    operation->is_lossy = true;
+    store_fail(&operation->error, STATUS_CORRUPT, "%s: %.*s",
+               operation->type == OPERATION_RESTORE_CLUSTER
+                   ? "only ottla.restore.accept.loss=true accepts its losses"
+                   : "it is not complete",
+               VIEW_PRINT(first));
+}
+
+static void log_report(const struct operation *operation, const struct losses *lines)
+{
+    for (int32_t i = 0; i < lines->count; i++) {
+        struct store_error line;
+        store_fail(&line, STATUS_CORRUPT, "%.*s", VIEW_PRINT(lines->items[i]));
+        log_warn("backup", "Report of backup operation %s: %s", types[operation->type].name,
+                 line.text);
+    }
+}
+
 void operation_end(struct operation *operation)
 {
     struct backups *backups = operation->backups;
@@ -61,13 +108,24 @@ void operation_end(struct operation *operation)
     uint64_t now_ms = clock_monotonic_ms();
     assert(backups->is_running && next_in(&backups->queue, NULL) == operation);
     backups->is_running = false;
-    if (operation->error.text[0] != '\0' && !backups->broker->closing) {
-        if (is_listed || now_ms >= backups->next_log_ms) {
+    bool has_failed = operation->error.text[0] != '\0';
+    bool is_logged =
+        !operation->is_dry_run && (is_listed || !has_failed || operation->verification.is_damaged ||
+                                   now_ms >= backups->next_log_ms);
+    if (is_logged) {
+        log_report(operation, &operation->losses);
+        log_report(operation, &operation->notes);
+    }
+    if (has_failed && !backups->broker->closing) {
+        if (operation->type == OPERATION_VERIFY_SLICE && !operation->is_lossy) {
+            backups->verify_ms = now_ms + LOG_INTERVAL_MS;
+        }
+        if (is_logged) {
             backups->next_log_ms = now_ms + LOG_INTERVAL_MS;
             log_warn("backup", "Cannot %s: %s.", types[operation->type].goal,
                      operation->error.text);
         }
-        backups->retry_ms = now_ms + RETRY_MS;
+        backups->retry_ms = now_ms + (is_listed && operation->is_lossy ? 0 : RETRY_MS);
         backups->broker->remote->failed_backups += operation->type == OPERATION_CREATE;
         if (operation->type == OPERATION_CLEANUP) {
             backups->cleanup_ms =
@@ -77,12 +135,12 @@ void operation_end(struct operation *operation)
     }
     release(operation);
     if (!is_listed) {
-        free(operation);
+        destroy(operation);
         return;
     }
     list_push_back(&backups->recent, &operation->link);
     if (count_in(&backups->recent, NULL) > MAX_LISTED) {
-        free(container_of(list_pop_front(&backups->recent), struct operation, link));
+        destroy(container_of(list_pop_front(&backups->recent), struct operation, link));
     }
 }
 
@@ -118,7 +176,11 @@ static void job_done(struct remote_job *job, enum status status)
 void operation_job(struct operation *operation, enum status (*run)(struct remote_job *job),
                    void (*next)(struct operation *operation))
 {
+    enum store_state state = operation->backups->check.state;
     operation->next = next;
+    operation->owns_folder = operation->type != OPERATION_RESTORE_CLUSTER &&
+                             !uuid_is_zero(operation->summary.store_id) &&
+                             (state == STORE_SAME || state == STORE_MISSING);
     operation->job = (struct remote_job){REMOTE_CONTROL, run, job_done, .is_quiet = true};
     remote_job_submit(operation->round.shard, &operation->job);
 }
@@ -181,7 +243,8 @@ static void begin(struct operation *operation)
     enum operation_type type = operation->type;
     bool only_reads = type == OPERATION_VERIFY || type == OPERATION_RESTORE;
     operation->summary.adopted_ms = store_adopted_ms(backups_image(operation->backups));
-    if (type == OPERATION_RESTORE_CLUSTER || uuid_is_zero(operation->summary.store_id)) {
+    if (type == OPERATION_RESTORE_CLUSTER || operation_store(operation) == NULL ||
+        uuid_is_zero(operation->summary.store_id)) {
         types[type].start(operation);
     } else {
         operation_check_store(
@@ -200,7 +263,12 @@ struct operation *operation_add(struct backups *backups, enum operation_type typ
                            .epoch = (int32_t)raft_term(backups->broker->metadata->group->raft),
                            .next = begin,
                            .timer.run = timer_due,
-                           .round = {&backups->broker->shards[0], .done = round_done}};
+                           .round = {&backups->broker->shards[0], .done = round_done,
+                                     .defaults = &operation->defaults},
+                           .losses = {&operation->report},
+                           .notes = {&operation->report},
+                           .defaults = {&operation->arena}};
+    arena_init(&operation->report, SIZE_MAX / 2);
     arena_init(&operation->arena, SIZE_MAX / 2);
     list_push_back(&backups->queue, &operation->link);
     return operation;
@@ -215,6 +283,7 @@ void operations_run(struct backups *backups)
     struct uuid lineage = backups_read_id(backups_image(backups), LINEAGE_KEY);
     operation->summary.store_id = backups_read_id(backups_image(backups), STORE_ID_KEY);
     operation->summary.lineage = uuid_is_zero(lineage) ? operation->summary.store_id : lineage;
+    backup_name_parse(backups_read(backups_image(backups), PARENT_KEY), &operation->summary.parent);
     operation->is_restoring = restore_is_running(backups_image(backups));
     backups->is_running = true;
     resume(operation);
@@ -226,7 +295,7 @@ void operations_free(struct backups *backups)
     for (struct operation *at = next_in(&backups->queue, NULL); at != NULL;) {
         struct operation *next = next_in(&backups->queue, at);
         release(at);
-        free(at);
+        destroy(at);
         at = next;
     }
 }
@@ -242,11 +311,35 @@ static bool is_topic_name(struct view name)
     return is_valid;
 }
 
+static const char *restore_fault(const struct image *image,
+                                 const struct start_backup_operation_request *request)
+{
+    const struct topic_image *topic = image_topic(image, request->new_name);
+    if (view_is(request->operation, RESTORE_V2) &&
+        image_format_level(image) < FORMAT_LEVEL_PARTIAL) {
+        return "These options need cluster format level 7. Upgrade all nodes.";
+    }
+    if (request->folder.length > 0 &&
+        !object_name_is_valid(object_name("%.*s", VIEW_PRINT(request->folder)).text)) {
+        return "That is not the folder of a topic.";
+    }
+    /* The losses of a running restore can be accepted for an internal topic too. */
+    if (topic != NULL && topic_image_settings(topic)->is_restoring &&
+        view_equal(request->topic, request->new_name)) {
+        return NULL;
+    }
+    return is_topic_name(request->topic) && is_topic_name(request->new_name)
+               ? NULL
+               : "The name of the topic is invalid, or is that of an internal topic.";
+}
+
 static const char *request_fault(const struct broker *broker,
                                  const struct start_backup_operation_request *request,
                                  enum operation_type type, struct backup_name *backup)
 {
-    if (broker->remote == NULL || broker->remote->store == NULL) {
+    /* A cluster with only ottla.restore.url can still accept the losses of its restore. */
+    bool needs_store = type != OPERATION_RESTORE || !request->accepts_loss;
+    if (broker->remote == NULL || (broker->remote->store == NULL && needs_store)) {
         return "Backups need ottla.remote.url on all brokers and controllers.";
     }
     if (image_format_level(broker->metadata->image) < FORMAT_LEVEL_REMOTE) {
@@ -259,13 +352,10 @@ static const char *request_fault(const struct broker *broker,
         (request->backup.length > 0 || type == OPERATION_DELETE)) {
         return "That is not the name of a backup; see ottla backup list.";
     }
-    if (type == OPERATION_RESTORE &&
-        (!is_topic_name(request->topic) || !is_topic_name(request->new_name))) {
-        return "The name of the topic is invalid, or is that of an internal topic.";
+    if (count_in(&broker->remote->backups->queue, NULL) >= MAX_LISTED) {
+        return "Too many operations are queued.";
     }
-    return count_in(&broker->remote->backups->queue, NULL) >= MAX_LISTED
-               ? "Too many operations are queued."
-               : NULL;
+    return type == OPERATION_RESTORE ? restore_fault(broker->metadata->image, request) : NULL;
 }
 
 const char *backups_start(struct broker *broker,
@@ -276,6 +366,7 @@ const char *backups_start(struct broker *broker,
     while (type < OPERATION_CLEANUP && !view_is(request->operation, types[type].name)) {
         type++;
     }
+    type = view_is(request->operation, RESTORE_V2) ? OPERATION_RESTORE : type;
     const char *fault = request_fault(broker, request, type, &backup);
     if (fault != NULL) {
         return fault;
@@ -290,7 +381,14 @@ const char *backups_start(struct broker *broker,
         operation->backup = backup;
         operation->is_full = request->is_full;
         operation->no_expiry = request->no_expiry;
+        operation->accepts_loss = request->accepts_loss;
         if (type == OPERATION_RESTORE) {
+            operation->is_dry_run = request->is_dry_run;
+            operation->to_last_upload = request->to_last_upload;
+            operation->wants_offsets = request->wants_offsets;
+            if (request->folder.length > 0) {
+                operation->folder = object_name("%.*s", VIEW_PRINT(request->folder));
+            }
             snprintf(operation->topic, sizeof operation->topic, "%.*s", VIEW_PRINT(request->topic));
             snprintf(operation->new_name, sizeof operation->new_name, "%.*s",
                      VIEW_PRINT(request->new_name));
@@ -300,32 +398,46 @@ const char *backups_start(struct broker *broker,
     return NULL;
 }
 
-static void describe_all(const struct list *list, bool is_done,
+static void describe_all(const struct list *list, bool is_done, struct uuid offsets_of,
                          struct describe_backup_operations_response *response)
 {
     for (struct operation *at = NULL; (at = next_in(list, at)) != NULL;) {
-        if (at->type < OPERATION_CLEANUP) {
-            assert(response->operations_count < 2 * MAX_LISTED);
-            response->operations[response->operations_count++] =
-                (struct describe_backup_operations_response_operation){
-                    .id = at->id,
-                    .operation = view_text(types[at->type].name),
-                    .backup = view_text(at->backup.text),
-                    .is_done = is_done,
-                    .done_bytes = at->done_bytes,
-                    .error = view_text(is_done ? at->error.text : at->round.problem.text)};
+        if (at->type >= OPERATION_CLEANUP) {
+            continue;
+        }
+        assert(response->operations_count <= 2 * MAX_LISTED);
+        struct describe_backup_operations_response_operation *row =
+            &response->operations[response->operations_count++];
+        *row = (struct describe_backup_operations_response_operation){
+            .id = at->id,
+            .operation = view_text(at->is_dry_run ? "dry-run" : types[at->type].name),
+            .backup = view_text(at->backup.text),
+            .is_done = is_done,
+            .done_bytes = at->done_bytes,
+            .error = view_text(is_done ? at->error.text : at->round.problem.text)};
+        if (is_done) {
+            row->is_lossy = at->is_lossy;
+            row->losses = at->losses.items;
+            row->losses_count = at->losses.count;
+            row->notes = at->notes.items;
+            row->notes_count = at->notes.count;
+        }
+        if (is_done && uuid_equal(at->id, offsets_of)) {
+            response->offsets = (void *)at->offsets.data;
+            response->offsets_count = (int32_t)(at->offsets.length / sizeof *response->offsets);
         }
     }
 }
 
-void backups_describe(struct broker *broker, struct arena *arena,
+void backups_describe(struct broker *broker,
+                      const struct describe_backup_operations_request *request, struct arena *arena,
                       struct describe_backup_operations_response *response)
 {
     if (broker->remote != NULL) {
         response->operations =
-            arena_take(arena, (size_t)2 * MAX_LISTED, sizeof *response->operations);
-        describe_all(&broker->remote->backups->recent, true, response);
-        describe_all(&broker->remote->backups->queue, false, response);
+            arena_take(arena, (size_t)2 * MAX_LISTED + 1, sizeof *response->operations);
+        describe_all(&broker->remote->backups->recent, true, request->offsets_of, response);
+        describe_all(&broker->remote->backups->queue, false, request->offsets_of, response);
         restore_watch_describe(broker->remote->backups, arena, response);
     }
 }

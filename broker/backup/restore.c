@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "broker/backup/inspect.h"
 #include "broker/backup/metadata_copy.h"
 #include "broker/backup/state.h"
 #include "broker/config/describe.h"
@@ -13,26 +14,14 @@
 /* The brokers of a new cluster count as complete once none has registered for so long. */
 enum { SETTLE_MS = 2000, FEW_BROKERS_SETTLE_MS = 15000, POLL_MS = 100 };
 
-static bool add_topic(struct operation *operation, struct command *command,
-                      const struct backup_metadata_topic *topic, struct view name)
+static bool add_topic(struct operation *operation, struct command *command, int32_t index,
+                      struct view name)
 {
-    const struct restore_source source = {
-        operation->type == OPERATION_RESTORE_CLUSTER,
-        operation->metadata.epoch,
-        topic->partition_count,
-        topic->size_bytes,
-        operation->summary.name,
-        layout_topic(layout_cluster(operation->summary.store_id).text, topic->name,
-                     topic->topic_id)};
-    struct view why = metadata_restore_topic(command, topic, name, &source);
+    struct view why = metadata_restore_topic(command, &operation->metadata.topics[index], name,
+                                             &operation->sources[index]);
     if (why.data != NULL) {
         store_fail(&operation->error, STATUS_INVALID, "topic %.*s: %.*s", VIEW_PRINT(name),
                    VIEW_PRINT(why));
-    }
-    if (operation->no_expiry) {
-        record_list_add(command->records, &config_record_type, 0,
-                        &(struct config_record){CONFIG_RESOURCE_TOPIC, name,
-                                                VIEW_LITERAL("retention.ms"), VIEW_LITERAL("-1")});
     }
     return why.data == NULL;
 }
@@ -51,10 +40,21 @@ static void add_cluster(struct operation *operation, struct command *command)
         return;
     }
     backups_record_id(command->records, LINEAGE_KEY, operation->summary.lineage);
+    backups_record(command->records, PARENT_KEY, operation->summary.name.text);
     bool is_added = true;
     for (int32_t i = 0; i < metadata->topics_count && is_added; i++) {
-        is_added = add_topic(operation, command, &metadata->topics[i], metadata->topics[i].name);
+        is_added = add_topic(operation, command, i, metadata->topics[i].name);
     }
+}
+
+static bool is_name_free(struct operation *operation, const struct image *image)
+{
+    bool is_free = image_topic(image, view_text(operation->new_name)) == NULL;
+    if (!is_free) {
+        store_fail(&operation->error, STATUS_INVALID,
+                   "topic %s exists; choose another name with --as", operation->new_name);
+    }
+    return is_free;
 }
 
 static void make_records(struct metadata_command *own, struct image *image,
@@ -65,21 +65,20 @@ static void make_records(struct metadata_command *own, struct image *image,
     struct command command;
     enum status status = command_start(&command, &controller, &operation->arena, records);
     assert(status == STATUS_OK && image_format_level(image) >= FORMAT_LEVEL_REMOTE);
-    if (operation->type == OPERATION_RESTORE_CLUSTER) {
+    restore_plan_settings(operation, image_broker_config(image));
+    if (operation->losses.count > 0 && !operation->accepts_loss) {
+        operation_fail_for_losses(operation);
+    } else if (operation->type == OPERATION_RESTORE_CLUSTER) {
         add_cluster(operation, &command);
-    } else if (image_topic(image, view_text(operation->new_name)) != NULL) {
-        store_fail(&operation->error, STATUS_INVALID,
-                   "topic %s exists; choose another name with --as", operation->new_name);
-    } else {
-        add_topic(operation, &command, backup_find_topic(&operation->metadata, operation->topic),
-                  view_text(operation->new_name));
+    } else if (is_name_free(operation, image)) {
+        add_topic(operation, &command, 0, view_text(operation->new_name));
     }
-    if (operation->error.text[0] != '\0') {
+    if (operation->error.text[0] != '\0' || operation->is_dry_run) {
         record_list_cut(records, 0);
     } else {
         log_info("backup", "Restoring %s%s from backup %s.",
                  operation->topic[0] != '\0' ? "topic " : "the cluster", operation->new_name,
-                 operation->summary.name.text);
+                 operation->summary.name.text[0] != '\0' ? operation->summary.name.text : "(none)");
     }
 }
 
@@ -99,25 +98,110 @@ static bool has_all_brokers(const struct operation *operation)
                 (are_few ? FEW_BROKERS_SETTLE_MS : SETTLE_MS));
 }
 
+static void has_defaults(struct operation *operation)
+{
+    operation_command(operation, make_records, operation_end);
+}
+
 static void found(struct operation *operation)
 {
-    assert(operation->summary.name.text[0] != '\0');
+    assert(operation->sources != NULL);
     if (operation->type == OPERATION_RESTORE_CLUSTER && !has_all_brokers(operation)) {
         operation_wait(operation, POLL_MS, found);
     } else {
-        operation_command(operation, make_records, operation_end);
+        operation->round.request.wants_defaults = true;
+        round_enter(&operation->round, BACKUP_RESTORE);
+        operation_round(operation, has_defaults);
+    }
+}
+
+static void record_acceptance(struct metadata_command *command, struct image *image,
+                              struct record_list *records)
+{
+    struct operation *operation = container_of(command, struct operation, command);
+    const struct topic_image *topic = image_topic(image, view_text(operation->new_name));
+    struct restore_source source;
+    if (topic == NULL) {
+        store_fail(&operation->error, STATUS_NOT_FOUND, "the topic was deleted");
+    } else if (restore_source_of(topic, &source) && !operation->is_dry_run) {
+        source.accepts_loss = true;
+        record_list_add(
+            records, &config_record_type, 0,
+            &(struct config_record){CONFIG_RESOURCE_TOPIC, topic->name,
+                                    view_text(config_keys[TOPIC_CONFIG_OTTLA_RESTORE_SOURCE].name),
+                                    restore_source_format(&source, &operation->arena)});
+    }
+}
+
+static void running_inspected(struct operation *operation)
+{
+    operation_command(operation, record_acceptance, operation_end);
+}
+
+static enum status inspect_running(struct remote_job *job)
+{
+    struct operation *operation = container_of(job, struct operation, job);
+    const struct restore_source *source = operation->sources;
+    struct inspection inspection = {
+        source->is_cluster && job->node->source != NULL ? job->node->source : job->node->store,
+        &job->error, &operation->losses, &operation->done_bytes};
+    return inspect_topic(&inspection,
+                         &(struct backup_metadata_topic){view_text(operation->new_name)}, source);
+}
+
+/* Whether the request accepts the losses of a restore that is running from the same source. */
+static bool continues_restore(struct operation *operation)
+{
+    const struct topic_image *topic =
+        image_topic(backups_image(operation->backups), view_text(operation->new_name));
+    struct restore_source *source = arena_take(&operation->arena, 1, sizeof *source);
+    struct uuid id;
+    if (!operation->accepts_loss || !restore_source_of(topic, source) ||
+        !layout_topic_id(source->folder.text, &id) ||
+        (operation->backup.text[0] != '\0' &&
+         strcmp(operation->backup.text, source->backup.text) != 0)) {
+        return false;
+    }
+    operation->sources = source;
+    operation->backup = source->backup;
+    return view_is(topic->name, operation->topic) ||
+           strstr(source->folder.text, layout_topic("/", view_text(operation->topic), id).text) !=
+               NULL;
+}
+
+static void read_keys(struct operation *operation)
+{
+    const struct config *config = operation->backups->broker->config;
+    struct view name = config_text(config, CONFIG_OTTLA_RESTORE_BACKUP);
+    operation->accepts_loss = config_bool(config, CONFIG_OTTLA_RESTORE_ACCEPT_LOSS);
+    operation->no_expiry = config_bool(config, CONFIG_OTTLA_RESTORE_NO_EXPIRY);
+    operation->to_last_upload = config_bool(config, CONFIG_OTTLA_RESTORE_LAST_UPLOAD);
+    if (name.length > 0 && !backup_name_parse(name, &operation->backup)) {
+        store_fail(&operation->error, STATUS_INVALID,
+                   "ottla.restore.backup is not the name of a backup");
+    } else if (operation->to_last_upload &&
+               image_format_level(backups_image(operation->backups)) < FORMAT_LEVEL_PARTIAL) {
+        store_fail(&operation->error, STATUS_INVALID,
+                   "ottla.restore.last.upload needs cluster format level 7");
     }
 }
 
 void backup_restore(struct operation *operation)
 {
-    struct view name = config_text(operation->backups->broker->config, CONFIG_OTTLA_RESTORE_BACKUP);
-    if (operation->type == OPERATION_RESTORE_CLUSTER && name.length > 0 &&
-        !backup_name_parse(name, &operation->backup)) {
-        store_fail(&operation->error, STATUS_INVALID,
-                   "ottla.restore.backup is not the name of a backup");
-        operation_end(operation);
+    if (operation->type == OPERATION_RESTORE_CLUSTER) {
+        read_keys(operation);
+    } else if (continues_restore(operation)) {
+        operation_job(operation, inspect_running, running_inspected);
         return;
+    } else if (operation_store(operation) == NULL) {
+        store_fail(&operation->error, STATUS_INVALID, "it needs ottla.remote.url");
+    } else if (is_name_free(operation, backups_image(operation->backups)) &&
+               topic_is_internal(view_text(operation->new_name))) {
+        store_fail(&operation->error, STATUS_INVALID, "the topic is internal");
     }
-    operation_job(operation, backup_find, found);
+    if (operation->error.text[0] != '\0') {
+        operation_end(operation);
+    } else {
+        operation_job(operation, restore_plan_records, found);
+    }
 }

@@ -10,7 +10,7 @@
 #include "broker/replica/tiering/restore_source.h"
 #include "io/clock.h"
 
-enum { POLL_MS = 100, REPORT_MS = 5000 };
+enum { POLL_MS = 100, REPORT_MS = 5000, WARN_MS = 30000 };
 
 bool restore_is_running(const struct image *image)
 {
@@ -21,6 +21,40 @@ bool restore_is_running(const struct image *image)
         }
     }
     return false;
+}
+
+/* The loss that blocks the topic, or null. A leader may not have seen its acceptance yet. */
+static const char *damage_of(const struct backups *backups, const struct round_topic *polled)
+{
+    struct restore_source source;
+    return polled->damage != NULL &&
+                   restore_source_of(image_topic_by_id(backups_image(backups), polled->image->id),
+                                     &source) &&
+                   !source.accepts_loss
+               ? polled->damage
+               : NULL;
+}
+
+bool restore_is_blocked(const struct backups *backups)
+{
+    bool has_blocked = false;
+    for (size_t i = 0; i < backups->restores.topic_count; i++) {
+        const struct round_topic *topic = &backups->restores.topics[i];
+        if (topic->pending > 0 && damage_of(backups, topic) == NULL) {
+            return false;
+        }
+        has_blocked |= topic->pending > 0;
+    }
+    return has_blocked;
+}
+
+static struct store_error explain_damage(const struct round_topic *polled)
+{
+    struct store_error text;
+    store_fail(&text, STATUS_CORRUPT,
+               "%.400s. To restore the rest, run: ottla restore %.*s --accept-loss", polled->damage,
+               VIEW_PRINT(polled->image->name));
+    return text;
 }
 
 static void open_topics(struct metadata_command *command, struct image *image,
@@ -54,9 +88,12 @@ static void polled(struct round *round)
     struct backups *backups = container_of(round, struct backups, restores);
     bool has_complete = false;
     uint64_t left_bytes = 0;
+    backups->awaits_reports = false;
+    const struct round_topic *blocked = NULL;
     assert(backups->is_watching);
     for (size_t i = 0; i < round->topic_count; i++) {
         struct restore_source source;
+        blocked = damage_of(backups, &round->topics[i]) != NULL ? &round->topics[i] : blocked;
         has_complete |= round->topics[i].pending == 0;
         if (restore_source_of(round->topics[i].image, &source) &&
             source.size_bytes > round->topics[i].bytes) {
@@ -69,11 +106,30 @@ static void polled(struct round *round)
                  round->topic_count, round->problem.text[0] != '\0' ? "; " : "",
                  round->problem.text);
     }
+    if (blocked != NULL && clock_monotonic_ms() >= backups->warn_ms) {
+        backups->warn_ms = clock_monotonic_ms() + WARN_MS;
+        log_warn("backup", "A restore is blocked: %s%s.", explain_damage(blocked).text,
+                 backups->broker->remote->source != NULL ? ", or set ottla.restore.accept.loss=true"
+                                                         : "");
+    }
     backups->is_watching = has_complete && backups_is_controller(backups->broker);
     if (backups->is_watching) {
         backups->restored = (struct metadata_command){.run = open_topics, .done = topics_opened};
         metadata_submit(round->shard, &backups->restored);
     }
+}
+
+static bool has_same_topics(const struct round *round, const struct image *image)
+{
+    const struct topic_image *topic;
+    size_t next = 0;
+    for (uint32_t cursor = 0; (topic = image_next_topic(image, &cursor)) != NULL;) {
+        if (topic_image_settings(topic)->is_restoring &&
+            (next == round->topic_count || round->topics[next++].image != topic)) {
+            return false;
+        }
+    }
+    return next == round->topic_count;
 }
 
 void restore_watch_tick(struct backups *backups, uint64_t now_ms)
@@ -83,14 +139,16 @@ void restore_watch_tick(struct backups *backups, uint64_t now_ms)
         return;
     }
     backups->watch_ms = now_ms + POLL_MS;
-    if (backups->watched_offset != backups->broker->metadata->rounds_end) {
-        backups->watched_offset = backups->broker->metadata->rounds_end;
+    if (backups->watched_offset != backups->broker->metadata->rounds_end &&
+        !has_same_topics(round, backups_image(backups))) {
         round->shard = &backups->broker->shards[0];
         round->done = polled;
         round->request.backup = VIEW_EMPTY;
         round_select(round, backups_image(backups), true);
         round_enter(round, BACKUP_RESTORE);
+        backups->awaits_reports = round->topic_count > 0;
     }
+    backups->watched_offset = backups->broker->metadata->rounds_end;
     if (round->topic_count > 0) {
         backups->is_watching = true;
         round_send(round);
@@ -112,13 +170,18 @@ void restore_watch_describe(const struct backups *backups, struct arena *arena,
         bool is_polled =
             next < round->topic_count && uuid_equal(round->topics[next].image->id, topic->id);
         if (restore_source_of(topic, &source)) {
+            bool is_blocked = is_polled && damage_of(backups, &round->topics[next]) != NULL;
             response->restores[response->restores_count++] =
                 (struct describe_backup_operations_response_restore){
                     .topic = topic->name,
                     .backup = arena_copy(arena, view_text(source.backup.text)),
                     .done_bytes = is_polled ? round->topics[next].bytes : 0,
                     .size_bytes = source.size_bytes,
-                    .error = view_text(round->problem.text)};
+                    .error = is_blocked
+                                 ? arena_copy(arena,
+                                              view_text(explain_damage(&round->topics[next]).text))
+                                 : view_text(round->problem.text),
+                    .is_blocked = is_blocked};
         }
         next += is_polled;
     }

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
+#include "io/clock.h"
 #include "messages/api_keys.h"
 
 enum { CALL_TIMEOUT_MS = 2000 };
@@ -28,10 +29,11 @@ void round_clear(struct round *round)
     assert(round->calls == 0);
     for (size_t i = 0; i < round->topic_count; i++) {
         topic_image_unref(round->topics[i].image);
+        free(round->topics[i].damage);
     }
     free(round->topics);
     free(round->groups);
-    *round = (struct round){round->shard, round->request, round->done};
+    *round = (struct round){round->shard, round->request, round->done, round->defaults};
 }
 
 void round_select(struct round *round, const struct image *image, bool restoring)
@@ -66,6 +68,28 @@ void round_enter(struct round *round, enum backup_phase phase)
     }
     for (size_t i = 0; i < round->group_count; i++) {
         round->groups[i].progress.state = BACKUP_PENDING;
+        round->groups[i].heard_ms = clock_monotonic_ms();
+        if (round->groups[i].is_skipped) {
+            round_skip(&round->groups[i]);
+        }
+    }
+}
+
+void round_skip(struct round_group *group)
+{
+    assert(group->progress.state == BACKUP_PENDING && group->topic->pending > 0);
+    group->is_skipped = group->topic->is_partial = true;
+    group->progress.state = BACKUP_DONE;
+    group->topic->pending--;
+}
+
+static void take_damage(struct round_group *group, struct view damage)
+{
+    struct round_topic *topic = group->topic;
+    if (topic->damage == NULL || topic->damaged_group == group->id) {
+        free(topic->damage);
+        topic->damage = damage.length > 0 ? view_copy_text(damage) : NULL;
+        topic->damaged_group = group->id;
     }
 }
 
@@ -76,6 +100,9 @@ static void take_report(struct round *round, const struct backup_step_response_g
         round->group_count == 0
             ? NULL
             : bsearch(&key, round->groups, round->group_count, sizeof key, by_id);
+    if (group != NULL && group->is_skipped && report->state != BACKUP_LOST) {
+        group->progress.state = BACKUP_LOST; /* it takes part, but no phase has waited for it */
+    }
     if (group == NULL || group->progress.state != BACKUP_PENDING || report->epoch < group->epoch ||
         report->done_bytes < 0 || report->uploaded_bytes < 0) {
         return;
@@ -85,6 +112,9 @@ static void take_report(struct round *round, const struct backup_step_response_g
     }
     bool is_lost = report->epoch != group->epoch ||
                    (report->state != BACKUP_PENDING && report->state != BACKUP_DONE);
+    take_damage(group, report->damage);
+    group->heard_ms = clock_monotonic_ms();
+    group->topic->is_partial |= report->has_gaps;
     group->topic->bytes += report->done_bytes - group->progress.bytes;
     group->progress =
         (struct backup_progress){is_lost ? BACKUP_LOST : (enum backup_state)report->state,
@@ -100,6 +130,12 @@ static void responded(struct node_call *call, const void *message)
     const struct backup_step_response *response = message;
     for (int32_t i = 0; response != NULL && i < response->groups_count; i++) {
         take_report(round, &response->groups[i]);
+    }
+    for (int32_t i = 0;
+         response != NULL && round->request.wants_defaults && i < response->defaults_count; i++) {
+        const struct backup_step_response_setting *setting = &response->defaults[i];
+        defaults_add(round->defaults, (struct backup_metadata_setting){
+                                          setting->name, setting->value, setting->is_cluster_wide});
     }
     if (response != NULL && response->problem.length > 0) {
         round->has_problem = true;

@@ -3,6 +3,7 @@
 #ifndef OTTLA_BROKER_BACKUP_ROUND_H
 #define OTTLA_BROKER_BACKUP_ROUND_H
 
+#include "broker/backup/defaults.h"
 #include "broker/metadata/image.h"
 #include "broker/replica/tiering/group_backup.h"
 #include "messages/backups.h"
@@ -11,6 +12,9 @@ struct round_topic {
     struct topic_image *image; /* a reference */
     uint32_t pending;          /* its partition groups that are not done */
     int64_t bytes;
+    bool is_partial;
+    char *damage; /* that blocks its restore, or null; owned */
+    uint64_t damaged_group;
 };
 
 struct round_group {
@@ -18,6 +22,8 @@ struct round_group {
     struct round_topic *topic;
     int32_t epoch; /* of the leader that takes part; 0: none yet */
     struct backup_progress progress;
+    uint64_t heard_ms; /* of its last report */
+    bool is_skipped;
 };
 
 /* Start it zeroed. */
@@ -25,6 +31,7 @@ struct round {
     struct shard *shard;
     struct backup_step_request request;
     void (*done)(struct round *round);
+    struct broker_defaults *defaults; /* takes the responses to request.wants_defaults */
     struct round_topic *topics;
     size_t topic_count;
     struct round_group *groups; /* by id */
@@ -39,6 +46,9 @@ void round_select(struct round *round, const struct image *image, bool restoring
 
 /* Starts a phase, in which no partition group is done yet. */
 void round_enter(struct round *round, enum backup_phase phase);
+
+/* Counts a pending partition group as done, in this and all later phases. */
+void round_skip(struct round_group *group);
 
 /* Sends the request. `done` runs later, when every broker has responded or timed out. */
 void round_send(struct round *round);

@@ -22,6 +22,7 @@ enum {
     FORMAT_LEVEL_MQTT = 6,           /* __mqtt_state, and the requests of mqtt.schema */
     FORMAT_LEVEL_BALANCE = 6,        /* the balancer's requests and reassignments */
     FORMAT_LEVEL_GRANTS = 7,         /* grants for two replicas and for unclean elections */
+    FORMAT_LEVEL_PARTIAL = 7,        /* partial backups and restores, and their other options */
     FORMAT_LEVEL_STORE_HISTORY = 7,  /* the history and adoption of the remote store's folder */
     FORMAT_LEVEL_CUTOVER = 7,        /* a mirror's source id, gaps, losses and delayed records */
     FORMAT_LEVEL_END,

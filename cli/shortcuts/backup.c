@@ -5,20 +5,37 @@
 #include <assert.h>
 #include <poll.h>
 #include <stdio.h>
+#include <unistd.h>
 
+#include "cli/shortcuts/loss_report.h"
 #include "cli/shortcuts/report.h"
-#include "client/admin/backups/backups.h"
+#include "client/admin/backups/restored_offsets.h"
+#include "io/clock.h"
 
-enum { POLL_MS = 50 };
+enum { POLL_MS = 50, PROGRESS_LINE_MS = 10000 };
 
 struct watched {
     struct start_backup_operation_request request;
-    bool is_done;    /* the operation; a restore goes on after it */
-    bool is_started; /* that restore */
+    bool is_done;
+    bool is_lossy; /* it has failed, but only for its losses */
     const char *backup;
     const char *problem; /* the last one printed */
     int64_t bytes;
+    uint64_t line_ms;
+    struct losses losses;
+    struct losses notes;
+    struct strings groups; /* whose offsets are restored */
 };
+
+/* Without a terminal, a line now and then. */
+static void show_progress(struct watched *watched, const char *text)
+{
+    people_progress("%s", text);
+    if (!isatty(STDERR_FILENO) && clock_monotonic_ms() - watched->line_ms >= PROGRESS_LINE_MS) {
+        watched->line_ms = clock_monotonic_ms();
+        fprintf(stderr, "%s.\n", text);
+    }
+}
 
 static void show_problem(struct command *command, struct watched *watched, struct view problem)
 {
@@ -42,12 +59,23 @@ static bool follow_operation(struct command *command, struct arena *arena, struc
         watched->bytes = operation->done_bytes > 0 ? operation->done_bytes : 0;
         if (!operation->is_done) {
             show_problem(command, watched, operation->error);
-            people_progress("%s so far", report_bytes(arena, watched->bytes));
+            show_progress(watched,
+                          text_format(arena, "%s so far", report_bytes(arena, watched->bytes)));
             return true;
         }
         watched->backup = report_printable(command->arena, operation->backup);
-        watched->is_started = operation->error.length == 0;
-        return watched->is_started ||
+        watched->is_lossy = operation->is_lossy && operation->losses_count > 0;
+        EACH_FIELD(loss, operation->losses) {
+            losses_add(&watched->losses, "%.*s", VIEW_PRINT(*loss));
+        }
+        if (watched->losses.omitted > 0) { /* the last item counts the controller's omissions */
+            watched->losses.items[LOSSES_MAX] =
+                arena_copy(command->arena, operation->losses[LOSSES_MAX]);
+        }
+        EACH_FIELD(note, operation->notes) {
+            losses_add(&watched->notes, "%.*s", VIEW_PRINT(*note));
+        }
+        return operation->error.length == 0 || watched->is_lossy ||
                client_check(command->client, FAILURE_ARGUMENT,
                             view_text(report_printable(arena, operation->error)));
     }
@@ -57,38 +85,81 @@ static bool follow_operation(struct command *command, struct arena *arena, struc
             "the active controller has changed; see ottla backup list and ottla backup status"));
 }
 
-static bool is_restoring(struct command *command, struct arena *arena, struct watched *watched,
-                         const struct describe_backup_operations_response *response)
+/* False if a lost object blocks the restore. */
+static bool follow_restore(struct command *command, struct arena *arena, struct watched *watched,
+                           const struct describe_backup_operations_response *response)
 {
     EACH_FIELD(restore, response->restores) {
-        if (view_equal(restore->topic, watched->request.new_name) &&
-            (restore->done_bytes | restore->size_bytes) >= 0) {
-            show_problem(command, watched, restore->error);
-            people_progress("%s of %s", report_bytes(arena, restore->done_bytes),
-                            report_bytes(arena, restore->size_bytes));
-            return true;
+        if (!view_equal(restore->topic, watched->request.new_name) ||
+            (restore->done_bytes | restore->size_bytes) < 0) {
+            continue;
         }
+        watched->is_lossy = restore->is_blocked;
+        if (restore->is_blocked) {
+            return client_check(command->client, FAILURE_ARGUMENT,
+                                view_text(report_printable(arena, restore->error)));
+        }
+        show_problem(command, watched, restore->error);
+        show_progress(watched,
+                      text_format(arena, "%s of %s", report_bytes(arena, restore->done_bytes),
+                                  report_bytes(arena, restore->size_bytes)));
+        return true;
     }
-    return false;
+    watched->is_done = true;
+    return true;
 }
 
-static bool run(struct command *command, struct watched *watched)
+static bool watch(struct command *command, struct watched *watched,
+                  bool (*follow)(struct command *, struct arena *, struct watched *,
+                                 const struct describe_backup_operations_response *))
 {
-    bool is_well = admin_start_backup_operation(command->client, command->arena, &watched->request);
-    for (bool goes_on = is_well; goes_on;) {
+    bool is_well = true;
+    watched->line_ms = clock_monotonic_ms();
+    for (watched->is_done = false; is_well && !watched->is_done;) {
         struct describe_backup_operations_response response;
         struct arena arena;
         arena_init(&arena, SIZE_MAX / 2);
         poll(NULL, 0, POLL_MS);
         is_well = admin_backup_status(command->client, &arena, &response) &&
-                  (watched->is_done || follow_operation(command, &arena, watched, &response));
-        goes_on =
-            is_well && (!watched->is_done || is_restoring(command, &arena, watched, &response));
+                  follow(command, &arena, watched, &response);
         arena_free(&arena);
     }
-    assert(!is_well || watched->backup != NULL);
     people_progress("%s", "");
     return is_well;
+}
+
+/* True if the operation has ended well, or only has losses. */
+static bool run(struct command *command, struct watched *watched)
+{
+    watched->losses.arena = watched->notes.arena = command->arena;
+    return admin_start_backup_operation(command->client, command->arena, &watched->request) &&
+           watch(command, watched, follow_operation);
+}
+
+/* Returns the exit code. */
+static int show_notes(const struct command *command, const struct watched *watched, int code)
+{
+    EACH(note, watched->notes) {
+        command_error("Note: %s", report_printable(command->arena, *note));
+    }
+    return code;
+}
+
+/* Prints the losses and the notes. Unless that is a failure, the result follows. */
+static int conclude(struct command *command, const struct watched *watched, const char *heading,
+                    json_t *result, const char *sentence)
+{
+    const struct losses *losses = &watched->losses;
+    int code = loss_report(command, heading, losses->items, losses->count,
+                           options_has(command->options, "accept-loss"));
+    if (show_notes(command, watched, code) != 0) {
+        json_decref(result);
+        return code;
+    }
+    json_object_set_new(result, "losses", backup_lines_json(losses->items, losses->count));
+    json_object_set_new(result, "notes",
+                        backup_lines_json(watched->notes.items, watched->notes.count));
+    return report_done(command, result, sentence);
 }
 
 /* Checks the words and connects. Returns 0, or the exit code. */
@@ -105,16 +176,19 @@ static int operate(struct command *command, const char *operation, const char *v
     struct strings words = command->options->words;
     struct watched watched = {{.operation = view_text(operation),
                                .backup = view_text(words.count > 0 ? words.items[0] : NULL),
-                               .is_full = options_has(command->options, "full")}};
+                               .is_full = options_has(command->options, "full"),
+                               .accepts_loss = options_has(command->options, "accept-loss")}};
     assert(words.count <= 1);
     if (!run(command, &watched)) {
-        return people_error(command, "%s the backup", operation);
+        return show_notes(command, &watched, people_error(command, "%s the backup", operation));
     }
     const char *size = watched.bytes > 0 ? text_format(command->arena, " (%s)",
                                                        report_bytes(command->arena, watched.bytes))
                                          : "";
-    return report_done(command, json_pack("{s:s}", "name", watched.backup),
-                       text_format(command->arena, "%s backup %s%s.", verb, watched.backup, size));
+    return conclude(command, &watched,
+                    text_format(command->arena, "Backup %s is partial:", watched.backup),
+                    json_pack("{s:s}", "name", watched.backup),
+                    text_format(command->arena, "%s backup %s%s.", verb, watched.backup, size));
 }
 
 static int create(struct command *command)
@@ -159,7 +233,8 @@ static int list(struct command *command)
     if (code != 0) {
         return code;
     }
-    if (!admin_list_backups(command->client, command->arena, &response)) {
+    if (!admin_list_backups(command->client, command->arena,
+                            options_value(command->options, "topic"), &response)) {
         return people_error(command, "list the backups");
     }
     if (response.url.data == NULL) {
@@ -170,6 +245,7 @@ static int list(struct command *command)
         json_t *row = backup_json(backup);
         if (!options_has(command->options, "json")) {
             json_object_del(row, "time_ms"); /* the name has it */
+            json_object_del(row, options_has(command->options, "topic") ? "topics" : "topic_id");
         }
         json_array_append_new(rows, row);
     }
@@ -186,16 +262,26 @@ static int status(struct command *command)
     if (!admin_backup_status(command->client, command->arena, &response)) {
         return people_error(command, "describe the backups");
     }
+    json_t *report = backup_operations_json(&response);
+    for (int32_t i = 0; i < response.operations_count && !options_has(command->options, "json");
+         i++) {
+        json_t *row = json_array_get(json_object_get(report, "operations"), (size_t)i);
+        json_object_del(row, "id");
+        json_object_del(row, "notes");
+        json_object_set_new(row, "losses", json_integer(response.operations[i].losses_count));
+    }
     return response.operations_count + response.restores_count > 0
-               ? report_print(command, backup_operations_json(&response), NULL)
-               : report_done(command, backup_operations_json(&response),
-                             "No backup or restore is running.");
+               ? report_print(command, report, NULL)
+               : report_done(command, report, "No backup or restore is running.");
 }
 
 int people_backup_main(int count, char **words)
 {
     static const struct option_spec options[] = {
         {"full", NULL, "Upload again what earlier backups have stored.", 0, "create"},
+        {"topic", "name", "Only the backups that have this topic, with its id and size.", 0,
+         "list"},
+        OPTION_ACCEPT_LOSS("create|verify|adopt"),
         OPTION_YES,
         OPTION_JSON,
         OPTIONS_PEOPLE,
@@ -203,7 +289,7 @@ int people_backup_main(int count, char **words)
     };
     static const struct subcommand subcommands[] = {
         {"create", "Back up the cluster now.", create},
-        {"list", "List the complete backups in the store.", list},
+        {"list", "List the backups in the store.", list},
         {"status", "Show recent operations and running restores.", status},
         {"verify", "Read and check a backup; the default is the newest.", verify},
         {"delete", "Delete a backup.", delete_backup},
@@ -221,37 +307,101 @@ int people_backup_main(int count, char **words)
     return command_main(&spec, count, words);
 }
 
+/* Runs a restore or its dry run to the end. Returns 0 if it has at most losses. */
+static int run_restore(struct command *command, struct watched *watched)
+{
+    const struct start_backup_operation_request *request = &watched->request;
+    if (!run(command, watched)) {
+        return people_error(command, "restore %.*s", VIEW_PRINT(request->topic));
+    }
+    bool is_started = !request->is_dry_run && !watched->is_lossy;
+    if (request->wants_offsets && (is_started || request->is_dry_run) &&
+        !admin_restore_offsets(command->client, command->arena, request, &watched->groups,
+                               &watched->losses)) {
+        losses_add(&watched->losses, "Group offsets are missing: %s",
+                   client_failure(command->client).message);
+    }
+    if (is_started && !watch(command, watched, follow_restore)) {
+        return people_error(command, "%s",
+                            watched->is_lossy
+                                ? "complete the restore, so the topic stays closed"
+                                : "follow the restore, which goes on (see ottla backup status)");
+    }
+    return 0;
+}
+
+static int conclude_restore(struct command *command, const struct watched *watched)
+{
+    struct arena *arena = command->arena;
+    bool is_restored = !watched->request.is_dry_run && !watched->is_lossy;
+    bool has_backup = watched->backup[0] != '\0';
+    const char *subject =
+        text_format(arena, "topic %.*s%s%s%s", VIEW_PRINT(watched->request.new_name),
+                    has_backup ? " from backup " : "", watched->backup,
+                    watched->request.to_last_upload ? " up to its last upload" : "");
+    const char *details =
+        is_restored ? "" : text_format(arena, " (%s)", report_bytes(arena, watched->bytes));
+    json_t *groups = json_array();
+    EACH(group, watched->groups) {
+        json_array_append_new(groups, json_of_string(*group));
+    }
+    if (watched->request.wants_offsets) {
+        details = text_format(arena, "%s, with the offsets of %d group%s", details,
+                              watched->groups.count, watched->groups.count == 1 ? "" : "s");
+    }
+    return conclude(command, watched,
+                    text_format(arena, "%s of %s has these losses:",
+                                is_restored ? "The restore" : "Nothing was changed. A restore",
+                                subject),
+                    json_pack("{s:o, s:s?, s:o}", "topic", json_of_text(watched->request.new_name),
+                              "backup", has_backup ? watched->backup : NULL, "groups", groups),
+                    text_format(arena, "%s %s%s.", is_restored ? "Restored" : "Would restore",
+                                subject, details));
+}
+
 static int restore(struct command *command)
 {
+    const struct options *options = command->options;
     int code = begin(command, 1, 1, "topic");
     if (code != 0) {
         return code;
     }
-    const char *topic = command->options->words.items[0];
-    const char *name =
-        options_has(command->options, "as") ? options_value(command->options, "as") : topic;
-    struct watched watched = {{.operation = VIEW_LITERAL("restore"),
-                               .backup = view_text(options_value(command->options, "backup")),
-                               .topic = view_text(topic),
-                               .new_name = view_text(name),
-                               .no_expiry = options_has(command->options, "no-expiry")}};
-    if (!run(command, &watched)) {
-        return watched.is_started
-                   ? people_error(command,
-                                  "follow the restore, which goes on (see ottla backup status)")
-                   : people_error(command, "restore %s", topic);
+    const char *topic = options->words.items[0];
+    const struct start_backup_operation_request request = {
+        .operation = VIEW_LITERAL("restore"),
+        .backup = view_text(options_value(options, "backup")),
+        .topic = view_text(topic),
+        .new_name = view_text(options_has(options, "as") ? options_value(options, "as") : topic),
+        .is_full = options_has(options, "dry-run"),
+        .no_expiry = options_has(options, "no-expiry"),
+        .is_dry_run = options_has(options, "dry-run"),
+        .accepts_loss = options_has(options, "accept-loss"),
+        .to_last_upload = options_has(options, "last-upload"),
+        .wants_offsets = options_has(options, "group-offsets"),
+        .folder = view_text(options_value(options, "folder"))};
+    /* A group with members must show before the topic is created. */
+    bool checks_groups = request.wants_offsets && !request.is_dry_run && !request.accepts_loss;
+    struct watched watched = {request};
+    watched.request.is_dry_run |= checks_groups;
+    code = run_restore(command, &watched);
+    if (code == 0 && checks_groups && watched.losses.count == 0) {
+        watched = (struct watched){request};
+        code = run_restore(command, &watched);
     }
-    return report_done(
-        command, json_pack("{s:o, s:s}", "topic", json_of_string(name), "backup", watched.backup),
-        text_format(command->arena, "Restored topic %s from backup %s.", name, watched.backup));
+    return code != 0 ? show_notes(command, &watched, code) : conclude_restore(command, &watched);
 }
 
 int people_restore_main(int count, char **words)
 {
     static const struct option_spec options[] = {
         {"as", "topic", "The name of the new topic; the default is the old name."},
-        {"backup", "name", "The backup; the default is the newest that has the topic."},
+        {"backup", "name", "The backup; the default is this cluster's newest that has the topic."},
         {"no-expiry", NULL, "Set retention.ms=-1, so that old records do not expire again."},
+        {"group-offsets", NULL, "Also commit the offsets that groups had for the topic."},
+        {"last-upload", NULL, "Restore a tiered topic beyond its backup, up to its last upload."},
+        {"folder", "path", "The topic's folder in the store, if several topics had its name."},
+        OPTION_DRY_RUN(NULL),
+        OPTION_ACCEPT_LOSS(NULL),
         OPTION_JSON,
         OPTIONS_PEOPLE,
         {0},

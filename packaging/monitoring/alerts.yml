@@ -117,6 +117,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The newest backup is older than two intervals. Run ottla backup status."
+      - alert: OttlaBackupPartial
+        expr: max by (job) (ottla_backup_partial) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest backup lacks records. ottla backup verify lists them."
       - alert: OttlaScrubOverdue
         expr: ottla_scrub_age_seconds > 2 * (ottla_scrub_interval_seconds > 0)
         for: 30m

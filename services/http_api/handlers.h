@@ -44,7 +44,7 @@ api_handler api_list_users, api_put_user, api_delete_user, api_list_acls, api_cr
     api_expire_token;
 
 /* backups.c */
-api_handler api_list_backups, api_create_backup, api_get_backup_status;
+api_handler api_list_backups, api_create_backup, api_get_backup_status, api_restore_topic;
 
 /* mirrors.c */
 api_handler api_list_mirrors, api_get_mirror, api_create_mirror, api_alter_mirror, api_pause_mirror,

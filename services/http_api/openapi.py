@@ -595,18 +595,27 @@ def backup_paths() -> Json:
         scheduled=FLAG,
         this_cluster=FLAG,
         folder=TEXT,
+        state=one_of("complete partial damaged"),
+        topic_id=about(nullable(TEXT), "With `topic`; the size and the state are then its own."),
     )
     progress = {"backup": nullable(TEXT), "done_bytes": INT, "error": nullable(TEXT)}
-    kind, state = one_of("create verify delete restore adopt"), one_of("running done failed")
+    kind = one_of("create verify delete restore adopt dry-run")
+    state = one_of("running done failed")
+    report = {"id": nullable(TEXT), "losses": array(TEXT), "notes": array(TEXT)}
+    blocked = about(FLAG, "It waits for a lost object, or for `accept_loss`.")
     status = members(
-        operations=array(members(operation=kind, state=state, **progress)),
-        restores=array(members(topic=TEXT, size_bytes=INT, **progress)),
+        operations=array(members(operation=kind, state=state, **progress, **report)),
+        restores=array(members(topic=TEXT, size_bytes=INT, blocked=blocked, **progress)),
     )
+    flags = dict.fromkeys(("no_expiry_", "last_upload_", "dry_run_", "accept_loss_"), FLAG)
+    restore = body(topic=TEXT, new_name_=TEXT, backup_=TEXT, folder_=TEXT, **flags)
+    started = members(id=about(TEXT, "Of the operation in /backups/status."))
     return {
         "/backups": {
-            "get": operation("The complete backups.", page(backup), query=PAGING),
+            "get": operation("The backups.", page(backup), query={**PAGING, "topic_": TEXT}),
             "post": operation("Starts a backup."),
         },
+        "/backups/restore": {"post": operation("Starts a restore.", started, takes=restore)},
         "/backups/status": {"get": operation("Recent operations and running restores.", status)},
     }
 

@@ -54,6 +54,7 @@ static const struct route routes[] = {
     {"/transactions/*", "GET", {{api_get_transaction}}},
     {"/transactions/*/abort", "POST", {{api_abort_transaction}}},
     {"/backups", "GET, POST", {{api_list_backups}, {api_create_backup}}},
+    {"/backups/restore", "POST", {{api_restore_topic, BODY_ALTER_CLUSTER}}},
     {"/backups/status", "GET", {{api_get_backup_status}}},
     {"/mirrors", "GET, POST", {{api_list_mirrors}, {api_create_mirror, BODY_ALTER_CLUSTER}}},
     {"/mirrors/*",

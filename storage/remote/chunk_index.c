@@ -91,6 +91,12 @@ static struct view aborted_of(struct view index)
     return view_slice(index, from, index.length - CRC_BYTES - from);
 }
 
+static bool holds_its_chunks(struct view index)
+{
+    return index.length >= CHUNKS_AT + CRC_BYTES &&
+           chunk_index_count(index) <= (index.length - CHUNKS_AT - CRC_BYTES) / ENTRY_BYTES;
+}
+
 enum status chunk_index_check(struct view index, const struct remote_segment *segment)
 {
     struct view body = index;
@@ -98,8 +104,7 @@ enum status chunk_index_check(struct view index, const struct remote_segment *se
     if (status != STATUS_OK) {
         return status;
     }
-    if (index.length < CHUNKS_AT + CRC_BYTES || load_be64(index.data + ID_AT) != segment->id ||
-        chunk_index_count(index) > (index.length - CHUNKS_AT - CRC_BYTES) / ENTRY_BYTES) {
+    if (!holds_its_chunks(index) || load_be64(index.data + ID_AT) != segment->id) {
         return STATUS_CORRUPT;
     }
     struct view aborted = aborted_of(index);
@@ -118,6 +123,27 @@ enum status chunk_index_check(struct view index, const struct remote_segment *se
     }
     is_valid = is_valid && position == segment->size_bytes && offset == segment->end_offset;
     return is_valid ? STATUS_OK : STATUS_CORRUPT;
+}
+
+enum status chunk_index_describe(struct view index, struct remote_segment *segment)
+{
+    if (!holds_its_chunks(index)) {
+        return STATUS_CORRUPT;
+    }
+    segment->max_timestamp = -1;
+    segment->size_bytes = 0;
+    for (uint32_t i = 0; i < chunk_index_count(index); i++) {
+        struct chunk chunk = chunk_index_at(index, i);
+        segment->end_offset = chunk.end_offset;
+        segment->size_bytes += chunk.length;
+        if (chunk.max_timestamp > segment->max_timestamp) {
+            segment->max_timestamp = chunk.max_timestamp;
+        }
+    }
+    return segment->size_bytes > 0 && segment->size_bytes <= INT32_MAX &&
+                   segment->end_offset < INT64_MAX / 2
+               ? chunk_index_check(index, segment)
+               : STATUS_CORRUPT;
 }
 
 uint32_t chunk_index_find(struct view index, int64_t offset)

@@ -26,6 +26,10 @@ MUST_USE enum status chunk_index_build(struct remote_segment *segment, struct vi
 /* Whether the bytes are a valid index of this segment. The other functions need one. */
 MUST_USE enum status chunk_index_check(struct view index, const struct remote_segment *segment);
 
+/* The same for a segment of which only the name is known. Sets its end offset, size and max
+ * timestamp. */
+MUST_USE enum status chunk_index_describe(struct view index, struct remote_segment *segment);
+
 /* The chunks, in order. */
 uint32_t chunk_index_count(struct view index);
 struct chunk chunk_index_at(struct view index, uint32_t number);

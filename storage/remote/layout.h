@@ -7,6 +7,9 @@
 
 #define LAYOUT_ROOT "v1/"
 #define LAYOUT_MARKER "cluster.json"
+#define LAYOUT_UNUSED "unused-"
+#define LAYOUT_PEERS "peers/"
+#define LAYOUT_DESCRIPTION "topic"
 #define LAYOUT_TOPICS "topics/"
 #define LAYOUT_BACKUPS "backups/"
 #define LAYOUT_HISTORY "history/"

@@ -1,11 +1,12 @@
-/* In its envelope, for each log: start offset, end offset, last epoch, count, and the segments. */
+/* In its envelope, for each log: start offset, end offset, last epoch, count, and the segments.
+ * The gaps of all logs follow, so release 0.3.0 reads a complete manifest and rejects another. */
 #include "storage/remote/partition_manifest.h"
 
 #include <assert.h>
 
 #include "base/bytes.h"
 
-enum { LOG_HEAD_BYTES = 24, MANIFEST_MAX_BYTES = 256 * 1024 * 1024 };
+enum { LOG_HEAD_BYTES = 24, GAP_BYTES = 20, MANIFEST_MAX_BYTES = 256 * 1024 * 1024 };
 
 size_t manifest_log_count(const struct manifest_log *log)
 {
@@ -29,6 +30,45 @@ uint64_t manifest_log_bytes(const struct manifest_log *log, int64_t offset)
     return bytes;
 }
 
+static struct manifest_gap *last_gap(const struct manifest_log *log)
+{
+    return log->gaps.length > 0
+               ? (struct manifest_gap *)(void *)(log->gaps.data + log->gaps.length) - 1
+               : NULL;
+}
+
+void manifest_log_add_gap(struct manifest_log *log, int64_t from, int64_t to)
+{
+    struct manifest_gap *last = last_gap(log);
+    assert(from < to && (last == NULL || last->to <= from));
+    if (last != NULL && last->to == from) {
+        last->to = to;
+    } else {
+        buffer_append(&log->gaps, &(struct manifest_gap){from, to}, sizeof *last);
+    }
+}
+
+bool manifest_log_find_gap(const struct manifest_log *log, int64_t offset, struct manifest_gap *gap)
+{
+    const struct manifest_gap *gaps = (const void *)log->gaps.data;
+    for (size_t i = 0; i < log->gaps.length / sizeof *gaps; i++) {
+        if (gaps[i].to > offset) {
+            *gap = gaps[i];
+            return true;
+        }
+    }
+    return false;
+}
+
+struct manifest_gap manifest_log_range(const struct manifest_log *log, size_t number)
+{
+    const struct remote_segment *segment = manifest_log_at(log, number);
+    int64_t from = number > 0 ? manifest_log_at(log, number - 1)->end_offset : log->start_offset;
+    return (struct manifest_gap){from > segment->base_offset ? from : segment->base_offset,
+                                 segment->end_offset < log->end_offset ? segment->end_offset
+                                                                       : log->end_offset};
+}
+
 void partition_manifest_encode(const struct partition_manifest *manifest, struct buffer *out)
 {
     envelope_begin(out);
@@ -43,6 +83,14 @@ void partition_manifest_encode(const struct partition_manifest *manifest, struct
             assert(i == 0 ||
                    manifest_log_at(log, i)->end_offset > manifest_log_at(log, i - 1)->end_offset);
             remote_segment_encode(manifest_log_at(log, i), out);
+        }
+    }
+    for (int role = 0; role < MANIFEST_LOGS; role++) {
+        for (struct manifest_gap gap = {0};
+             manifest_log_find_gap(&manifest->logs[role], gap.to, &gap);) {
+            buffer_append_be32(out, (uint32_t)role);
+            buffer_append_be64(out, (uint64_t)gap.from);
+            buffer_append_be64(out, (uint64_t)gap.to);
         }
     }
     envelope_end(out);
@@ -75,11 +123,30 @@ static bool decode_log(struct view *bytes, struct manifest_log *log)
            log->end_offset < INT64_MAX / 2;
 }
 
+/* Stops at bytes that are not a valid gap of this log. */
+static void decode_gaps(struct view *bytes, uint32_t role, struct manifest_log *log)
+{
+    int64_t min_offset = log->start_offset;
+    while (bytes->length >= GAP_BYTES && load_be32(bytes->data) == role) {
+        int64_t from = (int64_t)load_be64(bytes->data + 4);
+        int64_t to = (int64_t)load_be64(bytes->data + 12);
+        if (from < min_offset || from >= to || to > log->end_offset) {
+            return;
+        }
+        manifest_log_add_gap(log, from, to);
+        min_offset = to + 1;
+        *bytes = view_slice(*bytes, GAP_BYTES, bytes->length - GAP_BYTES);
+    }
+}
+
 enum status partition_manifest_decode(struct view bytes, struct partition_manifest *manifest)
 {
     enum status status = envelope_open(&bytes);
     for (int role = 0; role < MANIFEST_LOGS && status == STATUS_OK; role++) {
         status = decode_log(&bytes, &manifest->logs[role]) ? STATUS_OK : STATUS_CORRUPT;
+    }
+    for (uint32_t role = 0; role < MANIFEST_LOGS && status == STATUS_OK; role++) {
+        decode_gaps(&bytes, role, &manifest->logs[role]);
     }
     return status == STATUS_OK && bytes.length > 0 ? STATUS_CORRUPT : status;
 }
@@ -116,10 +183,16 @@ enum status partition_manifest_write(struct object_store *store, const char *fol
     return status;
 }
 
+void manifest_log_free(struct manifest_log *log)
+{
+    buffer_free(&log->segments);
+    buffer_free(&log->gaps);
+    *log = (struct manifest_log){0};
+}
+
 void partition_manifest_free(struct partition_manifest *manifest)
 {
     for (int role = 0; role < MANIFEST_LOGS; role++) {
-        buffer_free(&manifest->logs[role].segments);
+        manifest_log_free(&manifest->logs[role]);
     }
-    *manifest = (struct partition_manifest){0};
 }

@@ -8,12 +8,19 @@
 
 enum { MANIFEST_LOGS = 3 };
 
+/* The offsets [from, to). */
+struct manifest_gap {
+    int64_t from;
+    int64_t to;
+};
+
 struct manifest_log {
     int64_t start_offset;
     int64_t end_offset;
     int32_t last_epoch; /* of the batch before end_offset */
     /* struct remote_segment, by end offset. They may overlap, and reach beyond the offsets. */
     struct buffer segments;
+    struct buffer gaps; /* ascending: the offsets that a partial backup lacks */
 };
 
 /* Start it zeroed. */
@@ -27,6 +34,19 @@ const struct remote_segment *manifest_log_at(const struct manifest_log *log, siz
 
 /* The size of a log's segments that end above the offset. */
 uint64_t manifest_log_bytes(const struct manifest_log *log, int64_t offset);
+
+/* Adds a gap above all others. */
+void manifest_log_add_gap(struct manifest_log *log, int64_t from, int64_t to);
+
+/* The first gap that ends above the offset. */
+bool manifest_log_find_gap(const struct manifest_log *log, int64_t offset,
+                           struct manifest_gap *gap);
+
+/* The offsets that a restore takes from a segment; the range may be empty. */
+struct manifest_gap manifest_log_range(const struct manifest_log *log, size_t number);
+
+/* Empties one log. */
+void manifest_log_free(struct manifest_log *log);
 
 /* Writes the object's bytes to an empty buffer. */
 void partition_manifest_encode(const struct partition_manifest *manifest, struct buffer *out);

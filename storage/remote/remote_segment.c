@@ -105,6 +105,31 @@ enum status remote_segment_read_index(struct object_store *store, const char *fo
                : store_fail(error, status, "%s: %s", name.text, status_text(status));
 }
 
+enum status remote_segment_describe(struct object_store *store, const char *folder,
+                                    struct remote_segment *segment, struct view batches,
+                                    struct store_error *error)
+{
+    const struct object_name name = remote_segment_name(folder, segment, "chunks");
+    const struct object_range all = {.length = INDEX_MAX_BYTES, .is_whole = true};
+    struct buffer index = {0};
+    enum status status = object_get(store, name.text, all, &index, error);
+    if (status == STATUS_OK && chunk_index_describe(buffer_view(&index), segment) != STATUS_OK) {
+        status = store_fail(error, STATUS_CORRUPT, "%s is corrupt", name.text);
+    }
+    for (uint32_t i = 0;
+         status == STATUS_OK && batches.data != NULL && i < chunk_index_count(buffer_view(&index));
+         i++) {
+        struct chunk chunk = chunk_index_at(buffer_view(&index), i);
+        if (segment->size_bytes > batches.length ||
+            chunk_check(&chunk, view_slice(batches, chunk.position, chunk.length), name.text,
+                        error) != STATUS_OK) {
+            status = store_fail(error, STATUS_INVALID, "%s has other batches", name.text);
+        }
+    }
+    buffer_free(&index);
+    return status;
+}
+
 enum status remote_segment_download(struct object_store *store, const char *folder,
                                     const struct remote_segment *segment, struct buffer *batches,
                                     struct store_error *error)

@@ -42,6 +42,12 @@ MUST_USE enum status remote_segment_read_index(struct object_store *store, const
                                                const struct remote_segment *segment,
                                                struct buffer *index, struct store_error *error);
 
+/* Completes a segment of which only the name is known, from its chunk index. Unless `batches` is
+ * null, STATUS_INVALID says that they do not start with the segment's bytes. */
+MUST_USE enum status remote_segment_describe(struct object_store *store, const char *folder,
+                                             struct remote_segment *segment, struct view batches,
+                                             struct store_error *error);
+
 /* Reads and verifies all its batches. */
 MUST_USE enum status remote_segment_download(struct object_store *store, const char *folder,
                                              const struct remote_segment *segment,

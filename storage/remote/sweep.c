@@ -10,7 +10,7 @@
 #include "storage/remote/reference_index.h"
 #include "storage/remote/remote_segment.h"
 
-#define MARKER "unused-"
+#define MARKER LAYOUT_UNUSED
 
 enum { STEM_BYTES = 49, TIME_MAX_DIGITS = 18 };
 

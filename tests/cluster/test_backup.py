@@ -191,7 +191,7 @@ def test_backups_share_objects_and_outlive_their_topics():
         ottla(cluster, "backup", "delete", second["name"])
         until(
             "the deleted topic's objects are gone",
-            lambda: len({one.parent for one in store.files("t-", "")}) == 1,
+            lambda: len(list(store.path.glob("v1/*/topics/t-*"))) == 1,
         )
         for words, error in (
             (["nothing"], "not in any backup"),
@@ -208,7 +208,6 @@ def test_a_restore_waits_for_a_corrupt_object_and_resumes_after_a_kill():
         path = store.files()[3]
         saved = path.read_bytes()
         path.write_bytes(saved[:-2] + b"x\0")
-        assert path.name in ottla(cluster, "backup", "verify", status=1)
         assert create(cluster, "--full")["name"] == ottla(cluster, "backup", "verify")["name"]
         with cluster.connect() as client:
             request = {
@@ -228,6 +227,7 @@ def test_a_restore_waits_for_a_corrupt_object_and_resumes_after_a_kill():
                 == client.fetch("u", 0, 0).error
                 == NOT_LEADER
             )
+        assert path.name in ottla(cluster, "backup", "verify", name, status=1)
         assert "a restore is running" in ottla(cluster, "backup", "delete", name, status=1)
         cluster.kill(1)
         path.write_bytes(saved)
@@ -309,11 +309,15 @@ def test_a_dedicated_controller_backs_up_and_restores():
 
     with directory() as store:
         controller, old = separated(store.settings)
+        for node in old:
+            old[node].overrides["log.retention.hours"] = 500
         with controller, old:
             Log.create(old, "t").fill(50).wait_remote(40)
             create(old)
         controller, new = separated(store.settings | {"ottla.restore.url": store.url})
+        controller.overrides["log.retention.hours"] = 500  # only the brokers' defaults count
         with controller, new:
+            assert new.configs(2, "t", ["retention.ms"]) == {"retention.ms": str(500 * 3600000)}
             assert Log(new, "t").read() == numbered(0, 50)
 
 

@@ -39,6 +39,7 @@ from transactional import TransactionalProducer
 
 OUT_OF_RANGE, INVALID_CONFIG = 1, 40
 BATCH_BYTES = len(batch([value for _, value in numbered(0, 5)]))
+SEGMENT = (".log", ".chunks")
 
 
 def test_consumers_and_the_api_read_through_both_tiers():
@@ -70,7 +71,7 @@ def test_consumers_and_the_api_read_through_both_tiers():
         with cluster.connect() as client:
             client.delete_topics(["t"])
         assert Log.create(cluster, "t").fill(5).read() == numbered(0, 5)
-        until("the objects are gone", lambda: not store.files(suffix=""))
+        until("the objects are gone", lambda: not store.files(suffix=SEGMENT))
 
 
 def test_delete_records_and_retention_remove_objects_and_no_more():
@@ -90,7 +91,9 @@ def test_delete_records_and_retention_remove_objects_and_no_more():
         until("three more are gone", lambda: len(store.files()) <= 5)
         assert log.read() == numbered(100, 210)
         log.alter(retention_ms=1)
-        until("all are gone", lambda: not store.files(suffix="") and log.offset(EARLIEST) == 210)
+        until(
+            "all are gone", lambda: not store.files(suffix=SEGMENT) and log.offset(EARLIEST) == 210
+        )
         log.alter(retention_ms=-1, local_retention_bytes=1)
         # The last segment starts at 250, or at 240 if the expired one has not rolled yet.
         assert log.fill(260).wait_remote(240).read() == numbered(210, 260)

@@ -7,6 +7,7 @@
 #include "broker/store/aws_credentials.h"
 #include "broker/store/xml.h"
 #include "storage/remote/chunk_index.h"
+#include "storage/remote/inventory.h"
 #include "storage/remote/partition_manifest.h"
 #include "storage/remote/reference_index.h"
 #include "storage/remote/segment_list.h"
@@ -39,6 +40,10 @@ static void read_binary(struct view body)
         assert(last.position + last.length == segment.size_bytes);
         chunk_index_aborted(object, 0, 10, check_aborted, NULL);
     }
+    struct remote_segment named = {0};
+    if (chunk_index_describe(object, &named) == STATUS_OK) {
+        assert(named.end_offset > 0 && named.size_bytes > 0);
+    }
     struct reference_index references = {0};
     reference_index_decode(object, &references);
     assert(references.manifests.length > 0 || !reference_index_has(&references, 0));
@@ -62,6 +67,20 @@ static void read_records(struct view rest)
     segment_list_free(&list);
 }
 
+static void read_listing(struct view input)
+{
+    struct buffer names = {0};
+    struct inventory inventory = {0};
+    buffer_append(&names, input.data, input.length);
+    buffer_append(&names, "", 1);
+    inventory_parse(&inventory, &names);
+    for (size_t i = 0; i < inventory.count; i++) {
+        assert(inventory_find(&inventory, &inventory.items[i].segment) == &inventory.items[i]);
+    }
+    inventory_free(&inventory);
+    buffer_free(&names);
+}
+
 static void read_text(struct view input)
 {
     struct security_failure failure;
@@ -70,6 +89,7 @@ static void read_text(struct view input)
     char code[16];
     uint64_t id;
     int64_t epoch;
+    read_listing(input);
     object_name_is_valid(text);
     remote_segment_parse_name(text, &id, &epoch);
     layout_topic_id(text, &summary.store_id);

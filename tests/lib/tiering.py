@@ -203,7 +203,7 @@ class Log:
                         for pair in enumerate(one.values, one.base_offset)
                         if pair[0] >= position
                     )
-                position = one.base_offset + one.count
+                position = one.base_offset + max(one.count, 1)
             return position >= data["lastStableOffset" if committed else "highWatermark"]
 
         wait_for(f"the end of {self.topic}", advance, DEADLINE_S, 0)

@@ -6,6 +6,7 @@
 #include "broker/api/forward.h"
 #include "broker/backup/backups.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 
@@ -34,7 +35,7 @@ static void serve(struct shard *shard, struct mail *mail)
         struct describe_backup_operations_response response = {0};
         struct arena arena;
         arena_init(&arena, SIZE_MAX / 2);
-        backups_describe(shard->broker, &arena, &response);
+        backups_describe(shard->broker, request->message, &arena, &response);
         request_answer(request, shard, &response);
         arena_free(&arena);
     }
@@ -42,6 +43,13 @@ static void serve(struct shard *shard, struct mail *mail)
 
 bool backup_operations_check(struct request *request)
 {
+    const struct describe_backup_operations_request *describe =
+        request->api_key == API_DESCRIBE_BACKUP_OPERATIONS ? request->message : NULL;
+    if (describe != NULL && !uuid_is_zero(describe->offsets_of) &&
+        !request_may_quietly(request, request->home, ACL_ALTER, ACL_CLUSTER, ACL_CLUSTER_NAME)) {
+        access_respond_with_error(request, KAFKA_CLUSTER_AUTHORIZATION_FAILED);
+        return false;
+    }
     bool is_supported = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_REMOTE;
     if (!is_supported) {
         access_respond_with_error(request, KAFKA_UNSUPPORTED_VERSION);

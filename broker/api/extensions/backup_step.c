@@ -1,10 +1,13 @@
 /* BackupStep: takes the partition groups that this broker leads through a phase of a backup. */
 #include <assert.h>
+#include <stdlib.h>
 
+#include "base/memory.h"
 #include "broker/api/extensions/handlers.h"
 #include "broker/api/transactions/host.h"
+#include "broker/backup/defaults.h"
 #include "broker/config/topic_name.h"
-#include "broker/quorum/metadata_log.h"
+#include "broker/quorum/metadata_state.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/tiering/group_backup.h"
 #include "broker/request/fan_out.h"
@@ -18,6 +21,9 @@ struct step_part {
     struct backup_name name;
     struct buffer reports; /* struct backup_step_response_group */
     struct store_error problem;
+    struct arena arena;
+    struct backup_step_response_setting *defaults; /* of shard 0 */
+    int32_t defaults_count;
 };
 
 /* Whether every transaction that the group's coordinators have ended has all its markers. */
@@ -32,6 +38,21 @@ static bool has_settled(const struct group *group)
     return is_settled;
 }
 
+static void add_defaults(struct step_part *part, const struct broker *broker)
+{
+    struct broker_defaults defaults = {&part->arena};
+    if (!broker->metadata->announced || config_is_controller_only(broker->config)) {
+        return;
+    }
+    defaults_add_config(&defaults, image_broker_config(broker->metadata->image));
+    part->defaults = arena_take(&part->arena, (size_t)defaults.count, sizeof *part->defaults);
+    for (int32_t i = 0; i < defaults.count; i++) {
+        const struct backup_metadata_setting *setting = &defaults.items[i];
+        part->defaults[part->defaults_count++] = (struct backup_step_response_setting){
+            setting->name, setting->value, setting->is_cluster_wide};
+    }
+}
+
 static void step(struct shard *shard, struct part *base)
 {
     struct step_part *part = container_of(base, struct step_part, part);
@@ -39,6 +60,9 @@ static void step(struct shard *shard, struct part *base)
     const struct remote_shard *remote = shard->replicas->remote;
     enum backup_phase phase = (enum backup_phase)message->phase;
     assert(remote != NULL);
+    if (message->wants_defaults && shard->number == 0) {
+        add_defaults(part, shard->broker);
+    }
     for (struct group *group = shard->replicas->groups; group != NULL; group = group->by_id.next) {
         if (group->topic == NULL || !group->leads ||
             group->is_restoring != (phase == BACKUP_RESTORE)) {
@@ -50,12 +74,15 @@ static void step(struct shard *shard, struct part *base)
             view_is(group->topic->name, TOPIC_TRANSACTION_STATE) && !has_settled(group)) {
             progress.state = BACKUP_PENDING;
         }
-        const struct backup_step_response_group report = {.group_id = (int64_t)group->id,
-                                                          .epoch = (int32_t)raft_term(group->raft),
-                                                          .state = (int8_t)progress.state,
-                                                          .done_bytes = progress.bytes,
-                                                          .uploaded_bytes =
-                                                              progress.uploaded_bytes};
+        const struct backup_step_response_group report = {
+            .group_id = (int64_t)group->id,
+            .epoch = (int32_t)raft_term(group->raft),
+            .state = (int8_t)progress.state,
+            .done_bytes = progress.bytes,
+            .uploaded_bytes = progress.uploaded_bytes,
+            .has_gaps = progress.has_gaps,
+            .damage = progress.damage != NULL ? arena_copy(&part->arena, view_text(progress.damage))
+                                              : VIEW_NULL};
         buffer_append(&part->reports, &report, sizeof report);
     }
     if (phase == BACKUP_COPY && !shard->broker->remote->is_verified) {
@@ -69,9 +96,14 @@ static void step(struct shard *shard, struct part *base)
 static void respond(struct request *request)
 {
     struct step_part *parts = request->state;
-    struct backup_step_response response = {.problem = VIEW_EMPTY};
+    struct backup_step_response response = {.problem = VIEW_EMPTY,
+                                            .defaults = parts->defaults,
+                                            .defaults_count = parts->defaults_count};
+    int count = request->home->broker->shard_count;
+    struct arena *arenas = memory_new_zero((size_t)count, sizeof *arenas); /* outlive the request */
     struct buffer all = {0};
-    for (int i = 0; i < request->home->broker->shard_count; i++) {
+    for (int i = 0; i < count; i++) {
+        arenas[i] = parts[i].arena;
         buffer_append(&all, buffer_view(&parts[i].reports).data, parts[i].reports.length);
         buffer_free(&parts[i].reports);
         response.problem =
@@ -82,6 +114,10 @@ static void respond(struct request *request)
     response.groups_count = (int32_t)(all.length / sizeof *response.groups);
     request_answer(request, request->home, &response);
     buffer_free(&all);
+    for (int i = 0; i < count; i++) {
+        arena_free(&arenas[i]);
+    }
+    free(arenas);
 }
 
 void backup_step_handle(struct request *request)
@@ -105,6 +141,7 @@ void backup_step_handle(struct request *request)
     request->state = parts;
     for (int i = 0; i < broker->shard_count; i++) {
         parts[i].name = name;
+        arena_init(&parts[i].arena, SIZE_MAX / 2);
         fan_out_add_shard(fan, &parts[i].part, i);
     }
     fan_out_go(fan);

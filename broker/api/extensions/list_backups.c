@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/memory.h"
 #include "broker/api/extensions/handlers.h"
 #include "broker/backup/backups.h"
 #include "broker/replica/tiering/remote_node.h"
@@ -14,12 +15,46 @@ struct listing {
     struct remote_job job;
     struct request *request;
     struct backup_summaries found;
+    struct uuid *topic_ids; /* for each of those, if the request has a topic */
 };
+
+/* Keeps the backups that have the topic, and gives them its size and state. */
+static enum status select_topic(struct listing *listing, struct view name)
+{
+    struct backup_summaries *found = &listing->found;
+    enum status status = STATUS_OK;
+    size_t count = 0;
+    listing->topic_ids = memory_new_zero(found->count + 1, sizeof *listing->topic_ids);
+    for (size_t i = 0; i < found->count && status == STATUS_OK; i++) {
+        struct backup_metadata metadata;
+        struct arena arena;
+        arena_init(&arena, SIZE_MAX / 2);
+        status = catalog_read_metadata(listing->job.node->store, &found->items[i], &arena,
+                                       &metadata, &listing->job.error);
+        const struct backup_metadata_topic *topic =
+            status == STATUS_OK ? backup_find_topic(&metadata, name) : NULL;
+        if (topic != NULL) {
+            found->items[count] = found->items[i];
+            found->items[count].size_bytes = topic->size_bytes > 0 ? topic->size_bytes : 0;
+            found->items[count].is_partial = topic->is_partial;
+            listing->topic_ids[count++] = topic->topic_id;
+        }
+        status = status == STATUS_NOT_FOUND || status == STATUS_CORRUPT ? STATUS_OK : status;
+        arena_free(&arena);
+    }
+    found->count = count;
+    return status;
+}
 
 static enum status run_listing(struct remote_job *job)
 {
-    return catalog_list(job->node->store, backups_catalog(job->shard->broker),
-                        &container_of(job, struct listing, job)->found, &job->error);
+    struct listing *listing = container_of(job, struct listing, job);
+    const struct list_backups_request *message = listing->request->message;
+    enum status status = catalog_list(job->node->store, backups_catalog(job->shard->broker),
+                                      &listing->found, &job->error);
+    return status == STATUS_OK && message->topic.data != NULL
+               ? select_topic(listing, message->topic)
+               : status;
 }
 
 static void respond(struct remote_job *job, enum status status)
@@ -45,13 +80,17 @@ static void respond(struct remote_job *job, enum status status)
             .time_ms = summary->time_ms,
             .topic_count = summary->topic_count,
             .size_bytes = summary->size_bytes,
-            .uploaded_bytes = summary->uploaded_bytes};
+            .uploaded_bytes = summary->uploaded_bytes,
+            .is_partial = summary->is_partial,
+            .is_damaged = summary->time_ms == node->damaged_backup_ms,
+            .topic_id = listing->topic_ids != NULL ? listing->topic_ids[i] : (struct uuid){{0}}};
     }
     if (status != STATUS_OK) {
         response.error_code = KAFKA_KAFKA_STORAGE_ERROR;
         response.error_message = view_text(job->error.text);
     }
     free(listing->found.items);
+    free(listing->topic_ids);
     request_answer(request, request->home, &response);
     arena_free(&arena);
 }

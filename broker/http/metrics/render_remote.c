@@ -29,6 +29,11 @@ static void render_backups(struct exposition *out, const struct broker *broker)
     if (last_ms > 0) {
         metric_sample(out, VIEW_EMPTY, last_ms / 1000);
     }
+    metric_gauge(
+        out, "ottla_backup_partial",
+        last_ms > 0 &&
+            (broker->remote->is_backup_partial || broker->remote->damaged_backup_ms == last_ms),
+        "1 on the active controller if the newest backup is partial or failed verification.");
     metric_gauge(out, "ottla_backup_interval_seconds",
                  (double)config_long(broker->config, CONFIG_OTTLA_BACKUP_INTERVAL_MS) / 1000,
                  "ottla.backup.interval.ms; 0 without a schedule.");

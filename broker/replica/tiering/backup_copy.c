@@ -1,5 +1,5 @@
 /* The backup task. For each partition it reads the previous manifest, covers the logs up to the cut
- * with segments of the tiers, of that manifest, or new ones, and stores the new manifest.
+ * with segments (backup_cover.c), and stores the new manifest.
  *
  * ReadIndex precedes that write, so that a deposed leader replaces no manifest. It also ends the
  * task, so that every later leader's sweep sees the manifests. */
@@ -10,11 +10,6 @@
 #include "base/memory.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/tiering/backup_state.h"
-#include "broker/replica/tiering/tier_log.h"
-
-/* A compacted log is copied afresh once its backup is twice as large as it is, and this much
- * more. */
-enum { COMPACTED_SLACK_BYTES = 1024 * 1024 };
 
 static bool is_active(const struct group_backup *backup)
 {
@@ -30,13 +25,6 @@ static void finish(struct group_backup *backup, enum status status, const struct
     if (has_ended) {
         group_backup_free(backup);
     }
-}
-
-static struct partition *log_of(const struct group_backup *backup, int role)
-{
-    struct group *group = backup->leader->group;
-    assert(backup->copied_count < backup->cut_count);
-    return group_log(group, group->partitions[backup->copied_count]->number | role << 24, false);
 }
 
 /* The newest name below `bound`; empty if there is none. */
@@ -93,110 +81,27 @@ static enum status read_previous(struct remote_job *job)
     if (status != STATUS_OK) {
         partition_manifest_free(&backup->previous);
     }
-    return status == STATUS_CORRUPT || status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
-/* An old copy of a compacted log must not miss a tombstone or a marker that has been purged. */
-static bool can_continue(const struct manifest_log *previous, const struct partition *log,
-                         int64_t cut_end)
-{
-    const struct partition_log *local = log->log;
-    return previous->end_offset <= cut_end &&
-           previous->last_epoch == partition_epoch_at(log, previous->end_offset - 1) &&
-           previous->end_offset >= log_cleaner_allowed_offset(local) &&
-           (!log->group->log_settings.compact ||
-            manifest_log_bytes(previous, 0) <=
-                2 * partition_log_size_bytes(local) + COMPACTED_SLACK_BYTES);
+    return status == STATUS_OK || status == STATUS_CORRUPT || status == STATUS_NOT_FOUND
+               ? inventory_read(job->node->store, folder, &backup->inventory, &job->error)
+               : status;
 }
 
 static void previous_read(struct remote_job *job, enum status status)
 {
     struct group_backup *backup = container_of(job, struct group_backup, job);
-    backup->has_previous = status == STATUS_OK && is_active(backup);
-    if (!backup->has_previous) {
-        partition_manifest_free(&backup->previous);
+    if (status == STATUS_OK && is_active(backup)) {
+        backup_cover_begin(backup);
+    } else {
+        backup_cover_clear(backup);
     }
-    for (int role = 0; role < MANIFEST_LOGS && backup->has_previous; role++) {
-        const struct partition *log = log_of(backup, role);
-        const struct partition_cut *cut = &backup->cuts[backup->copied_count];
-        int64_t end = cut->end_offsets[role];
-        assert(log != NULL || end == 0);
-        assert(backup->manifest.logs[role].segments.data == NULL);
-        backup->manifest.logs[role] = (struct manifest_log){
-            cut->start_offsets[role], end, end > 0 ? partition_epoch_at(log, end - 1) : -1};
-        if (end == 0 || !can_continue(&backup->previous.logs[role], log, end)) {
-            buffer_free(&backup->previous.logs[role].segments);
-        }
-    }
-    backup->role = LOG_RECORDS;
-    backup->offset = 0;
     finish(backup, status, &job->error);
-}
-
-static void add_segment(struct group_backup *backup, const struct remote_segment *segment)
-{
-    if (segment->end_offset > backup->offset &&
-        backup->offset < backup->manifest.logs[backup->role].end_offset) {
-        buffer_append(&backup->manifest.logs[backup->role].segments, segment, sizeof *segment);
-        backup->offset = segment->end_offset;
-        backup->progress.bytes += segment->size_bytes;
-    }
-}
-
-/* Covers as much of the current log as stored segments can. */
-static void add_stored(struct group_backup *backup, const struct partition *log)
-{
-    struct manifest_log *made = &backup->manifest.logs[backup->role];
-    const struct manifest_log *previous = &backup->previous.logs[backup->role];
-    const struct segment_list *list = partition_remote_segments(log);
-    int64_t start = partition_start_offset(log);
-    if (backup->offset < start) { /* also if retention has overtaken the copy */
-        backup->progress.bytes -= (int64_t)manifest_log_bytes(made, 0);
-        made->segments.length = 0;
-        made->start_offset = start < made->end_offset ? start : made->end_offset;
-        backup->offset = start;
-    }
-    for (size_t i = segment_list_find(list, backup->offset); i < list->count; i++) {
-        add_segment(backup, segment_list_at(list, i));
-    }
-    for (size_t i = 0; i < manifest_log_count(previous) && previous->start_offset <= backup->offset;
-         i++) {
-        add_segment(backup, manifest_log_at(previous, i));
-    }
-    if (backup->offset < partition_log_start(log->log)) {
-        backup->offset = partition_log_start(log->log); /* a gap between the tiers */
-    }
 }
 
 static void copied(struct segment_copy *copy, enum status status)
 {
     struct group_backup *backup = container_of(copy, struct group_backup, copy);
-    if (status == STATUS_OK && copy->segment.size_bytes == 0) {
-        backup->offset = copy->below;
-    } else if (status == STATUS_OK) {
-        assert(copy->segment.end_offset > backup->offset);
-        add_segment(backup, &copy->segment);
-        backup->progress.uploaded_bytes += copy->segment.size_bytes;
-    }
+    backup_cover_copied(backup, status);
     finish(backup, status, &copy->job.error);
-}
-
-static bool start_copy(struct group_backup *backup)
-{
-    for (; backup->role < MANIFEST_LOGS; backup->role++, backup->offset = 0) {
-        struct partition *log = log_of(backup, backup->role);
-        int64_t end = backup->manifest.logs[backup->role].end_offset;
-        if (backup->offset < end) {
-            add_stored(backup, log);
-        }
-        if (backup->offset < end) {
-            backup->copy =
-                (struct segment_copy){backup->leader, log, backup->offset, end, false, copied};
-            segment_copy_start(&backup->copy);
-            return true;
-        }
-    }
-    return false;
 }
 
 static enum status write_manifest(struct remote_job *job)
@@ -213,9 +118,7 @@ static void manifest_written(struct remote_job *job, enum status status)
     if (status == STATUS_OK) {
         backup->leader->manifests[backup->copied_count] = backup->name;
         log_pin_release(&backup->cuts[backup->copied_count++].pin);
-        partition_manifest_free(&backup->previous);
-        partition_manifest_free(&backup->manifest);
-        backup->has_previous = false;
+        backup_cover_clear(backup);
     }
     finish(backup, status, &job->error);
 }
@@ -249,10 +152,13 @@ bool group_backup_start(struct remote_leader *leader)
         leader->manifests = memory_new_zero((size_t)backup->cut_count, sizeof *leader->manifests);
     }
     if (backup->copied_count < backup->cut_count && !backup->has_previous) {
-        backup->folder = remote_folder_of(log_of(backup, LOG_RECORDS));
+        backup->folder = remote_folder_of(backup_cover_log(backup, LOG_RECORDS));
         backup->job = (struct remote_job){REMOTE_COPY, read_previous, previous_read};
         remote_job_submit(leader->group->shard, &backup->job);
-    } else if (backup->copied_count == backup->cut_count || !start_copy(backup)) {
+    } else if (backup->copied_count < backup->cut_count && backup_cover_next(backup)) {
+        backup->copy.done = copied;
+        segment_copy_start(&backup->copy);
+    } else {
         backup->confirm = (struct confirm){.done = confirmed};
         group_confirm(leader->group, &backup->confirm);
     }

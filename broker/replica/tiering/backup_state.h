@@ -1,10 +1,11 @@
-/* The state of a partition group's backup, shared by group_backup.c and backup_copy.c. */
+/* The state of a partition group's backup, shared by group_backup.c and backup_*.c. */
 #ifndef OTTLA_BROKER_REPLICA_TIERING_BACKUP_STATE_H
 #define OTTLA_BROKER_REPLICA_TIERING_BACKUP_STATE_H
 
 #include "broker/replica/tiering/group_backup.h"
 #include "broker/replica/tiering/segment_copy.h"
 #include "storage/compaction/log_cleaner.h"
+#include "storage/remote/inventory.h"
 #include "storage/remote/partition_manifest.h"
 
 struct partition_cut {
@@ -34,11 +35,33 @@ struct group_backup {
     int64_t offset; /* the manifest covers the log up to here */
     struct partition_manifest previous;
     struct partition_manifest manifest;
+    struct inventory inventory;
+    int64_t listed_end;           /* later segments of the tiers are newer than the inventory */
+    int64_t previous_end;         /* strays from here on may be those of an unfinished backup */
+    struct remote_segment stored; /* that the copy replaces or resumes */
+    bool must_upload;             /* the log differs from it */
+    uint64_t unreadable_ms;       /* since when the log fails at `offset`; 0: it does not */
     struct object_name folder;
     struct segment_copy copy;
     struct remote_job job;
     struct confirm confirm;
 };
+
+/* The log of the partition that is being copied; null for a delay log that does not exist. */
+struct partition *backup_cover_log(const struct group_backup *backup, int role);
+
+/* Starts the partition's manifest, once the previous one and the inventory are read. */
+void backup_cover_begin(struct group_backup *backup);
+
+/* Extends the manifest as far as it can without a copy. False if it is complete; else `copy` is
+ * set up, except for its callback. */
+bool backup_cover_next(struct group_backup *backup);
+
+/* Takes the result of that copy. */
+void backup_cover_copied(struct group_backup *backup, enum status status);
+
+/* Releases the state of the partition. */
+void backup_cover_clear(struct group_backup *backup);
 
 /* Releases one that has ended and has no task. */
 void group_backup_free(struct group_backup *backup);

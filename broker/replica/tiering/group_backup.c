@@ -22,8 +22,7 @@ _Static_assert((int)MANIFEST_LOGS == (int)LOG_ROLES, "a manifest has the delay l
 void group_backup_free(struct group_backup *backup)
 {
     assert(!backup->is_busy && !list_contains(&backup->link));
-    partition_manifest_free(&backup->previous);
-    partition_manifest_free(&backup->manifest);
+    backup_cover_clear(backup);
     free(backup->cuts);
     free(backup);
 }

@@ -28,6 +28,8 @@ struct backup_progress {
     enum backup_state state;
     int64_t bytes;          /* of the segments so far */
     int64_t uploaded_bytes; /* of those that are new */
+    bool has_gaps;          /* a backup lacks offsets */
+    const char *damage;     /* the lost object that blocks a restore, or null */
 };
 
 /* Enters the phase, or reports on it, for a partition group that this node leads. */

@@ -1,21 +1,27 @@
 /* One entry of about a chunk is in flight at a time. Each log ends with abort markers for the
- * transactions that were open at the cut. */
+ * transactions that were open at the cut.
+ *
+ * A lost object blocks the restore until it is back or the loss is accepted. Transactions that are
+ * open before a gap are aborted in it: their abort markers may be lost, and a later commit of the
+ * same producer would expose their records. */
 #include "broker/replica/tiering/group_restore.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
 #include "base/bytes.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/replica/batch_limit.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/space/full_disk.h"
 #include "broker/replica/producers/past_producers.h"
 #include "broker/replica/tiering/restore_source.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
 #include "protocol/control.h"
 #include "protocol/records.h"
-#include "storage/remote/partition_manifest.h"
+#include "storage/remote/last_upload.h"
 
 /* A topic that joins a running cluster must not have the state of that cluster's producers. */
 #define RETIRED_PRODUCER ((int64_t)1 << 62)
@@ -27,9 +33,14 @@ struct group_restore {
     struct restore_source source;
     int32_t restored_count; /* of the group's partitions */
     int64_t bytes;
+    int32_t partition; /* the current one */
     bool has_manifest;
     int role;
-    size_t segment; /* the next one of that log */
+    size_t segment;        /* the next one of that log */
+    int64_t gap_end;       /* no batch below it is appended to that log */
+    bool is_lost;          /* the job has met a missing or corrupt object */
+    const char *lost_part; /* LOST_PARTITION or LOST_DELAYED, for the job that reads the manifest */
+    struct store_error damage; /* the loss that blocks the restore; empty: none */
     struct object_name folder;
     struct partition_manifest manifest;
     struct buffer batches;
@@ -45,6 +56,7 @@ struct aborts {
     int64_t cut_end;
     int64_t offset;
     int32_t epoch;
+    int64_t below; /* for the markers' offsets */
 };
 
 static struct object_store *store_of(const struct group_restore *restore)
@@ -68,6 +80,29 @@ static void finish(struct group_restore *restore, enum status status)
     buffer_free(&restore->batches);
     restore->rest = VIEW_NULL;
     remote_leader_done(restore->leader, status, &restore->job.error);
+}
+
+/* Whether the restore goes on without this part of the current partition. */
+static bool accept_loss(struct group_restore *restore, const char *part, const char *reason)
+{
+    const struct group *group = restore->leader->group;
+    store_fail(&restore->damage, STATUS_CORRUPT, "%.*s-%d: %s: %s", VIEW_PRINT(group->topic->name),
+               restore->partition, part, reason);
+    if (restore->source.accepts_loss) {
+        log_warn("backup", "Restoring with a loss: %s.", restore->damage.text);
+        restore->damage.text[0] = '\0';
+    }
+    return restore->source.accepts_loss;
+}
+
+static bool accept_gap(struct group_restore *restore, struct manifest_gap gap, const char *reason)
+{
+    struct store_error part;
+    store_fail(&part, STATUS_CORRUPT, LOST_OFFSETS, gap.from, gap.to - 1);
+    bool is_accepted =
+        accept_loss(restore, restore->role == LOG_RECORDS ? part.text : LOST_DELAYED, reason);
+    restore->gap_end = is_accepted ? gap.to : restore->gap_end;
+    return is_accepted;
 }
 
 static void committed(struct proposal *proposal, enum status status)
@@ -126,7 +161,8 @@ static void append_next(struct shard_task *task)
          (entry.length == ENTRY_HEAD_BYTES || entry.length + batch.length <= max_bytes);
          restore->rest = rest) {
         if (header.base_offset >= from && header.base_offset < wanted->end_offset &&
-            batch_last_offset(&header) >= wanted->start_offset) {
+            batch_last_offset(&header) >= wanted->start_offset &&
+            batch_last_offset(&header) >= restore->gap_end) {
             buffer_append(&entry, batch.data, batch.length);
         }
     }
@@ -161,6 +197,7 @@ static enum status download(struct remote_job *job)
             batch_seal(batches->data + (batch.data - batches->data), batch.length, &header);
         }
     }
+    restore->is_lost = object_is_lost(store_of(restore), restore->folder.text, status);
     job->node->bytes[REMOTE_READ] += status == STATUS_OK ? batches->length : 0;
     return status;
 }
@@ -168,6 +205,14 @@ static enum status download(struct remote_job *job)
 static void downloaded(struct remote_job *job, enum status status)
 {
     struct group_restore *restore = container_of(job, struct group_restore, job);
+    restore->damage.text[0] = '\0';
+    if (status != STATUS_CLOSED && restore->is_lost && remote_leader_is_active(restore->leader) &&
+        accept_gap(restore,
+                   manifest_log_range(&restore->manifest.logs[restore->role], restore->segment),
+                   job->error.text)) {
+        finish(restore, STATUS_OK);
+        return;
+    }
     restore->status = status;
     restore->rest = buffer_view(&restore->batches);
     append_next(&restore->step);
@@ -179,39 +224,23 @@ static void add_abort(void *context, const struct producer_info *producer)
     struct aborts *aborts = context;
     size_t position = aborts->entry->length;
     if (producer->transaction_first_offset >= 0 &&
-        producer->transaction_first_offset < aborts->cut_end && position < CHUNK_BYTES / 16) {
+        producer->transaction_first_offset < aborts->cut_end && position < CHUNK_BYTES / 16 &&
+        aborts->offset < aborts->below) {
         batch_write_marker(aborts->entry, producer->producer_id, producer->epoch,
                            producer->coordinator_epoch, false, clock_wall_ms());
         batch_set_offset_and_epoch(aborts->entry->data + position, aborts->offset++, aborts->epoch);
     }
 }
 
-/* False if the current log is complete. */
-static bool start_log(struct group_restore *restore, struct partition *log)
+/* False if no transaction is open. */
+static bool start_aborts(struct group_restore *restore, struct partition *log, int32_t epoch,
+                         int64_t below)
 {
-    const struct manifest_log *wanted = &restore->manifest.logs[restore->role];
-    int64_t end = partition_log_end(log->log);
-    for (; restore->segment < manifest_log_count(wanted); restore->segment++) {
-        const struct remote_segment *segment = manifest_log_at(wanted, restore->segment);
-        if (segment->end_offset > end && end < wanted->end_offset) {
-            restore->job = (struct remote_job){REMOTE_COPY, download, downloaded};
-            remote_job_submit(log->group->shard, &restore->job);
-            return true;
-        }
-        restore->bytes += segment->size_bytes;
-    }
     struct buffer entry = {0};
+    struct aborts aborts = {&entry, restore->manifest.logs[restore->role].end_offset,
+                            partition_log_end(log->log), epoch, below};
     buffer_extend(&entry, ENTRY_HEAD_BYTES);
-    if (end < wanted->end_offset) { /* a batch without records moves the log end offset */
-        uint8_t *batch = buffer_extend(&entry, BATCH_HEADER_BYTES);
-        batch_write_empty(batch, wanted->end_offset - 1);
-        batch_set_offset_and_epoch(batch, wanted->end_offset - 1,
-                                   wanted->last_epoch >= 0 ? wanted->last_epoch
-                                                           : partition_epoch(log));
-    } else {
-        struct aborts aborts = {&entry, wanted->end_offset, end, partition_epoch(log)};
-        producer_state_each(partition_log_producers(log->log), add_abort, &aborts);
-    }
+    producer_state_each(partition_log_producers(log->log), add_abort, &aborts);
     if (entry.length == ENTRY_HEAD_BYTES) {
         buffer_free(&entry);
         return false;
@@ -220,20 +249,134 @@ static bool start_log(struct group_restore *restore, struct partition *log)
     return true;
 }
 
+/* A batch without records moves the log end offset. */
+static void start_padding(struct group_restore *restore, const struct partition *log)
+{
+    const struct manifest_log *wanted = &restore->manifest.logs[restore->role];
+    struct buffer entry = {0};
+    uint8_t *batch =
+        buffer_extend(&entry, ENTRY_HEAD_BYTES + BATCH_HEADER_BYTES) + ENTRY_HEAD_BYTES;
+    batch_write_empty(batch, wanted->end_offset - 1);
+    batch_set_offset_and_epoch(batch, wanted->end_offset - 1,
+                               wanted->last_epoch >= 0 ? wanted->last_epoch : partition_epoch(log));
+    propose(restore, &entry);
+}
+
+/* The next segment with offsets from this one on, or null. */
+static const struct remote_segment *next_segment(struct group_restore *restore, int64_t offset)
+{
+    const struct manifest_log *wanted = &restore->manifest.logs[restore->role];
+    for (; restore->segment < manifest_log_count(wanted); restore->segment++) {
+        const struct remote_segment *segment = manifest_log_at(wanted, restore->segment);
+        if (segment->end_offset > offset && offset < wanted->end_offset) {
+            return segment;
+        }
+        restore->bytes += segment->size_bytes;
+    }
+    return NULL;
+}
+
+/* False if the current log is complete. */
+static bool start_log(struct group_restore *restore, struct partition *log)
+{
+    const struct manifest_log *wanted = &restore->manifest.logs[restore->role];
+    int64_t end = partition_log_end(log->log);
+    int64_t offset = end > restore->gap_end ? end : restore->gap_end;
+    const struct remote_segment *segment = next_segment(restore, offset);
+    struct manifest_gap gap;
+    if (end >= wanted->end_offset) {
+        return start_aborts(restore, log, partition_epoch(log), INT64_MAX);
+    }
+    if (end > 0 && end < offset &&
+        start_aborts(restore, log, partition_epoch_at(log, end - 1), offset)) {
+        return true;
+    }
+    if (manifest_log_find_gap(wanted, offset, &gap) &&
+        (segment == NULL || gap.from < segment->end_offset)) {
+        finish(restore, accept_gap(restore, gap, LOST_IN_GAP) ? STATUS_OK : STATUS_CORRUPT);
+    } else if (segment != NULL) {
+        restore->is_lost = false;
+        restore->job = (struct remote_job){REMOTE_COPY, download, downloaded};
+        remote_job_submit(log->group->shard, &restore->job);
+    } else {
+        start_padding(restore, log);
+    }
+    return true;
+}
+
+/* The two delay logs refer to each other, so they are restored whole or not at all. */
+static enum status check_delay_logs(struct group_restore *restore)
+{
+    struct store_error *error = &restore->job.error;
+    enum status status = STATUS_OK;
+    for (int role = LOG_INTAKE; role < MANIFEST_LOGS; role++) {
+        const struct manifest_log *log = &restore->manifest.logs[role];
+        status = log->gaps.length > 0 ? store_fail(error, STATUS_CORRUPT, LOST_IN_GAP) : status;
+        for (size_t i = 0; i < manifest_log_count(log) && status == STATUS_OK; i++) {
+            struct buffer batches = {0};
+            status = remote_segment_download(store_of(restore), restore->folder.text,
+                                             manifest_log_at(log, i), &batches, error);
+            buffer_free(&batches);
+        }
+    }
+    return status;
+}
+
 static enum status read_manifest(struct remote_job *job)
 {
     struct group_restore *restore = container_of(job, struct group_restore, job);
-    partition_manifest_free(&restore->manifest);
-    return partition_manifest_read(store_of(restore), restore->folder.text,
-                                   restore->source.backup.text, &restore->manifest, &job->error);
+    const struct restore_source *source = &restore->source;
+    struct partition_manifest *manifest = &restore->manifest;
+    const char *folder = restore->folder.text;
+    partition_manifest_free(manifest);
+    enum status status = restore_source_manifest(store_of(restore), source, restore->partition,
+                                                 manifest, &job->error);
+    int first_lost = status == STATUS_OK ? LOG_INTAKE : LOG_RECORDS;
+    status = status == STATUS_OK ? check_delay_logs(restore) : status;
+    restore->is_lost = object_is_lost(store_of(restore), folder, status);
+    restore->lost_part = first_lost == LOG_RECORDS ? LOST_PARTITION : LOST_DELAYED;
+    for (int role = first_lost; role < MANIFEST_LOGS && restore->is_lost; role++) {
+        manifest_log_free(&manifest->logs[role]);
+        status = STATUS_OK;
+    }
+    return status == STATUS_OK && source->to_last_upload
+               ? last_upload_extend(store_of(restore), folder,
+                                    (struct upload_filter){source->adopted_ms, source->epoch},
+                                    manifest, &job->error)
+               : status;
+}
+
+/* The source may have uploaded more since an earlier leader completed the log. That shows in
+ * batches of this topic's own leader epochs, and the log then ends where they start. */
+static void keep_earlier_end(struct group_restore *restore)
+{
+    const struct partition *log = log_of(restore);
+    int64_t low = partition_start_offset(log);
+    for (int64_t high = partition_log_end(log->log); low < high;) {
+        int64_t middle = low + (high - low) / 2;
+        if (partition_epoch_at(log, middle) <= restore->source.epoch) {
+            low = middle + 1;
+        } else {
+            high = restore->manifest.logs[LOG_RECORDS].end_offset = middle;
+        }
+    }
 }
 
 static void manifest_read(struct remote_job *job, enum status status)
 {
     struct group_restore *restore = container_of(job, struct group_restore, job);
     assert(!restore->has_manifest && restore->segment == 0);
-    restore->has_manifest = status == STATUS_OK;
+    restore->damage.text[0] = '\0';
     restore->role = LOG_RECORDS;
+    status = remote_leader_is_active(restore->leader) ? status : STATUS_CLOSED;
+    if (status == STATUS_OK && restore->is_lost &&
+        !accept_loss(restore, restore->lost_part, job->error.text)) {
+        status = STATUS_CORRUPT;
+    }
+    if (status == STATUS_OK && restore->source.to_last_upload) {
+        keep_earlier_end(restore);
+    }
+    restore->has_manifest = status == STATUS_OK;
     finish(restore, status);
 }
 
@@ -259,8 +402,11 @@ bool group_restore_start(struct remote_leader *leader)
         *leader->restore = (struct group_restore){leader, source, .step.run = append_next};
     }
     struct group_restore *restore = leader->restore;
+    restore->source.accepts_loss =
+        source.accepts_loss || (source.is_cluster && config_bool(group->shard->broker->config,
+                                                                 CONFIG_OTTLA_RESTORE_ACCEPT_LOSS));
     for (; restore->has_manifest && restore->role < MANIFEST_LOGS;
-         restore->role++, restore->segment = 0) {
+         restore->role++, restore->segment = 0, restore->gap_end = 0) {
         if (restore->manifest.logs[restore->role].end_offset == 0) {
             continue;
         }
@@ -277,8 +423,8 @@ bool group_restore_start(struct remote_leader *leader)
     if (is_complete(restore)) {
         return false;
     }
-    restore->folder = object_name("%s%d/", source.folder.text,
-                                  group->partitions[restore->restored_count]->number);
+    restore->partition = group->partitions[restore->restored_count]->number;
+    restore->folder = object_name("%s%d/", source.folder.text, restore->partition);
     restore->job = (struct remote_job){REMOTE_COPY, read_manifest, manifest_read};
     remote_job_submit(group->shard, &restore->job);
     return true;
@@ -288,10 +434,13 @@ struct backup_progress group_restore_progress(const struct remote_leader *leader
 {
     const struct group_restore *restore = leader->restore;
     assert(leader->group != NULL);
-    return restore == NULL
-               ? (struct backup_progress){BACKUP_PENDING}
-               : (struct backup_progress){is_complete(restore) ? BACKUP_DONE : BACKUP_PENDING,
-                                          restore->bytes};
+    if (restore == NULL) {
+        return (struct backup_progress){BACKUP_PENDING};
+    }
+    bool is_blocked = restore->damage.text[0] != '\0';
+    return (struct backup_progress){is_complete(restore) ? BACKUP_DONE : BACKUP_PENDING,
+                                    restore->bytes,
+                                    .damage = is_blocked ? restore->damage.text : NULL};
 }
 
 enum status group_restore_apply(struct partition *partition, struct slice body, int64_t now_ms)

@@ -117,6 +117,10 @@ enum status remote_node_open(struct broker *broker, uint64_t memory_bytes)
         log_error("config", "ottla.restore.backup needs ottla.restore.url.");
         return STATUS_INVALID;
     }
+    if (source == NULL) {
+        config_log_unused(config, "ottla.restore.",
+                          "Keys that have no effect without ottla.restore.url");
+    }
     enum status status = url == NULL ? check_without_store(config, source != NULL) : STATUS_OK;
     if (status != STATUS_OK || (url == NULL && source == NULL)) {
         return status;

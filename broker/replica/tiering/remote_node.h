@@ -52,6 +52,9 @@ struct remote_node {
     _Atomic int64_t cached_bytes;
     _Atomic int64_t last_backup_ms; /* on the active controller; 0: none */
     _Atomic uint64_t failed_backups;
+    atomic_bool is_backup_partial;     /* that newest backup */
+    _Atomic int64_t damaged_backup_ms; /* the time of the last backup that failed verification */
+    _Atomic int64_t verified_ms;       /* when a verification last ended */
 };
 
 /* Blocking work on the store. Its owner embeds it and sets the upper part. */

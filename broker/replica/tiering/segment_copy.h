@@ -15,7 +15,13 @@ struct segment_copy {
     /* Runs once, perhaps at once. With STATUS_OK the leader is active, and the segment has size 0
      * if the range has no batch. */
     void (*done)(struct segment_copy *copy, enum status status);
+    /* At most one of these, which starts at `from`. If the log has other bytes, nothing is stored
+     * and `differs` is set. */
+    const struct remote_segment *replaces; /* a lost one, to upload again under its name */
+    const struct remote_segment *resumes;  /* a stray, to take without an upload */
 
+    bool differs;
+    bool is_unreadable; /* the failure is the local log's */
     struct remote_segment segment;
     struct remote_job job;
     struct log_prefetch prefetch;

@@ -55,7 +55,7 @@ static void ask_for_backups(struct client *client, struct arena *arena, struct c
 {
     struct list_backups_response response;
     assert(facts->backups == BACKUPS_UNKNOWN);
-    if (!admin_list_backups(client, arena, &response)) {
+    if (!admin_list_backups(client, arena, NULL, &response)) {
         facts->backups = BACKUPS_FAILED;
         facts->backup_failure = last_failure(client, arena);
         return;
@@ -64,6 +64,7 @@ static void ask_for_backups(struct client *client, struct arena *arena, struct c
     EACH_FIELD(backup, response.backups) {
         if (backup->is_own && backup->time_ms > facts->last_backup_ms) {
             facts->last_backup_ms = backup->time_ms;
+            facts->is_backup_partial = backup->is_partial || backup->is_damaged;
         }
     }
 }

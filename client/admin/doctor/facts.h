@@ -27,6 +27,7 @@ struct cluster_facts {
     enum { BACKUPS_UNKNOWN, BACKUPS_NO_STORE, BACKUPS_FAILED, BACKUPS_LISTED } backups;
     const char *backup_failure;
     int64_t last_backup_ms; /* of this cluster; 0: none */
+    bool is_backup_partial; /* that one */
 };
 
 /* Fails only if the brokers or the topics cannot be listed. Each further request gets `wait_ms`. */

@@ -460,6 +460,11 @@ static void check_backups(struct exam *exam)
                text_format(exam->arena, "The newest backup is %s old.", span_of(exam, age_ms)),
                remedy);
     }
+    if (facts->is_backup_partial) {
+        report(exam, SEVERITY_ERROR, "backup", "The newest backup is partial or damaged.",
+               "ottla backup verify lists the missing offsets, and ottla backup create uploads "
+               "again what the disks still have.");
+    }
 }
 
 struct findings doctor_examine(struct arena *arena, const struct cluster_facts *facts)

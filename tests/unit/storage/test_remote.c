@@ -3,6 +3,7 @@
 
 #include "protocol/records.h"
 #include "storage/remote/chunk_index.h"
+#include "storage/remote/partition_manifest.h"
 #include "storage/remote/segment_list.h"
 #include "tests/unit/runner.h"
 
@@ -90,6 +91,38 @@ START_TEST(chunks_cover_the_batches_and_notice_any_flipped_bit)
 }
 END_TEST
 
+START_TEST(a_manifest_keeps_exactly_its_gaps)
+{
+    unsigned seed = (unsigned)_i;
+    bool is_missing[MANIFEST_LOGS][RECORDS];
+    struct partition_manifest manifest = {0};
+    struct buffer bytes = {0};
+    for (int role = 0; role < MANIFEST_LOGS; role++) {
+        int percent = rand_r(&seed) % 3 * 45;
+        manifest.logs[role].end_offset = RECORDS;
+        for (int offset = 0; offset < RECORDS; offset++) {
+            is_missing[role][offset] = rand_r(&seed) % 100 < percent;
+            if (is_missing[role][offset]) {
+                manifest_log_add_gap(&manifest.logs[role], offset, offset + 1);
+            }
+        }
+    }
+    partition_manifest_encode(&manifest, &bytes);
+    partition_manifest_free(&manifest);
+    ck_assert_int_eq(partition_manifest_decode(buffer_view(&bytes), &manifest), STATUS_OK);
+    for (int role = 0; role < MANIFEST_LOGS; role++) {
+        for (int offset = 0; offset < RECORDS; offset++) {
+            struct manifest_gap gap;
+            bool is_in_gap =
+                manifest_log_find_gap(&manifest.logs[role], offset, &gap) && gap.from <= offset;
+            ck_assert(is_in_gap == is_missing[role][offset]);
+        }
+    }
+    partition_manifest_free(&manifest);
+    buffer_free(&bytes);
+}
+END_TEST
+
 START_TEST(no_name_leaves_the_store)
 {
     static const char *const invalid[] = {"/a",    "a//b", "..",  "a/../b",
@@ -110,6 +143,7 @@ int main(void)
     tcase_add_loop_test(tests, a_trimmed_tier_log_replays_to_the_same_list, 0, 10);
     tcase_add_test(tests, retention_keeps_its_size_and_its_age);
     tcase_add_loop_test(tests, chunks_cover_the_batches_and_notice_any_flipped_bit, 0, 10);
+    tcase_add_loop_test(tests, a_manifest_keeps_exactly_its_gaps, 0, 10);
     tcase_add_test(tests, no_name_leaves_the_store);
     suite_add_tcase(suite, tests);
     return run_suite(suite);

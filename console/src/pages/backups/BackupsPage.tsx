@@ -3,29 +3,16 @@ import { api, toError } from "../../api/client";
 import { ALTER_CLUSTER } from "../../api/permissions";
 import { Badge } from "../../components/Badge";
 import { Button } from "../../components/Button";
+import { DialogButton } from "../../components/DialogButton";
 import { Name, PageHeader } from "../../components/Layout";
 import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty, Notice } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { toast } from "../../components/Toasts";
-import { formatBytes, formatNumber, formatTime } from "../../lib/format";
+import { formatBytes, formatNumber, formatTime, formatWords } from "../../lib/format";
 import { useApi } from "../../lib/load";
-
-interface Backup {
-  name: string;
-  time_ms: number;
-  topics: number;
-  size_bytes: number;
-  uploaded_bytes: number;
-  scheduled: boolean;
-  this_cluster: boolean;
-  folder: string;
-}
-
-interface Status {
-  operations: { operation: string; state: string; done_bytes: number; error: string | null }[];
-  restores: { topic: string; done_bytes: number; size_bytes: number; error: string | null }[];
-}
+import { RestoreDialog } from "./RestoreDialog";
+import type { Backup, Status } from "./types";
 
 const POLL_MS = 3000;
 
@@ -36,6 +23,14 @@ const COLUMNS: Column<Backup>[] = [
     title: "Origin",
     cell: ({ this_cluster, scheduled }) => (
       <Badge>{this_cluster ? (scheduled ? "Scheduled" : "Manual") : "Other cluster"}</Badge>
+    ),
+  },
+  {
+    title: "State",
+    cell: ({ state }) => (
+      <Badge dot tone={state === "complete" ? "good" : "bad"}>
+        {formatWords(state)}
+      </Badge>
     ),
   },
   { title: "Topics", kind: "number", cell: ({ topics }) => formatNumber(topics) },
@@ -55,8 +50,8 @@ function Activity({ status: { operations, restores } }: { status: Status }) {
       {last?.state === "failed" && (
         <Notice tone="warn">The last backup failed: {last.error}</Notice>
       )}
-      {restores.map(({ topic, done_bytes, size_bytes, error }) => (
-        <Notice key={topic}>
+      {restores.map(({ topic, done_bytes, size_bytes, error, blocked }) => (
+        <Notice key={topic} tone={blocked ? "warn" : "neutral"}>
           Restoring {topic}: {formatBytes(done_bytes)} of {formatBytes(size_bytes)}. {error}
         </Notice>
       ))}
@@ -77,9 +72,17 @@ export function BackupsPage() {
         title="Backups"
         description="A backup holds the topics, group offsets and settings of the whole cluster."
         actions={
-          <Button writes needs={ALTER_CLUSTER} kind="primary" icon="plus" onClick={create}>
-            Back up now
-          </Button>
+          <>
+            <DialogButton
+              needs={ALTER_CLUSTER}
+              dialog={(onClose) => <RestoreDialog onClose={onClose} />}
+            >
+              Restore topic
+            </DialogButton>
+            <Button writes needs={ALTER_CLUSTER} kind="primary" icon="plus" onClick={create}>
+              Back up now
+            </Button>
+          </>
         }
       />
       {status.data && <Activity status={status.data} />}

@@ -1,11 +1,12 @@
 // The findings of `ottla doctor`.
 import "./doctor.css";
+import { api } from "../../api/client";
 import { Badge } from "../../components/Badge";
 import { Button } from "../../components/Button";
 import { Card, PageHeader } from "../../components/Layout";
-import { Empty, Loaded } from "../../components/States";
+import { Empty, Loaded, Notice } from "../../components/States";
 import { formatCount, formatWords } from "../../lib/format";
-import { useApi } from "../../lib/load";
+import { useApi, useLoad } from "../../lib/load";
 import { href } from "../../lib/router";
 
 // A check lists the remote store, which may cost money.
@@ -77,10 +78,36 @@ export function DoctorPage() {
   );
 }
 
-/** A link to the page, if it has errors or warnings. */
-export function DoctorSummary() {
-  const { data } = useApi<{ items: Finding[] }>("/doctor", { pollMs: SUMMARY_POLL_MS });
-  const found = data?.items.filter(({ severity }) => severity !== "skipped") ?? [];
+/** The errors and warnings, for the overview. */
+export function useFindings(mayCheck: boolean): Finding[] {
+  const { data } = useLoad(
+    async (signal) =>
+      mayCheck ? (await api.get<{ items: Finding[] }>("/doctor", {}, signal)).items : [],
+    [mayCheck],
+    { pollMs: SUMMARY_POLL_MS },
+  );
+  return data?.filter(({ severity }) => severity !== "skipped") ?? [];
+}
+
+/** Backups and mirrors that are set up but do not protect the data. */
+export function CopyNotices({ found }: { found: Finding[] }) {
+  const shown = found.filter(
+    ({ check, problem }) =>
+      check === "mirror" || (check === "backup" && !problem.startsWith("There is no backup")),
+  );
+  return (
+    <>
+      {shown.map(({ check, problem }) => (
+        <Notice key={problem} tone="warn" action={<a href={href(`/${check}s`)}>Details</a>}>
+          {problem}
+        </Notice>
+      ))}
+    </>
+  );
+}
+
+/** A link to the page, if there are findings. */
+export function DoctorSummary({ found }: { found: Finding[] }) {
   return found[0] ? (
     <a href={href("/doctor")}>
       <Badge dot tone={TONES[found[0].severity]}>

@@ -5,7 +5,7 @@ import { PageHeader } from "../../components/Layout";
 import { Loaded, Notice } from "../../components/States";
 import { formatBytes, sumOf } from "../../lib/format";
 import { useApi } from "../../lib/load";
-import { DoctorSummary } from "../doctor/DoctorPage";
+import { CopyNotices, DoctorSummary, useFindings } from "../doctor/DoctorPage";
 import { Health } from "./Health";
 import { Brokers, MetadataQuorum } from "./Nodes";
 import { useTraffic } from "./traffic";
@@ -16,7 +16,7 @@ const POLL_MS = 5000;
 export function OverviewPage() {
   const cluster = useApi<Cluster>("/cluster", { pollMs: POLL_MS });
   const quorum = useApi<Quorum>("/quorum", { pollMs: POLL_MS });
-  const mayCheck = useSession().cluster_operations.includes("DESCRIBE");
+  const findings = useFindings(useSession().cluster_operations.includes("DESCRIBE"));
   const traffic = useTraffic();
   const counters = traffic.data?.at(-1)?.brokers ?? [];
   const originalBytes = sumOf(counters.map((broker) => broker.kafka_original_bytes)) ?? 0;
@@ -24,7 +24,7 @@ export function OverviewPage() {
     <>
       <PageHeader
         title="Overview"
-        badges={mayCheck && <DoctorSummary />}
+        badges={<DoctorSummary found={findings} />}
         actions={
           cluster.data && (
             <span class="muted cluster-id">
@@ -36,6 +36,7 @@ export function OverviewPage() {
       <Loaded load={cluster} what="the cluster" framed>
         {(data) => <Health cluster={data} />}
       </Loaded>
+      <CopyNotices found={findings} />
       {originalBytes > 0 && (
         <Notice>
           Kafka's original files hold {formatBytes(originalBytes)}, which retention cannot free.

@@ -1,10 +1,12 @@
-/* The invariants of the remote store: an object stays while the committed tier log or a complete
- * backup needs it, local data stays until its upload is committed, and no backup tears a
+/* The invariants of the remote store: an object stays while the committed tier log or a listed
+ * backup needs it, local data stays until its upload is committed, and no complete backup tears a
  * transaction. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
+#include "broker/backup/catalog.h"
 #include "broker/replica/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/topic_logs.h"
@@ -14,6 +16,8 @@
 #include "storage/remote/local_tier.h"
 #include "storage/remote/partition_manifest.h"
 #include "tests/sim/cluster/checks/check_records.h"
+#include "tests/sim/cluster/delay/delay_model.h"
+#include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/world.h"
@@ -160,19 +164,21 @@ static void count_batches(struct tally *tally, struct view batches, int64_t end_
     }
 }
 
-/* Returns the committed records of a ledger partition, and else -1. */
-static int64_t count_manifest(struct sim_object *object, int change)
+/* Returns the committed records of a ledger partition in a complete backup, and else -1. */
+static int64_t count_manifest(struct sim_object *object, int change, bool is_partial)
 {
     struct partition_manifest manifest = {0};
     struct object_name folder = object->name;
     struct tally tally = {0};
-    bool is_ledger = strstr(folder.text, "/" LEDGER_TOPIC "-") != NULL;
+    bool is_ledger = !is_partial && strstr(folder.text, "/" LEDGER_TOPIC "-") != NULL;
     *strstr(folder.text, LAYOUT_BACKUPS) = '\0';
     object->backups += change;
     world_require(partition_manifest_decode(buffer_view(&object->bytes), &manifest) == STATUS_OK,
                   "%s is corrupt", object->name.text);
     for (const struct manifest_log *log = manifest.logs; log < manifest.logs + MANIFEST_LOGS;
          log++) {
+        world_require(is_partial || log->gaps.length == 0,
+                      "%s has a gap, but its backup is complete", object->name.text);
         for (size_t i = 0; i < manifest_log_count(log); i++) {
             struct sim_object *batches =
                 require_object(folder.text, manifest_log_at(log, i), "log");
@@ -196,10 +202,13 @@ static void count_backup(const struct sim_object *summary, int change)
     if (!backup_name_of_object(strrchr(summary->name.text, '/') + 1, ".json", &name)) {
         return;
     }
+    struct backup_summary parsed;
+    world_require(backup_summary_parse(buffer_view(&summary->bytes), &parsed), "%s is corrupt",
+                  summary->name.text);
     for (struct sim_object *at = sim_store.objects; at != NULL; at = at->hh.next) {
         bool belongs = strcmp(strrchr(at->name.text, '/') + 1, name.text) == 0 &&
                        (change > 0 || at->backups > 0);
-        int64_t records = belongs ? count_manifest(at, change) : -1;
+        int64_t records = belongs ? count_manifest(at, change, parsed.is_partial) : -1;
         world_require(records < 0 || committed < 0 || records == committed,
                       "backup %s tears a transaction", name.text);
         committed = records >= 0 ? records : committed;
@@ -207,7 +216,7 @@ static void count_backup(const struct sim_object *summary, int change)
     }
     world_require(partitions == 0 || partitions == LEDGER_PARTITIONS, "backup %s lacks a partition",
                   name.text);
-    last_backup_ns = change > 0 ? world.now_ns : last_backup_ns;
+    last_backup_ns = change > 0 && !parsed.is_partial ? world.now_ns : last_backup_ns;
 }
 
 void check_remote_written(struct sim_object *object)
@@ -250,12 +259,32 @@ static bool is_in_doubt(uint64_t id)
     return false;
 }
 
+/* A node whose clock is behind the start of a grace period keeps the segment until then. */
+static bool awaits_a_slow_clock(uint64_t id)
+{
+    const struct object_name part = object_name("%016" PRIx64 "." LAYOUT_UNUSED, id);
+    int64_t marked_ms = 0;
+    for (const struct sim_object *at = sim_store.objects; at != NULL; at = at->hh.next) {
+        const char *marker = strstr(at->name.text, part.text);
+        if (marker != NULL) {
+            int64_t time_ms = strtoll(marker + strlen(part.text), NULL, 10);
+            marked_ms = time_ms > marked_ms ? time_ms : marked_ms;
+        }
+    }
+    for (int i = 0; i < cluster.count; i++) {
+        if (delay_model_time_ms() + cluster.nodes[i].wall_ahead_ms < marked_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool check_remote_is_settled(void)
 {
     for (const struct sim_object *at = sim_store.objects; at != NULL; at = at->hh.next) {
         uint64_t id;
         if (at->written_ns < sim_store.healed_ns && at->backups == 0 && is_segment(at, &id) &&
-            !is_tiered(id) && !is_in_doubt(id)) {
+            !is_tiered(id) && !is_in_doubt(id) && !awaits_a_slow_clock(id)) {
             world_say("%s is a stray", at->name.text);
             return false;
         }

@@ -48,7 +48,9 @@ static enum status put(struct object_store *store, const char *name, struct view
     if (status != STATUS_OK && world_chance(2)) {
         return status;
     }
-    if (object != NULL && strstr(name, LAYOUT_BACKUPS REFERENCE_INDEX_NAME) != NULL) {
+    bool is_mutable = strstr(name, LAYOUT_BACKUPS REFERENCE_INDEX_NAME) != NULL ||
+                      strcmp(strrchr(name, '/') + 1, LAYOUT_DESCRIPTION) == 0;
+    if (object != NULL && is_mutable) {
         object->bytes.length = 0;
         buffer_append(&object->bytes, bytes.data, bytes.length);
     }
