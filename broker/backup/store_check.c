@@ -93,6 +93,9 @@ static void record_token(struct metadata_command *command, struct image *image,
     struct store_check *check = container_of(command, struct store_check, command);
     struct history_token stored = check->newest;
     check->has_advanced = history_token_equal(store_history_of(image).current, stored);
+    if (check->is_for_waiter && check->need == STORE_NEED_ADVANCE && store_is_adopting(image)) {
+        store_record_adopting(records, false);
+    }
     if (check->has_advanced) {
         store_history_record(records,
                              &(struct store_history){{stored.number + 1, random_uuid()}, stored});
@@ -193,6 +196,7 @@ static void submit(struct backups *backups, bool writes)
     struct store_check *check = &backups->check;
     assert(check->is_running);
     backups->broker->remote->adopted_ms = store_adopted_ms(backups_image(backups));
+    backups->broker->remote->is_adopting = store_is_adopting(backups_image(backups));
     check->has_folder = backups->broker->remote->has_folder;
     check->own = store_history_of(backups_image(backups));
     check->added = writes ? check->own.current : (struct history_token){0};

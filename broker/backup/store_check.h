@@ -13,7 +13,7 @@ struct operation;
 enum store_need {
     STORE_NEED_STATE,   /* any result */
     STORE_NEED_SAME,    /* the operation fails without STORE_SAME */
-    STORE_NEED_ADVANCE, /* also a new token, so that every earlier copy of the disks is a fork */
+    STORE_NEED_ADVANCE, /* ends a backup: a new token makes every earlier disk copy a fork */
 };
 
 struct store_check {
@@ -60,5 +60,9 @@ void store_history_record(struct record_list *records, const struct store_histor
 
 /* The time of the last adoption, or 0. */
 int64_t store_adopted_ms(const struct image *image);
+
+/* An adoption lasts until a backup has uploaded the segments that the folder lacked. */
+bool store_is_adopting(const struct image *image);
+void store_record_adopting(struct record_list *records, bool is_adopting);
 
 #endif

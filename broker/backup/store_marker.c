@@ -18,6 +18,7 @@
 
 #define TOKEN_KEY "store.token"
 #define PREVIOUS_TOKEN_KEY "store.token.previous"
+#define ADOPTING_KEY "store.adopting"
 #define ADOPTED_KEY "store.adopted.ms"
 #define MAX_TIME_MS INT64_C(253402300799999) /* the last that the name of a backup can hold */
 
@@ -118,6 +119,16 @@ int64_t store_adopted_ms(const struct image *image)
     return text.data != NULL && config_number_parse(text, &time_ms) ? time_ms : 0;
 }
 
+bool store_is_adopting(const struct image *image)
+{
+    return view_is(read_value(image, ADOPTING_KEY), "true");
+}
+
+void store_record_adopting(struct record_list *records, bool is_adopting)
+{
+    record_value(records, ADOPTING_KEY, is_adopting ? "true" : "false");
+}
+
 /* The adoption gets a time above that of every backup in the folder, whatever their clocks were. */
 static enum status prepare_adoption(struct remote_job *job)
 {
@@ -151,6 +162,7 @@ static void record_adoption(struct metadata_command *command, struct image *imag
     *token = (struct history_token){(own > token->number ? own : token->number) + ADOPTION_GAP,
                                     random_uuid()};
     store_history_record(records, &(struct store_history){*token, *token});
+    store_record_adopting(records, true);
     record_value(records, ADOPTED_KEY, object_name("%" PRId64, operation->summary.adopted_ms).text);
 }
 
@@ -166,8 +178,10 @@ static enum status write_adoption(struct remote_job *job)
 static void adopted(struct operation *operation)
 {
     const struct remote_node *node = operation->backups->broker->remote;
-    log_info("remote", "Adopted the folder %s of the remote store %s.", node->folder.text,
-             node->url);
+    log_info("remote",
+             "Adopted the folder %s of the remote store %s. Tiered topics keep their local "
+             "segments until the next backup.",
+             node->folder.text, node->url);
     operation->backups->needs_full_cleanup = true;
     operation_check_store(operation, STORE_NEED_SAME, operation_end);
 }

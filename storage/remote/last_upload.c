@@ -52,6 +52,16 @@ static enum status exclude_delay_logs(struct object_store *store, const char *fo
     return status;
 }
 
+/* A backup has all of its own history from before the adoption. */
+static void exclude_other_histories(struct inventory *inventory, int64_t adopted_ms)
+{
+    for (size_t i = 0; i < inventory->count && adopted_ms != 0; i++) {
+        if (inventory->items[i].segment.id >> TAG_SHIFT != tag_of(adopted_ms)) {
+            inventory->items[i] = (struct stored_segment){inventory->items[i].segment};
+        }
+    }
+}
+
 static bool is_candidate(const struct stored_segment *stored, struct upload_filter filter)
 {
     /* One object of an unused segment is the rest of a removal, and no loss. */
@@ -124,6 +134,9 @@ enum status last_upload_extend(struct object_store *store, const char *folder,
     size_t count = manifest_log_count(log);
     enum status status = inventory_read(store, folder, &inventory, error);
     exclude(&inventory, manifest, 0);
+    if (log->end_offset > 0 || log->last_epoch < 0) { /* the manifest is a backup's */
+        exclude_other_histories(&inventory, filter.adopted_ms);
+    }
     if (status == STATUS_OK && has_untagged(&inventory, filter)) {
         status = exclude_delay_logs(store, folder, &inventory, error);
     }

@@ -11,6 +11,7 @@ import cases
 from client import batch
 from tiering import (
     EARLIEST_LOCAL,
+    LATEST_TIERED,
     Log,
     copy_disks,
     directory,
@@ -71,6 +72,7 @@ def test_an_adoption_keeps_the_other_backups_but_does_not_build_on_them():
             assert Log(second, "other").read() == numbered(0, 15)
 
 
+@cases.tag("ci")
 def test_a_lost_or_older_store_is_used_only_after_its_adoption():
     with tiered(3) as (cluster, store):
         Log.create(cluster, "t", partitions=3, remote_storage_enable="false").fill(10)
@@ -91,6 +93,32 @@ def test_a_lost_or_older_store_is_used_only_after_its_adoption():
             assert Log(cluster, path.name).read() == numbered(0, 10)
             for node in cluster:
                 cluster.kill(node)
+
+
+def test_a_new_store_gets_the_tiered_segments_before_they_leave_the_disk():
+    with tiered() as (cluster, store):
+        log = Log.create(cluster, "t").fill(30).wait_remote(20)
+        log.alter(local_retention_bytes=-2)
+        log.fill(70)
+        until("the uploads", lambda: log.offset(LATEST_TIERED) == 59)
+        cluster.stop(1)
+        shutil.rmtree(store.path)
+        cluster.start(1)
+        log.alter(local_retention_bytes=1)
+        assert "t-0: offsets 0 to 19 " in ottla(cluster, "backup", "adopt", "--yes", status=1)
+        assert log.wait_remote(60).read(20) == numbered(20, 70)
+
+
+def test_the_uploads_of_an_abandoned_history_are_no_loss():
+    with directory() as store, single(store.settings | {GRACE: 10**8}) as first:
+        log = Log.create(first, "t").fill(30).wait_remote(20)
+        second = copy_disks(first)
+        log.fill(90).wait_remote(60)
+        ottla(first, "backup", "create")
+        with second:
+            ottla(second, "backup", "adopt", "--yes")
+            ottla(second, "restore", "t", "--as", "u", "--last-upload")
+            assert Log(second, "u").read() == numbered(0, 30)
 
 
 def test_a_marker_with_other_content_is_not_trusted():

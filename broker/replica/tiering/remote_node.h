@@ -33,6 +33,7 @@ struct remote_node {
     /* The folder has this cluster's marker and history. Without that, the node neither changes the
      * folder nor deletes local data. */
     atomic_bool is_verified;
+    atomic_bool is_adopting;  /* the folder may lack listed segments, so local ones stay */
     atomic_bool is_available; /* the last check of the folder succeeded */
 
     /* Bounds on the metadata offset of every shard's topic images. */

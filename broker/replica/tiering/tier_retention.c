@@ -47,7 +47,7 @@ void tier_retention_trim(struct partition *partition, int64_t now_ms)
             partition_log_delete_records(records, segment_list_first_record(&tiers->list));
         assert(status == STATUS_OK);
     }
-    if (settings->is_tiered && node->is_verified) {
+    if (settings->is_tiered && node->is_verified && !node->is_adopting) {
         const struct segment_limit retention = {settings->local_retention_ms,
                                                 settings->local_retention_bytes};
         local_tier_trim(partition->log, retention, segment_list_end(&tiers->list, synced), now_ms);
