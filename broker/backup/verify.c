@@ -75,6 +75,9 @@ static void recorded(struct operation *operation)
 {
     bool is_damaged = operation->verification.is_damaged;
     bool is_scheduled = operation->type == OPERATION_VERIFY_SLICE;
+    /* A listing may come before the next tick. */
+    operation->backups->broker->remote->damaged_backup_ms =
+        backups_read_time(backups_image(operation->backups), DAMAGED_KEY);
     if (is_scheduled) {
         operation->backups->verification = (struct verification){0};
     }
