@@ -37,7 +37,6 @@ struct http_server {
     const struct http_services *services;
     size_t budget_bytes;
     struct view address;
-    bool is_registry_port;
     struct http_server *next;
     void *registry; /* the last server of the list owns it */
     struct event_base *base;
@@ -46,10 +45,11 @@ struct http_server {
     struct scraper *scraper;
     struct http_gateway *gateways[HTTP_SERVICE_NONE];
     char *api_obstacle; /* why the API and the console are off; null: they are on */
-    int stop_fd;
     struct event *stop_event;
     pthread_t thread;
+    int stop_fd;
     bool has_thread;
+    bool is_registry_port;
 };
 
 /* A request on its way to a route. It is valid during the route's call. */
