@@ -57,6 +57,7 @@ void raft_become_follower(struct raft *raft, uint64_t term, int32_t leader)
     raft->acked = 0;
     raft->transfer_to = RAFT_NO_NODE;
     raft->by_order = false;
+    raft->uses_grant = false;
     if (was_leader) {
         raft_fail_reads(raft);
     }
@@ -93,7 +94,7 @@ static bool said_no(const struct raft *raft, const struct raft_peer *peer, uint6
 
 static void request_votes(struct raft *raft, enum raft_message_kind kind, uint64_t term)
 {
-    for (uint32_t i = 0; i < raft->peer_count; i++) {
+    for (uint32_t i = 0; i < raft->peer_count && !raft->uses_grant; i++) {
         if ((raft->peers[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) == 0) {
             continue;
         }
@@ -109,7 +110,7 @@ static void request_votes(struct raft *raft, enum raft_message_kind kind, uint64
 static void count_ballots(struct raft *raft)
 {
     assert(raft->role == RAFT_PRE_CANDIDATE || raft->role == RAFT_CANDIDATE);
-    if (raft_has_quorum_with(raft, said_yes, said_forgetful_yes)) {
+    if (raft->uses_grant || raft_has_quorum_with(raft, said_yes, said_forgetful_yes)) {
         if (raft->role == RAFT_PRE_CANDIDATE) {
             raft_campaign(raft, false);
         } else {
@@ -341,7 +342,9 @@ void raft_handle_vote_request(struct raft *raft, const struct raft_message *mess
     if (message->term > raft->term && !ask_first) {
         raft_become_follower(raft, message->term, RAFT_NO_NODE);
     }
-    const char *why_not = objection(raft, message);
+    const char *why_not = raft_grant_denies_vote(raft, message)
+                              ? "the candidate's log ends before a grant"
+                              : objection(raft, message);
     if (why_not != NULL) {
         if (raft->next_in_line && raft_may_lead(raft)) {
             raft_put_off_election(raft); /* it is due now; the caller says when it may begin */

@@ -80,6 +80,9 @@ bool raft_may_lead(const struct raft *raft)
     if (raft->withdrawn || raft->forgot) {
         return false;
     }
+    if (raft->uses_grant || raft_is_superseded(raft)) {
+        return raft->uses_grant;
+    }
     /* Who is being removed may hold the only copy of the entry that removes it, and then nobody
      * else can be elected: it leads, without counting itself, until that is committed (§4.2.2). */
     return votes_in(&raft->active, raft->id) ||

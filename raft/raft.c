@@ -60,6 +60,7 @@ struct raft *raft_create(const struct raft_config *config)
     raft->withdrawn = config->withdrawn;
     raft->forgot = config->forgot;
     raft->min_term = config->min_term <= RAFT_MIN_TERM_MAX ? (uint32_t)config->min_term : 0;
+    raft->grant = config->grant;
     raft->told_leader = RAFT_NO_NODE;
     return raft;
 }
@@ -90,6 +91,9 @@ static void start(struct raft *raft)
     if (raft->stale_tail) {
         /* So that the next replay can tell what is appended from now on. */
         raft_emit(raft, RAFT_ACTION_TRUNCATE)->index = raft->window.start_index + 1;
+    }
+    if (raft->grant.term > raft->term) {
+        raft_become_follower(raft, raft->grant.term, RAFT_NO_NODE);
     }
     raft_emit_role(raft);
     if (raft_is_sole_voter(raft) && raft_may_lead(raft)) {
@@ -283,7 +287,7 @@ static void rejoin(struct raft *raft)
         raft->voted_for = raft->id;
         raft_emit_save(raft);
     }
-    if (raft_is_sole_voter(raft) && raft->role == RAFT_FOLLOWER) {
+    if (raft_is_sole_voter(raft) && raft->role == RAFT_FOLLOWER && raft_may_lead(raft)) {
         raft_campaign(raft, false);
     } else {
         raft_acknowledge(raft, true); /* a leader may wait for this one */
@@ -340,6 +344,9 @@ static enum raft_result handle(struct raft *raft, const struct raft_event *event
         return RAFT_OK;
     case RAFT_EVENT_LINGERED:
         raft_spares_lingered(raft);
+        return RAFT_OK;
+    case RAFT_EVENT_GRANT:
+        raft_handle_grant(raft, event->grant.latest, event->grant.may_use);
         return RAFT_OK;
     }
     assert(false); /* the caller made up an event */

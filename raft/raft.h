@@ -74,6 +74,22 @@ struct slice raft_members_encode(const struct raft_member *members, size_t count
 MUST_USE enum status raft_members_decode(struct view payload, struct raft_member *members,
                                          size_t capacity, size_t *count);
 
+/* ---- Grants -------------------------------------------------------------------------------- */
+
+/* The permission of another quorum for one replica to become the only voter (grant.c). Each group
+ * has one, the latest; all zero if there never was one. */
+struct raft_grant {
+    int32_t holder;
+    uint32_t term;         /* the only one in which the holder may use it */
+    uint32_t unclean_term; /* of the latest grant that may have dropped committed entries */
+};
+
+/* Whether a replica whose log ends in `last_term` may get the clean grant that follows this one. */
+static inline bool raft_grant_may_pass(struct raft_grant grant, int32_t node, uint64_t last_term)
+{
+    return last_term >= (node == grant.holder ? grant.unclean_term : grant.term);
+}
+
 /* ---- Messages ------------------------------------------------------------------------------ */
 
 enum raft_message_kind {
@@ -140,6 +156,7 @@ enum raft_event_kind {
     RAFT_EVENT_WITHDRAW,       /* storage offline or damaged: resign, neither campaign nor vote */
     RAFT_EVENT_REJOIN,         /* undo WITHDRAW; what was forgotten is made up for */
     RAFT_EVENT_LINGERED,       /* the time since LINGER is over: spares get what waits for them */
+    RAFT_EVENT_GRANT,          /* grant: the group has a new one; every replica gets this event */
 };
 
 struct raft_event {
@@ -186,6 +203,10 @@ struct raft_event {
             const struct raft_member *members;
             size_t member_count;
         } snapshot;
+        struct {
+            struct raft_grant latest; /* GRANT */
+            bool may_use;             /* it was issued to this process, not to an earlier one */
+        } grant;
         int32_t node; /* TRANSFER, PEER_LOST, PEER_GONE, PEER_BACK */
     };
 };
@@ -319,6 +340,7 @@ struct raft_config {
     uint64_t min_term;      /* the stored term may be an old copy: until the node knows a leader,
                              * an election with its pre-vote among three or more voters skips to
                              * this term; 0 = none */
+    struct raft_grant grant; /* the latest; this process cannot use it */
     bool withdrawn;         /* as after WITHDRAW */
     bool forgot;            /* it lost votes that it gave or entries that it acknowledged; until
                              * REJOIN it does not campaign, and of its votes one counts among an
@@ -389,6 +411,10 @@ bool raft_needs_ticks(const struct raft *raft);
  * It waits for CAMPAIGN, or for a TICK without `hold`; meanwhile the node votes and follows like
  * any other. */
 bool raft_awaits_election(const struct raft *raft);
+/* The term to request a clean grant for; 0 if this replica needs none or could not use one. */
+uint64_t raft_grant_wanted_term(const struct raft *raft);
+/* Whether the log ends before the latest unclean election, so that this replica cannot lead. */
+bool raft_is_superseded(const struct raft *raft);
 /* Memory that the group holds, without payloads. */
 size_t raft_memory_bytes(const struct raft *raft);
 

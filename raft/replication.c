@@ -225,7 +225,9 @@ void raft_begin_leading(struct raft *raft)
     raft_wake(raft);
     raft_emit_role(raft);
     uint64_t last = raft_window_last(&raft->window);
-    if (last > raft->commit && !planted(PLANT_NO_ENTRY_AT_ELECTION)) {
+    raft_append_for_grant(raft);
+    if (last > raft->commit && last == raft_window_last(&raft->window) &&
+        !planted(PLANT_NO_ENTRY_AT_ELECTION)) {
         /* Entries of older terms commit only under one of this term (§3.6.2). When there are none,
          * leader completeness says that all that is committed is known, and no entry is spent. */
         raft_append_own(raft, RAFT_ENTRY_NOOP, (struct slice){0});

@@ -91,6 +91,7 @@ struct raft {
     int32_t transfer_to;
     uint32_t transfer_elapsed;
     uint32_t min_term; /* raft_config; also that of the voters that granted a pre-vote */
+    struct raft_grant grant;
 
     uint8_t role; /* enum raft_role */
     bool stale_tail; /* recovery: what follows start_index in the journal belongs to another log */
@@ -103,6 +104,7 @@ struct raft {
     bool next_in_line; /* follower of a lost leader: second to stand, and the first needs it */
     uint8_t commits; /* leader: since all peers began level, up to busy_commits */
     bool lingers; /* LINGERED is to come */
+    bool uses_grant; /* candidate: it leads alone once its vote is durable */
     bool vote_sent; /* candidate: own vote is durable and the requests are out */
 
     uint8_t told_role; /* the latest ROLE action */
@@ -236,6 +238,15 @@ void raft_truncate_log(struct raft *raft, uint64_t from);
 void raft_release_log(struct raft *raft, uint64_t to);
 /* Leader: leaves a joint configuration that is committed, steps down if it is out. */
 void raft_continue_change(struct raft *raft);
+
+/* ---- grant.c ---- */
+
+/* The event GRANT. */
+void raft_handle_grant(struct raft *raft, struct raft_grant grant, bool may_use);
+/* Whether the latest grant forbids a vote for this candidate. */
+bool raft_grant_denies_vote(const struct raft *raft, const struct raft_message *request);
+/* A leader appends the entry that the latest grant needs, if any. The caller publishes it. */
+void raft_append_for_grant(struct raft *raft);
 
 /* ---- transfer.c ---- */
 

@@ -175,10 +175,11 @@ size_t raft_event_text(const struct raft_event *event, char *text, size_t size)
     static const char *const names[] = {
         "?",        "start", "tick",     "message",       "propose",  "persisted",
         "saved",    "change", "transfer", "read",         "campaign", "snapshot-done",
-        "restored", "peer-lost", "peer-gone", "peer-back", "withdraw", "rejoin", "lingered"};
-    _Static_assert(sizeof names / sizeof *names == RAFT_EVENT_LINGERED + 1, "a name for each");
+        "restored", "peer-lost", "peer-gone", "peer-back", "withdraw", "rejoin", "lingered",
+        "grant"};
+    _Static_assert(sizeof names / sizeof *names == RAFT_EVENT_GRANT + 1, "a name for each");
     struct line line = line_begin(text, size);
-    add(&line, "%s", event->kind <= RAFT_EVENT_LINGERED ? names[event->kind] : "?");
+    add(&line, "%s", event->kind <= RAFT_EVENT_GRANT ? names[event->kind] : "?");
     switch ((enum raft_event_kind)event->kind) {
     case RAFT_EVENT_MESSAGE:
         add(&line, " ");
@@ -195,6 +196,10 @@ size_t raft_event_text(const struct raft_event *event, char *text, size_t size)
         break;
     case RAFT_EVENT_CHANGE_MEMBERS:
         add_members(&line, event->change.members, event->change.count);
+        break;
+    case RAFT_EVENT_GRANT:
+        add(&line, " node=%" PRId32 " term=%" PRIu32, event->grant.latest.holder,
+            event->grant.latest.term);
         break;
     case RAFT_EVENT_READ:
         add(&line, " %" PRIu64, event->read.context);

@@ -163,6 +163,7 @@ static void unit(struct cluster *cluster)
     }
     faults_step(cluster);
     clients_step(cluster);
+    grants_step(cluster);
 }
 
 /* ---- The end ---- */
@@ -287,7 +288,7 @@ static void fail_over(struct cluster *cluster)
         voters += (members[i].flags & RAFT_VOTER) != 0 ? 1 : 0;
     }
     run_ticks(cluster, IDLE_TICKS);
-    if (voters < 3 || !lost->up || cluster_leader(cluster) != lost) {
+    if (voters < (cluster->grants.is_on ? 2 : 3) || !lost->up || cluster_leader(cluster) != lost) {
         return;
     }
     node_crash(cluster, lost);
@@ -317,6 +318,11 @@ static void open_nodes(struct cluster *cluster)
     uint32_t voters = 1 + 2 * rng_below(rng, 3); /* 1, 3 or 5 */
     voters = rng_below(rng, 4) == 0 ? voters : (voters == 1 ? 3 : voters);
     cluster->node_count = voters + rng_below(rng, NODES_MAX - voters + 1);
+    if (cluster->seed % 4 == 0) {
+        voters = 2;
+        cluster->node_count = 2 + rng_below(rng, 3);
+        grants_draw(cluster);
+    }
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         bool votes = i < voters;
         if (votes || rng_below(rng, 2) == 0) {

@@ -161,7 +161,7 @@ static void damage(struct cluster *cluster, struct node *node)
 {
     const struct node *leader = cluster_leader(cluster);
     if (leader == NULL || leader == node || faults_is_damaged(cluster) ||
-        !can_spare_one(leader)) {
+        !can_spare_one(leader) || raft_last_term(leader->raft) < cluster->grants.latest.term) {
         return;
     }
     node_crash(cluster, node);

@@ -24,6 +24,7 @@ enum { REPEAT_EVERY = 25 };
 
 struct totals {
     uint64_t hash, steps, leaders, commits, snapshots, changes, crashes, damages, reads, rests;
+    uint64_t grants;
 };
 
 static void add(struct totals *totals, const struct cluster *cluster)
@@ -37,6 +38,7 @@ static void add(struct totals *totals, const struct cluster *cluster)
     totals->crashes += cluster->crashes;
     totals->damages += cluster->damages;
     totals->reads += cluster->reads_served;
+    totals->grants += cluster->grants.count;
     totals->rests += cluster->rests;
 }
 
@@ -70,8 +72,10 @@ int main(int count, char **arguments)
     printf("%" PRIu64 " seeds: hash %016" PRIx64 ", %" PRIu64 " steps, %" PRIu64
            " leaders, %" PRIu64 " applied, %" PRIu64 " snapshots, %" PRIu64
            " member changes, %" PRIu64
-           " crashes, %" PRIu64 " damages, %" PRIu64 " reads, %" PRIu64 " rests\n",
+           " crashes, %" PRIu64 " damages, %" PRIu64 " reads, %" PRIu64 " rests, %" PRIu64
+           " grants\n",
            seeds, totals.hash, totals.steps, totals.leaders, totals.commits, totals.snapshots,
-           totals.changes, totals.crashes, totals.damages, totals.reads, totals.rests);
+           totals.changes, totals.crashes, totals.damages, totals.reads, totals.rests,
+           totals.grants);
     return EXIT_SUCCESS;
 }

@@ -278,6 +278,7 @@ void node_boot(struct cluster *cluster, struct node *node, const struct checkpoi
         .members = from->members,
         .member_count = from->member_count,
         .members_index = from->members_index,
+        .grant = grants_register(cluster, node),
         .withdrawn = node->withdrawn,
         .forgot = node->damaged,
     };

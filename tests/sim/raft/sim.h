@@ -155,6 +155,22 @@ struct history {
     uint32_t cell_capacity;
 };
 
+/* A request for a grant on its way to the controller; term 0: none. */
+struct grant_request {
+    uint64_t term;
+    uint64_t last_term;
+};
+
+/* The controller of grants.c. */
+struct grants {
+    bool is_on;
+    uint32_t ask, decide, deliver; /* chances for each unit */
+    struct raft_grant latest;
+    struct grant_request requests[NODES_MAX];
+    uint32_t known_terms[NODES_MAX];
+    uint64_t count;
+};
+
 struct cluster {
     uint64_t seed;
     uint64_t now;
@@ -166,6 +182,7 @@ struct cluster {
     struct raft_limits limits;
     struct network network;
     struct history history;
+    struct grants grants;
     struct node nodes[NODES_MAX];
     uint64_t hash;
     uint64_t payloads;
@@ -234,6 +251,14 @@ void check_read(struct cluster *cluster, const struct node *node, uint64_t conte
 /* Once per tick of a node: it must not lead or rest without those it needs. */
 void check_contact(const struct cluster *cluster, struct node *node);
 void check_free(struct history *history);
+
+/* ---- grants.c ---- */
+
+/* Turns grants on for this seed. */
+void grants_draw(struct cluster *cluster);
+void grants_step(struct cluster *cluster);
+/* A new process of the node reads the latest grant, and the old one's request becomes void. */
+struct raft_grant grants_register(struct cluster *cluster, const struct node *node);
 
 /* ---- faults.c, clients.c, cluster.c ---- */
 
