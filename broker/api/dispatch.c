@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "broker/api/extensions/handlers.h"
+#include "broker/api/grants/handlers.h"
 #include "broker/api/forward.h"
 #include "broker/api/groups/handlers.h"
 #include "broker/api/handlers.h"
@@ -186,10 +187,13 @@ static const struct service services[] = {
     {API_PEER_ACT_AS, ON_BROKER, CLUSTER(CLUSTER_ACTION), peer_act_as_handle, .changes = true},
     {API_PEER_MOVED, INSIDE, CLUSTER(CLUSTER_ACTION), peer_moved_handle},
     {API_PEER_TRANSFER, ON_BOTH | INSIDE, CLUSTER(CLUSTER_ACTION), peer_transfer_handle},
+    {API_PEER_GRANT, INSIDE, CLUSTER(CLUSTER_ACTION), peer_grant_handle},
+    {API_PEER_SURVEY, INSIDE, CLUSTER(CLUSTER_ACTION), peer_survey_handle},
     {API_DESCRIBE_LOAD, ON_BROKER, CLUSTER(DESCRIBE), describe_load_handle},
     {API_LIST_DELAYED, ON_BROKER, EACH(DESCRIBE, TOPIC), list_delayed_handle},
     {API_DESCRIBE_REBALANCE, ON_BROKER, NAMED(DESCRIBE, GROUP), describe_rebalance_handle},
     {API_DESCRIBE_PLACEMENT, ON_BROKER, CLUSTER(DESCRIBE), describe_placement_handle},
+    {API_DESCRIBE_SURVIVORS, ON_BROKER, CLUSTER(DESCRIBE), describe_survivors_handle},
     {API_ALTER_MIRROR, ON_BROKER | INSIDE, CLUSTER(ALTER), alter_mirror_handle,
      access_respond_with_error, alter_mirror_check, .changes = true},
     {API_DESCRIBE_MIRRORS, ON_BROKER, CLUSTER(DESCRIBE), describe_mirrors_handle},

@@ -178,6 +178,7 @@ void peer_forward_handle(struct request *request)
                             (message->api_key >= API_INITIALIZE_SHARE_GROUP_STATE &&
                              message->api_key <= API_READ_SHARE_GROUP_STATE_SUMMARY);
     if (!is_for_partition && message->api_key != API_BACKUP_STEP &&
+        message->api_key != API_PEER_SURVEY &&
         message->api_key != API_SAMPLE_REPLICAS && !controller_is_here(request->home->broker)) {
         answer_not_controller(request);
     } else if ((is_for_partition && !peer_access_allows_partitions(request->connection)) ||

@@ -9,6 +9,7 @@
 #include "broker/peer/directory.h"
 #include "broker/net/connection.h"
 #include "broker/peer/peers.h"
+#include "broker/replica/replicas.h"
 #include "io/clock.h"
 
 enum { LOOK_EVERY_MS = 4 };
@@ -29,7 +30,8 @@ bool leader_is_coming(const struct request *request, const struct partition_grou
     for (int32_t i = 0; i < group->replica_count; i++) {
         there += is_there(request, group->replicas[i]) ? 1 : 0;
     }
-    return there > group->replica_count / 2;
+    bool is_pair = group->replica_count == 2 && request->home->replicas->cluster->has_pair_failover;
+    return there > (is_pair ? 0 : group->replica_count / 2);
 }
 
 static void look(struct shard_timer *timer);

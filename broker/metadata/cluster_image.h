@@ -76,6 +76,7 @@ struct cluster_image {
     int64_t next_producer_id;    /* image_next_producer_id */
     int16_t format_level;        /* of the cluster (format_level.h) */
     bool has_kafka_group_hash;   /* image_has_kafka_group_hash */
+    bool has_pair_failover;      /* image_has_pair_failover */
     struct security_image security;
     struct mirror_image mirrors;
     struct record_table *group_configs; /* read through group_config.h */

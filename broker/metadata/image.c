@@ -267,6 +267,14 @@ int16_t image_format_level(const struct image *image)
     return image->format_level;
 }
 
+bool image_has_pair_failover(const struct image *image)
+{
+    struct view value = config_text(image_broker_config(image), CONFIG_OTTLA_TWO_REPLICAS_FAILOVER);
+    return view_is(value, "auto")
+               ? image->first_format_level >= FORMAT_LEVEL_GRANTS
+               : image->format_level >= FORMAT_LEVEL_GRANTS && view_is(value, "true");
+}
+
 bool image_has_kafka_group_hash(const struct image *image)
 {
     return image->has_kafka_group_hash;

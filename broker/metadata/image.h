@@ -150,6 +150,9 @@ struct view image_cluster_id(const struct image *image);
 /* Whether group ids map to the partitions of __consumer_offsets exactly as in Kafka. */
 bool image_has_kafka_group_hash(const struct image *image);
 
+/* Whether one of two replicas may continue alone: ottla.two.replicas.failover. */
+bool image_has_pair_failover(const struct image *image);
+
 /* Adds what leads from one image (null: from an empty one) to another that was read from records of
  * its own: topics that are gone come first, since their names may be taken again. */
 void image_difference(const struct image *before, const struct image *after,

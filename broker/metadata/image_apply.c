@@ -112,6 +112,18 @@ static enum status apply_group_replicas(struct image *image, const void *message
     return is_applied ? STATUS_OK : STATUS_INVALID;
 }
 
+static enum status apply_grant(struct image *image, const void *message,
+                               struct image_changes *changes)
+{
+    const struct grant_record *record = message;
+    const struct raft_grant grant = {record->holder, (uint32_t)record->term,
+                                     (uint32_t)record->unclean_term};
+    bool is_applied = record->unclean_term >= 0 && record->term >= record->unclean_term &&
+                      image_draft_open_id(image, record->topic_id, changes) &&
+                      image_draft_grant(image, (uint64_t)record->group_id, grant);
+    return is_applied ? STATUS_OK : STATUS_INVALID;
+}
+
 static enum status apply_remove(struct image *image, const void *message,
                                 struct image_changes *changes)
 {
@@ -474,6 +486,9 @@ static enum status apply_format_level(struct image *image, const void *message,
         return STATUS_INVALID;
     }
     image->format_level = record->level;
+    if (record->first_level > 0) {
+        image->first_format_level = record->first_level;
+    }
     changes->brokers_changed = true;
     return STATUS_OK;
 }
@@ -501,6 +516,7 @@ static const struct {
     {&topic_record_type, apply_topic},
     {&partition_groups_record_type, apply_groups},
     {&group_replicas_record_type, apply_group_replicas},
+    {&grant_record_type, apply_grant},
     {&config_record_type, apply_config},
     {&remove_topic_record_type, apply_remove},
     {&register_broker_record_type, apply_register},

@@ -180,9 +180,23 @@ bool image_draft_move(struct image *image, const struct partition_group *group)
     uint32_t count = draft->group_count;
     assert(count > 0);
     add_group(draft, group); /* a copy in the arena, put where the group was */
+    draft->groups[count].grant = draft->groups[at].grant;
     draft->groups[at] = draft->groups[count];
     draft->group_count = count;
     return true;
+}
+
+bool image_draft_grant(struct image *image, uint64_t group, struct raft_grant grant)
+{
+    struct topic_draft *draft = &image->draft;
+    assert(draft->is_active);
+    for (uint32_t i = 0; i < draft->group_count; i++) {
+        if (draft->groups[i].id == group && grant.term > draft->groups[i].grant.term) {
+            draft->groups[i].grant = grant;
+            return true;
+        }
+    }
+    return false;
 }
 
 static uint32_t override_place(const struct topic_draft *draft, enum config_key key)

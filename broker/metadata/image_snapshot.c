@@ -40,6 +40,9 @@ static void add_moves(const struct topic_image *topic, struct record_list *recor
         if (partition_group_moves(&topic->groups[i])) {
             move_record_add(records, topic->id, &topic->groups[i]);
         }
+        if (topic->groups[i].grant.term > 0) {
+            grant_record_add(records, topic->id, topic->groups[i].id, topic->groups[i].grant);
+        }
     }
 }
 
@@ -100,7 +103,7 @@ static void add_nodes(const struct image *image, struct record_list *records)
 static void add_format_level(const struct image *image, struct record_list *records)
 {
     if (image->format_level > FORMAT_LEVEL_FIRST) {
-        struct format_level_record record = {.level = image->format_level};
+        struct format_level_record record = {image->format_level, image->first_format_level};
         record_list_add(records, &format_level_record_type, 0, &record);
     }
 }

@@ -66,6 +66,7 @@ struct image {
     int64_t next_producer_id;
     int64_t partition_count;
     int16_t format_level;
+    int16_t first_format_level; /* as in FormatLevelRecord */
     uint8_t deleted_names[DELETED_NAME_BITS / 8]; /* a Bloom filter with one hash */
     bool is_trial; /* a scratch image that validates proposed records; it repairs nothing */
 };
@@ -92,6 +93,9 @@ bool image_draft_add(struct image *image, const struct partition_group *groups,
 /* The group of that id lives on other replicas from now on, or moves; false when the topic has no
  * such group. */
 bool image_draft_move(struct image *image, const struct partition_group *group);
+
+/* Replaces a partition group's grant. False without that group, or if the grant is not newer. */
+bool image_draft_grant(struct image *image, uint64_t group, struct raft_grant grant);
 
 /* Sets, replaces or (null value) takes away an override. */
 void image_draft_override(struct image *image, enum config_key key, struct view value);

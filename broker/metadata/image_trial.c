@@ -17,6 +17,7 @@ union topic_message {
     struct topic_record topic;
     struct partition_groups_record groups;
     struct group_replicas_record replicas;
+    struct grant_record grant;
     struct remove_topic_record removal;
     struct config_record config;
 };
@@ -45,6 +46,8 @@ static void borrow_named_topics(struct image *trial, const struct image *image, 
         image_borrow_topic(trial, image_topic_by_id(image, message.groups.topic_id));
     } else if (decodes_as(&group_replicas_record_type, record, &arena, &message)) {
         image_borrow_topic(trial, image_topic_by_id(image, message.replicas.topic_id));
+    } else if (decodes_as(&grant_record_type, record, &arena, &message)) {
+        image_borrow_topic(trial, image_topic_by_id(image, message.grant.topic_id));
     } else if (decodes_as(&remove_topic_record_type, record, &arena, &message)) {
         image_borrow_topic(trial, image_topic_by_id(image, message.removal.topic_id));
     } else if (decodes_as(&config_record_type, record, &arena, &message) &&

@@ -24,3 +24,11 @@ void move_record_add(struct record_list *records, struct uuid topic_id,
     }
     record_list_add(records, &group_replicas_record_type, 0, &record);
 }
+
+void grant_record_add(struct record_list *records, struct uuid topic_id, uint64_t group,
+                      struct raft_grant grant)
+{
+    const struct grant_record record = {topic_id, (int64_t)group, grant.holder, (int32_t)grant.term,
+                                        (int32_t)grant.unclean_term};
+    record_list_add(records, &grant_record_type, 0, &record);
+}

@@ -11,4 +11,8 @@
 void move_record_add(struct record_list *records, struct uuid topic_id,
                      const struct partition_group *group);
 
+/* Appends the record of a partition group's grant. */
+void grant_record_add(struct record_list *records, struct uuid topic_id, uint64_t group,
+                      struct raft_grant grant);
+
 #endif

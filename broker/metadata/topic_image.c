@@ -177,3 +177,18 @@ size_t topic_image_bytes(const struct topic_image *topic)
     struct topic_parts parts = topic_image_parts(topic);
     return lay_out(&parts).total;
 }
+
+const struct partition_group *topic_image_find_group(const struct topic_image *topic, uint64_t id)
+{
+    uint32_t low = 0;
+    uint32_t high = topic->group_count;
+    while (low < high) {
+        uint32_t middle = (low + high) / 2;
+        if (topic->groups[middle].id < id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low < topic->group_count && topic->groups[low].id == id ? &topic->groups[low] : NULL;
+}

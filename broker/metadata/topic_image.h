@@ -14,6 +14,7 @@
 #include "base/view.h"
 #include "broker/config/config.h"
 #include "broker/config/topic_config.h"
+#include "raft/raft.h"
 
 enum {
     TOPIC_GROUPS_MOST = UINT16_MAX,
@@ -31,6 +32,7 @@ struct partition_group {
     int32_t replica_count;    /* at least 1 */
     int16_t target_count;     /* of the replicas are the target; 0: the group stays */
     int16_t original_count;   /* likewise; see partition_group_original */
+    struct raft_grant grant;
 };
 
 /* Settings that many topics have in common. */
@@ -105,6 +107,9 @@ static inline const struct partition_group *topic_image_group(const struct topic
     assert(topic->slots[partition] < topic->group_count);
     return &topic->groups[topic->slots[partition]];
 }
+
+/* The topic's partition group with this id, or null. */
+const struct partition_group *topic_image_find_group(const struct topic_image *topic, uint64_t id);
 
 /* Whether the group is on its way to other replicas. */
 static inline bool partition_group_moves(const struct partition_group *group)

@@ -23,6 +23,7 @@ struct shard_counters {
     struct histogram requests[COUNTED_API_KEYS]; /* from the complete frame to the response */
     uint64_t messages;                           /* taken from the mailbox */
     uint64_t elections_won;                      /* by partition groups */
+    uint64_t unclean_elections;                  /* in partitions */
     uint64_t isr_shrinks;                        /* in partitions */
     uint64_t isr_expands;
     uint64_t throttled[QUOTA_TYPES];

@@ -329,6 +329,10 @@ void cluster_open_links(struct broker *broker)
     if (config_has_role(broker->config, "controller")) {
         broker->controller_directory = log_dir_identity(broker->log_dir)->directory_id;
     }
+    if (broker->voter_count == 2) {
+        log_info("cluster", "The controller quorum has two voters and needs both. If one fails, "
+                 "partitions with two replicas cannot fail over. Run three controllers.");
+    }
     broker->resolver = broker->in_cluster ? resolver_new() : NULL;
     for (int i = 0; i < broker->shard_count; i++) {
         struct shard *shard = &broker->shards[i];

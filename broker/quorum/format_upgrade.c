@@ -72,6 +72,9 @@ static void run(struct metadata_command *command, struct image *image, struct re
     struct metadata_log *log = container_of(command, struct metadata_log, upgrade.command);
     struct format_level_record record = {.level = find_common_level(log).level};
     assert(log->upgrade.is_pending);
+    if (log->reader.offset == 0 && record.level >= FORMAT_LEVEL_GRANTS) {
+        record.first_level = record.level;
+    }
     if (record.level > image_format_level(image)) {
         node_level_raise(log->broker, record.level); /* the record is of that level itself */
         record_list_add(records, &format_level_record_type, 0, &record);

@@ -11,6 +11,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/node.h"
 #include "broker/replica/dirs/dir_assign.h"
+#include "broker/replica/grants/superseded.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/reassignment/group_removal.h"
 #include "broker/replica/replicas.h"
@@ -105,7 +106,8 @@ static void check_partition(void *context, const struct log_dir_partition *found
         return;
     }
     const struct partition_group *group = topic_image_group(topic, found->partition);
-    if ((discard->broker->in_cluster && !partition_group_has(group, discard->broker->node_id)) ||
+    struct replicas *replicas = discard->broker->shards[0].replicas;
+    if ((discard->broker->in_cluster && !superseded_or_assigned(replicas, group)) ||
         is_in_other_dir(discard, group->id)) {
         add_stray(discard, found, group->id);
     }

@@ -174,11 +174,13 @@ static bool has_caught_up(const struct metadata_log *log)
     return raft_leader(group->raft) != RAFT_NO_NODE && group->applied_index >= wanted;
 }
 
+/* A replica that opened with old metadata could miss an unclean election, and lead again. */
 static void consider_begin(struct metadata_log *log)
 {
     bool is_open = log->group != NULL && log->group->storage == STATUS_OK;
     if (!log->ready && is_open && raft_role(log->group->raft) == RAFT_FOLLOWER &&
-        has_caught_up(log)) {
+        has_caught_up(log) &&
+        replicas_metadata_is_current(log->group->shard->replicas, log->group)) {
         begin(log);
     }
 }

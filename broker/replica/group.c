@@ -181,6 +181,13 @@ static struct payload_place expected_place(const struct group *group,
     return place;
 }
 
+/* A new leader knows the commit index only when it has committed all that it found. */
+static uint64_t known_commit(const struct group *group)
+{
+    uint64_t commit = raft_commit_index(group->raft);
+    return group->leads || commit == raft_last_index(group->raft) ? commit : UINT64_MAX;
+}
+
 /* What leaves for the disk and the peers. It goes before everything else of a step: applying may
  * lead to another step, whose entries have to come behind these in the journal. */
 static void send_out(struct group *group, struct raft_action *action)
@@ -188,6 +195,10 @@ static void send_out(struct group *group, struct raft_action *action)
     switch ((enum raft_action_kind)action->kind) {
     case RAFT_ACTION_SEND:
         action->message.note = group->move;
+        if (group->topic == NULL &&
+            (action->message.kind == RAFT_APPEND || action->message.kind == RAFT_HEARTBEAT)) {
+            action->message.hint_index = known_commit(group);
+        }
         action->message.busy =
             action->message.kind == RAFT_HEARTBEAT_REPLY && backlog_blocks_appends(group);
         action->message.dir_full = replicas_of(group)->dir_count > 1 &&
@@ -406,6 +417,7 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
         .members = alone ? &self : group->members,
         .member_count = alone ? 1 : group->member_count,
         .members_index = group->members_index,
+        .grant = grants_latest(group),
         .withdrawn = group->storage != STATUS_OK,
         .forgot = group->loss != NULL,
         .min_term = has_past ? divergence_min_term() : 0,
@@ -641,6 +653,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
 void group_update_topic(struct group *group, struct topic_image *topic)
 {
     bool was_restoring = group->is_restoring;
+    const struct raft_grant grant = grants_latest(group);
     topic_log_adopt(group, topic);
     group_move_note(group);
     in_sync_replicas_changed(group);
@@ -663,6 +676,7 @@ void group_update_topic(struct group *group, struct topic_image *topic)
     if (grown && raft_commit_index(group->raft) > group->applied_index) {
         group_resume(group); /* what came for the new ones before they were known */
     }
+    grants_update(group, grant);
 }
 
 void group_free(struct group *group)

@@ -25,6 +25,7 @@
 #include "broker/replica/claims/claims.h"
 #include "broker/replica/dirs/shard_dir.h"
 #include "broker/replica/divergence/divergence.h"
+#include "broker/replica/grants/grants.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 #include "storage/partition_log.h"
@@ -153,6 +154,7 @@ struct group {
     bool damaged;                     /* stored bytes are lost: offline until repaired */
     struct claims claims;             /* on its files */
     struct divergence divergence;
+    struct group_grants grants;
     bool is_restoring;                /* serves no client (tiering/restore_source.h) */
     struct remote_leader *remote;     /* tiering/remote_leader.h; null as a rule */
     struct full_members *full;        /* space/full_disk.h; null: none */

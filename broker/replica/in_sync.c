@@ -167,7 +167,7 @@ static void look_at_lagging(const struct group *group, struct replica_sync *repl
                             const struct raft_peer_info *peer, uint64_t now_ms)
 {
     bool is_back = peer->state == RAFT_PEER_REPLICATE && peer->match_index >= replica->goal &&
-                   peers_is_alive(group->shard->broker, replica->node);
+                   peers_is_alive(group->shard->broker, replica->node) && !group_is_changing(group);
     if (is_back && !planted(PLANT_LAG_KEPT)) {
         replica->lags = false;
         replica->goal = raft_last_index(group->raft);
@@ -298,15 +298,27 @@ int32_t in_sync_copies(const struct group *group, int32_t least)
     return copies > voters / 2 + 1 && !planted(PLANT_COPIES_NOT_AWAITED) ? copies : 0;
 }
 
+/* During a reassignment, the lower one. */
+static int32_t replication_factor(const struct group *group)
+{
+    int32_t original = 1;
+    int32_t target = 1;
+    const struct partition_group *place = group_place(group);
+    if (place != NULL) {
+        partition_group_original(place, &original);
+        partition_group_target(place, &target);
+    }
+    return original < target ? original : target;
+}
+
 bool in_sync_has(const struct group *group, int32_t least)
 {
     const struct in_sync *in_sync = group->in_sync;
     int32_t found = in_sync == NULL ? 1 : 0; /* alone */
-    int32_t voters = voter_count(group);
     assert(group->leads && least > 0);
     for (int32_t i = 0; in_sync != NULL && i < in_sync->count && found < least; i++) {
         const struct replica_sync *replica = &in_sync->replicas[i];
         found += !replica->lags && in_sync_is_online(group->shard, replica->node) ? 1 : 0;
     }
-    return found >= least || found >= voters;
+    return found >= least || (found >= voter_count(group) && found >= replication_factor(group));
 }

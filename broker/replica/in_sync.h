@@ -39,7 +39,7 @@ void in_sync_remove(struct group *group, int32_t node, const char *reason);
 /* What is told of a group that is led here (lag.h); 0 of one that has no other replica. */
 uint64_t in_sync_lag(const struct group *group);
 
-/* On the leader: whether so many replicas are in sync, or as many as there are voters when those
+/* On the leader: whether so many replicas are in sync, or as many as are assigned when those
  * are fewer (as Kafka counts min.insync.replicas). */
 bool in_sync_has(const struct group *group, int32_t least);
 

@@ -41,12 +41,8 @@ bool replicas_knows_node(const struct replicas *replicas, int32_t node)
 
 static bool is_replica(const struct group *group, int32_t node)
 {
-    for (uint32_t i = 0; i < group->topic->group_count; i++) {
-        if (group->topic->groups[i].id == group->id) {
-            return partition_group_has(&group->topic->groups[i], node);
-        }
-    }
-    return false;
+    const struct partition_group *place = group_place(group);
+    return place != NULL && partition_group_has(place, node);
 }
 
 bool replicas_knows_sender(const struct replicas *replicas, const struct group *group, int32_t node)
@@ -81,6 +77,11 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         !group_loss_lets_pass(group, message) || !divergence_admits(group, message)) {
         return;
     }
+    if (group->topic == NULL && replicas->current_metadata_index == 0 &&
+        (message->kind == RAFT_APPEND || message->kind == RAFT_HEARTBEAT) &&
+        message->term >= raft_term(group->raft)) {
+        replicas->current_metadata_index = message->hint_index + 1; /* UINT64_MAX is unknown */
+    }
     struct raft_message answer;
     if (group_move_is_unknown(group, message)) {
         answer = *message;
@@ -88,6 +89,12 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         message = &answer;
     }
     backlog_receive(group, message);
+}
+
+bool replicas_metadata_is_current(const struct replicas *replicas, const struct group *group)
+{
+    return replicas->current_metadata_index > 0 &&
+           group->applied_index + 1 >= replicas->current_metadata_index;
 }
 
 bool replicas_may_log(struct replicas *replicas, enum replicas_log what)
@@ -225,6 +232,7 @@ static void tick_group(struct group *group, uint64_t now_ms)
     group_loss_tick(group, now_ms);
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TICK, .hold = elections_hold(group)});
     in_sync_tick(group, now_ms);
+    grants_tick(group, now_ms);
 }
 
 /* Of the groups that do not rest, those that this node leads need not wait for nodes that are dead

@@ -20,6 +20,8 @@
 #include "broker/replica/dirs/dir_move.h"
 #include "broker/replica/divergence/aside.h"
 #include "broker/replica/divergence/leader_clock.h"
+#include "broker/replica/grants/superseded.h"
+#include "broker/replica/grants/voters.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
@@ -251,6 +253,7 @@ void replicas_set_cluster(struct replicas *replicas, struct cluster_image *clust
         !cluster->is_registered && (replicas->is_struck_off || before->is_registered);
     atomic_store(&replicas->shard->health.is_fenced, self->is_fenced || replicas->is_struck_off);
     cluster_image_unref(before);
+    voters_demote_stopping(replicas);
 }
 
 /* Ids are dense, and those of one shard are alike modulo the number of shards. */
@@ -336,6 +339,24 @@ static bool is_mine(const struct replicas *replicas, uint64_t group_id)
     return group_id % shard_count == (unsigned)replicas->shard->number;
 }
 
+static void remove_group(struct group *group)
+{
+    dir_table_remove(group->shard->broker->dir_table, group->id);
+    group_close(group, true);
+}
+
+/* The group has moved away: who asks for it here is told who leads it there. */
+static void leave_group(struct replicas *replicas, struct group *group, struct topic_image *topic)
+{
+    if (superseded_keep(group, topic)) {
+        return;
+    }
+    log_info("replica", "The replica of %s was reassigned to other brokers; removing its local "
+             "data.", GROUP_LABEL(group));
+    assert(replicas_group(replicas, group->id) == group);
+    remove_group(group);
+}
+
 void replicas_open_group(struct replicas *replicas, const struct group_start *from)
 {
     struct group_start start = *from;
@@ -344,6 +365,9 @@ void replicas_open_group(struct replicas *replicas, const struct group_start *fr
     enum status status = group_open(replicas->shard, &start, &group);
     assert(status == STATUS_OK);
     (void)status;
+    if (!partition_group_has(group_place(group), replicas->shard->broker->node_id)) {
+        leave_group(replicas, group, group->topic);
+    }
 }
 
 static void open_group(struct replicas *replicas, struct topic_image *topic, uint64_t id)
@@ -360,21 +384,6 @@ static void open_group(struct replicas *replicas, struct topic_image *topic, uin
     replicas_open_group(replicas, &start);
 }
 
-static void remove_group(struct group *group)
-{
-    dir_table_remove(group->shard->broker->dir_table, group->id);
-    group_close(group, true);
-}
-
-/* The group has moved away: who asks for it here is told who leads it there. */
-static void leave_group(struct replicas *replicas, struct group *group)
-{
-    log_info("replica", "The replica of %s was reassigned to other brokers; removing its local "
-             "data.", GROUP_LABEL(group));
-    assert(replicas_group(replicas, group->id) == group);
-    remove_group(group);
-}
-
 static void put_topic(struct replicas *replicas, struct topic_image *topic)
 {
     for (uint32_t i = 0; i < topic->group_count; i++) {
@@ -387,8 +396,8 @@ static void put_topic(struct replicas *replicas, struct topic_image *topic)
         if (group != NULL && is_here) {
             group_update_topic(group, topic);
         } else if (group != NULL) {
-            leave_group(replicas, group);
-        } else if (is_here) {
+            leave_group(replicas, group, topic);
+        } else if (superseded_or_assigned(replicas, &topic->groups[i])) {
             open_group(replicas, topic, id);
         } else {
             directory_add(replicas->shard->broker->directory, id);

@@ -119,6 +119,8 @@ struct replicas {
     unsigned groups_starting;         /* not leading yet, or not yet out of the way when deleted */
     unsigned checkpoints_pending;
     unsigned discards_pending;        /* and commits of dirs/dir_move.h; they defer changes */
+    bool requests_grants;             /* a PeerGrant is in flight */
+    uint64_t current_metadata_index;  /* see replicas_metadata_is_current; one more, 0: unknown */
     bool is_closing;
 };
 
@@ -184,6 +186,10 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms);
  * payload is part of a block, and who keeps it calls block_ref. */
 void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
                            const struct raft_message *message);
+
+/* On shard 0: whether this follower has applied what the metadata log's leader had committed at
+ * some time since this process started. */
+bool replicas_metadata_is_current(const struct replicas *replicas, const struct group *group);
 
 /* Whether the node is a registered broker or a voter of the metadata log. */
 bool replicas_knows_node(const struct replicas *replicas, int32_t node);

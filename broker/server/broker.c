@@ -24,6 +24,8 @@
 #include "broker/mqtt_listener/service.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
+#include "broker/api/grants/handlers.h"
+#include "broker/replica/grants/voters.h"
 #include "broker/replica/tiering/remote_node.h"
 #include "broker/request/parking.h"
 #include "broker/api/legacy/fetch_conversion.h"
@@ -150,7 +152,8 @@ static void hand_over_tick(struct shard *shard, uint64_t now_ms)
         departure_tick(broker);
     }
     bool is_led = atomic_load(&broker->handing_over) == 0;
-    if (is_late || (is_led && send_away(shard, now_ms) && is_drained)) {
+    if (is_late || (is_led && send_away(shard, now_ms) && is_drained &&
+                    !voters_await_demotion(shard->replicas))) {
         begin_stop(shard);
     }
 }
@@ -216,6 +219,7 @@ static void shard_tick(struct shard *shard)
     scrubber_tick(shard, now_ms);
     group_moves_tell(shard, now_ms);
     peers_tick(shard, now_ms);
+    grant_requests_tick(shard, now_ms);
     diagnostics_tick(shard, now_ms);
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);

@@ -198,7 +198,7 @@ static bool add_cluster(struct build *build)
     struct record_list *records = &build->records;
     assert(records->count == 0 && catalog->cluster_id != NULL);
     record_list_add(records, &format_level_record_type, 0,
-                    &(struct format_level_record){FORMAT_LEVEL_LATEST});
+                    &(struct format_level_record){FORMAT_LEVEL_LATEST, FORMAT_LEVEL_LATEST});
     record_list_add(
         records, &cluster_record_type, 0,
         &(struct cluster_record){view_text(catalog->cluster_id), .has_kafka_group_hash = true});

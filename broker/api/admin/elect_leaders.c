@@ -2,12 +2,12 @@
  *
  * Happy path: every node that leads one of the groups is asked to hand it over, and when the
  * directory names the first replica, the client is told. A partition whose first replica is away or
- * too far behind keeps its leader and is refused. A leader without the committed records
- * ("unclean") cannot be elected: a partition group is a Raft group and has a leader whenever a
- * majority lives. Whom the directory names is asked whether it still leads: it may have lost that.
+ * too far behind keeps its leader and is refused. An unclean election asks the leader that the
+ * directory names whether it still leads. Without one, it elects the best survivor (survey.h).
  * Any node serves this, since any node knows who leads. */
 #include <assert.h>
 
+#include "broker/api/grants/survey.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
 #include "broker/request/request.h"
@@ -31,7 +31,7 @@ enum { LOOK_EVERY_MS = 10, TAKE_OVER_MS = 5000, ELECTION_PREFERRED = 0, ELECTION
 struct election {
     struct RESULT *result;
     uint64_t group_id;
-    int32_t leader;
+    int32_t leader;               /* -1: the group is in the survey */
     int32_t preferred;
     bool is_unclean;
     bool waits;
@@ -53,6 +53,7 @@ struct elect_state {
     struct elect_leaders_response response;
     struct election *elections;
     size_t count;
+    struct survey survey;
     struct order *orders;
     size_t order_count;
     unsigned away;                /* orders without an answer */
@@ -70,8 +71,15 @@ static void refuse(struct RESULT *result, int16_t error, struct view why)
 static void refuse_unclean(struct RESULT *result)
 {
     refuse(result, KAFKA_ELIGIBLE_LEADERS_NOT_AVAILABLE,
-           VIEW_LITERAL("A majority of the replicas has to be there: none may lead that could lack "
-                        "acknowledged records"));
+           VIEW_LITERAL("No leader was elected in time. Check the controller quorum and the links "
+                        "between the nodes, and try again."));
+}
+
+static bool is_there(const struct request *request, int32_t node)
+{
+    const struct cluster_broker *found =
+        cluster_image_find(request->home->replicas->cluster, node);
+    return found != NULL && !found->is_fenced && peers_is_alive(request->home->broker, node);
 }
 
 /* ---- The end ------------------------------------------------------------------------------- */
@@ -82,8 +90,10 @@ static bool is_open(const struct elect_state *state)
     bool any = false;
     for (size_t i = 0; i < state->count; i++) {
         struct election *election = &state->elections[i];
-        election->waits = election->waits && directory_get(directory, election->group_id).leader !=
-                                                 election->preferred;
+        int32_t leader = directory_get(directory, election->group_id).leader;
+        bool is_elected = election->is_unclean ? leader >= 0 && is_there(state->request, leader)
+                                               : leader == election->preferred;
+        election->waits = election->waits && !is_elected;
         any = any || election->waits;
     }
     return any;
@@ -108,7 +118,9 @@ static void finish(struct elect_state *state)
     struct request *request = state->request;
     assert(state->away == 0);
     for (size_t i = 0; i < state->count; i++) {
-        if (state->elections[i].waits) {
+        if (state->elections[i].waits && state->elections[i].is_unclean) {
+            refuse_unclean(state->elections[i].result);
+        } else if (state->elections[i].waits) {
             refuse(state->elections[i].result, KAFKA_PREFERRED_LEADER_NOT_AVAILABLE,
                    VIEW_LITERAL("The preferred leader did not take over in time"));
         }
@@ -116,6 +128,7 @@ static void finish(struct elect_state *state)
     if (state->hides_not_needed) {
         hide_not_needed(state);
     }
+    survey_free(&state->survey);
     request->cancel = NULL;
     request_answer(request, request->home, &state->response);
 }
@@ -127,7 +140,7 @@ static void look(struct elect_state *state)
     if (state->away > 0) {
         return; /* the last answer looks again */
     }
-    if (in_time && is_open(state)) {
+    if (is_open(state) && in_time) {
         shard_timer_set(state->request->home, &state->timer, LOOK_EVERY_MS);
     } else {
         finish(state);
@@ -248,29 +261,45 @@ static struct order *order_for(struct elect_state *state, int32_t node)
     return order;
 }
 
-static void send_orders(struct elect_state *state)
+static void survivors_elected(struct survey *survey)
 {
-    state->orders = request_take(state->request, state->count + 1, sizeof *state->orders);
-    for (size_t i = 0; i < state->count; i++) {
-        struct order *order = order_for(state, state->elections[i].leader);
-        order->elections[order->count++] = &state->elections[i];
-    }
-    state->away = (unsigned)state->order_count + 1; /* held until all have left */
-    for (size_t i = 0; i < state->order_count; i++) {
-        send_order(&state->orders[i]);
-    }
+    struct elect_state *state = container_of(survey, struct elect_state, survey);
     state->away--;
     look(state);
 }
 
-/* ---- What is asked ------------------------------------------------------------------------- */
-
-static bool is_there(const struct request *request, int32_t node)
+static void survivors_found(struct survey *survey)
 {
-    const struct cluster_broker *found =
-        cluster_image_find(request->home->replicas->cluster, node);
-    return found != NULL && !found->is_fenced && peers_is_alive(request->home->broker, node);
+    struct elect_state *state = container_of(survey, struct elect_state, survey);
+    for (size_t i = 0; i < state->count; i++) {
+        struct election *election = &state->elections[i];
+        const struct surveyed_group *group = survey_find(survey, election->group_id);
+        if (group != NULL && group->survivor == NULL && !group->has_majority) {
+            election->waits = false;
+            refuse(election->result, KAFKA_ELIGIBLE_LEADERS_NOT_AVAILABLE,
+                   view_text(group->obstacle));
+        }
+    }
+    survey_elect(survey, survivors_elected);
 }
+
+static void send_orders(struct elect_state *state)
+{
+    state->orders = request_take(state->request, state->count + 1, sizeof *state->orders);
+    for (size_t i = 0; i < state->count; i++) {
+        if (state->elections[i].leader >= 0) {
+            struct order *order = order_for(state, state->elections[i].leader);
+            order->elections[order->count++] = &state->elections[i];
+        }
+    }
+    state->away = (unsigned)state->order_count + 1; /* and the survey */
+    for (size_t i = 0; i < state->order_count; i++) {
+        send_order(&state->orders[i]);
+    }
+    survey_run(&state->survey, survivors_found);
+}
+
+/* ---- What is asked ------------------------------------------------------------------------- */
 
 /* What was asked for, for people. */
 static struct view unknown_text(struct request *request, struct view topic_name, bool has_topic,
@@ -285,7 +314,7 @@ static struct view unknown_text(struct request *request, struct view topic_name,
 
 /* `topic` is null when there is none of that name. */
 static void add_partition(struct elect_state *state, struct view topic_name,
-                          const struct topic_image *topic, int32_t partition,
+                          struct topic_image *topic, int32_t partition,
                           struct RESULT *result)
 {
     struct request *request = state->request;
@@ -303,7 +332,12 @@ static void add_partition(struct elect_state *state, struct view topic_name,
     bool is_led = now.leader >= 0 && is_there(request, now.leader);
     bool is_unclean = request->api_version >= 1 && message->election_type == ELECTION_UNCLEAN;
     if (is_unclean && !is_led) {
-        refuse_unclean(result);
+        survey_add(&state->survey, topic, group);
+        state->elections[state->count++] = (struct election){.result = result,
+                                                             .group_id = group->id,
+                                                             .leader = -1,
+                                                             .is_unclean = true,
+                                                             .waits = true};
     } else if (is_unclean) {
         refuse(result, KAFKA_ELECTION_NOT_NEEDED, VIEW_NULL);
         state->elections[state->count++] = (struct election){.result = result,
@@ -340,7 +374,7 @@ static void add_asked(struct elect_state *state)
     for (size_t t = 0; t < count; t++) {
         const struct elect_leaders_request_topic_partitions *asked = &message->topic_partitions[t];
         struct TOPIC_RESULT *out = &state->response.replica_election_results[t];
-        const struct topic_image *topic = replicas_topic(request->home->replicas, asked->topic);
+        struct topic_image *topic = replicas_topic(request->home->replicas, asked->topic);
         out->topic = asked->topic;
         out->partition_result_count = asked->partitions_count;
         out->partition_result = request_take(request, (size_t)asked->partitions_count + 1,
@@ -397,6 +431,7 @@ void elect_leaders_handle(struct request *request)
                     message->election_type == ELECTION_UNCLEAN;
     assert(message != NULL);
     state->request = request;
+    state->survey.request = request;
     state->response = elect_leaders_response_default;
     state->timer.run = look_again;
     if (!is_known) {

@@ -150,6 +150,7 @@ static void respond(struct request *request)
     response.pinned_bytes = pinned_bytes_read(broker->data_path);
     response.diverged_groups = atomic_load(&broker->diverged_groups);
     response.diverged_copies = data_dirs_diverged_copies(broker->dirs, broker->dir_count);
+    response.has_pair_failover = request->home->replicas->cluster->has_pair_failover;
     diagnostics_read_space(broker, &node);
     response.disk_free_bytes = node.disk_free_bytes;
     response.disk_size_bytes = node.disk_size_bytes;

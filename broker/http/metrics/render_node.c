@@ -50,8 +50,6 @@ static void render_brokers(struct exposition *out, const struct snapshot *snapsh
                  "Unfenced brokers; 0 except on the active controller.");
     metric_gauge(out, "kafka_controller_kafkacontroller_fencedbrokercount", fenced,
                  "Fenced brokers; 0 except on the active controller.");
-    metric_counter(out, "kafka_controller_controllerstats_uncleanleaderelections_total", 0,
-                   "Always 0: Raft elects only replicas that have all committed records.");
     metric_gauge(out, "ottla_cluster_format_level", cluster->format_level,
                  "The cluster format level, as this node knows it.");
     metric_gauge(out, "ottla_max_format_level", FORMAT_LEVEL_LATEST,
@@ -82,6 +80,7 @@ static void render_quorum(struct exposition *out, const struct quorum_sample *qu
 static void render_shard_totals(struct exposition *out, const struct snapshot *snapshot)
 {
     double elections = 0;
+    double unclean = 0;
     double shrinks = 0;
     double expands = 0;
     double log_bytes = 0;
@@ -89,6 +88,7 @@ static void render_shard_totals(struct exposition *out, const struct snapshot *s
     for (int i = 0; i < snapshot->shard_count; i++) {
         const struct shard_sample *shard = &snapshot->shards[i];
         elections += (double)shard->counters.elections_won;
+        unclean += (double)shard->counters.unclean_elections;
         shrinks += (double)shard->counters.isr_shrinks;
         expands += (double)shard->counters.isr_expands;
         log_bytes += (double)shard->raft_log_bytes;
@@ -96,6 +96,8 @@ static void render_shard_totals(struct exposition *out, const struct snapshot *s
     }
     metric_counter(out, "ottla_raft_elections_won_total", elections,
                    "Times that this node became the leader of a partition group.");
+    metric_counter(out, "kafka_controller_controllerstats_uncleanleaderelections_total", unclean,
+                   "Partitions that this node came to lead by an unclean election.");
     metric_gauge(out, "ottla_raft_log_bytes", log_bytes, "Memory of the in-memory Raft logs.");
     metric_counter(out, "kafka_server_replicamanager_isrshrinks_total", shrinks,
                    "Times that the ISR of a partition led here shrank.");

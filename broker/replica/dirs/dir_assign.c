@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "broker/replica/grants/superseded.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/replicas.h"
 #include "base/memory.h"
@@ -122,7 +123,7 @@ bool dir_assign_new(struct replicas *replicas, const struct image_changes *chang
             uint64_t id = topic->groups[k].id;
             if (broker_shard_of(broker, id) == replicas->shard &&
                 replicas_group(replicas, id) == NULL &&
-                partition_group_has(&topic->groups[k], broker->node_id)) {
+                superseded_or_assigned(replicas, &topic->groups[k])) {
                 is_durable = assign(replicas, topic, id) && is_durable;
             }
         }

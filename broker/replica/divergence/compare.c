@@ -90,6 +90,30 @@ static bool mark_of_entry(const struct raft_entry *entry, struct peer_compare_re
     return true;
 }
 
+/* The partition's last batch that is only in the Raft log. */
+static bool find_unapplied(const struct group *group, int32_t partition,
+                           struct peer_compare_request_mark *mark)
+{
+    const struct raft *raft = group->raft;
+    for (uint64_t index = raft_last_index(raft);
+         index > group->applied_index && index > raft_start_index(raft); index--) {
+        const struct raft_entry *entry = raft_entry_at(raft, index);
+        if (partition_of(entry) == partition && mark_of_entry(entry, mark)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int64_t compare_end_offset(const struct partition *partition)
+{
+    struct peer_compare_request_mark mark;
+    int64_t end = partition_log_end(partition->log);
+    return find_unapplied(partition->group, partition->number, &mark) && mark.last_offset >= end
+               ? mark.last_offset + 1
+               : end;
+}
+
 static uint64_t term_at(const struct raft *raft, uint64_t index)
 {
     return index == raft_start_index(raft) ? raft_start_term(raft)
@@ -120,10 +144,18 @@ static void describe_raft_log(struct comparison *comparison, const struct raft *
     }
 }
 
-/* Without a readable batch, the mark says only where the log ends. */
+/* Without a readable batch, the mark says only where the log ends. A superseded replica cannot tell
+ * which of its entries were acknowledged, so they all count. */
 static void describe_log(struct comparison *comparison, struct group *group, struct buffer *marks)
 {
     const struct partition *partition = group_log(group, comparison->log, false);
+    struct peer_compare_request_mark unapplied;
+    if (comparison->kind == COMPARE_LOG_END && raft_is_superseded(group->raft) &&
+        find_unapplied(group, comparison->log, &unapplied) &&
+        unapplied.last_offset + 1 == compare_end_offset(partition)) {
+        buffer_append(marks, &unapplied, sizeof unapplied);
+        return;
+    }
     if (partition == NULL || partition->log == NULL || partition_log_end(partition->log) == 0) {
         return;
     }

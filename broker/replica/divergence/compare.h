@@ -46,6 +46,9 @@ void compare_start(struct comparison *comparison);
 /* `done` does not run. Safe on a comparison that is not in flight. */
 void compare_cancel(struct comparison *comparison);
 
+/* The log end offset that the partition would have if its whole Raft log were applied. */
+int64_t compare_end_offset(const struct partition *partition);
+
 /* Handles a request, except for the ReadIndex of COMPARE_CONFIRM. Its reads take part in the
  * caller's log_prefetch attempt. */
 struct peer_compare_response compare_respond(struct group *group, int32_t sender,

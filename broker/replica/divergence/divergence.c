@@ -99,10 +99,12 @@ static void pass(struct divergence_check *check)
 static bool next_log(struct divergence_check *check)
 {
     const struct group *group = check->group;
+    bool has_tail = raft_is_superseded(group->raft) && raft_last_index(group->raft) > 0;
     for (; check->partition < group->partition_count; check->partition++, check->log_index = 0) {
         const struct partition *at = group->partitions[check->partition];
         for (int i = 0; at != NULL; at = at->next_log, i++) {
-            if (i >= check->log_index && at->log != NULL && partition_log_end(at->log) > 0) {
+            if (i >= check->log_index && at->log != NULL &&
+                (partition_log_end(at->log) > 0 || has_tail)) {
                 check->log_index = i + 1;
                 check->comparison.kind = COMPARE_LOG_END;
                 check->comparison.log = at->number;
@@ -155,9 +157,11 @@ static void compared(struct comparison *comparison, enum compare_result result)
     } else if (result == COMPARE_DIFFERENT) {
         log_error("replica",
                   "The replica of %s differs from that of its leader, node %d, in leader epoch "
-                  "%" PRIu64 ". It leaves the ISR. A disk has probably returned to an earlier "
-                  "state (docs/failures.md, Volume snapshots).",
-                  GROUP_LABEL(group), comparison->node, comparison->term);
+                  "%" PRIu64 ". It leaves the ISR. %s.",
+                  GROUP_LABEL(group), comparison->node, comparison->term,
+                  raft_is_superseded(group->raft) ? "It has missed an unclean election"
+                                                  : "A disk has probably returned to an earlier "
+                                                    "state (docs/failures.md, Volume snapshots)");
         set_state(check, CHECK_DIFFERENT);
         comparison->kind = COMPARE_CONFIRM;
         compare_start(comparison);
@@ -234,7 +238,7 @@ static bool continues_log(const struct group *group, const struct raft_message *
     const struct divergence *own = &group->divergence;
     return message->kind == RAFT_APPEND && own->check == NULL && own->term > 0 &&
            own->term < message->term && message->index >= raft_commit_index(raft) &&
-           message->log_term == raft_last_term(raft);
+           message->log_term == raft_last_term(raft) && !raft_is_superseded(raft);
 }
 
 /* Null if the sender's messages may pass. */
@@ -338,7 +342,13 @@ bool divergence_allows_catch_up(struct group *group, int32_t leader, uint64_t te
 
 bool divergence_is_possible(const struct group *group)
 {
-    return group->divergence.check != NULL;
+    return group->divergence.check != NULL || raft_is_superseded(group->raft);
+}
+
+bool divergence_is_found(const struct group *group)
+{
+    const struct divergence_check *check = group->divergence.check;
+    return check != NULL && check->state != CHECK_COMPARING;
 }
 
 int32_t divergence_witness(const struct group *group)

@@ -35,6 +35,9 @@ bool divergence_allows_catch_up(struct group *group, int32_t leader, uint64_t te
 /* Whether the replica's data is in doubt, so that consumers must not read it. */
 bool divergence_is_possible(const struct group *group);
 
+/* Whether a comparison has found a difference. */
+bool divergence_is_found(const struct group *group);
+
 /* The caller knows that this follower has diverged. It is replaced once a leader is confirmed,
  * never inside this call. `reason` is a literal for the log. */
 void divergence_declare(struct group *group, const char *reason);

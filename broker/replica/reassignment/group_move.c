@@ -10,6 +10,7 @@
 #include "base/planted.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/node.h"
+#include "broker/replica/grants/voters.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/group_members.h"
 #include "broker/peer/peers.h"
@@ -26,13 +27,7 @@ enum {
 
 const struct partition_group *group_place(const struct group *group)
 {
-    const struct topic_image *topic = group->topic;
-    for (uint32_t i = 0; topic != NULL && i < topic->group_count; i++) {
-        if (topic->groups[i].id == group->id) {
-            return &topic->groups[i];
-        }
-    }
-    return NULL;
+    return group->topic != NULL ? topic_image_find_group(group->topic, group->id) : NULL;
 }
 
 void group_move_note(struct group *group)
@@ -112,12 +107,13 @@ static void change(struct group *group, const struct raft_member *members, size_
 /* The voters there are, and the others of the target as learners. True when that is already so. */
 static bool has_learners(struct group *group, const int32_t *target, int32_t target_count)
 {
+    const struct partition_group *place = group_place(group);
     size_t now_count;
     size_t count = 0;
     struct raft_member wanted[2 * RAFT_MEMBERS_MAX];
     const struct raft_member *now = raft_members(group->raft, &now_count);
     for (size_t i = 0; i < now_count; i++) {
-        if ((now[i].flags & RAFT_VOTER) != 0) {
+        if ((now[i].flags & RAFT_VOTER) != 0 || partition_group_was_on(place, now[i].id)) {
             wanted[count++] = now[i];
         }
     }
@@ -125,7 +121,7 @@ static bool has_learners(struct group *group, const int32_t *target, int32_t tar
     for (int32_t i = 0; i < target_count; i++) {
         uint8_t flags = group_member_flags(group, target[i]);
         is_same = is_same && flags != 0;
-        if ((flags & RAFT_VOTER) == 0) {
+        if (flags == 0 || (flags == RAFT_LEARNER && !partition_group_was_on(place, target[i]))) {
             wanted[count++] = (struct raft_member){.id = target[i], .flags = RAFT_LEARNER};
         }
     }
@@ -163,6 +159,9 @@ static void take_step(struct group *group)
     int32_t target_count;
     assert(place != NULL);
     const int32_t *target = partition_group_target(place, &target_count);
+    if (group->leads && !group_is_changing(group) && voters_adjust(group, place)) {
+        return;
+    }
     if (!partition_group_moves(place) && (!group->leads || is_there(group, place))) {
         group_move_end(group);
         return;
@@ -175,7 +174,7 @@ static void take_step(struct group *group)
     bool all_near = true;
     for (int32_t i = 0; i < target_count; i++) {
         voters[i] = (struct raft_member){.id = target[i], .flags = RAFT_VOTER};
-        all_near = all_near && group_is_near(group, target[i]);
+        all_near = all_near && voters_admit(group, target[i]);
     }
     if (all_near) {
         change(group, voters, (size_t)target_count);

@@ -51,7 +51,12 @@ static bool has_several_voters(const struct group *group)
         count += (group->members[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
     }
     assert(count <= group->member_count);
-    return count > 1;
+    /* The checkpoint may be from a time when the others had left the voters. */
+    int32_t replica_count = 0;
+    if (group_place(group) != NULL) {
+        partition_group_original(group_place(group), &replica_count);
+    }
+    return count > 1 || replica_count > 1;
 }
 
 static bool is_rebuilt(const struct group *group)
@@ -292,7 +297,7 @@ static void answered(struct peer_call *call, enum status status, struct slice bo
     assert(loss->is_asking && loss->is_marked);
     loss->is_asking = false;
     if (status != STATUS_OK || !read_answer(slice_view(body), &response) ||
-        (uint64_t)response.term <= loss->term) {
+        (uint64_t)response.term <= loss->term || response.term < grants_latest(loss->group).term) {
         return;
     }
     loss->term = (uint64_t)response.term;
@@ -432,6 +437,11 @@ void group_loss_none(struct group *group)
     leave(group);
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_REJOIN});
     group_loss_rejoined(group);
+}
+
+bool group_loss_is_recorded(const struct group *group)
+{
+    return group->loss != NULL && group->loss->is_marked && !group->loss->lacks_checkpoint;
 }
 
 void group_loss_end(struct group *group)

@@ -19,6 +19,8 @@ static bool topic_is_made;
 static bool busy;                /* clients hardly wait between two requests */
 static uint64_t last_serial;
 
+int16_t replication_factor = REPLICAS_MOST;
+
 int client_any_node(void)
 {
     return 1 + (int)world_random((uint64_t)cluster.count);

@@ -23,6 +23,9 @@ enum { MEMBER_ID_BYTES = 80 };
 /* Replicas of the work topic's partitions. */
 enum { REPLICAS_MOST = 3 };
 
+/* Of new topics, internal ones included: 2 or REPLICAS_MOST. */
+extern int16_t replication_factor;
+
 /* How many batches a producer has under way: as many as a broker remembers of it. */
 enum { BATCHES_MOST = 5 };
 

@@ -265,10 +265,10 @@ static void stop_all(void *context, uint64_t tag)
 }
 
 /* What was on one disk may be lost, as long as the others have theirs: no other node may still be
- * on its way back from such a loss. */
+ * on its way back from such a loss. One of two replicas may be the only one at any time. */
 static bool may_lose_disk(void)
 {
-    if (!voters_may_lose_disk()) {
+    if (!voters_may_lose_disk() || replication_factor == 2) {
         return false;
     }
     for (int i = 0; i < cluster.count; i++) {
@@ -406,13 +406,23 @@ static void cut_off_leader(void)
     }
 }
 
+/* One of two replicas leaves the voters in a controlled shutdown. */
+static void stop_or_kill(struct sim_node *node)
+{
+    if (replication_factor == 2 && world_chance(2)) {
+        node_terminate(node);
+    } else {
+        kill_node(node, false);
+    }
+}
+
 static void one_fault(enum fault_kind kind)
 {
     struct sim_node *node = any_node();
     int other = 1 + (node->id + (int)world_random((uint64_t)cluster.count - 1)) % cluster.count;
     switch (kind) {
     case FAULT_KILL:
-        kill_node(node, false);
+        stop_or_kill(node);
         break;
     case FAULT_POWER:
         kill_node(node, true);

@@ -1,7 +1,7 @@
 /* Whole clusters in one process: brokers as they are, on simulated disks, clocks and networks, with
  * clients that write, read, commit offsets and change topics while everything goes wrong.
  *
- *   sim_cluster [--jobs N] [--tiers] [--balance] [--plant BUG] [SEED [COUNT [tell]]]
+ *   sim_cluster [--jobs N] [--tiers] [--balance] [--pairs] [--plant BUG] [SEED [COUNT [tell]]]
  *   sim_cluster --list
  *
  * Each seed is a cluster of three to seven nodes. For some virtual time faults happen; then they
@@ -12,8 +12,8 @@
  * processors, unless there are few seeds. About every second cluster changes who votes on metadata:
  * the first node begins alone, others come and go, and nodes move. Every fourth of the other ones
  * has a single voter. Even seeds also run exactly-once pipelines (transactions/ledger.h).
- * The seed also chooses the features of `struct features`. --tiers and --balance turn theirs on
- * for every seed.
+ * The seed also chooses the features of `struct features`. --tiers, --balance and --pairs turn
+ * theirs on for every seed.
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -36,6 +36,7 @@
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
+#include "tests/sim/cluster/rollback/lost_majority.h"
 #include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/workers.h"
@@ -140,6 +141,7 @@ static void fence_one(void)
     node_kill(away, true);
     away->is_away = true;
     require_soon(is_fenced, tell_whole, "a broker that is gone is not fenced");
+    require_soon(check_all_are_led, tell_whole, "a partition is offline after the loss of one node");
     require_soon(operator_is_settled, tell_whole, "the replicas of a dead broker are not replaced");
     away->is_away = false;
     node_start(away);
@@ -165,7 +167,7 @@ static void finish(void)
     require_soon(check_compaction_is_purged, tell_whole, "expired tombstones are not purged");
     require_soon(check_remote_is_settled, tell_remote, "no backup succeeds, or a stray stays");
     require_soon(is_whole, tell_whole, "the cluster does not become whole");
-    if (world_chance(4)) {
+    if (world_chance(4) || replication_factor == 2) {
         fence_one();
     }
     check_replicas();
@@ -197,6 +199,7 @@ struct features {
     bool has_balance; /* balance/operator.h */
     bool has_imports; /* copies/importer.h */
     bool has_flips;   /* with scrubs: corruption/bit_flips.h */
+    bool has_pairs;   /* two replicas of everything */
 };
 
 static struct features forced;
@@ -211,9 +214,10 @@ static struct features draw_features(void)
     features.has_balance |= world_chance(10);
     features.has_imports |= world_chance(3);
     features.has_flips |= world_chance(2);
+    features.has_pairs |= world_chance(5);
     world.random = world.seed;
-    world_say("tiers %d, balancing %d, imports %d, flipped bits %d", features.has_tiers,
-              features.has_balance, features.has_imports, features.has_flips);
+    world_say("tiers %d, balancing %d, imports %d, flipped bits %d, pairs %d", features.has_tiers,
+              features.has_balance, features.has_imports, features.has_flips, features.has_pairs);
     return features;
 }
 
@@ -223,6 +227,7 @@ static struct outcome run(uint64_t seed, bool tell)
     const struct features features = draw_features();
     sim_store.is_enabled = features.has_tiers;
     operator_is_enabled = features.has_balance;
+    replication_factor = features.has_pairs ? 2 : REPLICAS_MOST;
     check_start();
     sim_store_start();
     network_start(node_accept);
@@ -234,7 +239,7 @@ static struct outcome run(uint64_t seed, bool tell)
     for (int i = 0; i < nodes; i++) {
         node_start(&cluster.nodes[i]);
     }
-    struct crowd crowd = {.replicas = 3};
+    struct crowd crowd = {.replicas = replication_factor};
     crowd.producers = 2 + (int)world_random(4);
     crowd.committers = 1 + (int)world_random(3);
     crowd.admins = 1 + (int)world_random(2);
@@ -334,6 +339,11 @@ static int take_options(int count, char **arguments)
             taken++;
             continue;
         }
+        if (strcmp(option, "--pairs") == 0) {
+            forced.has_pairs = true;
+            taken++;
+            continue;
+        }
         if (value != NULL && strcmp(option, "--plant") == 0) {
             plant(value);
             workers = workers == 0 ? 1 : workers; /* whoever hunts bugs hunts several at a time */
@@ -371,6 +381,7 @@ static void run_one(uint64_t number, struct tally *tally)
 {
     uint64_t seed = first_seed + number;
     rollback_run(seed, tells);
+    lost_majority_run(seed, tells);
     struct outcome outcome = run(seed, tells);
     if (number == 0 && compares) {
         world_require(run(seed, false).trace == outcome.trace, "the same seed gives another run");

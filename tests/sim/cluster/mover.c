@@ -90,7 +90,7 @@ static void alter(struct client *client, bool cancels)
         alter_partition_reassignments_request_reassignable_partition_default;
     part.partition_index = client->partition;
     part.replicas = cancels ? NULL : mover->asked;
-    part.replicas_count = cancels ? -1 : REPLICAS_MOST;
+    part.replicas_count = cancels ? -1 : replication_factor;
     struct alter_partition_reassignments_request_reassignable_topic topic =
         alter_partition_reassignments_request_reassignable_topic_default;
     topic.name = VIEW_LITERAL(WORK_TOPIC);
@@ -124,7 +124,7 @@ void mover_reassign(struct caller *caller, const char *name, answered *done)
         replicas[i] = 1 + (first + i) % cluster.count;
     }
     struct alter_partition_reassignments_request_reassignable_partition part = {
-        .replicas = replicas, .replicas_count = REPLICAS_MOST};
+        .replicas = replicas, .replicas_count = first % 2 ? REPLICAS_MOST : replication_factor};
     struct alter_partition_reassignments_request_reassignable_topic topic = {
         .name = view_text(name), .partitions = &part, .partitions_count = 1};
     struct alter_partition_reassignments_request request =
@@ -207,8 +207,8 @@ static bool is_there(const struct client *client,
         return true;
     }
     const int32_t *wanted = client->mover.wanted[partition].replicas;
-    bool is_same = part->replica_nodes_count == REPLICAS_MOST;
-    for (int i = 0; is_same && i < REPLICAS_MOST; i++) {
+    bool is_same = part->replica_nodes_count == replication_factor;
+    for (int i = 0; is_same && i < replication_factor; i++) {
         is_same = part->replica_nodes[i] == wanted[i];
     }
     if (!is_same) {

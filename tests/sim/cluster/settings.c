@@ -13,6 +13,7 @@
 #include "broker/quorum/quorum_search.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/balance/operator.h"
+#include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
@@ -20,12 +21,12 @@
 
 #define CLUSTER_ID "c2ltdWxhdGVkQ2x1c3Rlcg"
 
-enum { LINE = 200, OWN = 12, ADMITTED_MOST = 2000 };
+enum { LINE = 200, OWN = 14, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
     "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=2",
     "transaction.state.log.num.partitions=2", "transaction.state.log.segment.bytes=3000",
-    "offsets.topic.replication.factor=3", "default.replication.factor=3",
+    "default.replication.factor=3",
     "journal.file.bytes=1048576", "journal.size.bytes=33554432",
     "log.segment.bytes=1048576", "group.initial.rebalance.delay.ms=0",
     "broker.session.timeout.ms=3000", "replica.lag.time.max.ms=1000",
@@ -113,6 +114,8 @@ void settings_make(struct sim_node *node)
     /* Most runs place some of their batches, so that both ways mix in a log. */
     static const int placed_from[] = {0, 25, 80, 105, 130};
     snprintf(own[11], LINE, "ottla.journal.bypass.bytes=%d", placed_from[world.seed % 5]);
+    snprintf(own[12], LINE, "offsets.topic.replication.factor=%d", replication_factor);
+    snprintf(own[13], LINE, "transaction.state.log.replication.factor=%d", replication_factor);
     for (int i = 0; i < FIXED; i++) {
         overrides[i] = fixed[i];
     }

@@ -96,7 +96,7 @@ void operator_next(struct client *client)
     }
     const char *action = actions[world_random(sizeof actions / sizeof *actions)];
     int32_t broker = client_any_node();
-    alter(client, action, broker, REPLICAS_MOST + (int32_t)world_random(3));
+    alter(client, action, broker, replication_factor + (int32_t)world_random(3));
 }
 
 static bool is_placed_well(const struct partition_group *group)

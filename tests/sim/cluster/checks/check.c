@@ -29,7 +29,7 @@
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/node.h"
-#include "tests/sim/cluster/rollback/rollback.h"
+#include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/voters.h"
 #include "tests/sim/cluster/world.h"
 
@@ -324,7 +324,9 @@ void __wrap_group_window_release(struct group *group)
     world_require(group->applied_index <= raft_commit_index(group->raft),
                   "node %d applies more of group %" PRIu64 " than is committed", node->id,
                   group->id);
-    check_members(group);
+    if (group->topic == NULL || !scenario.logs_may_differ) {
+        check_members(group);
+    }
     check_voters(group);
     __real_group_window_release(group);
 }
@@ -469,7 +471,7 @@ enum status __wrap_partition_log_append(struct partition_log *log, struct slice 
                                         int64_t now_ms)
 {
     const struct partition *partition = owner_of(log);
-    if (partition != NULL && !rollback_has_happened) {
+    if (partition != NULL && !scenario.logs_may_differ) {
         note_batch(partition, slice_view(batch));
     }
     return __real_partition_log_append(log, batch, now_ms);
@@ -541,6 +543,23 @@ static void check_group(struct roll_call *call, const struct group *group,
     } else {
         check_in_sync(call, group, node);
     }
+}
+
+bool check_all_are_led(void)
+{
+    bool are_led = true;
+    for (int n = 0; n < cluster.count; n++) {
+        const struct broker *broker = cluster.nodes[n].broker;
+        for (int i = 0; broker != NULL && i < broker->shard_count; i++) {
+            const struct group *group = broker->shards[i].replicas->groups;
+            for (; group != NULL; group = group->by_id.next) {
+                const struct sim_node *leader = node_find(raft_leader(group->raft));
+                const struct group *led = leader != NULL ? group_on(leader, group->id) : NULL;
+                are_led = are_led && led != NULL && led->leads;
+            }
+        }
+    }
+    return are_led;
 }
 
 bool check_is_known(int32_t id, bool fenced)

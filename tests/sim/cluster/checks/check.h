@@ -26,6 +26,9 @@ void check_end(void);
  * have applied the same, and every node was told so. Says what is missing, when asked. */
 bool check_is_whole(bool tell);
 
+/* Whether every replica on a running node follows a leader that serves. */
+bool check_all_are_led(void);
+
 /* Whether a member may have the entry on its disk: it has, or cannot be asked, or lost its part. */
 bool check_may_have(int32_t node, uint64_t group, uint64_t index);
 

@@ -4,6 +4,7 @@
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/rollback/rollback.h"
+#include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
@@ -27,8 +28,9 @@ void check_histories(const struct sim_node *node)
     if (rollback_has_happened) {
         return;
     }
-    world_require(atomic_load(&node->broker->diverged_groups) == 0 &&
-                      data_dirs_diverged_copies(node->broker->dirs, node->broker->dir_count) == 0,
+    world_require(scenario.logs_may_differ ||
+                      (atomic_load(&node->broker->diverged_groups) == 0 &&
+                       data_dirs_diverged_copies(node->broker->dirs, node->broker->dir_count) == 0),
                   "node %d takes one of its replicas for diverged", node->id);
     for (int i = 0; i < cluster.count; i++) {
         const struct sim_node *other = &cluster.nodes[i];

@@ -5,6 +5,7 @@
 
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/confirm.h"
+#include "broker/replica/group_members.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/reassignment/group_move.h"
@@ -196,6 +197,7 @@ static bool is_of_before(const struct sim_node *node, const struct group *group)
     const struct replicas *replicas =
         broker == NULL ? NULL : broker->shards[group->id % (unsigned)broker->shard_count].replicas;
     return group->move != 0 && replicas != NULL && replicas_group(replicas, group->id) != NULL &&
+           !partition_group_was_on(group_place(group), node->id) &&
            known_move_of(node, group->id)->order < first_move_of(group);
 }
 
@@ -231,6 +233,18 @@ void __wrap_confirms_ready(struct group *group, uint64_t round, uint64_t index)
     struct confirmed *latest = confirmed_of(group->id, raft_term(group->raft));
     latest->at_ns = world.now_ns;
     __real_confirms_ready(group, round, index);
+}
+
+void __real_group_confirm(struct group *group, struct confirm *confirm);
+void __wrap_group_confirm(struct group *group, struct confirm *confirm);
+
+/* After an unclean election the leader is the only member for a moment, and needs no round. */
+void __wrap_group_confirm(struct group *group, struct confirm *confirm)
+{
+    if (group->leads && !group_is_replicated(group)) {
+        confirmed_of(group->id, raft_term(group->raft))->at_ns = world.now_ns;
+    }
+    __real_group_confirm(group, confirm);
 }
 
 /* That leader, or one before it: since the node lost its part. */

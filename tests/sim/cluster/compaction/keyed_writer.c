@@ -51,7 +51,7 @@ static void create(void)
         create_topics_request_creatable_topic_default;
     topic.name = VIEW_LITERAL(KEYED_TOPIC);
     topic.num_partitions = 1;
-    topic.replication_factor = REPLICAS_MOST;
+    topic.replication_factor = replication_factor;
     topic.configs = configs;
     topic.configs_count = sizeof configs / sizeof *configs;
     struct create_topics_request request = create_topics_request_default;

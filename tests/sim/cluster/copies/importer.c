@@ -183,7 +183,7 @@ static void create(void)
     };
     struct create_topics_request_creatable_topic topic = {.name = VIEW_LITERAL(IMPORT_TOPIC),
                                                           .num_partitions = 1,
-                                                          .replication_factor = REPLICAS_MOST,
+                                                          .replication_factor = replication_factor,
                                                           .configs = configs,
                                                           .configs_count = 2};
     if (!is_compacted) {

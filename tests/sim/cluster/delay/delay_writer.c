@@ -79,7 +79,7 @@ static void create(struct writer *writer)
         create_topics_request_creatable_topic_default;
     topic.name = VIEW_LITERAL(DELAY_TOPIC);
     topic.num_partitions = 1;
-    topic.replication_factor = REPLICAS_MOST;
+    topic.replication_factor = replication_factor;
     topic.configs = configs;
     topic.configs_count = sizeof configs / sizeof *configs;
     sim_store_tier(&topic);

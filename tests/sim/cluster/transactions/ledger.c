@@ -84,7 +84,7 @@ static void create(void)
         create_topics_request_creatable_topic_default;
     topic.name = VIEW_LITERAL(LEDGER_TOPIC);
     topic.num_partitions = LEDGER_PARTITIONS;
-    topic.replication_factor = REPLICAS_MOST;
+    topic.replication_factor = replication_factor;
     topic.configs = configs;
     topic.configs_count = sizeof configs / sizeof *configs;
     sim_store_tier(&topic);

@@ -1,0 +1,113 @@
+/* Raft decides whether a grant is safe. This file decides whether it is useful. */
+#include "broker/replica/grants/grants.h"
+
+#include "base/log.h"
+#include "broker/node.h"
+#include "broker/peer/peers.h"
+#include "broker/replica/group_journal.h"
+#include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/recovery/group_loss.h"
+
+/* A stall must outlast an election, and the transfer from a leader whose disk hangs. */
+enum { STALL_MIN_MS = 3000, STALL_ELECTION_TIMEOUTS = 3, OWN_DISK_MS = 1000 };
+
+struct raft_grant grants_latest(const struct group *group)
+{
+    const struct partition_group *place = group_place(group);
+    return place != NULL ? place->grant : (struct raft_grant){0};
+}
+
+/* A grant that arrives before the broker serves may have been used by an earlier process, whose
+ * disk has since returned to an older state. */
+static bool can_lead_now(const struct group *group)
+{
+    return atomic_load(&group->shard->broker->serving) && group->storage == STATUS_OK &&
+           !claims_must_wait(&group->claims, CLAIM_CATCH_UP);
+}
+
+static void report_use(struct group *group, struct raft_grant grant)
+{
+    if (grant.term != grant.unclean_term) {
+        log_event(LOG_EVENT_ISR, "replica",
+                  "The replica of %s continues alone: the other one has failed or is stalled.",
+                  GROUP_LABEL(group));
+        return;
+    }
+    group->shard->counters.unclean_elections += (uint64_t)group->partition_count;
+    log_warn("replica",
+             "This broker leads %s after an unclean election. Records that only the lost replicas "
+             "had are gone.",
+             GROUP_LABEL(group));
+}
+
+void grants_update(struct group *group, struct raft_grant before)
+{
+    const struct raft_grant grant = grants_latest(group);
+    if (grant.term <= before.term) {
+        return;
+    }
+    bool may_use = grant.holder == raft_id(group->raft) && can_lead_now(group);
+    if (may_use && grant.term == grant.unclean_term && group_loss_is_recorded(group)) {
+        group_loss_none(group);
+    }
+    group->grants.stalled_since_ms = 0;
+    group_step(group, &(struct raft_event){.kind = RAFT_EVENT_GRANT, .grant = {grant, may_use}});
+    if (may_use && raft_role(group->raft) == RAFT_CANDIDATE &&
+        raft_term(group->raft) == grant.term) {
+        divergence_end(group);
+        report_use(group, grant);
+    }
+}
+
+void grants_tick(struct group *group, uint64_t now_ms)
+{
+    const struct raft *raft = group->raft;
+    struct group_grants *state = &group->grants;
+    uint64_t commit = raft_commit_index(raft);
+    bool waits = raft_role(raft) == RAFT_LEADER ? commit < raft_durable_index(raft)
+                                                : raft_leader(raft) == RAFT_NO_NODE;
+    if (!waits) {
+        state->stalled_since_ms = 0;
+    } else if (state->stalled_since_ms == 0 || commit != state->commit_index) {
+        state->stalled_since_ms = now_ms;
+        state->commit_index = commit;
+    }
+}
+
+static bool is_stalled(const struct group *group, uint64_t now_ms)
+{
+    uint64_t since_ms = group->grants.stalled_since_ms;
+    uint64_t election_ms =
+        (uint64_t)group->shard->replicas->raft_limits.election_ticks * SHARD_TICK_MS;
+    return since_ms > 0 && now_ms >= since_ms + STALL_MIN_MS &&
+           now_ms >= since_ms + STALL_ELECTION_TIMEOUTS * election_ms;
+}
+
+static bool lacks_a_voter(const struct group *group)
+{
+    size_t count;
+    const struct raft_member *members = raft_members(group->raft, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (members[i].flags != RAFT_LEARNER &&
+            !peers_is_alive(group->shard->broker, members[i].id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_stalled_disk(const struct group *group, uint64_t now_ms)
+{
+    uint64_t oldest_ms = group_journal_oldest_ms(group);
+    return oldest_ms < now_ms && now_ms - oldest_ms >= OWN_DISK_MS &&
+           now_ms >= group->dir->written_ms + OWN_DISK_MS;
+}
+
+uint64_t grants_wanted_term(const struct group *group, uint64_t now_ms)
+{
+    uint64_t term = group->topic != NULL ? raft_grant_wanted_term(group->raft) : 0;
+    bool is_wanted = term > 0 && (lacks_a_voter(group) || is_stalled(group, now_ms)) &&
+                     can_lead_now(group) && !has_stalled_disk(group, now_ms) &&
+                     !divergence_is_found(group);
+    return is_wanted ? term : 0;
+}

@@ -1,0 +1,23 @@
+/* Keeps the voters of a partition group equal to the replicas that can take part. One of two leaves
+ * them before its broker stops, which needs no grant. A replica that has left them in any way
+ * returns when it has caught up. */
+#ifndef OTTLA_BROKER_REPLICA_GRANTS_VOTERS_H
+#define OTTLA_BROKER_REPLICA_GRANTS_VOTERS_H
+
+#include "broker/metadata/topic_image.h"
+#include "broker/replica/replicas.h"
+
+/* On a leader without a pending membership change: starts the next one of those. True if the caller
+ * must start no other now. */
+bool voters_adjust(struct group *group, const struct partition_group *place);
+
+/* On a leader: whether the node may be a voter of the next membership. */
+bool voters_admit(const struct group *group, int32_t node);
+
+/* The brokers have changed: demotes the followers that are stopping. */
+void voters_demote_stopping(struct replicas *replicas);
+
+/* On a stopping broker: whether a leader has yet to demote one of the shard's replicas. */
+bool voters_await_demotion(const struct replicas *replicas);
+
+#endif
