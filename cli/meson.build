@@ -53,6 +53,7 @@ cli_sources = files(
   'shortcuts/backup.c',
   'shortcuts/balance.c',
   'shortcuts/cluster.c',
+  'shortcuts/cluster_recover.c',
   'shortcuts/consume.c',
   'shortcuts/doctor.c',
   'shortcuts/group.c',

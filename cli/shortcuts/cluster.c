@@ -8,6 +8,7 @@
 #include "client/admin/replicas.h"
 #include "client/admin/partition_counts.h"
 #include "cli/shortcuts/balance.h"
+#include "cli/shortcuts/loss_report.h"
 #include "cli/shortcuts/report.h"
 
 enum { WAIT_INTERVAL_MS = 500 };
@@ -16,6 +17,7 @@ static const struct option_spec options[] = {
     {"wait", NULL, "Show the progress until all are complete.", 0, "reassignments"},
     {"dry-run", NULL, "Show the plan, and change nothing.", 0, "drain|rebalance"},
     {"no-wait", NULL, "Return once the cluster has accepted the request.", 0, "drain|rebalance"},
+    OPTION_ACCEPT_LOSS("recover"),
     OPTION_JSON,
     OPTIONS_PEOPLE,
     {0},
@@ -253,6 +255,8 @@ int people_cluster_main(int count, char **words)
         {"status", "Show the brokers. Exits with 1 unless all replicas are in sync.", status},
         {"quorum", "Show the metadata quorum.", quorum},
         {"elect", "Return each partition to its preferred leader.", elect},
+        {"recover", "Continue offline partitions from their best surviving replica.",
+         people_recover},
         {"reassignments", "Show the partition reassignments in progress.", reassignments},
         {"drain", "Cordon the named brokers, and move all replicas off them.", people_drain},
         {"uncordon", "Let the named brokers take replicas again.", people_uncordon},

@@ -121,3 +121,11 @@ bool admin_describe_rebalance(struct client *client, struct arena *arena, const 
     } while (client_backoff(client, &retry));
     return false;
 }
+
+bool admin_describe_survivors(struct client *client, struct arena *arena,
+                              struct describe_survivors_response *response)
+{
+    return client_request(client, TO_ANY, API_DESCRIBE_SURVIVORS,
+                          &describe_survivors_request_default, arena, response) &&
+           client_check(client, response->error_code, VIEW_NULL);
+}

@@ -57,4 +57,8 @@ MUST_USE bool admin_list_delayed(struct client *client, struct arena *arena,
 MUST_USE bool admin_describe_rebalance(struct client *client, struct arena *arena,
                                        const char *group, struct group_rebalance *rebalance);
 
+/* The partitions without a leader, and what an unclean election would do to them. */
+MUST_USE bool admin_describe_survivors(struct client *client, struct arena *arena,
+                                       struct describe_survivors_response *response);
+
 #endif

@@ -181,5 +181,41 @@ def test_word_count_on_three_nodes():
         return count_words(cluster.bootstrap, crash_each_node)
 
 
+@cases.tag("slow")
+def test_word_count_with_two_replicas():
+    """The counts go on while each node is down, after a clean stop and after kill -9."""
+    if REFERENCE:
+        raise cases.Skip("the reference is a single broker")
+    factors = ("default", "offsets.topic", "transaction.state.log")
+    settings = {f"{name}.replication.factor": 2 for name in factors}
+    with (
+        Cluster(3, {**BROKER_SETTINGS, **settings, "transaction.state.log.min.isr": 1}) as cluster,
+        tempfile.TemporaryDirectory() as state_dir,
+    ):
+
+        def is_in_sync():
+            topics = [topic for node in cluster for topic in cluster.metadata(node)["topics"]]
+            parts = [part for topic in topics for part in topic["partitions"]]
+            return all(len(part["isrNodes"]) == len(part["replicaNodes"]) == 2 for part in parts)
+
+        cluster.create_topic("lines", 3, 2)
+        cluster.create_topic("counts", 3, 2)
+        words = WordCount(cluster.bootstrap)
+        words.write(500)
+        with words.start("pairs", state_dir) as streams:
+            streams.wait_for("the first counts", words.is_complete)
+            for fail in (cluster.stop, cluster.kill):
+                for node in cluster:
+                    streams.wait_for("two replicas in sync everywhere", is_in_sync)
+                    words.write(3000)
+                    fail(node)
+                    words.bootstrap = cluster[cluster.running()[0]].bootstrap
+                    streams.wait_for("the counts without a node", words.is_complete)
+                    words.write(100)
+                    streams.wait_for("further counts", words.is_complete)
+                    cluster.start(node)
+        return f"{words.expected.total()} words"
+
+
 if __name__ == "__main__":
     cases.main(harness.LAYER, globals())

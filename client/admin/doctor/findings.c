@@ -260,8 +260,11 @@ static bool has_one_replica(const struct cluster_facts *facts,
 static bool has_two_replicas(const struct cluster_facts *facts,
                              const struct partition_info *partition)
 {
-    (void)facts;
-    return partition->replicas.count == 2;
+    bool has_failover = false;
+    EACH(broker, facts->brokers) {
+        has_failover = has_failover || broker->load.has_pair_failover;
+    }
+    return partition->replicas.count == 2 && !has_failover;
 }
 
 /* Null if it has none. */
@@ -328,17 +331,19 @@ static void check_replication(struct exam *exam)
                  (struct finding){SEVERITY_ERROR, "partitions",
                                   "Topics with partitions that have no leader",
                                   "Start the brokers of their replicas; a majority must run. To "
-                                  "see them, run: ottla topic describe TOPIC"});
+                                  "see them, run: ottla topic describe TOPIC. If they are lost for "
+                                  "good, run: ottla cluster recover"});
     check_topics(exam, is_under_replicated,
                  (struct finding){SEVERITY_WARNING, "partitions",
                                   "Topics with replicas that are not in sync",
                                   "This passes after a restart or a reassignment. If it stays, "
                                   "read the log of the broker that is missing from the ISR."});
-    check_topics(exam, has_two_replicas,
-                 (struct finding){SEVERITY_WARNING, "replicas",
-                                  "Topics with two replicas, which need both for a Raft majority "
-                                  "and so tolerate no failure",
-                                  raise});
+    check_topics(
+        exam, has_two_replicas,
+        (struct finding){SEVERITY_WARNING, "replicas",
+                         "Topics with two replicas, which need both for a Raft majority "
+                         "and so tolerate no failure without ottla.two.replicas.failover=true",
+                         raise});
     check_topics(exam, has_one_replica,
                  (struct finding){SEVERITY_WARNING, "replicas",
                                   "Topics with one replica, whose records are lost with its disk",
@@ -349,7 +354,8 @@ static void check_replication(struct exam *exam)
                "Run three brokers if the service must outlive a machine. See docs/operations.md.");
     } else if (facts->voter_count == 1 || facts->voter_count == 2) {
         report(exam, SEVERITY_WARNING, "quorum",
-               "The metadata quorum has fewer than three voters, so it tolerates no failure.",
+               "The metadata quorum has fewer than three voters, so it tolerates no failure. "
+               "Without it, a partition with two replicas cannot fail over.",
                "Run three controllers; kafka-metadata-quorum add-controller adds one to a dynamic "
                "quorum.");
     }

@@ -1,0 +1,106 @@
+/* `ottla cluster recover`: unclean elections for all partitions that have lost their majority. */
+#include <string.h>
+
+#include "cli/shortcuts/loss_report.h"
+#include "cli/shortcuts/people.h"
+#include "cli/shortcuts/report.h"
+#include "client/admin/extensions.h"
+#include "client/admin/replicas.h"
+
+/* What clients notice of a loss in an internal topic. */
+static const struct {
+    const char *topic;
+    const char *effect;
+} effects[] = {
+    {"__consumer_offsets", "committed offsets: consumer groups may read records again"},
+    {"__transaction_state",
+     "the outcomes of transactions: look for open ones with kafka-transactions find-hanging"},
+    {"__share_group_state", "acknowledgements: share groups may get records again"},
+    {"__mqtt_state", "changes of MQTT sessions and retained messages"},
+    {"_schemas", "the latest schemas, whose ids may be given out again"},
+};
+
+enum { EFFECT_COUNT = sizeof effects / sizeof effects[0] };
+
+static int report_losses(const struct command *command, struct topic_partitions chosen)
+{
+    struct view losses[1 + EFFECT_COUNT] = {arena_format(
+        command->arena,
+        "the records of %d partition%s from the survivor's end offset on, even if they were "
+        "acknowledged",
+        chosen.count, chosen.count == 1 ? "" : "s")};
+    int32_t count = chosen.count > 0 ? 1 : 0;
+    for (int i = 0; i < EFFECT_COUNT; i++) {
+        bool is_affected = false;
+        EACH(partition, chosen) {
+            is_affected = is_affected || strcmp(partition->topic, effects[i].topic) == 0;
+        }
+        if (is_affected) {
+            losses[count++] = view_text(effects[i].effect);
+        }
+    }
+    return loss_report(command, "Without the lost replicas, these may be lost:", losses, count,
+                       options_has(command->options, "accept-loss"));
+}
+
+static struct topic_partition key_of(struct arena *arena,
+                                     const struct describe_survivors_response_partition *partition)
+{
+    return (struct topic_partition){text_of(arena, partition->topic), partition->partition_index};
+}
+
+/* Returns whether the partition has a leader now. */
+static bool add_row(struct arena *arena, json_t *rows,
+                    const struct describe_survivors_response_partition *partition,
+                    struct partition_results results)
+{
+    const struct topic_partition key = key_of(arena, partition);
+    const struct partition_result *result = ADMIN_FIND(results, key);
+    bool is_elected = result != NULL && result->failure.code == KAFKA_NONE;
+    bool had_leader = result != NULL && result->failure.code == KAFKA_ELECTION_NOT_NEEDED;
+    const char *text = is_elected                 ? "elected"
+                       : had_leader               ? "has a leader again"
+                       : result != NULL           ? result->failure.message
+                       : partition->survivor >= 0 ? "can be elected"
+                                                  : text_of(arena, partition->error_message);
+    json_array_append_new(
+        rows, json_pack("{sosisosososo}", "topic", json_of_string(key.topic), "partition",
+                        key.partition, "lost_replicas",
+                        json_of_ints((struct ints){partition->lost, partition->lost_count}),
+                        "survivor", json_of_number(partition->survivor), "end_offset",
+                        json_of_number(partition->end_offset), "result", json_of_string(text)));
+    return is_elected || had_leader;
+}
+
+int people_recover(struct command *command)
+{
+    struct describe_survivors_response survey;
+    struct topic_partitions chosen = {0};
+    struct partition_results results = {0};
+    if (!people_expect_words(command, 0, 0, "")) {
+        return 2;
+    }
+    if (!people_connect(command)) {
+        return 1;
+    }
+    if (!admin_describe_survivors(command->client, command->arena, &survey)) {
+        return people_error(command, "find the surviving replicas");
+    }
+    EACH_FIELD(partition, survey.partitions) {
+        if (partition->survivor >= 0) {
+            *ARRAY_PUSH(command->arena, chosen) = key_of(command->arena, partition);
+        }
+    }
+    ARRAY_SORT(chosen, admin_compare_partitions);
+    if (report_losses(command, chosen) == 0 && chosen.count > 0 &&
+        !admin_elect_leaders(command->client, command->arena, true, &chosen, &results)) {
+        return people_error(command, "elect the survivors");
+    }
+    json_t *rows = json_array();
+    bool is_complete = true;
+    EACH_FIELD(partition, survey.partitions) {
+        is_complete = add_row(command->arena, rows, partition, results) && is_complete;
+    }
+    report_print(command, rows, "Every partition has a leader.");
+    return is_complete ? 0 : 1;
+}
