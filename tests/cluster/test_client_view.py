@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases  # noqa: E402
 import wire  # noqa: E402
 from client import NONE, PRODUCE, batch, produce_body, read_produce, wait_for  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from cluster import NO_PAIR_FAILOVER, Cluster  # noqa: E402
 from faulty import Faulty  # noqa: E402
 from relay import Relay  # noqa: E402
 
@@ -408,7 +408,7 @@ def test_a_node_that_says_nothing_is_not_told_as_leader():
 
 def test_who_leads_no_more_is_told_by_nobody():
     """Of two replicas one is gone: the other one has no majority, and says so to those without."""
-    with Cluster(3) as cluster:
+    with Cluster(3, NO_PAIR_FAILOVER) as cluster:
         cluster.create_topic("t", 3, 2)
         leader = cluster.wait_leader("t")
         replicas = cluster.partition(leader, "t", 0)["replicaNodes"]
@@ -435,7 +435,7 @@ def wait_unled(cluster, node):
 def relayed_cluster(relays):
     """A cluster whose nodes reach each node's controller listener through relays[node]."""
     voters = ",".join("%d@127.0.0.1:%d" % (node, relay.port) for node, relay in relays.items())
-    cluster = Cluster(len(relays), {"controller.quorum.voters": voters})
+    cluster = Cluster(len(relays), {"controller.quorum.voters": voters, **NO_PAIR_FAILOVER})
     for node, relay in relays.items():
         relay.target_port = int(cluster[node].overrides["listeners"].rpartition(":")[2])
     return cluster
@@ -465,7 +465,7 @@ def test_who_leads_no_more_is_told_by_nobody_who_was_away_then():
 
 
 def test_who_led_in_an_earlier_life_is_told_by_nobody():
-    with Cluster(3, FAST_FENCE) as cluster:
+    with Cluster(3, FAST_FENCE | NO_PAIR_FAILOVER) as cluster:
         leader, follower, third = led_by_one_of_two(cluster)
         cluster.kill(follower)
         cluster.kill(leader)

@@ -10,11 +10,12 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases  # noqa: E402
 from client import NONE, batch, produce_body, read_batches, read_produce  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from cluster import NO_PAIR_FAILOVER, Cluster  # noqa: E402
 from faulty import Faulty  # noqa: E402
 
 JOURNAL = 33554432
-SMALL = {"journal.size.bytes": JOURNAL, "journal.file.bytes": 1048576, "checkpoint.interval.ms": 1000}
+SMALL = {"journal.size.bytes": JOURNAL, "journal.file.bytes": 1048576, "checkpoint.interval.ms": 1000,
+         **NO_PAIR_FAILOVER}
 LARGE = batch([b"x" * 900000])
 PRODUCE = 0
 TIMES = 3  # what the journal holds

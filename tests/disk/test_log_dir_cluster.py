@@ -15,7 +15,7 @@ import log_dirs
 import metrics
 from account import log_says
 from client import NONE, STORAGE_ERROR, batch, read_batches, wait_for
-from cluster import Cluster
+from cluster import NO_PAIR_FAILOVER, Cluster
 from faulty import Faulty
 from format_level import FORMAT_LEVEL, level_of
 from known_data import flip
@@ -109,6 +109,17 @@ def test_the_replicas_of_a_failed_directory_are_rebuilt():
 
 
 @cases.tag("slow")
+def test_one_of_two_replicas_is_rebuilt_while_the_other_serves():
+    with started() as cluster:
+        create_in_second(cluster, "t", [1, 2])
+        cluster.give_lead("t", 0, 2)
+        cluster[1].fault("EIO")
+        cluster.produce("t", 0, batch([b"after"]))
+        wait_places(cluster[1], "t", {0: cluster[1].data_dir})
+        check_values(cluster, 1, "t", b"before", b"after")
+
+
+@cases.tag("slow")
 def test_nothing_is_rebuilt_without_a_majority():
     """The rebuilds of the two witnesses show that the nodes had the time."""
     with started() as cluster:
@@ -161,6 +172,7 @@ def test_nothing_is_rebuilt_while_another_replica_recovers():
 @cases.tag("slow")
 def test_one_of_two_replicas_is_rebuilt_once_its_directory_is_unlisted():
     with started() as cluster:
+        cluster.alter_configs(4, "", NO_PAIR_FAILOVER)
         create_in_second(cluster, "t", [1, 2])
         cluster.give_lead("t", 0, 1)
         cluster.kill(1)

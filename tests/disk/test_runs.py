@@ -13,7 +13,7 @@ sys.path[:0] = [HERE, os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", 
 import cases
 import metrics
 from client import NONE, PRODUCE, Client, batch, produce_body, read_produce, wait_for
-from cluster import Cluster, new_cluster_id
+from cluster import NO_PAIR_FAILOVER, Cluster, new_cluster_id
 from faulty import Faulty
 from test_from_one import find_others
 from test_placed_batches import TAIL, fetched, journal_bytes, split, stored, warm_up, write
@@ -150,6 +150,7 @@ def test_a_torn_run_is_truncated_for_good():
 
 def test_recover_takes_over_a_replica_with_a_torn_run():
     with three() as cluster:
+        cluster.alter_configs(4, "", NO_PAIR_FAILOVER)
         cluster.create_on("t", [1, 2])  # no commit without the leader
         cluster.give_lead("t", 0, 1)
         with cluster.connect(1) as client:

@@ -29,6 +29,8 @@ from client import LOST, Client, wait_for
 from ottla import Broker, free_port
 
 NO_LEADER = -1
+# With this, the loss of one of two replicas is the loss of a majority.
+NO_PAIR_FAILOVER = {"ottla.two.replicas.failover": "false"}
 # Kafka's default and the controller listener, so that a test can add a secured listener.
 PROTOCOL_MAP = ("PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL,"
                 "CONTROLLER:PLAINTEXT")

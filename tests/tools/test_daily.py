@@ -16,7 +16,7 @@ import sasl
 import tiering
 from certificates import Authority
 from client import wait_for
-from cluster import Cluster
+from cluster import NO_PAIR_FAILOVER, Cluster
 from http_api import Api
 from transactional import TransactionalProducer
 
@@ -216,7 +216,7 @@ def test_the_doctor_on_one_broker():
 @tag("slow")
 def test_the_doctor_on_a_cluster():
     racks = {node: {"broker.rack": rack} for node, rack in enumerate("aab", 1)}
-    with Cluster(3, each=racks) as cluster:
+    with Cluster(3, NO_PAIR_FAILOVER, each=racks) as cluster:
         shell = Shell(cluster[1])
         cluster.create_on("pair", [1, 3])
         cluster.create_on("triple", [1, 2, 3])
