@@ -141,7 +141,7 @@ static void fence_one(void)
     node_kill(away, true);
     away->is_away = true;
     require_soon(is_fenced, tell_whole, "a broker that is gone is not fenced");
-    require_soon(check_all_are_led, tell_whole, "a partition is offline after the loss of one node");
+    require_soon(check_all_are_led, tell_whole, "a partition is offline without one node");
     require_soon(operator_is_settled, tell_whole, "the replicas of a dead broker are not replaced");
     away->is_away = false;
     node_start(away);

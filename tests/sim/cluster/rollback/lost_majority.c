@@ -1,6 +1,6 @@
-/* Node 1 is the controller. One of three other nodes falls behind, and then the other two are killed,
- * paused, cut off or emptied. An operator requests unclean elections until each partition with a
- * survivor has a leader, and may reassign the partitions. Then the lost nodes return.
+/* Node 1 is the controller. One of three other nodes falls behind, and then the other two are
+ * killed, paused, cut off or emptied. An operator requests unclean elections until each partition
+ * with a survivor has a leader, and may reassign the partitions. Then the lost nodes return.
  *
  * An acknowledged record may be missing only if it precedes an unclean election and no survivor had
  * it. Unless a disk was lost, it must then be in the copy of a diverged replica. */
