@@ -256,7 +256,8 @@ static void begin(struct operation *operation)
 struct operation *operation_add(struct backups *backups, enum operation_type type)
 {
     struct operation *operation = memory_new(sizeof *operation);
-    assert(backups_is_controller(backups->broker));
+    /* Another shard may have begun the shutdown since the caller's check. */
+    assert(backups_is_controller(backups->broker) || backups->broker->closing);
     *operation =
         (struct operation){.backups = backups,
                            .type = type,
