@@ -3,6 +3,7 @@
  * uploads. A partition group without a leader is left out, which makes the backup partial. */
 #include <assert.h>
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/log.h"
 #include "broker/backup/metadata_copy.h"
@@ -53,11 +54,21 @@ static void reset_report(struct operation *operation, const struct image *image)
     }
 }
 
-void backup_create(struct operation *operation)
+/* Restores and retention go by this time, so it rises even if the clock has stepped back. */
+static int64_t next_time(struct backups *backups)
+{
+    int64_t now_ms = clock_wall_ms();
+    int64_t last_ms = backups->broker->remote->last_backup_ms;
+    last_ms = backups->last_attempt_ms > last_ms ? backups->last_attempt_ms : last_ms;
+    backups->last_attempt_ms = now_ms > last_ms ? now_ms : last_ms + 1;
+    return backups->last_attempt_ms;
+}
+
+static void start_attempt(struct operation *operation)
 {
     const struct image *image = backups_image(operation->backups);
     if (operation->backups->awaits_reports) {
-        operation_wait(operation, COPY_POLL_MS, backup_create);
+        operation_wait(operation, COPY_POLL_MS, start_attempt);
         return;
     }
     bool is_restoring = operation->is_restoring &&
@@ -69,7 +80,7 @@ void backup_create(struct operation *operation)
         operation_end(operation);
         return;
     }
-    operation->summary.time_ms = clock_wall_ms();
+    operation->summary.time_ms = next_time(operation->backups);
     operation->summary.name = backup_name_new(operation->summary.time_ms, operation->epoch);
     operation->summary.is_scheduled = uuid_is_zero(operation->id);
     operation->backup = operation->summary.name;
@@ -81,9 +92,34 @@ void backup_create(struct operation *operation)
     enter(operation, BACKUP_PREPARE);
 }
 
+/* An unreadable summary must not prevent new backups. */
+static enum status find_last_backup(struct remote_job *job)
+{
+    struct operation *operation = container_of(job, struct operation, job);
+    struct backup_summaries all = {0};
+    struct store_error error = {0};
+    enum status status = catalog_list(job->node->store, &operation->backups->catalog, &all, &error);
+    for (size_t i = 0; status == STATUS_OK && i < all.count; i++) {
+        if (backup_same_writer(&all.items[i], &operation->summary)) {
+            job->node->last_backup_ms = all.items[i].time_ms;
+        }
+    }
+    free(all.items);
+    return STATUS_OK;
+}
+
+void backup_create(struct operation *operation)
+{
+    if (operation->backups->has_listed || uuid_is_zero(operation->summary.store_id)) {
+        start_attempt(operation);
+    } else {
+        operation_job(operation, find_last_backup, start_attempt);
+    }
+}
+
 static void pause_attempts(struct operation *operation)
 {
-    operation_wait(operation, (uint64_t)operation->attempts * ATTEMPT_PAUSE_MS, backup_create);
+    operation_wait(operation, (uint64_t)operation->attempts * ATTEMPT_PAUSE_MS, start_attempt);
 }
 
 /* Ends the attempt on the leaders. With an error, the operation ends too. */

@@ -109,8 +109,9 @@ struct backups {
     bool is_running;
     atomic_bool has_listed; /* last_backup_ms is known */
     bool needs_full_cleanup;
-    uint64_t retry_ms;    /* of its own operations */
-    uint64_t schedule_ms; /* no scheduled backup starts earlier */
+    int64_t last_attempt_ms; /* the time in its name, which no later attempt may reuse */
+    uint64_t retry_ms;       /* of its own operations */
+    uint64_t schedule_ms;    /* no scheduled backup starts earlier */
     uint64_t cleanup_ms;
     uint64_t verify_ms; /* no scheduled verification starts earlier */
     struct verification verification;

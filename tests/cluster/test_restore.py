@@ -14,6 +14,7 @@ import share
 from http_api import Api
 from test_backup import AUTHORIZER, create
 from test_backup_losses import missing, plain, states
+from test_divergence import DAY_MS, wall_clock
 from tiering import (
     Log,
     directory,
@@ -213,6 +214,22 @@ def test_a_tiered_topic_comes_back_up_to_its_last_upload():
             folder = re.search(r"--folder (\S+)", ottla(new, *words, status=1))[1]
             store.files("new-")[1].unlink()
             assert missing(ottla(new, *words, "--folder", folder, status=1)) == set(range(20, 40))
+
+
+def test_the_last_backup_is_the_newest_after_the_clock_steps_back():
+    with directory() as store:
+        cluster = single(store.settings)
+        set_offset = wall_clock(cluster, 1)
+        with cluster:
+            log = plain(cluster, "t", 10)
+            set_offset(DAY_MS)
+            create(cluster)
+            set_offset(0)
+            cluster.restart(1)
+            log.fill(20)
+            name = create(cluster)["name"]
+            assert ottla(cluster, "restore", "t", "--as", "copy")["backup"] == name
+            assert Log(cluster, "copy").read() == numbered(0, 20)
 
 
 if __name__ == "__main__":
