@@ -9,6 +9,7 @@
 #include "broker/api/security/sasl_login.h"
 #include "broker/share/session.h"
 #include "broker/peer/liveness.h"
+#include "broker/peer/routes/reverse.h"
 #include "broker/request/request.h"
 #include "broker/request/request_order.h"
 
@@ -29,6 +30,7 @@ static void closed(struct connection *connection)
     if (connection->peer != NULL) {
         liveness_left(connection->shard->broker, connection->peer);
     }
+    reverse_connection_closed(connection);
     requests_forget(connection);
     share_sessions_connection_closed(connection);
     requests_cancel(connection);

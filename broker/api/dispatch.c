@@ -16,7 +16,6 @@
 #include "broker/api/security/sasl_login.h"
 #include "broker/api/share/handlers.h"
 #include "broker/config/listeners.h"
-#include "broker/peer/liveness.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/parking.h"
@@ -178,6 +177,8 @@ static const struct service services[] = {
     {API_PEER_CONFIRM, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_confirm_handle},
     {API_PEER_FORMAT_LEVEL, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_format_level_handle},
     {API_PEER_CLOCK, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_clock_handle},
+    {API_PEER_REVERSE, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_reverse_handle},
+    {API_PEER_RELAY, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_relay_handle},
     {API_PEER_INSTALL, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_install_handle},
     {API_PEER_READ, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_read_handle},
     {API_PEER_CLEAN, ON_BOTH, CLUSTER(CLUSTER_ACTION), peer_clean_handle},
@@ -335,26 +336,8 @@ static void dispatch(struct request *request)
         service->handle(request);
         return;
     }
-    const struct api *api = request->api;
-    bool is_private = api_is_for_peers(api->key) && api->key != API_PEER_ACT_AS;
-    if (is_private &&
-        !peer_access_allows_listener(request->home->broker, request->connection->listener)) {
-        request_refuse(request, "this API key is for nodes, which do not use this listener");
-        return;
-    }
-    if (is_private && api->key != API_PEER_HELLO && request->connection->peer == NULL) {
-        request_refuse(request, "this API is for peers, which must send PeerHello first");
-        return;
-    }
-    if (!peer_access_allows_level(request->home->broker, request->connection->peer)) {
-        request_refuse(request, "this node cannot read the cluster format level");
-        return;
-    }
-    if (request->connection->peer != NULL && atomic_load(&request->connection->peer->is_foreign)) {
-        request_refuse(request, "this node's metadata log has another history");
-        return;
-    }
-    const char *fault = version_fault(request);
+    const char *fault = peer_access_fault(request);
+    fault = fault != NULL ? fault : version_fault(request);
     if (fault != NULL) {
         request_refuse(request, fault);
         return;
@@ -367,7 +350,7 @@ static void dispatch(struct request *request)
         request_refuse(request, what);
         return;
     }
-    if (is_private && !peer_access_allows_request(request)) {
+    if (request->connection->peer != NULL && !peer_access_allows_request(request)) {
         request_refuse(request, "partition data is not served on a controller listener");
         return;
     }

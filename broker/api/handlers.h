@@ -69,6 +69,8 @@ void peer_raft_handle(struct request *request);
 void peer_leaders_handle(struct request *request);
 void peer_clean_handle(struct request *request);
 void peer_clock_handle(struct request *request);
+void peer_reverse_handle(struct request *request);
+void peer_relay_handle(struct request *request);
 void peer_compare_handle(struct request *request);
 void sasl_handshake_handle(struct request *request);
 void sasl_authenticate_handle(struct request *request);

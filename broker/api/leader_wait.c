@@ -9,6 +9,7 @@
 #include "broker/peer/directory.h"
 #include "broker/net/connection.h"
 #include "broker/peer/peers.h"
+#include "broker/peer/routes/reach.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 
@@ -16,7 +17,7 @@ enum { LOOK_EVERY_MS = 4 };
 
 static bool is_there(const struct request *request, int32_t node)
 {
-    return peers_is_alive(request->home->broker, node) &&
+    return reach_is_serving(request->home->broker, node) &&
            !peers_is_doubtful(request->home, node);
 }
 

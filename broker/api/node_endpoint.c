@@ -11,6 +11,7 @@
 #include "broker/peer/directory.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
+#include "broker/peer/routes/reach.h"
 #include "messages/errors.h"
 
 enum { FIRST_LISTENER_ERROR_VERSION = 6 };
@@ -126,7 +127,7 @@ static int16_t error_of(const struct request *request, int32_t leader)
     const struct cluster_broker *broker = cluster_image_find(cluster_of(request), leader);
     bool lacks_listener = leader == request->home->broker->node_id ||
                           (broker != NULL && !broker->is_fenced &&
-                           peers_is_alive(request->home->broker, leader));
+                           reach_is_serving(request->home->broker, leader));
     return lacks_listener && request->api_version >= FIRST_LISTENER_ERROR_VERSION
                ? KAFKA_LISTENER_NOT_FOUND
                : KAFKA_LEADER_NOT_AVAILABLE;
@@ -146,7 +147,7 @@ struct told_leader told_leader_of(const struct request *request, uint64_t group_
     }
     /* A client that is sent to a node that is silent waits there for as long as it has patience;
      * one that is told of no leader asks again soon. */
-    if (peers_is_alive(broker, leader.leader) &&
+    if (reach_is_serving(broker, leader.leader) &&
         node_endpoint_of(request, leader.leader, &endpoint)) {
         told.id = leader.leader;
         told.error = KAFKA_NONE;

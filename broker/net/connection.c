@@ -192,7 +192,7 @@ void connection_becomes_peer(struct connection *connection, struct liveness_node
     assert(connection->peer == NULL);
     connection->peer = node;
     connection_uncount(connection);
-    connection->moves_to = home == connection->shard ? NULL : home;
+    connection->moves_to = home == connection->shard || connection->is_reversed ? NULL : home;
     /* Connections from a vanished host must not count as the node's when it is back. */
     transport_detect_dead_host(connection->transport, PEER_UNACKNOWLEDGED_MS);
 }
@@ -241,6 +241,13 @@ void connection_close(struct connection *connection, const char *reason)
     if (reason != NULL && (!is_unauthenticated(connection) || log_event_admit(LOG_EVENT_LOGIN))) {
         log_info("net", "Closing the connection from %s: %s.", connection->address, reason);
     }
+    transport_close(connection_take_transport(connection));
+}
+
+struct transport *connection_take_transport(struct connection *connection)
+{
+    struct transport *transport = connection->transport;
+    assert(!connection->closed);
     connection->closed = true;
     shard_timer_stop(&connection->mute);
     unauthenticated_remove(connection);
@@ -248,13 +255,13 @@ void connection_close(struct connection *connection, const char *reason)
     evbuffer_free(connection->out);
     buffer_free(&connection->rest);
     drop_frame(connection);
-    transport_close(connection->transport);
     connection->transport = NULL;
     handler_of(connection)->closed(connection); /* cancels the requests that probation holds */
     connection_uncount(connection);
     /* The caller may be in the middle of this connection: it is freed at the end of the turn, or
      * after its last request. */
     connection_answered(connection);
+    return transport;
 }
 
 /* Nothing was begun, nothing waits to be written. */

@@ -24,6 +24,7 @@
 struct fetch_session;
 struct listener;
 struct liveness_node;
+struct peer_link;
 struct probation;
 struct sasl_login;
 struct transport;
@@ -69,10 +70,12 @@ struct connection {
     char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
     bool is_acting;              /* its principal is from PeerActAs, not from its login */
     bool is_service;             /* of a node's own service: no ACL or quota applies */
+    bool is_reversed;            /* this node has opened it (broker/peer/routes/reverse.h) */
     bool is_delegated;           /* it logged in with a delegation token */
     struct sasl_login *login;    /* broker/api/security/sasl_login.h; null before a handshake */
     struct probation *probation; /* broker/net/probation.h; null: within the limits */
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */
+    struct peer_link *opener;    /* of a reversed one, while both exist */
     struct shard *works_for;     /* the shard that all its last requests went to, if another one */
     unsigned worked_for;         /* how many those are */
     struct shard *moves_to;      /* when nothing is under way; null: it stays */
@@ -160,6 +163,10 @@ struct connection *connection_open(struct shard *shard, struct transport *transp
 /* Closes the socket now; logs the reason (null: the client closed, no line). The connection stays
  * in memory until its requests under way are done. */
 void connection_close(struct connection *connection, const char *reason);
+
+/* Closes the connection but not its socket, and returns that, detached. Unprocessed input and
+ * unsent output are dropped. */
+struct transport *connection_take_transport(struct connection *connection);
 
 /* The connection has proven to be of this user, whose name is copied; null: ANONYMOUS. */
 void connection_authenticated(struct connection *connection, struct view principal);

@@ -90,6 +90,16 @@ void transport_use_tls(struct transport *transport, struct tls_context *context,
     }
 }
 
+void transport_drop_tls(struct transport *transport)
+{
+    assert(transport->callbacks == NULL);
+    if (transport->secured != NULL) {
+        tls_stream_free(transport->secured->stream);
+        free(transport->secured);
+        transport->secured = NULL;
+    }
+}
+
 const struct tls_stream *transport_tls(const struct transport *transport)
 {
     return transport->secured != NULL ? transport->secured->stream : NULL;
@@ -202,9 +212,8 @@ void transport_close(struct transport *transport)
     }
     if (transport->secured != NULL) {
         tls_stream_end_writing(transport->secured->stream);
-        tls_stream_free(transport->secured->stream);
-        free(transport->secured);
     }
+    transport_drop_tls(transport);
     close(transport->fd);
     free(transport);
 }

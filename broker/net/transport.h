@@ -45,6 +45,10 @@ struct transport *transport_connect(const struct sockaddr_storage *address,
  * its first read. */
 void transport_use_tls(struct transport *transport, struct tls_context *context, const char *host);
 
+/* Makes a detached transport plain again, without a close_notify. Both sides must do so at a point
+ * where no data is in flight. */
+void transport_drop_tls(struct transport *transport);
+
 /* Null for plain TCP. */
 const struct tls_stream *transport_tls(const struct transport *transport);
 

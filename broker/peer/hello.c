@@ -36,7 +36,7 @@ void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *bo
     const struct history_claim claim = histories_own_claim(broker->histories);
     HELLO_SET_CLAIM(&hello, claim);
     enum status status =
-        message_encode_to(&peer_hello_request_type, HELLO_BODY_DATA_LINKS, &hello, body);
+        message_encode_to(&peer_hello_request_type, HELLO_BODY_ROUTES, &hello, body);
     assert(status == STATUS_OK);
     (void)status;
 }
@@ -45,7 +45,7 @@ enum status hello_read_response(struct view body, struct arena *arena,
                                 struct peer_hello_response *response)
 {
     enum status status = STATUS_OK;
-    for (int16_t version = 0; version <= HELLO_BODY_DATA_LINKS; version++) {
+    for (int16_t version = 0; version <= HELLO_BODY_ROUTES; version++) {
         struct view rest = body;
         status = message_decode(&peer_hello_response_type, version, &rest, arena, response);
         if (status != STATUS_OK || rest.length == 0) {

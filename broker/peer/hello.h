@@ -29,6 +29,9 @@ enum { HELLO_VERSION_DATA_LINKS = 3, HELLO_BODY_DATA_LINKS = 2 };
 /* The protocol version that added PeerCompare and PeerClock. */
 enum { HELLO_VERSION_COMPARE = 4 };
 
+/* Likewise for reverse links and relays, with the message version of its PeerHello. */
+enum { HELLO_VERSION_ROUTES = 4, HELLO_BODY_ROUTES = 3 };
+
 /* The history claim in a PeerHello request or response. */
 #define HELLO_CLAIM(hello)                                                                         \
     ((struct history_claim){{(hello)->history_first_timestamp == -1 ? -1 : 0,                      \

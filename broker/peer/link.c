@@ -20,10 +20,12 @@
 #include "broker/peer/liveness.h"
 #include "broker/peer/node_level.h"
 #include "broker/peer/peer_table.h"
+#include "broker/peer/routes/reverse.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "io/random.h"
 #include "messages/api_keys.h"
+#include "protocol/api_table.h"
 #include "storage/space/disk_space.h"
 
 enum {
@@ -44,6 +46,7 @@ enum {
 };
 
 static void try_now(struct peer_link *link);
+static void relay_answered(struct peer_link *link, struct view frame);
 
 static void arm(struct peer_link *link, uint64_t ms)
 {
@@ -56,6 +59,10 @@ static void say(struct peer_link *link, const char *why)
     uint64_t now_ms = clock_monotonic_ms();
     if (places_is_meeting(&link->places)) {
         return; /* others are met there, as a rule */
+    }
+    if (link->purpose != NULL || link->detour.is_taken || reverse_is_awaited(link)) {
+        log_debug("peer", "A route to node %d failed: %s.", link->node, why);
+        return;
     }
     if (strcmp(link->said, why) == 0 && now_ms - link->said_ms < SAY_AGAIN_MS) {
         return;
@@ -85,17 +92,23 @@ static void forget_answer(struct peer_link *link)
     link->answer = (struct answer_reader){0};
 }
 
-static void close_socket(struct peer_link *link)
+struct transport *link_take_transport(struct peer_link *link)
 {
-    if (link->transport == NULL) {
-        return;
-    }
-    transport_close(link->transport);
+    struct transport *transport = link->transport;
+    transport_detach(transport);
     link->transport = NULL;
     link->life++;
     link_login_free(link->login);
     link->login = NULL;
     forget_answer(link);
+    return transport;
+}
+
+static void close_socket(struct peer_link *link)
+{
+    if (link->transport != NULL) {
+        transport_close(link_take_transport(link));
+    }
 }
 
 static void disconnect(struct peer_link *link)
@@ -103,7 +116,14 @@ static void disconnect(struct peer_link *link)
     close_socket(link);
     shard_timer_stop(&link->timer);
     evbuffer_drain(link->out, evbuffer_get_length(link->out));
-    link->down_ms = link->state == LINK_UP ? clock_monotonic_ms() : link->down_ms;
+    if (link->state == LINK_UP) {
+        link->down_ms = link->changed_ms = clock_monotonic_ms();
+        detour_end(link);
+    }
+    reverse_close(link);
+    while (!list_is_empty(&link->auxiliaries)) {
+        link_retire(container_of(list_first(&link->auxiliaries), struct peer_link, link));
+    }
     raft_outbox_free(&link->outbox);
     link->leader_count = 0;
     link->leaders_are_all = false;
@@ -124,10 +144,16 @@ static void broken_for(struct peer_link *link, const char *why, uint64_t wait_ms
     }
     say(link, why);
     arm(link, wait_ms);
-    if (!was_up) {
+    if (!was_up && detour_follows_failure(link)) {
+        arm(link, 0);
+    } else if (!was_up) {
         places_next(&link->places, peers_meeting(link));
     }
-    peers_link_broken(link);
+    if (link->purpose == NULL) {
+        peers_link_broken(link);
+    } else if (link->purpose->failed != NULL) {
+        link->purpose->failed(link);
+    }
 }
 
 static void broken(struct peer_link *link, const char *why)
@@ -183,6 +209,15 @@ static int32_t write_request(struct peer_link *link, int16_t api_key, int16_t ap
     return link->correlation_id;
 }
 
+void link_send(struct peer_link *link, int16_t api_key, int16_t api_version, const void *message)
+{
+    struct buffer body = {0};
+    enum status status = message_encode_to(api_find(api_key)->request, api_version, message, &body);
+    assert(status == STATUS_OK);
+    write_request(link, api_key, api_version, buffer_view(&body));
+    buffer_free(&body);
+}
+
 /* Sends this node's format level if it has risen, ahead of the data that follows. Returns false if
  * the other node cannot read that level; write_out then breaks the link without writing. */
 static bool announce_level(struct peer_link *link)
@@ -194,11 +229,7 @@ static bool announce_level(struct peer_link *link)
         return false;
     }
     if (request.level > link->announced_level && link->version >= HELLO_VERSION_FORMAT_LEVELS) {
-        struct buffer body = {0};
-        enum status status = message_encode_to(&peer_format_level_request_type, 0, &request, &body);
-        assert(status == STATUS_OK);
-        write_request(link, API_PEER_FORMAT_LEVEL, 0, buffer_view(&body));
-        buffer_free(&body);
+        link_send(link, API_PEER_FORMAT_LEVEL, 0, &request);
         link->announced_level = request.level;
     }
     return true;
@@ -214,12 +245,20 @@ int32_t link_request(struct peer_link *link, int16_t api_key, int16_t api_versio
 static void greet(struct peer_link *link)
 {
     struct buffer body = {0};
+    link->state = LINK_GREETING;
+    arm(link, HELLO_MS);
+    if (link->detour.is_at_relay) {
+        detour_request(link);
+        return;
+    }
+    if (link->purpose != NULL && link->purpose->logged_in != NULL) {
+        link->purpose->logged_in(link);
+        return;
+    }
     link->announced_level = node_level(link->shard->broker); /* PeerHello has at least this one */
     hello_write(link->shard, link->node, &body);
-    link->state = LINK_GREETING;
     write_request(link, API_PEER_HELLO, 0, buffer_view(&body));
     buffer_free(&body);
-    arm(link, HELLO_MS);
 }
 
 static void send_login(struct peer_link *link)
@@ -253,17 +292,36 @@ static void login_answered(struct peer_link *link, struct view frame)
     }
 }
 
-static void come_up(struct peer_link *link)
+static void come_up(struct peer_link *link, const struct peer_hello_response *hello)
 {
+    struct broker *broker = link->shard->broker;
+    liveness_told(broker, link->node, hello->incarnation, hello->keeps_metadata);
+    liveness_set_max_format_level(broker->liveness, link->node, hello->max_format_level);
+    node_level_raise(broker, hello->format_level);
+    link->version = hello->version;
+    link->max_format_level = hello->max_format_level;
+    link->is_to_controller = hello->reverse_links > 0;
     link->state = LINK_UP;
+    link->changed_ms = clock_monotonic_ms();
     link->backoff_ms = BACKOFF_LEAST_MS;
     link->said[0] = '\0';
     shard_timer_stop(&link->timer);
-    log_at(link->shard->number == 0 ? LOG_INFO : LOG_DEBUG, "peer",
-           "Connected to %snode %d at %s:%u.",
-           link->main != NULL ? "the inter-broker listener of " : "", link->node, link->place.host,
-           link->place.port);
+    if (link->detour.is_taken) {
+        detour_begin(link);
+    } else if (link->is_reversed) {
+        log_at(link->shard->number == 0 ? LOG_INFO : LOG_DEBUG, "peer",
+               "Connected to node %d over a connection that it opened.", link->node);
+    } else {
+        log_at(link->shard->number == 0 ? LOG_INFO : LOG_DEBUG, "peer",
+               "Connected to %snode %d at %s:%u.",
+               link->main != NULL ? "the inter-broker listener of " : "", link->node,
+               link->place.host, link->place.port);
+    }
     peers_link_up(link);
+    if (link->main == NULL) {
+        data_link_update(link, hello);
+        reverse_offer(link, hello->reverse_links);
+    }
 }
 
 static void hello_answered(struct peer_link *link, struct slice frame)
@@ -288,17 +346,10 @@ static void hello_answered(struct peer_link *link, struct slice frame)
         } else {
             broken_for(link, text, BACKOFF_REFUSED_MS);
         }
+    } else if (link->purpose == NULL) {
+        come_up(link, &hello);
     } else {
-        liveness_told(link->shard->broker, link->node, hello.incarnation, hello.keeps_metadata);
-        liveness_set_max_format_level(link->shard->broker->liveness, link->node,
-                                      hello.max_format_level);
-        node_level_raise(link->shard->broker, hello.format_level);
-        link->version = hello.version;
-        link->max_format_level = hello.max_format_level;
-        come_up(link);
-        if (link->main == NULL) {
-            data_link_update(link, &hello);
-        }
+        link->purpose->greeted(link, &hello);
     }
     arena_free(&arena);
 }
@@ -309,8 +360,11 @@ static void answer_complete(struct peer_link *link)
     struct slice frame = slice_of(answer->block, 0, answer->length);
     *answer = (struct answer_reader){0};
     link->shard->work++;
+    link->detour.has_response = true;
     if (link->login != NULL) {
         login_answered(link, slice_view(frame));
+    } else if (link->detour.is_at_relay) {
+        relay_answered(link, slice_view(frame));
     } else if (link->state == LINK_GREETING) {
         hello_answered(link, frame);
     } else {
@@ -399,11 +453,16 @@ static void readable(void *argument)
 
 static void try_address(struct peer_link *link);
 
+static const struct place *next_hop(const struct peer_link *link)
+{
+    return link->detour.is_at_relay ? &link->detour.place : &link->place;
+}
+
 /* Null for PLAINTEXT. */
 static const struct dial_security *dial_of(const struct peer_link *link)
 {
-    return link->place.is_broker ? link->place.dial
-                                 : node_security_dial_controller(link->shard->broker->security);
+    return next_hop(link)->is_broker ? next_hop(link)->dial
+                                     : node_security_dial_controller(link->shard->broker->security);
 }
 
 static void connected(struct peer_link *link)
@@ -414,7 +473,7 @@ static void connected(struct peer_link *link)
         greet(link);
         return;
     }
-    link->login = link_login_new(link->shard, dial, link->place.host, login_stepped, link);
+    link->login = link_login_new(link->shard, dial, next_hop(link)->host, login_stepped, link);
     link->state = LINK_GREETING;
     send_login(link);
     arm(link, LOGIN_MS);
@@ -434,6 +493,7 @@ static void writable(void *argument)
     }
     if (failed == EPROTO) {
         char text[160];
+        link->detour.has_response = true;
         snprintf(text, sizeof text, "TLS failed: %s",
                  transport_error_text(link->transport, failed));
         broken(link, text);
@@ -445,10 +505,55 @@ static void writable(void *argument)
     try_address(link);
 }
 
+static const struct transport_callbacks callbacks = {readable, writable};
+
+static void await_connection(struct peer_link *link)
+{
+    const struct dial_security *dial = dial_of(link);
+    link->state = LINK_CONNECTING;
+    if (dial != NULL && dial->tls != NULL) {
+        transport_use_tls(link->transport, dial->tls, next_hop(link)->host);
+    }
+    transport_attach(link->transport, link->shard, &callbacks, link);
+    transport_await_writable(link->transport);
+    arm(link, dial != NULL ? CONNECT_MS + HELLO_MS : CONNECT_MS);
+}
+
+/* From here on the socket leads to the link's node, with which TLS and SASL start over. */
+static void relay_answered(struct peer_link *link, struct view frame)
+{
+    if (frame.length < 6 || (int32_t)load_be32(frame.data) != link->correlation_id ||
+        load_be16(frame.data + 4) != 0) {
+        broken(link, "the relay rejected it");
+        return;
+    }
+    struct transport *transport = link_take_transport(link);
+    transport_drop_tls(transport);
+    link->transport = transport;
+    link->detour.is_at_relay = false;
+    await_connection(link);
+}
+
+void link_adopt(struct peer_link *link, struct transport *transport,
+                const struct peer_hello_response *hello)
+{
+    disconnect(link);
+    link->detour = (struct detour){0};
+    link->is_reversed = hello == NULL;
+    link->transport = transport;
+    transport_attach(transport, link->shard, &callbacks, link);
+    transport_set_reading(transport, true);
+    if (hello == NULL) {
+        greet(link);
+    } else {
+        link->down_ms = 0;
+        come_up(link, hello);
+    }
+}
+
 /* Tries the addresses from the present one on; errno says why the one before did not do. */
 static void try_address(struct peer_link *link)
 {
-    static const struct transport_callbacks callbacks = {readable, writable};
     const struct dial_security *dial = dial_of(link);
     if (dial != NULL && dial->failure != NULL) {
         broken_for(link, dial->failure, BACKOFF_REFUSED_MS);
@@ -458,13 +563,7 @@ static void try_address(struct peer_link *link)
         link->transport =
             transport_connect(&link->addresses.list[link->address], UNACKNOWLEDGED_MS);
         if (link->transport != NULL) {
-            link->state = LINK_CONNECTING;
-            if (dial != NULL && dial->tls != NULL) {
-                transport_use_tls(link->transport, dial->tls, link->place.host);
-            }
-            transport_attach(link->transport, link->shard, &callbacks, link);
-            transport_await_writable(link->transport);
-            arm(link, dial != NULL ? CONNECT_MS + HELLO_MS : CONNECT_MS);
+            await_connection(link);
             return;
         }
     }
@@ -501,7 +600,7 @@ static void try_now(struct peer_link *link)
         arm(link, BACKOFF_MOST_MS);
         return;
     }
-    const struct place *place = places_now(&link->places, peers_meeting(link));
+    const struct place *place = reverse_place_to_dial(link);
     assert(link->transport == NULL && link->job == NULL);
     if (place == NULL) { /* an address was recorded that is none */
         arm(link, BACKOFF_MOST_MS);
@@ -509,7 +608,8 @@ static void try_now(struct peer_link *link)
     }
     link->place = *place;
     link->address = 0;
-    if (resolver_numeric(place->host, place->port, &link->addresses)) {
+    link->is_reversed = false;
+    if (detour_choose(link) || resolver_numeric(place->host, place->port, &link->addresses)) {
         try_address(link);
         return;
     }
@@ -538,12 +638,21 @@ static void timer_due(struct shard_timer *timer)
         try_address(link);
         break;
     case LINK_GREETING:
+        if (link->reversed != NULL && link->reversed->peer != NULL) {
+            link->backoff_ms = BACKOFF_LEAST_MS;
+            break;
+        }
         broken(link, link->login != NULL ? "the SASL login timed out" : "PeerHello timed out");
         break;
     case LINK_RESOLVING:
     case LINK_UP:
         assert(false && "no timer in this state");
     }
+}
+
+void link_break(struct peer_link *link, const char *why)
+{
+    broken(link, why);
 }
 
 void link_hurry(struct peer_link *link)
@@ -567,8 +676,26 @@ struct peer_link *link_new(struct shard *shard, int32_t node, const struct place
     link->timer.run = timer_due;
     assert(link->out != NULL);
     list_init(&link->calls);
+    list_init(&link->auxiliaries);
+    link->changed_ms = clock_monotonic_ms();
     arm(link, 0);
     return link;
+}
+
+struct peer_link *link_new_auxiliary(struct shard *shard, int32_t node, const struct places *places,
+                                     const struct link_purpose *purpose, struct list *list)
+{
+    struct peer_link *link = link_new(shard, node, places);
+    link->purpose = purpose;
+    list_push_back(list, &link->link);
+    return link;
+}
+
+void link_retire(struct peer_link *link)
+{
+    assert(link->purpose != NULL);
+    disconnect(link);
+    peers_leave(link);
 }
 
 void link_moved(struct peer_link *link)
@@ -661,26 +788,8 @@ void link_flush(struct peer_link *link)
     write_out(link);
 }
 
-static void send_clock(struct peer_link *link)
-{
-    enum { INTERVAL_MS = 500 };
-    uint64_t now_ms = clock_monotonic_ms();
-    if (link->state != LINK_UP || link->version < HELLO_VERSION_COMPARE ||
-        link->shard->number != 0 || now_ms < link->clock_due_ms) {
-        return;
-    }
-    const struct peer_clock_request request = {.time_ms = clock_wall_ms()};
-    struct buffer body = {0};
-    enum status status = message_encode_to(&peer_clock_request_type, 0, &request, &body);
-    assert(status == STATUS_OK);
-    link_request(link, API_PEER_CLOCK, 0, buffer_view(&body));
-    buffer_free(&body);
-    link->clock_due_ms = now_ms + INTERVAL_MS;
-}
-
 void link_beat(struct peer_link *link)
 {
-    send_clock(link);
     if (link->state == LINK_UP && !link->sent) {
         raft_outbox_write(&link->outbox, 0, link->out);
         write_out(link);

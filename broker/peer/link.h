@@ -22,6 +22,7 @@
 #include "broker/peer/peers.h"
 #include "broker/peer/places.h"
 #include "broker/peer/resolver.h"
+#include "broker/peer/routes/detour.h"
 
 enum link_state {
     LINK_WAITING,                /* for its next try */
@@ -42,6 +43,14 @@ struct answer_reader {
 
 enum { LINK_ANYBODY = -1 };      /* as the node of a link that never comes up: peers_meet */
 
+/* An auxiliary link only establishes a connection, for routes/. It is not among the shard's links
+ * and never comes up. Exactly one of the first two callbacks is set. */
+struct link_purpose {
+    void (*logged_in)(struct peer_link *link);
+    void (*greeted)(struct peer_link *link, const struct peer_hello_response *hello);
+    void (*failed)(struct peer_link *link); /* may be null; the link retries unless it is retired */
+};
+
 struct peer_link {
     struct list_link link;       /* in the shard's links */
     struct list_link due;        /* in the shard's links with something to send */
@@ -49,6 +58,14 @@ struct peer_link {
     int32_t node;
     struct peer_link *data;      /* of a main link: its data link, or null (data_link.h) */
     struct peer_link *main;      /* of a data link; null: this is a main link */
+    const struct link_purpose *purpose; /* of an auxiliary link; else null */
+    void *owner;                 /* likewise */
+    struct list auxiliaries;     /* retired when this link's connection ends */
+    struct connection *reversed; /* of an offer: the connection that it became (routes/reverse.h) */
+    int32_t offered_shard;       /* likewise */
+    bool is_reversed;            /* the other node has opened the connection */
+    bool is_to_controller;       /* while it is up: the other node is no broker */
+    struct detour detour;
     struct places places;
     struct place place;          /* the one being tried, or where it is up */
     enum link_state state;
@@ -63,6 +80,7 @@ struct peer_link {
     struct peer_addresses addresses;
     int address;                 /* the one being tried */
     uint32_t backoff_ms;
+    uint64_t changed_ms;         /* when it was made, came up or ceased to be up */
     uint64_t down_ms;            /* when it ceased to be up; 0: never was */
     struct evbuffer *out;
     struct raft_outbox outbox;
@@ -83,6 +101,27 @@ struct peer_link {
 
 /* A link that connects from now on. On the shard's thread, or before it runs. */
 struct peer_link *link_new(struct shard *shard, int32_t node, const struct places *places);
+
+/* An auxiliary link that connects from now on, and is put in the owner's list. */
+struct peer_link *link_new_auxiliary(struct shard *shard, int32_t node, const struct places *places,
+                                     const struct link_purpose *purpose, struct list *list);
+
+/* Disconnects an auxiliary link, and frees it at the end of this turn. */
+void link_retire(struct peer_link *link);
+
+/* Returns the link's socket, detached. The state and the timer stay. */
+struct transport *link_take_transport(struct peer_link *link);
+
+/* Replaces the link's connection with a detached one. `hello` is the accepted response on it; if
+ * that is null, the other node has opened the connection, and PeerHello is sent now. */
+void link_adopt(struct peer_link *link, struct transport *transport,
+                const struct peer_hello_response *hello);
+
+/* Ends the connection or the attempt, and retries after a backoff. */
+void link_break(struct peer_link *link, const char *why);
+
+/* Collects a request, also before PeerHello. */
+void link_send(struct peer_link *link, int16_t api_key, int16_t api_version, const void *message);
 
 /* Its places are others: the one whose turn it is is tried now. A connection that is up stays: the
  * node said hello on it, and breaking it would look like a loss of the node to both sides. */

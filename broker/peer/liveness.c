@@ -197,6 +197,15 @@ bool liveness_knows_process(struct liveness *liveness, int32_t node, struct uuid
     return is_known && !uuid_is_zero(incarnation);
 }
 
+bool liveness_is_listening(struct liveness *liveness, int32_t node, struct uuid incarnation)
+{
+    const struct liveness_node *found = liveness_find(liveness, node);
+    pthread_mutex_lock(&liveness->lock);
+    bool is_listening = found != NULL && uuid_equal(found->listening, incarnation);
+    pthread_mutex_unlock(&liveness->lock);
+    return is_listening && !uuid_is_zero(incarnation);
+}
+
 void liveness_is_controller(struct liveness *liveness, struct liveness_node *node,
                             struct uuid directory)
 {

@@ -46,6 +46,11 @@ struct liveness_node {
     _Atomic int64_t wall_ms;     /* from its last PeerClock; 0: there was none */
     atomic_int metadata;         /* enum liveness_metadata */
     _Atomic int16_t max_format_level; /* from its last accepted PeerHello; 0: there was none */
+    _Atomic int16_t version;     /* of the peer protocol, by its last PeerHello; 0: none came */
+    _Atomic uint64_t reached[LIVENESS_NODES / 64]; /* routes/reach.h: a bit for each table entry */
+    _Atomic uint64_t first_report_ms; /* of the controllers' current series of reports about it */
+    _Atomic uint64_t last_report_ms;
+    atomic_bool is_relayed;      /* the main link of shard 0 takes a detour (routes/detour.h) */
     atomic_bool is_disk_full;    /* by its latest Raft message */
     atomic_bool alive;           /* not lost since it was last heard */
     atomic_bool is_foreign;      /* its metadata log has another history (histories.h) */
@@ -61,6 +66,7 @@ struct liveness {
     pthread_mutex_t lock;        /* for hellos */
     uint32_t silent_ms;          /* ottla.node.silent.ms */
     struct liveness_node nodes[LIVENESS_NODES];
+    atomic_int relayed_links;    /* of this node, that are up */
     atomic_bool any;             /* a link to another node was made */
 };
 
@@ -101,6 +107,9 @@ MUST_USE bool liveness_join(struct broker *broker, struct liveness_node *node,
 /* Whether this process of the node is the one that last completed a PeerHello, in either direction.
  * Any thread. */
 bool liveness_knows_process(struct liveness *liveness, int32_t node, struct uuid incarnation);
+
+/* Whether this process of the node last responded to a PeerHello of this node. Any thread. */
+bool liveness_is_listening(struct liveness *liveness, int32_t node, struct uuid incarnation);
 
 /* What the node said at hello: the data directory of a controller, or zero. Any thread. */
 void liveness_is_controller(struct liveness *liveness, struct liveness_node *node,

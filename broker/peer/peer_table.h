@@ -15,6 +15,8 @@ struct peers {
     struct list links;           /* struct peer_link */
     struct list due;             /* links with something to send */
     struct list leaving;         /* links of dropped nodes: freed at the end of the turn */
+    struct list relays;          /* routes/relay.h */
+    int relay_count;
     struct list failed;          /* struct peer_call that could not be sent */
     struct shard_task flush;     /* at the end of the turn */
     struct shard_timer beat;     /* on shard 0, when there are others */
@@ -23,6 +25,9 @@ struct peers {
 
 /* The main link to the node, or null. */
 struct peer_link *peers_link(const struct shard *shard, int32_t node);
+
+/* Adds the main link to a node that has none. */
+struct peer_link *peers_add(struct shard *shard, int32_t node, const struct places *places);
 
 /* Ends the link's calls, and frees it and its data link at the end of this turn. */
 void peers_leave(struct peer_link *link);

@@ -11,6 +11,8 @@
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
+#include "broker/peer/routes/reach.h"
+#include "broker/peer/routes/relay.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/peer.h"
@@ -77,6 +79,7 @@ static void beat(struct shard_timer *timer)
          link = next) {
         /* One that breaks may leave the list, with its data link. */
         next = main_from(peers, list_next(&peers->links, &link->link));
+        reach_send(link, now_ms);
         link_beat(link);
     }
     if (now_ms - peers->beat_ms < LATE_CHECK_MS) {
@@ -96,6 +99,7 @@ void peers_open(struct shard *shard)
     list_init(&peers->due);
     list_init(&peers->leaving);
     list_init(&peers->failed);
+    list_init(&peers->relays);
     shard->peers = peers;
 }
 
@@ -109,14 +113,16 @@ static void start_beat(struct peers *peers)
     peers->beat_ms = clock_monotonic_ms();
 }
 
-static void add_link(struct shard *shard, int32_t node, const struct places *places)
+struct peer_link *peers_add(struct shard *shard, int32_t node, const struct places *places)
 {
     struct broker *broker = shard->broker;
     assert(node >= 0 && node != broker->node_id);
     atomic_store(&broker->liveness->any, true);
     liveness_add(broker->liveness, node);
-    list_push_back(&shard->peers->links, &link_new(shard, node, places)->link);
+    struct peer_link *link = link_new(shard, node, places);
+    list_push_back(&shard->peers->links, &link->link);
     start_beat(shard->peers);
+    return link;
 }
 
 void peers_put(struct shard *shard, const struct peer_address *address)
@@ -132,7 +138,7 @@ void peers_put(struct shard *shard, const struct peer_address *address)
     struct peer_link *link = peers_link(shard, address->node);
     if (link == NULL) {
         places_record(&places, &place);
-        add_link(shard, address->node, &places);
+        peers_add(shard, address->node, &places);
     } else if (places_record(&link->places, &place)) {
         link_moved(link);
     }
@@ -205,6 +211,7 @@ void peers_close(struct shard *shard)
     while ((at = list_first(&peers->links)) != NULL) {
         peers_leave(container_of(at, struct peer_link, link));
     }
+    relays_close(peers);
     peer_calls_fail(peers);
     free_leaving(peers);
     assert(list_is_empty(&peers->due));
@@ -260,8 +267,8 @@ void peers_tell_end(struct shard *shard, uint64_t group, int32_t epoch)
 const struct meeting_places *peers_meeting(const struct peer_link *link)
 {
     assert(link->shard->broker != NULL);
-    return link->shard->number == 0 && link->main == NULL ? link->shard->broker->meeting_places
-                                                          : NULL;
+    bool meets = link->shard->number == 0 && link->main == NULL && link->purpose == NULL;
+    return meets ? link->shard->broker->meeting_places : NULL;
 }
 
 void peers_link_broken(struct peer_link *link)
@@ -289,7 +296,7 @@ static void take_place(struct shard *shard, struct mail *mail)
     struct places places = {0};
     if (link == NULL) {
         if (shard->peers != NULL && places_tell(&places, &told->place)) {
-            add_link(shard, told->node, &places);
+            peers_add(shard, told->node, &places);
         }
     } else if (told->came ? places_tell(&link->places, &told->place)
                           : link->state != LINK_UP && places_meet(&link->places, &told->place)) {
@@ -401,4 +408,5 @@ bool peers_any(const struct broker *broker)
 void peers_tick(struct shard *shard, uint64_t now_ms)
 {
     peer_calls_tick(shard->peers, now_ms);
+    detours_tick(shard->peers, now_ms);
 }

@@ -10,7 +10,11 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/controller/controller.h"
+#include "broker/peer/liveness.h"
 #include "broker/peer/peers.h"
+#include "broker/peer/routes/reach.h"
+#include "broker/replica/group_journal.h"
+#include "broker/replica/reassignment/group_move.h"
 #include "messages/errors.h"
 
 enum { LOOK_EVERY_MS = 100 };
@@ -69,6 +73,29 @@ static void change(struct metadata_log *log, int32_t node, bool fence)
     metadata_submit(&log->broker->shards[0], &fencing->command);
 }
 
+/* A node with both roles dials brokers, and only another broker can relay that. Without a route, it
+ * transfers leadership to a controller-only voter, which never does so in turn. */
+static void yield_if_cut_off(struct metadata_log *log, int32_t node, uint64_t now_ms)
+{
+    size_t count;
+    const struct raft_member *members = raft_members(log->group->raft, &count);
+    if (config_is_controller_only(log->broker->config) ||
+        liveness_known_ms(liveness_find(log->broker->liveness, node), now_ms) < LIVENESS_GONE_MS) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        int32_t voter = members[i].id;
+        if (members[i].flags == RAFT_VOTER && reach_is_only_from(log->group->shard, voter, node) &&
+            group_is_near(log->group, voter)) {
+            log_info("cluster", "No route to broker %d; transferring the leadership of the "
+                     "metadata log to node %d.", node, voter);
+            group_step(log->group,
+                       &(struct raft_event){.kind = RAFT_EVENT_TRANSFER, .node = voter});
+            return;
+        }
+    }
+}
+
 static void look_at(struct metadata_log *log, const struct register_broker_record *broker,
                     uint64_t now_ms)
 {
@@ -104,5 +131,6 @@ void fencing_tick(struct metadata_log *log, uint64_t now_ms)
     fencing->next_look_ms = now_ms + LOOK_EVERY_MS;
     for (int i = 0; i < image_broker_count(log->image); i++) {
         look_at(log, image_broker(log->image, i), now_ms);
+        yield_if_cut_off(log, image_broker(log->image, i)->broker_id, now_ms);
     }
 }

@@ -17,6 +17,7 @@
 #include "broker/peer/lag.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
+#include "broker/peer/routes/reach.h"
 #include "io/clock.h"
 
 struct replica_sync {
@@ -276,7 +277,7 @@ bool in_sync_is_online(const struct shard *shard, int32_t node)
         return true;
     }
     const struct cluster_broker *found = cluster_image_find(shard->replicas->cluster, node);
-    return found != NULL && !found->is_fenced && peers_is_alive(shard->broker, node);
+    return found != NULL && !found->is_fenced && reach_is_serving(shard->broker, node);
 }
 
 static int32_t voter_count(const struct group *group)

@@ -82,7 +82,7 @@ static bool prepare_login(struct node_security *security, struct entry *entry, s
     return entry->dial.sasl != NULL;
 }
 
-/* Kafka's controllers never connect to brokers, so their configurations have no login for that. */
+/* A controller-only node dials brokers of release 0.3.0 or older, and may have no login there. */
 static bool prepare_sasl(struct node_security *security, struct entry *entry)
 {
     struct view name = view_text(entry->name);
@@ -111,8 +111,11 @@ static struct entry *add_entry(struct node_security *security, struct view name,
     if ((protocol != SECURITY_SASL_PLAINTEXT && !prepare_tls(security, entry, side)) ||
         (protocol != SECURITY_SSL && !prepare_sasl(security, entry))) {
         entry->dial.failure = entry->failure.text;
-        log_error("security", "Cannot %s listener %s: %s.", is_server ? "secure" : "connect to",
-                  entry->name, entry->failure.text);
+        /* A controller that does have to dial a broker logs the failure with that link. */
+        bool is_needed = is_server || !config_is_controller_only(security->config) ||
+                         view_equal(name, security->controller_name);
+        log_at(is_needed ? LOG_ERROR : LOG_DEBUG, "security", "Cannot %s listener %s: %s.",
+               is_server ? "secure" : "connect to", entry->name, entry->failure.text);
     }
     return entry;
 }
@@ -221,6 +224,7 @@ enum status node_security_open(const struct config *config, struct listeners *li
     }
     const struct listener *controller = &listeners->to_controllers;
     made->controller = node_security_dial(made, controller->name, controller->protocol);
+    inter_broker = config_is_controller_only(config) ? NULL : inter_broker;
     return can_dial(made, controller) && can_dial(made, inter_broker) ? STATUS_OK : STATUS_INVALID;
 }
 

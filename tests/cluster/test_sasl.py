@@ -424,7 +424,7 @@ def test_nodes_log_in_with_scram_before_they_have_the_metadata_log():
         assert login_error(cluster[2].sasl_port, "carol", mechanism=SHA256) == NONE
 
 
-def test_a_controller_without_a_broker_login_uses_its_controller_login():
+def test_a_controller_needs_no_login_for_the_brokers():
     cluster = sasl_cluster("PLAIN", "PLAIN")
     settings = cluster[3].overrides
     for key in [key for key in settings if "internal" in key or "inter.broker" in key]:
@@ -435,7 +435,7 @@ def test_a_controller_without_a_broker_login_uses_its_controller_login():
     try:
         for node in cluster:
             cluster[node].spawn()
-        wait_log(cluster[3], "Connected to node 4")
+        wait_log(cluster[3], "Connected to node 4 over a connection that it opened")
     finally:
         cluster.close()
 

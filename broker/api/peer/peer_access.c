@@ -15,6 +15,7 @@
 #include "broker/request/request.h"
 #include "messages/api_keys.h"
 #include "messages/peer_install.h"
+#include "protocol/api_table.h"
 
 /* This node's entry in controller.quorum.voters, or null. */
 static const struct quorum_voter *static_voter(const struct broker *broker)
@@ -116,6 +117,9 @@ bool peer_access_allows_partitions(const struct connection *connection)
 {
     const struct replicas *replicas = connection->shard->replicas;
     assert(connection->peer != NULL);
+    if (connection->is_reversed) {
+        return false;
+    }
     if (!connection->listener->is_controller || connection->listener->is_inter_broker) {
         return true;
     }
@@ -160,7 +164,45 @@ bool peer_access_allows_acting(const struct shard *shard, struct uuid incarnatio
     return false;
 }
 
-bool peer_access_allows_level(const struct broker *broker, const struct liveness_node *peer)
+static bool reads_level(const struct broker *broker, const struct liveness_node *peer)
 {
     return peer == NULL || liveness_max_format_level(peer) >= node_level(broker);
+}
+
+const char *peer_access_fault(const struct request *request)
+{
+    const struct connection *connection = request->connection;
+    const struct broker *broker = request->home->broker;
+    int16_t key = request->api_key;
+    bool is_private = api_is_for_peers(key) && key != API_PEER_ACT_AS;
+    bool is_opening = key == API_PEER_HELLO || key == API_PEER_REVERSE || key == API_PEER_RELAY;
+    if (!is_private && connection->is_reversed) {
+        return "this API is not served to a controller";
+    }
+    if (is_private && !peer_access_allows_listener(broker, connection->listener)) {
+        return "this API key is for nodes, which do not use this listener";
+    }
+    if (is_private && !is_opening && connection->peer == NULL) {
+        return "this API is for peers, which must send PeerHello first";
+    }
+    if (!reads_level(broker, connection->peer)) {
+        return "this node cannot read the cluster format level";
+    }
+    if (connection->peer != NULL && atomic_load(&connection->peer->is_foreign)) {
+        return "this node's metadata log has another history";
+    }
+    return NULL;
+}
+
+bool peer_access_allows_route(const struct connection *connection, int32_t node,
+                              struct uuid incarnation)
+{
+    struct broker *broker = connection->shard->broker;
+    if (connection->peer != NULL || connection->is_reversed || connection->is_acting ||
+        connection->request_count != 1 || !peers_is_alive(broker, node)) {
+        return false;
+    }
+    return is_quorum_listener(broker, connection->listener)
+               ? liveness_knows_process(broker->liveness, node, incarnation)
+               : liveness_is_listening(broker->liveness, node, incarnation);
 }

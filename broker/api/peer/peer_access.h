@@ -10,7 +10,6 @@
 struct broker;
 struct connection;
 struct listener;
-struct liveness_node;
 struct request;
 struct shard;
 
@@ -43,8 +42,13 @@ bool peer_access_allows_request(const struct request *request);
  * which is accepted only while a broker of that release runs. */
 bool peer_access_allows_acting(const struct shard *shard, struct uuid incarnation);
 
-/* Whether the peer of a connection still reads this node's format level, which may have risen since
- * PeerHello. True for a client, whose `peer` is null. */
-bool peer_access_allows_level(const struct broker *broker, const struct liveness_node *peer);
+/* Why the connection may not send this API key, or null. A peer must also still read this node's
+ * format level, which may have risen since PeerHello, and share its metadata history. */
+const char *peer_access_fault(const struct request *request);
+
+/* Whether this process may send PeerReverse or PeerRelay: it has completed PeerHello on another
+ * connection. On the inter-broker listener it must also have responded at the node's address. */
+bool peer_access_allows_route(const struct connection *connection, int32_t node,
+                              struct uuid incarnation);
 
 #endif

@@ -12,6 +12,7 @@
 #include "broker/request/authorize.h"
 #include "broker/peer/hello.h"
 #include "broker/peer/peers.h"
+#include "broker/peer/routes/reverse.h"
 #include "broker/quorum/cluster.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -47,7 +48,8 @@ static void judge(struct request *request, const struct peer_hello_request *hell
         response->error_message = arena_format(arena, "this is node %d, not node %d",
                                                broker->node_id, hello->wanted_id);
     } else if (hello->node_id < 0 || hello->node_id == INT32_MAX ||
-               hello->shard_count < 1 || request->connection->peer != NULL) {
+               hello->shard_count < 1 || request->connection->peer != NULL ||
+               !reverse_allows_hello(request->connection, hello->node_id)) {
         response->error_code = KAFKA_INVALID_REQUEST;
         response->error_message = VIEW_LITERAL("the PeerHello request is invalid");
     } else if (hello_level_objection(broker, hello->node_id, hello->format_level,
@@ -110,6 +112,7 @@ static void let_in(struct request *request, const struct peer_hello_request *hel
             &request->arena, "another process with node.id %d is connected", hello->node_id);
         return;
     }
+    atomic_store(&node->version, response->version);
     histories_accept(broker->histories, hello->node_id, &HELLO_CLAIM(hello));
     liveness_set_max_format_level(broker->liveness, hello->node_id, hello->max_format_level);
     node_level_raise(broker, hello->format_level);
@@ -125,7 +128,8 @@ static const struct peer_hello_request *read_hello(struct request *request)
 {
     struct peer_hello_request *hello = request->message;
     struct peer_hello_request longer;
-    int16_t version = hello->last_version >= HELLO_VERSION_DATA_LINKS ? HELLO_BODY_DATA_LINKS
+    int16_t version = hello->last_version >= HELLO_VERSION_ROUTES ? HELLO_BODY_ROUTES
+                      : hello->last_version >= HELLO_VERSION_DATA_LINKS ? HELLO_BODY_DATA_LINKS
                       : hello->last_version >= HELLO_VERSION_FORMAT_LEVELS
                           ? HELLO_BODY_FORMAT_LEVELS
                           : 0;
@@ -188,6 +192,8 @@ void peer_hello_handle(struct request *request)
     if (response.error_code == KAFKA_NONE) {
         response.incarnation = broker->self.incarnation;
         offer_data_link(request, &response);
+        response.reverse_links =
+            config_is_controller_only(broker->config) ? broker->shard_count : 0;
     } else {
         bool is_wrong = hello->shard == 0 && hello->wanted_id == broker->node_id &&
                         response.error_code != KAFKA_BROKER_NOT_AVAILABLE;

@@ -13,6 +13,7 @@
 #include "broker/replica/awaited.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
+#include "broker/peer/routes/reach.h"
 #include "messages/peer.h"
 
 struct told_leader {
@@ -107,7 +108,8 @@ static void post_leg(const struct request *request, struct shard *shard)
     struct leaders_leg *leg = memory_new(sizeof *leg + count * sizeof leg->told[0]);
     *leg = (struct leaders_leg){
         .mail.run = arrived,
-        .leader = liveness_id(request->connection->peer),
+        .leader = request->api_version >= 1 ? wire->leader_id
+                                            : liveness_id(request->connection->peer),
         .its_shard = are_all ? (uint32_t)wire->shard : 0,
         .its_shard_count = are_all ? (uint32_t)wire->shard_count : 0,
     };
@@ -127,7 +129,9 @@ void peer_leaders_handle(struct request *request)
 {
     struct broker *broker = request->home->broker;
     assert(request->connection->peer != NULL);
-    for (int i = 0; i < broker->shard_count; i++) {
+    const struct peer_leaders_request *wire = request->message;
+    bool is_wanted = request->api_version == 0 || reach_note_serving(broker, wire->leader_id);
+    for (int i = 0; i < broker->shard_count && is_wanted; i++) {
         post_leg(request, &broker->shards[i]);
     }
     request->home->work++;

@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "broker/peer/liveness.h"
+
 enum { ADDRESS_BYTES = 300 };
 
 static void render_broker_info(struct exposition *out, const struct cluster_broker *broker)
@@ -50,6 +52,9 @@ static void render_brokers(struct exposition *out, const struct snapshot *snapsh
                  "Unfenced brokers; 0 except on the active controller.");
     metric_gauge(out, "kafka_controller_kafkacontroller_fencedbrokercount", fenced,
                  "Fenced brokers; 0 except on the active controller.");
+    metric_gauge(out, "ottla_relayed_links",
+                 atomic_load(&snapshot->broker->liveness->relayed_links),
+                 "Links of this node that reach their peer only through a third node.");
     metric_gauge(out, "ottla_cluster_format_level", cluster->format_level,
                  "The cluster format level, as this node knows it.");
     metric_gauge(out, "ottla_max_format_level", FORMAT_LEVEL_LATEST,

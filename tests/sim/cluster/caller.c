@@ -148,6 +148,7 @@ void caller_ask_for(struct caller *caller, int node, enum api_key api_key, int16
     wire_send(line->wire, 0, frame.data, frame.length);
     buffer_free(&frame);
     uint64_t patience_ms = world_chance(20) ? world_random(IMPATIENT_MS) : CALL_TIMEOUT_MS;
+    patience_ms = caller->is_patient ? CALL_TIMEOUT_MS : patience_ms;
     world_after(patience_ms * MS_NS, timed_out, caller,
                 (uint64_t)caller->last_correlation);
 }

@@ -2,6 +2,7 @@
  * clients that write, read, commit offsets and change topics while everything goes wrong.
  *
  *   sim_cluster [--jobs N] [--tiers] [--balance] [--pairs] [--plant BUG] [SEED [COUNT [tell]]]
+ *   sim_cluster --links [SEED [COUNT [tell]]]     only the scenario of links/broken_link.h
  *   sim_cluster --list
  *
  * Each seed is a cluster of three to seven nodes. For some virtual time faults happen; then they
@@ -34,6 +35,7 @@
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/delay/delay_writer.h"
 #include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/links/broken_link.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/rollback/lost_majority.h"
@@ -153,6 +155,9 @@ static void finish(void)
     faults_stop();
     sim_store_heal();
     world_say("the faults stop");
+    if (!cluster.has_one_voter && !cluster.changes_voters && world_chance(3)) {
+        broken_link_cut(); /* all of the following must succeed without that link */
+    }
     run_for(AFTER_MS);
     clients_stop();
     require_soon(is_over, tell_over, "the clients do not come to an end");
@@ -168,6 +173,7 @@ static void finish(void)
     require_soon(check_remote_is_settled, tell_remote, "no backup succeeds, or a stray stays");
     require_soon(is_whole, tell_whole, "the cluster does not become whole");
     if (world_chance(4) || replication_factor == 2) {
+        network_heal();
         fence_one();
     }
     check_replicas();
@@ -203,6 +209,7 @@ struct features {
 };
 
 static struct features forced;
+static bool has_only_links;
 
 /* The draws are independent, so all combinations occur. They use a random sequence of their own, so
  * a new feature changes only the seeds that get it. */
@@ -339,6 +346,11 @@ static int take_options(int count, char **arguments)
             taken++;
             continue;
         }
+        if (strcmp(option, "--links") == 0) {
+            has_only_links = true;
+            taken++;
+            continue;
+        }
         if (strcmp(option, "--pairs") == 0) {
             forced.has_pairs = true;
             taken++;
@@ -380,6 +392,10 @@ static bool compares; /* two runs of the first */
 static void run_one(uint64_t number, struct tally *tally)
 {
     uint64_t seed = first_seed + number;
+    broken_link_run(seed, tells);
+    if (has_only_links) {
+        return;
+    }
     rollback_run(seed, tells);
     lost_majority_run(seed, tells);
     struct outcome outcome = run(seed, tells);

@@ -40,6 +40,7 @@ enum { FIXED = sizeof fixed / sizeof *fixed };
 static bool is_voter(int32_t id)
 {
     int voters = cluster.has_one_voter ? 1 : cluster.count >= 5 ? 5 : 3;
+    voters = cluster.controller_count > 1 ? 3 : voters;
     return cluster.changes_voters || id <= voters;
 }
 
@@ -65,7 +66,9 @@ static void write_quorum(char line[LINE])
 static void write_listeners(char line[LINE], const struct sim_node *node)
 {
     int length = snprintf(line, LINE, "listeners=PLAINTEXT://node%d:9092", (int)node->id);
-    if (cluster.changes_voters) {
+    if (node->id <= cluster.controller_count) {
+        snprintf(line, LINE, "listeners=CONTROLLER://:%d", CONTROLLER_PORT);
+    } else if (cluster.changes_voters) {
         snprintf(line + length, (size_t)(LINE - length), ",CONTROLLER://node%d:%u", (int)node->id,
                  node->controller_port);
     } else if (is_voter(node->id)) {
@@ -98,7 +101,8 @@ void settings_make(struct sim_node *node)
     write_listeners(own[1], node);
     snprintf(own[2], LINE, "node.id=%d", (int)node->id);
     snprintf(own[3], LINE, "process.roles=%s",
-             is_voter(node->id) ? "broker,controller" : "broker");
+             node->id <= cluster.controller_count ? "controller"
+             : is_voter(node->id) ? "broker,controller" : "broker");
     snprintf(own[4], LINE, "ottla.shards=%d", node->shard_count);
     snprintf(own[5], LINE, "log.dirs=/data%s", dirs_are_several() ? ",/second,/third" : "");
     snprintf(own[6], LINE, "ottla.elections.max=%d", node->elections_most);

@@ -116,6 +116,11 @@ void transport_use_tls(struct transport *transport, struct tls_context *context,
     world_fail("the simulated network has no TLS");
 }
 
+void transport_drop_tls(struct transport *transport)
+{
+    (void)transport;
+}
+
 const struct tls_stream *transport_tls(const struct transport *transport)
 {
     (void)transport;

@@ -208,6 +208,9 @@ static void run_round(void)
     lose(lost[0], survivor);
     scenario_work(world_chance(2) ? 1 : 40, false);
     lose(lost[1], survivor);
+    if (!state.is_away[lost[0]->id] || !state.is_away[lost[1]->id]) {
+        cut(lost[0]->id, lost[1]->id); /* or one would relay for the other */
+    }
     for (int i = 0; i < 4000 / STEP_MS; i++) { /* the survivor's links return */
         scenario_work(2, false);
         scenario_step();

@@ -93,7 +93,8 @@ static void create_topic(void)
     topic.replication_factor = scenario.replication_factor;
     const struct create_topics_request request = {
         .topics = &topic, .topics_count = 1, .timeout_ms = 1000};
-    caller_ask(&scenario.caller, 1, API_CREATE_TOPICS, 5, &request, created);
+    caller_ask(&scenario.caller, cluster.controller_count + 1, API_CREATE_TOPICS, 5, &request,
+               created);
 }
 
 static void produced(void *owner, const void *message)
@@ -106,7 +107,7 @@ static void produced(void *owner, const void *message)
     }
 }
 
-static void produce(int partition, const struct sim_node *leader)
+void scenario_produce(int partition, const struct sim_node *leader)
 {
     struct batch_builder builder;
     struct buffer bytes = {0};
@@ -153,7 +154,7 @@ void scenario_work(uint64_t max_steps, bool crashes)
                        &(struct raft_event){.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE});
             node_leave_place(leader->id);
         } else if (leader != NULL && !caller_waits(&scenario.caller)) {
-            produce(partition, leader);
+            scenario_produce(partition, leader);
         }
         scenario_step();
     }

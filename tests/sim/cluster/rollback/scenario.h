@@ -43,6 +43,9 @@ struct sim_node *scenario_leader_of(int partition);
 void scenario_read_log(const struct sim_node *node, struct partition_log *log,
                        struct contents *out);
 
+/* Sends one record with acks=all. */
+void scenario_produce(int partition, const struct sim_node *leader);
+
 /* Lets STEP_MS pass. */
 void scenario_step(void);
 

@@ -1,0 +1,168 @@
+/* A side is read only while its previous bytes have all been written to the other side, so TCP's
+ * backpressure reaches the sender. An error or the end of either stream closes both. */
+#include "broker/peer/routes/relay.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/bytes.h"
+#include "base/memory.h"
+#include "broker/peer/data_link.h"
+#include "broker/peer/peer_table.h"
+#include "broker/peer/routes/reach.h"
+
+enum { UNACKNOWLEDGED_MS = 4000, READS_PER_TURN = 8 };
+
+struct side {
+    struct relay *relay;
+    struct side *other;
+    struct transport *transport; /* the target's is null while it is being dialed */
+    struct evbuffer *out;
+};
+
+struct relay {
+    struct list_link link;
+    struct peers *peers;
+    struct list dialing;  /* the auxiliary link to the target, until it has connected */
+    struct side sides[2]; /* the sender of PeerRelay, and the target */
+};
+
+static void close_relay(struct relay *relay)
+{
+    if (!list_is_empty(&relay->dialing)) {
+        link_retire(container_of(list_first(&relay->dialing), struct peer_link, link));
+    }
+    for (int i = 0; i < 2; i++) {
+        if (relay->sides[i].transport != NULL) {
+            transport_close(relay->sides[i].transport);
+        }
+        evbuffer_free(relay->sides[i].out);
+    }
+    list_remove(&relay->link);
+    relay->peers->relay_count--;
+    free(relay);
+}
+
+/* Returns whether all was written. Otherwise the relay waits, or has been freed. */
+static bool drain(struct side *side)
+{
+    while (evbuffer_get_length(side->out) > 0) {
+        if (transport_write(side->transport, side->out, false) > 0) {
+            continue;
+        }
+        if (errno == EAGAIN || errno == EINTR) {
+            transport_set_reading(side->other->transport, false);
+            transport_await_writable(side->transport);
+        } else {
+            close_relay(side->relay);
+        }
+        return false;
+    }
+    return true;
+}
+
+static void writable(void *owner)
+{
+    struct side *side = owner;
+    if (drain(side)) {
+        transport_set_reading(side->other->transport, true);
+    }
+}
+
+static void readable(void *owner)
+{
+    struct side *side = owner;
+    uint8_t bytes[RELAY_BUFFER_BYTES];
+    for (int i = 0; i < READS_PER_TURN; i++) {
+        ssize_t got = transport_read(side->transport, &(struct iovec){bytes, sizeof bytes}, 1);
+        if (got <= 0) {
+            if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
+                close_relay(side->relay);
+            }
+            return;
+        }
+        evbuffer_add(side->other->out, bytes, (size_t)got);
+        if (!drain(side->other) || (size_t)got < sizeof bytes) {
+            return;
+        }
+    }
+}
+
+static void target_connected(struct peer_link *link)
+{
+    static const struct transport_callbacks callbacks = {readable, writable};
+    struct relay *relay = link->owner;
+    relay->sides[1].transport = link_take_transport(link);
+    link_retire(link);
+    for (int i = 0; i < 2; i++) {
+        struct side *side = &relay->sides[i];
+        transport_detect_dead_host(side->transport, UNACKNOWLEDGED_MS);
+        transport_attach(side->transport, relay->peers->shard, &callbacks, side);
+        transport_set_reading(side->transport, true);
+    }
+}
+
+static void target_failed(struct peer_link *link)
+{
+    close_relay(link->owner);
+}
+
+const struct place *relay_find_target(const struct shard *shard, int32_t target, bool to_broker)
+{
+    struct peer_link *link = shard->peers != NULL ? peers_link(shard, target) : NULL;
+    if (link == NULL || !reach_is_direct(link) || link->is_reversed ||
+        shard->peers->relay_count >= RELAYS_PER_SHARD) {
+        return NULL;
+    }
+    const struct place *places[] = {&link->place, &data_link_of(link)->place, &link->places.told,
+                                    &link->places.recorded};
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+        if (places[i]->port != 0 && places[i]->is_broker == to_broker) {
+            return places[i];
+        }
+    }
+    return NULL;
+}
+
+/* The response is the last data under the sender's TLS session with this node. */
+static bool respond(struct side *sender, int32_t correlation_id)
+{
+    uint8_t frame[10] = {0}; /* size, correlation id, error code */
+    store_be32(frame, sizeof frame - 4);
+    store_be32(frame + 4, (uint32_t)correlation_id);
+    evbuffer_add(sender->out, frame, sizeof frame);
+    bool is_sent = transport_write(sender->transport, sender->out, false) == (int)sizeof frame;
+    transport_drop_tls(sender->transport);
+    return is_sent;
+}
+
+void relay_open(struct shard *shard, struct transport *transport, int32_t correlation_id,
+                int32_t target, const struct place *place)
+{
+    static const struct link_purpose purpose = {.logged_in = target_connected,
+                                                .failed = target_failed};
+    struct relay *relay = memory_new_zero(1, sizeof *relay);
+    relay->peers = shard->peers;
+    relay->sides[0] = (struct side){relay, &relay->sides[1], transport, evbuffer_new()};
+    relay->sides[1] = (struct side){relay, &relay->sides[0], NULL, evbuffer_new()};
+    list_init(&relay->dialing);
+    list_push_back(&shard->peers->relays, &relay->link);
+    shard->peers->relay_count++;
+    if (!respond(&relay->sides[0], correlation_id)) {
+        close_relay(relay);
+        return;
+    }
+    struct places plain = {.recorded = *place};
+    plain.recorded.is_broker = true; /* so that the null `dial` applies */
+    plain.recorded.dial = NULL;
+    link_new_auxiliary(shard, target, &plain, &purpose, &relay->dialing)->owner = relay;
+}
+
+void relays_close(struct peers *peers)
+{
+    struct list_link *next;
+    for (struct list_link *at = list_first(&peers->relays); at != NULL; at = next) {
+        next = list_next(&peers->relays, at);
+        close_relay(container_of(at, struct relay, link));
+    }
+}

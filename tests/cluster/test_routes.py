@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+"""Controllers reach brokers over connections that the brokers open; who may ask for a route."""
+
+import contextlib
+import os
+import shutil
+import sys
+import tempfile
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+from certificates import Authority
+from client import LOST, NONE, Client, batch, wait_for
+from cluster import Cluster
+from format_level import PEER_VERSIONS
+from relay import Relay
+from separate_roles import SeparateRoles
+
+BROKER_NOT_AVAILABLE = 8
+PATIENT = {"ottla.node.silent.ms": 30000}
+
+
+def test_a_controller_opens_no_connection_to_a_broker():
+    snapshots = {"metadata.log.max.record.bytes.between.snapshots": 1000}
+    cluster = SeparateRoles(1, 1, snapshots)
+    with Relay() as firewall:
+        firewall.target_port = cluster[2].port
+        cluster[2].overrides["advertised.listeners"] = f"PLAINTEXT://127.0.0.1:{firewall.port}"
+        with cluster:
+            for number in range(12):
+                cluster.create_on(f"t{number}", [2])
+            cluster.kill(2)
+            cluster.restart(1)
+            shutil.rmtree(cluster[2].data_dir)  # it needs a catch-up of the metadata log
+            cluster.start(2)
+            assert len(cluster.metadata(2)["topics"]) == 12
+            cluster.kill(1)
+            cluster.start(1)
+            cluster.create_on("later", [2])
+            cluster.produce("later", 0, batch([b"value"]))
+        assert firewall.accepted == 0
+
+
+def test_every_shard_of_a_controller_calls_brokers_without_a_login():
+    each = {1: {"ottla.shards": 3}, 2: {"ottla.shards": 1}, 3: {"ottla.shards": 2}}
+    cluster = SeparateRoles(1, 2, {"auto.leader.rebalance.enable": "false"}, each=each)
+    with tempfile.TemporaryDirectory() as folder, cluster.secure(Authority(folder)):
+        cluster.create_on("t", [2, 3])
+        with contextlib.ExitStack() as stack:
+            admins = [stack.enter_context(cluster.connect(1)) for _ in range(3)]
+            for admin, order in zip(admins, ([3, 2], [2, 3], [3, 2]), strict=True):
+                moved = [{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": order}]}]
+                admin.call("AlterPartitionReassignments", 0, timeoutMs=20000, topics=moved)
+
+                def is_elected(admin=admin, order=order):
+                    admin.call("ElectLeaders", 2, timeoutMs=5000, topicPartitions=None)
+                    return cluster.leader("t") == order[0]
+
+                wait_for("the preferred leader", is_elected)
+        log = cluster[1].log_tail(1000)
+        assert "No connection to" not in log and "ERROR" not in log, log
+
+
+def test_a_controller_needs_no_acl_on_a_broker():
+    cluster = SeparateRoles(1, 1)
+    with tempfile.TemporaryDirectory() as folder, cluster.secure(Authority(folder)).authorize():
+        assert cluster.brokers(2) == [2]
+
+
+def is_rejected(port, api, **fields):
+    with Client(port) as client:
+        try:
+            client.call(api, 0, **fields)
+        except LOST:
+            return True
+    return False
+
+
+def greet(client, cluster, process):
+    hello = {"clusterId": cluster.cluster_id, "wantedId": 1, "shardCount": 1}
+    return client.call("PeerHello", 1, **PEER_VERSIONS, **process, **hello)["errorCode"]
+
+
+def test_a_reverse_link_needs_a_known_process_and_a_valid_shard():
+    process = {"nodeId": 9, "incarnation": b"9" * 16}
+    with SeparateRoles(1, 1, PATIENT) as cluster, cluster.connect(1) as link:
+        assert greet(link, cluster, process) == NONE
+        offers = [{**process, "nodeId": node} for node in (-1, 1, 2, 2**31 - 1)]
+        offers += [{**process, "shard": shard} for shard in (-1, 1000)]
+        for offer in offers:
+            assert is_rejected(cluster[1].port, "PeerReverse", **offer), offer
+        assert is_rejected(cluster[2].port, "PeerReverse", **process)
+        wait_for(
+            "the reasons",
+            lambda: cluster[1].log_tail(1000).count("takes no reverse link") == len(offers),
+        )
+        cluster.create_on("t", [2])
+
+
+def test_a_relay_serves_only_known_processes_and_keeps_listeners_apart():
+    process = {"nodeId": 9, "incarnation": b"9" * 16}
+    with Cluster(2, {"ottla.node.silent.ms": 5000, "ottla.shards": 1}) as cluster:
+        port = int(cluster[1].overrides["listeners"].rpartition(":")[2])
+        assert is_rejected(port, "PeerRelay", **process, targetId=2)
+        with Client(port) as link:
+            assert greet(link, cluster, process) == NONE
+            assert is_rejected(port, "PeerRelay", **process, targetId=2, toBroker=True)
+            assert is_rejected(cluster[1].port, "PeerRelay", **process, targetId=2)
+            for target in (-1, 1, 7):
+                with Client(port) as client:
+                    response = client.call("PeerRelay", 0, **process, targetId=target)
+                    assert response["errorCode"] == BROKER_NOT_AVAILABLE, response
+            with Client(port) as client:
+                assert client.call("PeerRelay", 0, **process, targetId=2)["errorCode"] == NONE
+                assert client.call("PeerHello", 1, **PEER_VERSIONS)["nodeId"] == 2
+
+
+if __name__ == "__main__":
+    cases.main("cluster", globals())
