@@ -506,7 +506,9 @@ static void begin(struct group *group)
     while (!group->takes_no_part && early_take(&replicas->early, group->id, &message)) {
         replicas_raft_message(replicas, group->id, &message);
     }
-    if (group->storage != STATUS_OK) {
+    /* A sole member gets no ticks, so its start deadline would never pass. */
+    bool cannot_lead = group->topic != NULL && (group->loss != NULL || raft_is_superseded(raft));
+    if (group->storage != STATUS_OK || (cannot_lead && !group_is_replicated(group))) {
         group_tell_role(group);
         group_started(group);
     }

@@ -219,7 +219,7 @@ static void shard_tick(struct shard *shard)
     scrubber_tick(shard, now_ms);
     group_moves_tell(shard, now_ms);
     peers_tick(shard, now_ms);
-    grant_requests_tick(shard, now_ms);
+    grant_requests_tick(shard);
     diagnostics_tick(shard, now_ms);
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);

@@ -2,8 +2,6 @@
 #ifndef OTTLA_BROKER_API_GRANTS_HANDLERS_H
 #define OTTLA_BROKER_API_GRANTS_HANDLERS_H
 
-#include <stdint.h>
-
 struct request;
 struct shard;
 
@@ -16,6 +14,6 @@ void peer_survey_handle(struct request *request);
 void describe_survivors_handle(struct request *request);
 
 /* Requests the grants that the shard's replicas want. Call it at each tick. */
-void grant_requests_tick(struct shard *shard, uint64_t now_ms);
+void grant_requests_tick(struct shard *shard);
 
 #endif

@@ -81,10 +81,20 @@ static uint64_t sum_of_offsets(const struct surveyed_replica *replica)
     return sum;
 }
 
-static bool is_better(const struct surveyed_replica *one, const struct surveyed_replica *other)
+/* A recovering replica copies one partition at a time, so its latest term does not speak for all of
+ * them. It only shows on which side of the last unclean election the replica is. */
+static bool is_better(const struct surveyed_group *group, const struct surveyed_replica *one,
+                      const struct surveyed_replica *other)
 {
-    if (other == NULL || one->state.last_term != other->state.last_term) {
-        return other == NULL || one->state.last_term > other->state.last_term;
+    if (other == NULL) {
+        return true;
+    }
+    int64_t unclean_term = group->place->grant.unclean_term;
+    bool terms_count =
+        (one->state.can_vote && other->state.can_vote) ||
+        (one->state.last_term < unclean_term) != (other->state.last_term < unclean_term);
+    if (terms_count && one->state.last_term != other->state.last_term) {
+        return one->state.last_term > other->state.last_term;
     }
     return sum_of_offsets(one) != sum_of_offsets(other)
                ? sum_of_offsets(one) > sum_of_offsets(other)
@@ -114,8 +124,8 @@ static void choose(struct surveyed_group *group)
     for (int32_t i = 0; i < group->place->replica_count; i++) {
         const struct surveyed_replica *replica = &group->replicas[i];
         if (replica->state.error_code == KAFKA_NONE) {
-            best = is_better(replica, best) ? replica : best;
-            voter = replica->state.can_vote && is_better(replica, voter) ? replica : voter;
+            best = is_better(group, replica, best) ? replica : best;
+            voter = replica->state.can_vote && is_better(group, replica, voter) ? replica : voter;
         } else if (replica->is_reachable &&
                    replica->state.error_code != KAFKA_KAFKA_STORAGE_ERROR) {
             group->obstacle = "A replica's broker is starting or does not respond. Try again.";

@@ -5,6 +5,7 @@
 #include "broker/node.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/group_journal.h"
+#include "broker/replica/group_role.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/recovery/group_loss.h"
 
@@ -71,6 +72,10 @@ void grants_tick(struct group *group, uint64_t now_ms)
     } else if (state->stalled_since_ms == 0 || commit != state->commit_index) {
         state->stalled_since_ms = now_ms;
         state->commit_index = commit;
+    }
+    /* The grant comes with the next metadata round, which waits for starting groups. */
+    if (group->starting && grants_wanted_term(group, now_ms) > 0) {
+        group_started(group);
     }
 }
 

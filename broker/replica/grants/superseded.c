@@ -6,6 +6,7 @@
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/divergence/aside.h"
 #include "broker/replica/group_journal.h"
+#include "broker/replica/partition.h"
 #include "broker/replica/recovery/boot.h"
 
 bool superseded_or_assigned(struct replicas *replicas, const struct partition_group *place)
@@ -23,10 +24,21 @@ static void failed(struct group *group, enum status status)
               GROUP_LABEL(group), status_text(status), group->dir->data->path);
 }
 
+/* Without a checkpoint, the Raft log is empty and the partition logs are not. */
+static bool may_have_records(const struct group *group)
+{
+    bool has_records = raft_last_index(group->raft) > 0 || group->storage == STATUS_CORRUPT;
+    for (int32_t i = 0; i < group->partition_count && !has_records; i++) {
+        const struct partition_log *log = group->partitions[i]->log;
+        has_records = log != NULL && partition_log_end(log) > 0;
+    }
+    return has_records;
+}
+
 bool superseded_keep(struct group *group, struct topic_image *topic)
 {
     const struct raft_grant grant = topic_image_find_group(topic, group->id)->grant;
-    if (raft_last_index(group->raft) == 0 || raft_last_term(group->raft) >= grant.unclean_term ||
+    if (!may_have_records(group) || raft_last_term(group->raft) >= grant.unclean_term ||
         group->dir->is_detached) {
         return false;
     }

@@ -75,12 +75,16 @@ static int32_t other_leader(const struct group *group)
     return leader >= 0 && leader != broker->node_id && peers_is_alive(broker, leader) ? leader : -1;
 }
 
+/* The other of two replicas has every commit, unless this one may have continued alone. */
 bool source_check_is_possible(const struct group *group)
 {
+    bool commits_on_both =
+        group->topic == NULL ||
+        (!group->shard->replicas->cluster->has_pair_failover && grants_latest(group).term == 0);
     int32_t voters[RAFT_MEMBERS_MAX];
     return raft_role(group->raft) != RAFT_LEADER &&
            (other_leader(group) >= 0 ||
-            (list_voters(group, voters) == 2 && group->storage != STATUS_OK));
+            (commits_on_both && list_voters(group, voters) == 2 && group->storage != STATUS_OK));
 }
 
 void source_check_cancel(struct source_check *check)

@@ -104,6 +104,9 @@ static void pause_node(struct sim_node *node)
 static void mend_way(void *context, uint64_t way)
 {
     (void)context;
+    if (!active) {
+        return; /* all was mended then, and later cuts are meant to last */
+    }
     int from = (int)(way / PLACES_MAX);
     int to = (int)(way % PLACES_MAX);
     network.cut[from][to] = false;

@@ -134,14 +134,28 @@ static bool is_back(void)
     return check_is_known(away->id, false) && operator_is_settled() && check_is_whole(false);
 }
 
+/* It can still send requests for grants, but would never see them. */
+static void deafen_away(void)
+{
+    world_say("node %d receives nothing", away->id);
+    for (int id = 1; id <= cluster.count; id++) {
+        network.cut[id][away->id] = true;
+    }
+    run_for(CALM_MS);
+}
+
 /* One node is away for long, and nothing else is wrong. Without the only voter nobody could take
  * note. */
 static void fence_one(void)
 {
     int first = cluster.has_one_voter ? 1 : 0;
     away = &cluster.nodes[first + (int)world_random((uint64_t)(cluster.count - first))];
-    node_kill(away, true);
     away->is_away = true;
+    if (replication_factor == 2 && world_chance(2)) {
+        deafen_away();
+    }
+    node_kill(away, true);
+    network_heal();
     require_soon(is_fenced, tell_whole, "a broker that is gone is not fenced");
     require_soon(check_all_are_led, tell_whole, "a partition is offline without one node");
     require_soon(operator_is_settled, tell_whole, "the replicas of a dead broker are not replaced");

@@ -59,7 +59,7 @@ is_ready() {
 }
 
 # Prints NAME STATE for each replica of this broker. STATE is leaderless, lagging, spare, or needed
-# if the partition has no majority in sync without it. Fewer than three replicas never have one.
+# if the partition has no majority in sync without it. Of two replicas, one is enough.
 replica_states() {
   ADMIN_SECONDS=15 admin kafka-topics --describe | awk -F '\t' -v id="$1" '
     function has(list) { return index("," list ",", "," id ",") }
@@ -70,6 +70,7 @@ replica_states() {
       if (!has(field["Replicas"]) || has(field["Adding Replicas"])) next
       voters = count(field["Replicas"]) - count(field["Adding Replicas"])
       state = voters >= 3 && count(field["Isr"]) - 1 <= voters / 2 ? "needed" : "spare"
+      if (voters == 2 && count(field["Isr"]) == 1) state = "needed"
       if (!has(field["Isr"])) state = "lagging"
       if (field["Leader"] !~ /^[0-9]+$/) state = "leaderless"
       print field["Topic"] "-" field["Partition"], state
