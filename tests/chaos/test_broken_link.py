@@ -25,7 +25,10 @@ def hosts(controllers, brokers):
         net = network.Network(range(1, controllers + brokers + 1))
     except network.Unavailable as why:
         raise cases.Skip(str(why)) from why
-    with contextlib.closing(net), tempfile.TemporaryDirectory() as folder:
+    with contextlib.ExitStack() as stack, tempfile.TemporaryDirectory() as folder:
+        stack.callback(net.close)
+        for node in net.nodes:  # a deleted namespace keeps its device while sockets linger
+            stack.callback(network.run, "ip", "link", "delete", f"port{node}")
         place = {node: (net.address(node), net.prefix(node)) for node in net.nodes}
         cluster = SeparateRoles(controllers, brokers, SETTINGS, place=place)
         with cluster.secure(Authority(folder)):
