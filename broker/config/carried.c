@@ -32,8 +32,12 @@ enum carried carried_topic_config(const struct config *target, struct view name,
         return CARRIED_INVALID;
     }
     assert(override->key == key);
-    return is_override || !view_equal(text, override->value) ? CARRIED_AS_OVERRIDE
-                                                             : CARRIED_BY_DEFAULT;
+    if (!is_override && view_equal(text, override->value)) {
+        return CARRIED_BY_DEFAULT;
+    }
+    bool is_accepted = !topic_override_is_legacy(*override) ||
+                       config_bool(target, CONFIG_OTTLA_LEGACY_VERSIONS_ENABLE);
+    return is_accepted ? CARRIED_AS_OVERRIDE : CARRIED_INVALID;
 }
 
 bool carried_guards_records(enum config_key key)

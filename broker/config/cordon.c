@@ -1,16 +1,16 @@
-/* Whether a node is cordoned. Owns nothing. Directories are compared as they are written, as Kafka
- * does for the values of log.dirs themselves. */
+/* Whether a node is cordoned. Owns nothing. */
 #include "broker/config/cordon.h"
 
 #include <assert.h>
 #include <string.h>
 
+#include "broker/config/syntax/dir_path.h"
 #include "broker/config/value.h"
 
 static bool is_named(const struct view *list, uint32_t count, struct view item)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (view_equal(list[i], item)) {
+        if (dir_path_matches(item, list[i])) {
             return true;
         }
     }
@@ -33,7 +33,7 @@ bool cordon_covers(struct view text, struct view directory)
 {
     while (text.length > 0) {
         struct view item = next_item(&text);
-        if (view_is(item, "*") || view_equal(item, directory)) {
+        if (view_is(item, "*") || dir_path_matches(item, directory)) {
             return true;
         }
     }

@@ -57,7 +57,7 @@ static bool is_set(const struct describer *from, enum config_key key)
                setting(from, from->node_id, behind).data != NULL ||
                setting(from, VIEW_EMPTY, behind).data != NULL;
     }
-    if (topic_key_is_for_schemas(key)) {
+    if (topic_key_is_for_schemas(key) || topic_key_is_legacy(key)) {
         return topic_override_find(from->overrides, from->override_count, key) != NULL;
     }
     return setting(from, from->resource->resource_name, key).data != NULL ||
@@ -245,8 +245,7 @@ static enum status fill_row(const struct describer *from, enum config_key key, s
         return STATUS_LIMIT;
     }
     enum status status = STATUS_OK;
-    if (config_keys[key].internal && config_keys[key].scope != CONFIG_SCOPE_GROUP &&
-        !topic_key_is_for_schemas(key)) {
+    if (config_keys[key].internal && config_keys[key].scope == CONFIG_SCOPE_BROKER) {
         status = fill_setting_row(from, key, row);
     } else if (config_keys[key].scope == CONFIG_SCOPE_BROKER) {
         status = fill_broker_row(from, key, row);

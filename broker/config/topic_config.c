@@ -248,6 +248,43 @@ static void store_internal(const struct resolver *from, struct topic_settings *s
     }
 }
 
+bool topic_key_is_legacy(enum config_key key)
+{
+    return key == TOPIC_CONFIG_MESSAGE_DOWNCONVERSION_ENABLE ||
+           key == TOPIC_CONFIG_MESSAGE_FORMAT_VERSION ||
+           key == TOPIC_CONFIG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS;
+}
+
+bool topic_override_is_legacy(struct topic_override override)
+{
+    enum { MIN_SEGMENT_BYTES = 1024 * 1024 };
+    int64_t bytes;
+    return topic_key_is_legacy(override.key) ||
+           (override.key == TOPIC_CONFIG_SEGMENT_BYTES &&
+            config_number_parse(override.value, &bytes) && bytes < MIN_SEGMENT_BYTES);
+}
+
+/* KIP-937: a topic's limit for one side has precedence over its limit for both. */
+static void store_difference(const struct resolver *from, enum config_key side, int64_t *limit_ms)
+{
+    enum config_key both = TOPIC_CONFIG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS;
+    bool is_limited =
+        *limit_ms != INT64_MAX && topic_override_find(from->overrides, from->count, side) != NULL;
+    if (!is_limited && topic_override_find(from->overrides, from->count, both) != NULL) {
+        *limit_ms = number_of(from, both);
+    }
+}
+
+static void store_legacy(const struct resolver *from, struct topic_settings *settings)
+{
+    store_difference(from, TOPIC_CONFIG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
+                     &settings->timestamp_before_max_ms);
+    store_difference(from, TOPIC_CONFIG_MESSAGE_TIMESTAMP_AFTER_MAX_MS,
+                     &settings->timestamp_after_max_ms);
+    settings->converts_down =
+        view_is(text_of(from, TOPIC_CONFIG_MESSAGE_DOWNCONVERSION_ENABLE), "true");
+}
+
 static void store_cleaner(const struct config *config, struct topic_settings *settings)
 {
     settings->cleaner_load_factor = config_double(config, CONFIG_LOG_CLEANER_IO_BUFFER_LOAD_FACTOR);
@@ -315,6 +352,7 @@ void topic_settings_resolve(const struct config *config, const struct topic_over
         store(&from, &targets[i], settings);
     }
     store_internal(&from, settings);
+    store_legacy(&from, settings);
     store_tiers(&from, settings);
     store_cleaner(config, settings);
     struct view policy = text_of(&from, TOPIC_CONFIG_CLEANUP_POLICY);

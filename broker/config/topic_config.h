@@ -74,6 +74,7 @@ struct topic_settings {
     bool compacts;                    /* cleanup.policy has compact */
     bool deletes;                     /* cleanup.policy has delete */
     bool preallocates;
+    bool converts_down;               /* message.downconversion.enable */
     bool is_tiered;                   /* remote.storage.enable */
     bool is_copy_disabled;
     bool deletes_on_disable;
@@ -90,6 +91,12 @@ static inline bool topic_settings_validate_schemas(const struct topic_settings *
 
 /* Whether the key belongs to schema validation. */
 bool topic_key_is_for_schemas(enum config_key key);
+
+/* Whether Kafka 4 removed the key. */
+bool topic_key_is_legacy(enum config_key key);
+
+/* Whether Kafka 3.9 accepts this checked override and Kafka 4 does not. */
+bool topic_override_is_legacy(struct topic_override override);
 
 /* Reads one override as a client gives it. STATUS_NOT_FOUND: no topic has such a key.
  * STATUS_INVALID: the value is null, wrong or too long; *why is a sentence for the client.

@@ -5,6 +5,7 @@
 #include "broker/controller/broker_change.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "broker/config/describe.h"
 #include "broker/config/group_keys.h"
@@ -24,6 +25,27 @@ static struct refusal refuse(enum kafka_error error, struct view why)
     return (struct refusal){error, why};
 }
 
+static bool is_voter(const struct controller *controller, int64_t id)
+{
+    int count;
+    const struct quorum_voter *voters = image_voters(controller->image, &count);
+    bool found = false;
+    for (int i = 0; i < count; i++) {
+        found |= voters[i].node_id == id;
+    }
+    uint32_t static_count;
+    const struct view *items =
+        config_list(controller_config(controller), CONFIG_CONTROLLER_QUORUM_VOTERS, &static_count);
+    for (uint32_t i = 0; i < static_count; i++) {
+        const uint8_t *at = memchr(items[i].data, '@', items[i].length);
+        int64_t voter;
+        found |= at != NULL &&
+                 config_number_parse(view_slice(items[i], 0, (size_t)(at - items[i].data)),
+                                     &voter) && voter == id;
+    }
+    return found;
+}
+
 /* Whether there is such a broker (empty: all of them). */
 static struct refusal check_broker(const struct command *command, struct view name)
 {
@@ -34,7 +56,7 @@ static struct refusal check_broker(const struct command *command, struct view na
     bool is_id = !found && config_number_parse(name, &id) && id >= 0 && id <= INT32_MAX;
     if (is_id) {
         found = command_has_broker(command, (int32_t)id) ||
-                image_find_broker(image, (int32_t)id) != NULL;
+                image_find_broker(image, (int32_t)id) != NULL || is_voter(command->controller, id);
     }
     return found ? REFUSAL_NONE
                  : refuse(is_id ? KAFKA_BROKER_ID_NOT_REGISTERED : KAFKA_INVALID_REQUEST,
@@ -120,6 +142,10 @@ static enum status take_wish(const struct command *command, struct view broker,
     struct view why = VIEW_NULL;
     struct view text = VIEW_NULL;
     enum config_key key = CONFIG_KEY_COUNT;
+    if (wish->operation == CONFIG_OPERATION_DELETE &&
+        !(config_key_find(CONFIG_SCOPE_BROKER, wish->name, &key) && setting_is_key(key))) {
+        return STATUS_OK; /* it has no dynamic value */
+    }
     *refusal = check_key(arena, broker, wish->name, &key);
     if (refusal->error != KAFKA_NONE) {
         return STATUS_OK;

@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/metadata/format_level.h"
+
 /* A broker while they are put into order. */
 struct ranked_broker {
     struct view rack;
@@ -170,6 +172,31 @@ size_t key_set_find(const struct key_set *set, struct view key)
     const struct view *const *found =
         bsearch(&key, set->sorted, set->count, sizeof(const struct view *), compare_to_key);
     return found == NULL ? set->count : (size_t)(*found - set->keys);
+}
+
+struct refusal command_check_override(const struct command *command,
+                                      struct topic_override override)
+{
+    int level = image_format_level(command->controller->image);
+    bool serves_legacy =
+        config_bool(controller_config(command->controller), CONFIG_OTTLA_LEGACY_VERSIONS_ENABLE);
+    struct view why;
+    if (override.key == TOPIC_CONFIG_OTTLA_CONSUMPTION_ARCHIVE_ENABLE &&
+        level < FORMAT_LEVEL_CONSUMPTION) {
+        why = VIEW_LITERAL("The consumption archive needs cluster format level 6.");
+    } else if (topic_key_is_for_schemas(override.key) && level < FORMAT_LEVEL_SCHEMAS) {
+        why = VIEW_LITERAL("Schema validation needs cluster format level 6.");
+    } else if (topic_override_is_legacy(override) &&
+               (!serves_legacy || level < FORMAT_LEVEL_LEGACY_KEYS)) {
+        why = arena_format(command->arena, "%s%s is a config of Kafka 3, and needs %s.",
+                           config_keys[override.key].name,
+                           override.key == TOPIC_CONFIG_SEGMENT_BYTES ? " below 1048576" : "",
+                           serves_legacy ? "cluster format level 7"
+                                         : "ottla.legacy.versions.enable=true");
+    } else {
+        return REFUSAL_NONE;
+    }
+    return (struct refusal){KAFKA_INVALID_CONFIG, why};
 }
 
 struct refusal command_mutate(const struct command *command, int32_t partitions)

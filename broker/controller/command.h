@@ -50,6 +50,10 @@ struct refusal command_authorize(const struct command *command, enum acl_operati
 bool command_may(const struct command *command, enum acl_operation operation,
                  enum acl_resource resource, struct view name);
 
+/* Whether the cluster accepts this checked topic config now. */
+struct refusal command_check_override(const struct command *command,
+                                      struct topic_override override);
+
 enum key_mark {
     KEY_ONCE,  /* there is no other like it */
     KEY_FIRST, /* the first of several */

@@ -72,18 +72,7 @@ static enum status set_value(struct changer *changer, struct view name, struct v
         *refusal = refuse(KAFKA_INVALID_CONFIG, why);
         return STATUS_OK;
     }
-    if (override.key == TOPIC_CONFIG_OTTLA_CONSUMPTION_ARCHIVE_ENABLE &&
-        image_format_level(changer->command->controller->image) < FORMAT_LEVEL_CONSUMPTION) {
-        why = VIEW_LITERAL("The consumption archive needs cluster format level 6.");
-        *refusal = (struct refusal){KAFKA_INVALID_CONFIG, why};
-        return STATUS_OK;
-    }
-    if (topic_key_is_for_schemas(override.key) &&
-        image_format_level(changer->command->controller->image) < FORMAT_LEVEL_SCHEMAS) {
-        why = VIEW_LITERAL("Schema validation needs cluster format level 6.");
-        *refusal = (struct refusal){KAFKA_INVALID_CONFIG, why};
-        return STATUS_OK;
-    }
+    *refusal = command_check_override(changer->command, override);
     insert_override(changer, override);
     return STATUS_OK;
 }

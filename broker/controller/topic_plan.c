@@ -74,16 +74,8 @@ static enum status plan_overrides(struct command *command, const struct CREATABL
             *refusal = (struct refusal){KAFKA_INVALID_CONFIG, why};
             return STATUS_OK;
         }
-        if (override.key == TOPIC_CONFIG_OTTLA_CONSUMPTION_ARCHIVE_ENABLE &&
-            image_format_level(command->controller->image) < FORMAT_LEVEL_CONSUMPTION) {
-            why = VIEW_LITERAL("The consumption archive needs cluster format level 6.");
-            *refusal = (struct refusal){KAFKA_INVALID_CONFIG, why};
-            return STATUS_OK;
-        }
-        if (topic_key_is_for_schemas(override.key) &&
-            image_format_level(command->controller->image) < FORMAT_LEVEL_SCHEMAS) {
-            why = VIEW_LITERAL("Schema validation needs cluster format level 6.");
-            *refusal = (struct refusal){KAFKA_INVALID_CONFIG, why};
+        *refusal = command_check_override(command, override);
+        if (refusal->error != KAFKA_NONE) {
             return STATUS_OK;
         }
         insert_override(plan, override);

@@ -207,7 +207,7 @@ def test_old_formats_and_settings():
         with kafka.successor() as ottla, Client(ottla.port) as client:
             (old,) = wire.read_batches(client.fetch("old", 0, 0).records)
             assert old["records"][0]["value"] == b"magic 1"
-            assert "message.format.version of topic small is left out" in ottla.log_tail()
+            assert "is left out" not in ottla.log_tail()
             assert client.produce("small", 0, wire.batch([b"x"], [1]))[0] == 32
             for _ in range(3):
                 produce(client, "small", 0, wire.batch([bytes(600)]))

@@ -66,7 +66,6 @@ KNOWN = [
     *group("Ottla rejects a change to a broker key that is unknown or not dynamic; Kafka "
            "acknowledges it and changes nothing.",
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker {'name': 'nope'*"),
-           ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker *.hours'*: 1}"),
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "v* alter_broker_configs: *.name *"),
            ("DescribeConfigs.*.configs.nope", "*", "'ABSENT'")),
     *group("Ottla reads these keys only at the start; Kafka can change them while it runs.", *[
@@ -158,7 +157,7 @@ KNOWN = [
            ("ShareFetch.errorCode", "-1", "0", "v* share_fetch: * twice"),
            ("ShareFetch.errorCode", "-1", "42", "*: shareAcquireMode = *"),
            ("ShareFetch.*.errorCode", "-1", "0", "*: maxBytes = -*"),
-           ("ShareFetch.responses.length", "*", "[[]]", "v* share_fetch: max[BR]* = -*")),
+           ("ShareFetch.responses*", "*", "*", "v* share_fetch: max[BR]* = -*")),
     *group("A partition that is named twice has its lag in the first entry only.",
            ("DescribeShareGroupOffsets.*.lag", "*", "-1", "v1 describe_share_offsets: * twice")),
     *group("Without a wait, Kafka responds before it has loaded the share partition.",

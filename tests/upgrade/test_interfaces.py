@@ -37,6 +37,7 @@ CORRECTED = {
         "ssl.secure.random.implementation",
     ),
 }
+WIDENED = {("segment.bytes", "valid", "[14,...]")}
 FLAG = re.compile(r"(?<![\w-])(?:--[a-z][\w.-]*\w|-[a-zA-Z](?=,))")
 PROSE = ("description", "summary", "title", "example", "examples", "tags")
 LIMITS = ("maximum", "maxLength", "maxItems", "minimum", "minLength", "minItems", "enum", "pattern")
@@ -50,7 +51,8 @@ def key_table(text):
 def key_changes(old, new, corrected):
     for column in ("type", "default", "valid", "update", "broker_synonyms"):
         is_corrected = any(fnmatch.fnmatch(old["name"], one) for one in corrected.get(column, ()))
-        if old[column] != new[column] and not is_corrected:
+        is_widened = (old["name"], column, new[column]) in WIDENED
+        if old[column] != new[column] and not is_corrected and not is_widened:
             yield f"{old['name']}: {column} {old[column]} is now {new[column]}"
     if STATUSES.index(new["status"]) < STATUSES.index(old.get("status", "rejected")):
         yield f"{old['name']} is now {new['status']}"

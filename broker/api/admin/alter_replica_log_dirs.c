@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "broker/api/handlers.h"
+#include "broker/config/syntax/dir_path.h"
 #include "broker/node.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/dirs/dir_move.h"
@@ -130,7 +131,7 @@ static void request_moves(struct request *request)
 static int find_dir(const struct broker *broker, struct view path)
 {
     for (int i = 0; i < broker->dir_count; i++) {
-        if (broker->dirs[i].is_listed && view_is(path, broker->dirs[i].path)) {
+        if (broker->dirs[i].is_listed && dir_path_matches(path, view_text(broker->dirs[i].path))) {
             return i;
         }
     }

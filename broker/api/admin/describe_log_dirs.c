@@ -3,6 +3,7 @@
  * the groups. Only the future replica of a move lags, and its figures are estimates. */
 #include <assert.h>
 
+#include "broker/config/syntax/dir_path.h"
 #include "broker/node.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/dirs/dir_move.h"
@@ -99,7 +100,7 @@ static struct RESULT describe_dir(struct request *request, const struct shard_di
     uint64_t free_bytes = 0;
     uint64_t total_bytes = 0;
     size_t topic_count = 0;
-    result.log_dir = view_text(dir->path);
+    result.log_dir = dir_path_absolute(view_text(dir->path), request_take(request, PATH_MAX, 1));
     result.is_cordoned = dir_assign_is_cordoned(request->home->replicas, own);
     if (data_dir_is_offline(dir)) {
         result.error_code = KAFKA_KAFKA_STORAGE_ERROR;

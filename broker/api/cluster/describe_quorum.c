@@ -93,8 +93,10 @@ static void describe(struct request *request, const struct group *group, struct 
     answer->observers = request_take(request, count, sizeof *answer->observers);
     for (size_t i = 0; i < count; i++) {
         struct STATE state = state_of(group, members[i]);
-        state.replica_directory_id =
-            metadata_members_directory(group->shard->broker, members[i].id);
+        if (request->api_version >= 2) {
+            state.replica_directory_id =
+                metadata_members_directory(group->shard->broker, members[i].id);
+        }
         if ((members[i].flags & RAFT_LEARNER) != 0 || is_being_promoted(group, members[i].id)) {
             answer->observers[answer->observers_count++] = state;
         } else {

@@ -403,11 +403,15 @@ void fetch_conversion_open(struct fetch *fetch, void (*done)(struct fetch *fetch
     fetch->conversion = conversion;
     for (int32_t i = 0; i < fetch->part_count; i++) {
         struct fetch_part *part = &fetch->parts[i];
-        if (part->topic != NULL &&
-            topic_image_settings(part->topic)->compression == COMPRESSION_ZSTD) {
+        const struct topic_settings *settings =
+            part->topic != NULL ? topic_image_settings(part->topic) : NULL;
+        if (settings != NULL &&
+            (settings->compression == COMPRESSION_ZSTD || !settings->converts_down)) {
+            part->part.error = settings->compression == COMPRESSION_ZSTD
+                                   ? KAFKA_UNSUPPORTED_COMPRESSION_TYPE
+                                   : KAFKA_UNSUPPORTED_VERSION;
             topic_image_unref(part->topic);
             part->topic = NULL;
-            part->part.error = KAFKA_UNSUPPORTED_COMPRESSION_TYPE;
         }
     }
 }

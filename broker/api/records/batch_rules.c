@@ -30,10 +30,11 @@ _Static_assert(COMPRESS_LEVEL_DEFAULT == INT32_MIN, "see topic_settings_compress
 void refusal_free(struct refusal *refusal)
 {
     free(refusal->records);
+    free(refusal->reasons);
     *refusal = (struct refusal){0};
 }
 
-static void refuse(struct refusal *refusal, int32_t place)
+static void refuse(struct refusal *refusal, int32_t place, const char *why)
 {
     assert(place >= refusal->record_count);
     if (refusal->record_count == REFUSED_RECORDS_MAX) {
@@ -43,6 +44,13 @@ static void refuse(struct refusal *refusal, int32_t place)
         refusal->capacity = refusal->capacity * 2 + 1;
         refusal->records = memory_resize(refusal->records, (size_t)refusal->capacity,
                                          sizeof *refusal->records);
+        if (refusal->record_count < REFUSED_REASONS_MAX) {
+            refusal->reasons = memory_resize(refusal->reasons, (size_t)refusal->capacity,
+                                             sizeof *refusal->reasons);
+        }
+    }
+    if (refusal->record_count < REFUSED_REASONS_MAX) {
+        refusal->reasons[refusal->record_count] = why;
     }
     refusal->records[refusal->record_count++] = place;
 }
@@ -153,12 +161,12 @@ static bool check_record(struct batch_checker *checker, const struct record_summ
         why = schema_ids_add_record(check->schema_ids, settings);
     }
     if (why != NULL) {
-        refuse(&check->refusal, index);
+        refuse(&check->refusal, index, why);
         check->refusal.why = check->error == KAFKA_NONE ? why : check->refusal.why;
         check->error = check->error == KAFKA_NONE ? KAFKA_INVALID_RECORD : check->error;
     } else if (!settings->uses_append_time && record->timestamp != NO_TIME &&
                is_out_of_time(settings, record->timestamp, check->now_ms)) {
-        refuse(&check->refusal, index);
+        refuse(&check->refusal, index, WHY_TIME);
         check->refusal.why = WHY_TIME;
         check->error = KAFKA_INVALID_TIMESTAMP;
     }

@@ -18,11 +18,12 @@
 struct refusal {
     const char *why;             /* a literal; null: the error code says it */
     int32_t *records;            /* their places in the batch, the first REFUSED_RECORDS_MAX */
+    const char **reasons;        /* literals, for the first REFUSED_REASONS_MAX of them */
     int32_t record_count;
     int32_t capacity;
 };
 
-enum { REFUSED_RECORDS_MAX = 65536 };
+enum { REFUSED_RECORDS_MAX = 65536, REFUSED_REASONS_MAX = 1000 };
 
 /* Forgets it. */
 void refusal_free(struct refusal *refusal);

@@ -248,6 +248,10 @@ static void fill_part(struct request *request, const struct produce_part *part,
                          sizeof *out->record_errors);
     for (int32_t i = 0; i < part->check->refusal.record_count; i++) {
         out->record_errors[i].batch_index = part->check->refusal.records[i];
+        if (i < REFUSED_REASONS_MAX) {
+            out->record_errors[i].batch_index_error_message =
+                view_text(part->check->refusal.reasons[i]);
+        }
     }
     if (part->part.error == KAFKA_NOT_LEADER_OR_FOLLOWER && request->connection != NULL &&
         request->api_version >= FIRST_LEADER_VERSION) {

@@ -249,6 +249,7 @@ static void start(struct share_fetch *fetch, const struct share_acknowledge_requ
     assert(step.session != NULL);
     fetch->group = message->group_id;
     fetch->session = step.session;
+    fetch->opens_session = step.epoch == SHARE_EPOCH_OPEN;
     fetch->has_acknowledgements =
         named.has_acknowledgements || request->api_key == API_SHARE_ACKNOWLEDGE;
     list_parts(fetch, &named, step.partitions, message->is_renew_ack);

@@ -84,7 +84,7 @@ static void respond_to_fetch(struct share_fetch *fetch)
         if (part->record_bytes > 0) {
             fetch->sent[gaps++] = part;
             count_traffic(part);
-        } else if (part->part.error == KAFKA_NONE &&
+        } else if (part->part.error == KAFKA_NONE && !fetch->opens_session &&
                    !(part->is_named && fetch->has_acknowledgements)) {
             continue;
         }

@@ -55,6 +55,7 @@ struct share_fetch {
     size_t part_count;
     size_t first_part; /* rotates with each fetch, so that each partition gets its turn */
     bool has_acknowledgements;
+    bool opens_session; /* the response then lists every partition */
 
     /* The limits of a ShareFetch. */
     int32_t max_wait_ms;

@@ -93,15 +93,34 @@ static uint64_t rate_of(const struct group *group, int32_t partition, enum throt
     return rate > 0 && rate < (uint64_t)own ? rate : (uint64_t)own;
 }
 
+/* A higher rate pays off the remaining debt sooner. */
+static void set_rate(struct throttle_clock *clock, uint64_t rate)
+{
+    uint64_t old_rate = atomic_exchange(&clock->rate, rate);
+    uint64_t now_ns = clock_monotonic_ns();
+    uint64_t next_ns = atomic_load(&clock->next_ns);
+    while (rate > old_rate && next_ns > now_ns) {
+        double debt_ns = (double)(next_ns - now_ns) * (double)old_rate / (double)rate;
+        if (atomic_compare_exchange_weak(&clock->next_ns, &next_ns, now_ns + (uint64_t)debt_ns)) {
+            return;
+        }
+    }
+}
+
 /* Each throttle has its own clock, so that the debt of a low rate does not delay the other. */
 static _Atomic uint64_t *next_of(const struct group *group, int32_t partition,
                                  enum throttle_side side)
 {
     struct throttle *throttle = group->shard->broker->throttle;
     assert(side < THROTTLE_SIDES);
-    return rate_of(group, partition, side) == kafka_rate(group, partition, side)
-               ? &throttle->next_ns[side]
-               : &throttle->balance_next_ns[side];
+    uint64_t rate = rate_of(group, partition, side);
+    struct throttle_clock *clock = rate == kafka_rate(group, partition, side)
+                                       ? &throttle->kafka[side]
+                                       : &throttle->balance[side];
+    if (rate > 0) {
+        set_rate(clock, rate);
+    }
+    return &clock->next_ns;
 }
 
 uint64_t throttle_wait_ms(const struct group *group, int32_t partition, enum throttle_side side)

@@ -27,10 +27,15 @@ enum throttle_side { THROTTLE_LEADER, THROTTLE_FOLLOWER, THROTTLE_DIRS, THROTTLE
 /* Nobody waits longer before he asks again: the rate may have changed. */
 enum { THROTTLE_WAIT_MS_MAX = 1000 };
 
+struct throttle_clock {
+    _Atomic uint64_t next_ns;
+    _Atomic uint64_t rate; /* at which the time until next_ns was charged */
+};
+
 /* Of a broker: when the next read is due, on each side. Any thread may look and move it on. */
 struct throttle {
-    _Atomic uint64_t next_ns[THROTTLE_SIDES];
-    _Atomic uint64_t balance_next_ns[THROTTLE_SIDES];
+    struct throttle_clock kafka[THROTTLE_SIDES];
+    struct throttle_clock balance[THROTTLE_SIDES];
 };
 
 /* Whether a list (PARTITION:BROKER,... or *) names the replica. What is malformed names nobody. */

@@ -23,6 +23,8 @@ OTHER_FIELDS = {
     "TOPIC_CONFIG_INTERNAL_SEGMENT_BYTES": "segment_bytes",
     "TOPIC_CONFIG_LOCAL_RETENTION_BYTES": "local_retention_bytes",
     "TOPIC_CONFIG_LOCAL_RETENTION_MS": "local_retention_ms",
+    "TOPIC_CONFIG_MESSAGE_DOWNCONVERSION_ENABLE": "converts_down",
+    "TOPIC_CONFIG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS": "timestamp_after_max_ms",
     "TOPIC_CONFIG_MESSAGE_TIMESTAMP_TYPE": "uses_append_time",
     "TOPIC_CONFIG_MIN_CLEANABLE_DIRTY_RATIO": "min_cleanable_ratio",
     "TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE": "delays_delivery",

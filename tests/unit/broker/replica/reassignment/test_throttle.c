@@ -92,6 +92,19 @@ START_TEST(all_shards_share_one_rate)
 }
 END_TEST
 
+START_TEST(a_raised_rate_shortens_the_debt)
+{
+    struct world *world = world_new();
+    const struct group *group = &world->bench->group;
+    throttle_count(group, 3, THROTTLE_FOLLOWER, 5000000); /* 50 s */
+    world->self.follower_rate *= 2;
+    ck_assert_uint_eq(throttle_wait_ms(group, 3, THROTTLE_FOLLOWER), THROTTLE_WAIT_MS_MAX);
+    world->self.follower_rate *= 100;
+    ck_assert_uint_le(throttle_wait_ms(group, 3, THROTTLE_FOLLOWER), 300);
+    world_free(world);
+}
+END_TEST
+
 START_TEST(without_a_rate_or_a_list_nothing_waits)
 {
     struct world *world = world_new();
@@ -132,6 +145,7 @@ int main(void)
     tcase_add_test(tests, lists_name_replicas);
     tcase_add_test(tests, what_was_read_costs_time_on_its_side);
     tcase_add_test(tests, all_shards_share_one_rate);
+    tcase_add_test(tests, a_raised_rate_shortens_the_debt);
     tcase_add_test(tests, without_a_rate_or_a_list_nothing_waits);
     tcase_add_test(tests, a_low_rate_makes_small_pieces);
     suite_add_tcase(suite, tests);
