@@ -126,8 +126,7 @@ static enum status create(struct command *command, struct view name, struct refu
     const struct internal_topic *internal = find_internal(name);
     enum status status = STATUS_OK;
     if (internal != NULL || view_is(name, CONSUMPTION_TOPIC)) {
-        wish.group_cap = (uint32_t)config_int(controller_config(command->controller),
-                                              CONFIG_OTTLA_INTERNAL_TOPIC_PARTITION_GROUPS);
+        wish.is_internal = true;
         status = internal != NULL ? wish_internal(command, internal, &topic)
                                   : wish_archive(command, &topic);
     }

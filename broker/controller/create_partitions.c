@@ -47,12 +47,11 @@ static struct refusal check_count(const struct command *command, const struct WI
     return REFUSAL_NONE;
 }
 
-static uint32_t cap_of(const struct command *command, const struct topic_image *topic)
+static uint32_t cap_of(const struct command *command, const struct WISH *wish,
+                       const struct topic_image *topic)
 {
-    const struct config *config = controller_config(command->controller);
-    return (uint32_t)(topic->is_internal
-                          ? config_int(config, CONFIG_OTTLA_INTERNAL_TOPIC_PARTITION_GROUPS)
-                          : topic_image_settings(topic)->partition_groups);
+    return placement_cap(command, topic, topic->is_internal, topic->overrides,
+                         topic->override_count, wish->count);
 }
 
 static enum status place_by_hand(struct command *command, const struct WISH *wish,
@@ -73,7 +72,7 @@ static enum status place_by_hand(struct command *command, const struct WISH *wis
         }
     }
     return placement_manual(command, topic, lists, wish->assignments_count,
-                            cap_of(command, topic), record);
+                            cap_of(command, wish, topic), record);
 }
 
 static enum status place(struct command *command, const struct WISH *wish,
@@ -89,7 +88,7 @@ static enum status place(struct command *command, const struct WISH *wish,
     if (refusal->error != KAFKA_NONE) {
         return STATUS_OK;
     }
-    return placement_spread(command, topic, wish->count, cap_of(command, topic), replication,
+    return placement_spread(command, topic, wish->count, cap_of(command, wish, topic), replication,
                             record);
 }
 

@@ -92,8 +92,7 @@ static enum status create(struct creator *creator, const struct CREATABLE *topic
     struct refusal refusal = REFUSAL_NONE;
     struct topic_wish wish = {.topic = topic};
     if (topic_is_internal(topic->name)) {
-        wish.group_cap = (uint32_t)config_int(controller_config(creator->command.controller),
-                                              CONFIG_OTTLA_INTERNAL_TOPIC_PARTITION_GROUPS);
+        wish.is_internal = true;
     }
     enum status status = topic_plan_make(&creator->command, &wish, &plan, &refusal);
     if (status != STATUS_OK) {

@@ -113,6 +113,36 @@ static int32_t *choose_replicas(struct command *command, int32_t replication)
     return replicas;
 }
 
+/* The voters count because the other brokers of a new cluster may not have registered yet. */
+static bool has_several_nodes(const struct controller *controller)
+{
+    int voters;
+    uint32_t static_voters;
+    image_voters(controller->image, &voters);
+    config_list(controller_config(controller), CONFIG_CONTROLLER_QUORUM_VOTERS, &static_voters);
+    return image_broker_count(controller->image) > 1 || voters > 1 || static_voters > 1;
+}
+
+uint32_t placement_cap(const struct command *command, const struct topic_image *topic,
+                       bool is_internal, const struct topic_override *overrides,
+                       uint32_t override_count, int32_t count_after)
+{
+    const struct config *config = controller_config(command->controller);
+    if (!is_internal && topic_override_find(overrides, override_count,
+                                            TOPIC_CONFIG_OTTLA_TOPIC_PARTITION_GROUPS) != NULL) {
+        struct topic_settings settings;
+        topic_settings_resolve(config, overrides, override_count, &settings);
+        return (uint32_t)settings.partition_groups;
+    }
+    enum config_key key = is_internal ? CONFIG_OTTLA_INTERNAL_TOPIC_PARTITION_GROUPS
+                                      : CONFIG_OTTLA_TOPIC_PARTITION_GROUPS;
+    bool shares = topic != NULL && topic->group_count < (uint32_t)topic->partition_count;
+    bool separates = config_origin(config, key) == CONFIG_ORIGIN_DEFAULT && !shares &&
+                     count_after <= PLACEMENT_SEPARATE_MAX &&
+                     has_several_nodes(command->controller);
+    return separates ? PLACEMENT_SEPARATE_MAX : (uint32_t)config_int(config, key);
+}
+
 enum status placement_spread(struct command *command, const struct topic_image *topic,
                              int32_t count_after, uint32_t cap, int32_t replication,
                              struct partition_groups_record *record)

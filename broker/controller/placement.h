@@ -40,4 +40,14 @@ MUST_USE struct refusal placement_cordoned(const struct command *command, int32_
 /* Whether so many replicas can be placed at all. */
 MUST_USE struct refusal placement_reach(const struct command *command, int32_t replication);
 
+/* The `cap` for a topic that is to have `count_after` partitions; `topic` is null for a new one.
+ * Unless a cap is configured, a cluster gives each partition of a topic with up to
+ * PLACEMENT_SEPARATE_MAX its own partition group, so that each can be reassigned alone. A wider
+ * topic would share groups anyway, and so keeps the low default. */
+uint32_t placement_cap(const struct command *command, const struct topic_image *topic,
+                       bool is_internal, const struct topic_override *overrides,
+                       uint32_t override_count, int32_t count_after);
+
+enum { PLACEMENT_SEPARATE_MAX = 1024 };
+
 #endif

@@ -162,10 +162,8 @@ static uint32_t cap_of(const struct command *command, const struct topic_wish *w
     if (wish->group_cap > 0) {
         return wish->group_cap;
     }
-    struct topic_settings settings;
-    topic_settings_resolve(controller_config(command->controller), plan->overrides,
-                           plan->override_count, &settings);
-    return (uint32_t)settings.partition_groups;
+    return placement_cap(command, NULL, wish->is_internal, plan->overrides, plan->override_count,
+                         plan->partition_count);
 }
 
 static enum status place_by_hand(struct command *command, const struct topic_wish *wish,

@@ -9,7 +9,8 @@
 /* What is asked for, whoever asks. */
 struct topic_wish {
     const struct create_topics_request_creatable_topic *topic;
-    uint32_t group_cap; /* 0: as the topic's settings say */
+    uint32_t group_cap; /* 0: see placement_cap */
+    bool is_internal;
 };
 
 struct topic_plan {

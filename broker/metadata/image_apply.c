@@ -103,6 +103,7 @@ static enum status apply_group_replicas(struct image *image, const void *message
     end = copy_replicas(end, record->others, others);
     end = copy_replicas(end, record->replicas, original);
     *end = record->move_id;
+    group.planned = (uint64_t)record->planned;
     group.replica_count = target == 0 ? original : target + others;
     group.target_count = (int16_t)target;
     group.original_count = target == 0 ? 0 : (int16_t)original;

@@ -37,7 +37,7 @@ static void add_groups(const struct topic_image *topic, struct record_list *reco
 static void add_moves(const struct topic_image *topic, struct record_list *records)
 {
     for (uint32_t i = 0; i < topic->group_count; i++) {
-        if (partition_group_moves(&topic->groups[i])) {
+        if (partition_group_moves(&topic->groups[i]) || topic->groups[i].planned != 0) {
             move_record_add(records, topic->id, &topic->groups[i]);
         }
         if (topic->groups[i].grant.term > 0) {

@@ -12,6 +12,7 @@ void move_record_add(struct record_list *records, struct uuid topic_id,
     assert(!uuid_is_zero(topic_id) && group->replica_count > 0);
     record.topic_id = topic_id;
     record.group_id = (int64_t)group->id;
+    record.planned = (int64_t)group->planned;
     /* The codec takes what it encodes as not const; it only reads. */
     record.replicas =
         (int32_t *)(uintptr_t)partition_group_original(group, &record.replicas_count);

@@ -33,6 +33,8 @@ struct partition_group {
     int16_t target_count;     /* of the replicas are the target; 0: the group stays */
     int16_t original_count;   /* likewise; see partition_group_original */
     struct raft_grant grant;
+    uint64_t planned;         /* of a group with several partitions: those that reassignments named
+                               * for its target; bit n % 64 stands for its nth partition */
 };
 
 /* Settings that many topics have in common. */

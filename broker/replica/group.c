@@ -655,6 +655,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
 void group_update_topic(struct group *group, struct topic_image *topic)
 {
     bool was_restoring = group->is_restoring;
+    bool has_new_partitions = topic->partition_count > group->topic->partition_count;
     const struct raft_grant grant = grants_latest(group);
     topic_log_adopt(group, topic);
     group_move_note(group);
@@ -670,7 +671,9 @@ void group_update_topic(struct group *group, struct topic_image *topic)
     }
     struct checkpoint none = {.group = group->id};
     int32_t before = group->partition_count;
-    open_partitions(group, &none, NULL, false);
+    if (has_new_partitions) {
+        open_partitions(group, &none, NULL, false); /* scans the whole topic */
+    }
     bool grown = group->partition_count > before;
     if ((grown || was_restoring) && group->machine != NULL && group->machine->grown != NULL) {
         group->machine->grown(group);

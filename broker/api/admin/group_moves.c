@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -20,10 +21,12 @@
 
 /* ---- The leader of the group --------------------------------------------------------------- */
 
+/* Each request makes a new topic image, which every partition group of the topic has to adopt. */
+enum { MAX_BATCH = 256 };
+
 struct tale {
     struct controller_call call;
     struct buffer body;
-    struct partition_label label;
 };
 
 static void told(struct controller_call *call, int16_t error, struct view body)
@@ -31,34 +34,49 @@ static void told(struct controller_call *call, int16_t error, struct view body)
     struct tale *tale = container_of(call, struct tale, call);
     (void)body; /* the image says whether it is so */
     if (error != KAFKA_NONE) {
-        log_debug("replica", "Cannot report the completed reassignment of %s to the active "
-                  "controller: %s. Retrying.", tale->label.text, kafka_error_name(error));
+        log_debug("replica", "Cannot report completed reassignments to the active "
+                  "controller: %s. Retrying.", kafka_error_name(error));
     }
     buffer_free(&tale->body);
     free(tale);
 }
 
-static void tell(struct shard *shard, const struct group *group, int32_t move)
+static void send_batch(struct shard *shard, struct peer_moved_request_move *moves, size_t count)
 {
-    struct peer_moved_request request = {
-        .topic_id = group->topic->id, .group = (int64_t)group->id, .move_id = move};
+    const struct peer_moved_request request = {.topic_id = moves->topic_id,
+                                               .group = moves->group,
+                                               .move_id = moves->move_id,
+                                               .others = moves + 1,
+                                               .others_count = (int32_t)count - 1};
     struct tale *tale = memory_new_zero(1, sizeof *tale);
-    enum status status = message_encode_to(&peer_moved_request_type, 0, &request, &tale->body);
-    assert(status == STATUS_OK);
-    (void)status;
+    tale->call = (struct controller_call){.api_key = API_PEER_MOVED,
+                                          .api_version = count > 1 ? 1 : 0,
+                                          .repeatable = true,
+                                          .done = told};
+    controller_call_message(shard, &tale->call, &peer_moved_request_type, &request, &tale->body);
+}
+
+static void add_move(void *moves, const struct group *group, int32_t move)
+{
+    const struct peer_moved_request_move done = {
+        .topic_id = group->topic->id, .group = (int64_t)group->id, .move_id = move};
     log_debug("replica", "The reassignment of %s is complete; notifying the active controller.",
               GROUP_LABEL(group));
-    tale->label = partition_label(group->topic, group->id);
-    tale->call = (struct controller_call){
-        .api_key = API_PEER_MOVED, .body = buffer_view(&tale->body), .repeatable = true,
-        .done = told};
-    controller_call(shard, &tale->call);
+    memcpy(buffer_extend(moves, sizeof done), &done, sizeof done);
 }
 
 void group_moves_tell(struct shard *shard, uint64_t now_ms)
 {
+    struct buffer list = {0};
     assert(shard->replicas != NULL);
-    group_moves_each_done(shard->replicas, now_ms, tell);
+    group_moves_each_done(shard->replicas, now_ms, add_move, &list);
+    struct peer_moved_request_move *moves = (void *)list.data;
+    size_t count = list.length / sizeof *moves;
+    size_t step = shard->replicas->cluster->format_level >= FORMAT_LEVEL_PLANS ? MAX_BATCH : 1;
+    for (size_t i = 0; i < count; i += step) {
+        send_batch(shard, moves + i, count - i < step ? count - i : step);
+    }
+    buffer_free(&list);
 }
 
 /* ---- The leader of the metadata log -------------------------------------------------------- */
@@ -76,6 +94,11 @@ static void run(struct metadata_command *command, struct image *image,
     const struct controller controller = {image};
     controller_end_move(&controller, message->topic_id, (uint64_t)message->group, message->move_id,
                         records);
+    for (int32_t i = 0; i < message->others_count && i < MAX_BATCH; i++) {
+        const struct peer_moved_request_move *move = &message->others[i];
+        controller_end_move(&controller, move->topic_id, (uint64_t)move->group, move->move_id,
+                            records);
+    }
 }
 
 static void ended(struct metadata_command *command, int16_t error)

@@ -39,8 +39,9 @@ void group_move_note(struct group *group)
     /* One that stays is looked at once more: a leader whose image was old may have begun something
      * else with it meanwhile. */
     bool may_differ = place != NULL && group->raft != NULL && group->leads;
-    group->move = moves ? partition_group_move(place) : 0;
-    group->move_told_ms = 0;
+    int32_t move = moves ? partition_group_move(place) : 0;
+    group->move_told_ms = move == group->move ? group->move_told_ms : 0;
+    group->move = move;
     if ((moves || may_differ) && !list_contains(&group->moving)) {
         list_push_back(&replicas->moving, &group->moving);
     } else if (!moves && !may_differ) {
@@ -192,8 +193,8 @@ void group_moves_tick(struct replicas *replicas)
 }
 
 void group_moves_each_done(struct replicas *replicas, uint64_t now_ms,
-                           void (*each)(struct shard *shard, const struct group *group,
-                                        int32_t move))
+                           void (*each)(void *context, const struct group *group, int32_t move),
+                           void *context)
 {
     struct list_link *link = list_first(&replicas->moving);
     for (; link != NULL; link = list_next(&replicas->moving, link)) {
@@ -204,7 +205,7 @@ void group_moves_each_done(struct replicas *replicas, uint64_t now_ms,
             now_ms - group->move_told_ms >= TELL_EVERY_MS &&
             (is_there(group, place) || planted(PLANT_MOVE_ENDED_EARLY))) {
             group->move_told_ms = now_ms;
-            each(replicas->shard, group, partition_group_move(place));
+            each(context, group, partition_group_move(place));
         }
     }
 }

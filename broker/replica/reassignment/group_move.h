@@ -47,8 +47,8 @@ void group_moves_tick(struct replicas *replicas);
 /* Calls `each` for every group led here whose members are the target of its move, unless it was
  * called for it within the last second. */
 void group_moves_each_done(struct replicas *replicas, uint64_t now_ms,
-                           void (*each)(struct shard *shard, const struct group *group,
-                                        int32_t move));
+                           void (*each)(void *context, const struct group *group, int32_t move),
+                           void *context);
 
 /* Hands the lead of the group to that node, when this one leads and the other keeps up. A Kafka
  * error code; none: it has begun, or the node leads already. */

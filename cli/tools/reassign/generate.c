@@ -6,6 +6,7 @@
 #include "client/admin/plans/placement.h"
 #include "cli/tools/reassign/actions.h"
 #include "io/random.h"
+#include "messages/extensions.h"
 
 /* Fills in the log directories of the replicas on live brokers. */
 static bool add_log_dirs(struct command *command, struct plan plan)
@@ -110,20 +111,44 @@ static bool select_brokers(struct command *command, struct node_infos *brokers)
                        "command line to make replica assignment without rack information.");
 }
 
-/* On Ottla, partition p of a wide topic is in partition group p modulo this number, and the
- * partitions of a group need the same replicas. */
-static int32_t independent_partitions(const struct resource_config *config, struct plan topic)
+/* Only Ottla has partition groups, and this key. A client that may not describe the cluster gets
+ * none, and could not execute a plan either. */
+static bool describe_groups(struct command *command, struct resource_configs configs,
+                            struct describe_placement_response *placement)
 {
-    assert(topic.count > 0);
-    const char *value = admin_config_value(config, "ottla.topic.partition.groups");
-    int32_t groups;
-    return value != NULL && text_to_int32(value, &groups) && groups > 0 && groups < topic.count
-               ? groups
-               : topic.count;
+    return configs.count == 0 ||
+           admin_config_value(&configs.items[0], "ottla.topic.partition.groups") == NULL ||
+           client_request(command->client, TO_ANY, API_DESCRIBE_PLACEMENT,
+                          &describe_placement_request_default, command->arena, placement);
 }
 
+/* Numbers the partition group of each partition, and returns the count of groups. */
+static int32_t number_groups(const struct describe_placement_response *placement, struct plan topic,
+                             int32_t *numbers)
+{
+    int32_t count = topic.count;
+    for (int32_t p = 0; p < topic.count; p++) {
+        numbers[p] = p;
+    }
+    for (int32_t t = 0; t < placement->topics_count; t++) {
+        const struct describe_placement_response_topic *found = &placement->topics[t];
+        bool is_topic = view_is(found->name, topic.items[0].key.topic);
+        for (int32_t g = 0; is_topic && g < found->groups_count; g++) {
+            count = found->groups_count;
+            for (int32_t i = 0; i < found->groups[g].partitions_count; i++) {
+                int32_t p = found->groups[g].partitions[i];
+                if (p >= 0 && p < topic.count) {
+                    numbers[p] = g;
+                }
+            }
+        }
+    }
+    return count;
+}
+
+/* The partitions of a partition group get the same replicas. */
 static bool propose_topic(struct command *command, struct node_infos brokers,
-                          const struct resource_config *config, struct plan topic,
+                          const struct describe_placement_response *placement, struct plan topic,
                           struct plan *proposal)
 {
     assert(topic.count > 0);
@@ -135,8 +160,9 @@ static bool propose_topic(struct command *command, struct node_infos brokers,
                            "only %d broker(s) are registered.",
                            replication_factor, brokers.count);
     }
+    int32_t *groups = ARRAY_NEW(arena, topic.count, int32_t);
     struct replica_lists lists =
-        admin_place_replicas(arena, brokers, independent_partitions(config, topic),
+        admin_place_replicas(arena, brokers, number_groups(placement, topic, groups),
                              replication_factor, (int32_t)random_below((uint64_t)brokers.count));
     struct strings any = {0};
     while (any.count < replication_factor) {
@@ -144,7 +170,7 @@ static bool propose_topic(struct command *command, struct node_infos brokers,
     }
     for (int32_t i = 0; i < topic.count; i++) {
         *ARRAY_PUSH(arena, *proposal) =
-            (struct plan_entry){topic.items[i].key, 0, lists.items[i % lists.count], any};
+            (struct plan_entry){topic.items[i].key, 0, lists.items[groups[i] % lists.count], any};
     }
     return true;
 }
@@ -165,9 +191,11 @@ bool reassign_generate(struct command *command)
     struct resource_configs configs;
     struct plan current;
     struct plan proposal = {0};
+    struct describe_placement_response placement = {0};
     if (!select_brokers(command, &brokers) ||
         !reassign_current_plan(command, topics, NULL, &current) ||
-        !admin_describe_configs(command->client, arena, ADMIN_TOPIC, topics, false, &configs)) {
+        !admin_describe_configs(command->client, arena, ADMIN_TOPIC, topics, false, &configs) ||
+        !describe_groups(command, configs, &placement)) {
         return false;
     }
     for (int32_t first = 0, end = 0; first < current.count; first = end) {
@@ -177,7 +205,7 @@ bool reassign_generate(struct command *command)
             end++;
         }
         if (config != NULL &&
-            !propose_topic(command, brokers, config,
+            !propose_topic(command, brokers, &placement,
                            (struct plan){&current.items[first], end - first}, &proposal)) {
             return false;
         }

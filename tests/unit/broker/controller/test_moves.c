@@ -1,8 +1,11 @@
 /* Reassignments: what begins a move, what replaces or ends one, and what is refused. */
 #include "broker/controller/controller.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "broker/metadata/format_level.h"
+#include "messages/ottla_records.h"
 #include "tests/unit/broker/controller/world.h"
 #include "tests/unit/runner.h"
 
@@ -268,6 +271,69 @@ START_TEST(a_snapshot_keeps_moves)
 }
 END_TEST
 
+static void reload_from_snapshot(void)
+{
+    struct image *old = world.image;
+    image_snapshot(old, &world.records);
+    world.image = image_new(world.config);
+    world.controller.image = world.image;
+    world_commit(&world);
+    image_free(old);
+}
+
+/* Random targets, in random order and steps. Each accepted entry holds at the end. */
+START_TEST(no_step_undoes_another)
+{
+    enum { PARTITIONS = 13 };
+    unsigned seed = (unsigned)_i;
+    int32_t accepted[PARTITIONS] = {0};
+    int32_t stride = 1 + rand_r(&seed) % (PARTITIONS - 1);
+    record_list_add(&world.records, &format_level_record_type, 0,
+                    &(struct format_level_record){FORMAT_LEVEL_PLANS});
+    world_commit(&world);
+    world_create(&world, "wide", PARTITIONS, 1);
+    for (int32_t n = 0; n < PARTITIONS;) {
+        fresh_request("wide");
+        for (int left = 1 + rand_r(&seed) % 3; left > 0 && n < PARTITIONS; left--) {
+            want(++n * stride % PARTITIONS, 1, 1 + rand_r(&seed) % 3, 0, 0);
+        }
+        send();
+        for (int32_t i = 0; i < response.responses[0].partitions_count; i++) {
+            bool is_accepted = response.responses[0].partitions[i].error_code == KAFKA_NONE;
+            accepted[wishes[i].partition_index] = is_accepted ? lists[i][0] : -lists[i][0];
+        }
+        reload_from_snapshot();
+    }
+    for (int32_t p = 0; p < PARTITIONS; p++) {
+        int32_t broker = topic_image_group(world_topic(&world, "wide"), p)->replicas[0];
+        ck_assert(accepted[p] < 0 || accepted[p] == broker);
+    }
+    ck_assert_int_gt(accepted[stride], 0);
+}
+END_TEST
+
+START_TEST(a_cluster_separates_up_to_1024_partitions)
+{
+    static const struct {
+        int brokers;
+        const char *setting;
+        int32_t partitions;
+        uint32_t groups;
+    } cases[] = {{1, NULL, 1024, 64},
+                 {2, NULL, 1024, 1024},
+                 {2, NULL, 1025, 64},
+                 {2, "ottla.topic.partition.groups=64", 100, 64},
+                 {1, "controller.quorum.voters=1@a:1,2@b:1", 100, 100}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        world_stop(&world);
+        world_start(&world, SETTINGS(cases[i].setting));
+        world_add_brokers(&world, cases[i].brokers);
+        world_create(&world, "t", cases[i].partitions, 1);
+        ck_assert_uint_eq(world_topic(&world, "t")->group_count, cases[i].groups);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("moves");
@@ -280,6 +346,8 @@ int main(void)
     tcase_add_test(tests, what_cannot_be_is_refused);
     tcase_add_test(tests, a_move_is_not_given_up_while_nobody_from_before_is_there);
     tcase_add_test(tests, a_snapshot_keeps_moves);
+    tcase_add_loop_test(tests, no_step_undoes_another, 0, 50);
+    tcase_add_test(tests, a_cluster_separates_up_to_1024_partitions);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
