@@ -190,9 +190,8 @@ void balancer_tick(struct broker *broker, uint64_t now_ms)
     }
     struct balancer *balancer = balancer_of(broker);
     for (int i = 0; i < image_broker_count(image); i++) {
-        const struct register_broker_record *known = image_broker(image, i);
-        struct broker_sample *sample = samples_broker(&balancer->samples, known->broker_id, now_ms);
-        sample->up_ms = known->fenced ? sample->up_ms : now_ms;
+        samples_observe(&balancer->samples, image_broker(image, i),
+                        config_long(config, CONFIG_OTTLA_BALANCE_DEAD_BROKER_MS), now_ms);
     }
     uint64_t interval_ms = (uint64_t)config_int(config, CONFIG_OTTLA_BALANCE_INTERVAL_MS);
     if (is_pending || balancer->is_busy) {

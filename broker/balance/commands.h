@@ -4,7 +4,7 @@
 
 #include "broker/balance/model.h"
 
-enum { BALANCE_MAX_WARNINGS = 5 };
+enum { BALANCE_MAX_WARNINGS = 6 };
 
 /* alter.c: records an operator's request, or says why not. */
 MUST_USE struct refusal balance_alter(struct model *model,

@@ -74,6 +74,9 @@ static void fill_broker(struct model *model, struct samples *samples, int32_t in
     }
     int64_t dead_ms = config_long(config, CONFIG_OTTLA_BALANCE_DEAD_BROKER_MS);
     assert(model->now_ms >= own->sample.up_ms);
+    own->is_flapping = model->is_enabled && !broker->is_down && !broker->is_cordoned &&
+                       dead_ms > 0 && own->sample.flaps.failures > 1 &&
+                       flap_guard_holds(&own->sample.flaps, (uint64_t)dead_ms, model->now_ms);
     /* Lifting the cordon ends a drain. */
     if ((broker->is_cordoned || known == NULL) &&
         requests_get(model->image, REQUEST_DRAIN, requests_broker(broker->id).text) != 0) {
@@ -219,6 +222,33 @@ int32_t model_settled_factor(const struct topic_image *topic)
     return factor;
 }
 
+static bool cordon_flapping(struct model *model, bool is_cordoned)
+{
+    bool has_any = false;
+    for (int32_t b = 0; b < model->plan.broker_count; b++) {
+        if (model->brokers[b].is_flapping) {
+            model->plan.brokers[b].is_cordoned = is_cordoned;
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
+/* Flapping brokers get replicas only in a manual rebalance, or if no other broker can take them. */
+static void make_plan(struct model *model, enum plan_scope scope)
+{
+    bool is_manual = model->rebalance > REBALANCE_NONE && model->rebalance != REBALANCE_AUTOMATIC;
+    bool avoids = cordon_flapping(model, !is_manual) && !is_manual;
+    plan_make(&model->plan, scope);
+    cordon_flapping(model, false);
+    for (int32_t g = 0; g < model->plan.group_count && avoids; g++) {
+        if (model->plan.groups[g].missing > 0) {
+            plan_make(&model->plan, PLAN_REQUIRED);
+            return;
+        }
+    }
+}
+
 void model_plan(struct model *model)
 {
     if (model->rebalance == REBALANCE_AUTOMATIC && !model->is_enabled) {
@@ -227,14 +257,14 @@ void model_plan(struct model *model)
     /* Without a broker the loads are skewed, and its return would undo the moves. */
     bool is_whole = model_awaited_broker(model) < 0;
     if (model->rebalance <= REBALANCE_NONE && model->is_enabled && is_whole) {
-        plan_make(&model->plan, PLAN_TRIGGER);
+        make_plan(model, PLAN_TRIGGER);
         for (int32_t g = 0; g < model->plan.group_count; g++) {
             if (model->plan.groups[g].reason >= MOVE_RACKS) {
                 model->rebalance = REBALANCE_AUTOMATIC;
             }
         }
     }
-    plan_make(&model->plan,
+    make_plan(model,
               model->rebalance > REBALANCE_NONE && is_whole ? PLAN_REBALANCE : PLAN_REQUIRED);
 }
 

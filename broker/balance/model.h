@@ -10,6 +10,7 @@
 struct model_broker {
     struct view rack;
     struct broker_sample sample;
+    bool is_flapping; /* up and not cordoned, but self-balancing avoids it */
     bool responds;
     int64_t replicas; /* partitions, with both sides of running reassignments */
 };

@@ -36,6 +36,17 @@ struct broker_sample *samples_broker(struct samples *samples, int32_t id, uint64
     return &samples->brokers[samples->broker_count++];
 }
 
+void samples_observe(struct samples *samples, const struct register_broker_record *broker,
+                     int64_t dead_ms, uint64_t now_ms)
+{
+    struct broker_sample *sample = samples_broker(samples, broker->broker_id, now_ms);
+    uint64_t unit_ms = dead_ms > 0 ? (uint64_t)dead_ms : 0;
+    sample->up_ms = broker->fenced ? sample->up_ms : now_ms;
+    bool is_failing =
+        broker->fenced && (!broker->in_controlled_shutdown || now_ms >= sample->up_ms + unit_ms);
+    flap_guard_observe(&sample->flaps, is_failing, unit_ms, now_ms);
+}
+
 void samples_begin(struct samples *samples, const struct image *image)
 {
     const struct topic_image *topic;

@@ -5,12 +5,14 @@
 
 #include "broker/balance/planner.h"
 #include "broker/metadata/image.h"
+#include "broker/replica/leadership/flap_guard.h"
 #include "messages/balance.h"
 
 struct broker_sample {
     int32_t id;
     uint64_t round; /* of its last response */
     uint64_t up_ms; /* when it was last unfenced, or first seen */
+    struct flap_guard flaps;
     double disk_bytes;
     double used_bytes;
     double replica_bytes;
@@ -48,6 +50,11 @@ void samples_end(struct samples *samples);
 
 /* Creates the entry if it is missing. It is valid until the next call. */
 struct broker_sample *samples_broker(struct samples *samples, int32_t id, uint64_t now_ms);
+
+/* Records whether the broker is up. A controlled shutdown is a failure only once it has lasted for
+ * `dead_ms`, which is ottla.balance.dead.broker.ms and also the unit of flap damping. */
+void samples_observe(struct samples *samples, const struct register_broker_record *broker,
+                     int64_t dead_ms, uint64_t now_ms);
 
 /* Null if the partition group is newer than the round. */
 struct group_sample *samples_group(const struct samples *samples, uint64_t id);

@@ -114,6 +114,19 @@ static struct view warn_of_offline(const struct model *model)
         VIEW_PRINT(names));
 }
 
+static struct view warn_of_flapping(const struct model *model)
+{
+    for (int32_t b = 0; b < model->plan.broker_count; b++) {
+        if (model->brokers[b].is_flapping) {
+            return arena_format(model->arena,
+                                "Broker %d has failed repeatedly. Self-balancing avoids it until "
+                                "it has stayed up; a manual rebalance does not.",
+                                model->plan.brokers[b].id);
+        }
+    }
+    return VIEW_NULL;
+}
+
 void balance_warnings(const struct model *model, bool has_samples,
                       struct view warnings[BALANCE_MAX_WARNINGS])
 {
@@ -122,4 +135,5 @@ void balance_warnings(const struct model *model, bool has_samples,
     warnings[2] = warn_of_disks(model);
     warnings[3] = has_samples ? warn_of_absence(model) : VIEW_NULL;
     warnings[4] = has_samples ? warn_of_offline(model) : VIEW_NULL;
+    warnings[5] = warn_of_flapping(model);
 }

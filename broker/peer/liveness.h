@@ -51,6 +51,8 @@ struct liveness_node {
     _Atomic uint64_t first_report_ms; /* of the controllers' current series of reports about it */
     _Atomic uint64_t last_report_ms;
     atomic_bool is_relayed;      /* the main link of shard 0 takes a detour (routes/detour.h) */
+    _Atomic int32_t disk_latency_us; /* from its last PeerClock; 0: unknown */
+    atomic_bool is_disk_slow;    /* likewise */
     atomic_bool is_disk_full;    /* by its latest Raft message */
     atomic_bool alive;           /* not lost since it was last heard */
     atomic_bool is_foreign;      /* its metadata log has another history (histories.h) */
@@ -65,6 +67,8 @@ struct liveness_node {
 struct liveness {
     pthread_mutex_t lock;        /* for hellos */
     uint32_t silent_ms;          /* ottla.node.silent.ms */
+    _Atomic int32_t disk_latency_us;     /* of this node, for PeerClock */
+    _Atomic uint64_t disk_slow_until_ms; /* likewise; monotonic */
     struct liveness_node nodes[LIVENESS_NODES];
     atomic_int relayed_links;    /* of this node, that are up */
     atomic_bool any;             /* a link to another node was made */

@@ -16,6 +16,7 @@
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/group_role.h"
 #include "broker/replica/in_sync.h"
+#include "broker/replica/leadership/slow_disk.h"
 #include "broker/replica/memory/backlog.h"
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
@@ -23,7 +24,7 @@
 #include "broker/replica/space/full_disk.h"
 #include "io/clock.h"
 
-enum { LOG_EVERY_MS = 1000, STALLED_MS = 1500, GONE_EVERY_MS = 1000 };
+enum { LOG_EVERY_MS = 1000, GONE_EVERY_MS = 1000 };
 
 bool replicas_knows_node(const struct replicas *replicas, int32_t node)
 {
@@ -121,6 +122,7 @@ void replicas_log_invalid(struct replicas *replicas, const struct group *group,
 
 void replicas_peer_lost(struct replicas *replicas, int32_t node)
 {
+    leadership_peer_lost(replicas, node);
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         if (group_has_member(group, node)) {
             group_step(group, &(struct raft_event){.kind = RAFT_EVENT_PEER_LOST,
@@ -151,31 +153,6 @@ void replicas_each_led(struct replicas *replicas,
             each(context, group->id, (int32_t)raft_term(group->raft), in_sync_lag(group));
         }
     }
-}
-
-/* A leader whose disk stands still holds up everybody although the others could go on. One that has
- * much to write and writes it does not: the others have as much. */
-static void check_disk(struct group *group, uint64_t now_ms)
-{
-    uint64_t oldest_ms = group_journal_oldest_ms(group);
-    uint64_t written_ms = group->dir->written_ms;
-    uint64_t since_ms = oldest_ms > written_ms ? oldest_ms : written_ms;
-    if (!group->leads || since_ms >= now_ms || now_ms - since_ms < STALLED_MS) {
-        return;
-    }
-    /* A disk may pause for as long as a whole node may. */
-    int32_t limit_ms = config_int(group->shard->broker->config, CONFIG_OTTLA_NODE_SILENT_MS);
-    limit_ms = limit_ms > STALLED_MS ? limit_ms : STALLED_MS;
-    if (now_ms - since_ms < (uint64_t)limit_ms) {
-        return;
-    }
-    struct raft_event transfer = {.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE};
-    if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_STALL)) {
-        log_warn("replica", "No journal write has completed for %d ms; transferring the leadership "
-                 "of %s and of other partitions with pending writes. Check the disk.", limit_ms,
-                 GROUP_LABEL(group));
-    }
-    group_step(group, &transfer);
 }
 
 void replicas_hand_over(struct replicas *replicas)
@@ -228,7 +205,7 @@ static void tick_group(struct group *group, uint64_t now_ms)
         group_started(group);
     }
     proposals_expire(group, now_ms);
-    check_disk(group, now_ms);
+    slow_disk_check_stall(group, now_ms);
     group_loss_tick(group, now_ms);
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TICK, .hold = elections_hold(group)});
     in_sync_tick(group, now_ms);

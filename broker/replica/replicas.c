@@ -235,6 +235,7 @@ void replicas_close(struct replicas *replicas)
         log_shard_free(replicas->dirs[i].logs);
     }
     free(replicas->dirs);
+    free(replicas->leadership.guards);
     early_free(&replicas->early);
     elections_end(&replicas->elections);
     for (int i = 0; i < REPLICAS_STEP_DEPTH; i++) {
@@ -602,6 +603,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     admission_tick(replicas, now_ms);
     topic_refs_flush(&replicas->topic_refs);
     awaited_tick(replicas, now_ms);
+    leadership_tick(replicas, now_ms);
     group_balance_tick(replicas, now_ms);
     group_leave_tick(replicas, now_ms);
     for (int i = 0; i < replicas->dir_count; i++) {

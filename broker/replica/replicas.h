@@ -20,6 +20,7 @@
 #include "broker/replica/early.h"
 #include "broker/replica/elections.h"
 #include "broker/replica/group.h"
+#include "broker/replica/leadership/leadership.h"
 #include "broker/replica/linger.h"
 #include "broker/net/shard.h"
 #include "raft/raft.h"
@@ -85,6 +86,7 @@ struct replicas {
     bool is_saving_dirs;              /* deferred_changes wait for the directory table */
     struct list ticking;              /* groups that need Raft's ticks */
     struct elections elections;
+    struct leadership leadership;
     struct lingering linger;
     struct list unread;               /* groups that are to be opened again (unread.h) */
     struct repairs *repairs;          /* repair/repair.h; null until something is corrupt */

@@ -153,6 +153,25 @@ def test_self_balancing_fills_a_broker_and_replaces_it_when_it_is_dead():
 
 
 @cases.tag("slow")
+def test_self_balancing_avoids_a_broker_that_keeps_failing():
+    settings = SETTINGS | AUTOMATIC | {"broker.session.timeout.ms": 2000}
+    with Cluster(3, settings, voters=1) as cluster:
+        wait("format level 6", lambda: takes_requests(cluster[1]))
+        for _ in range(2):
+            cluster.kill(3)
+            wait("the fence", lambda: column(cluster, "state")[2] == "down")
+            cluster.start(3)
+            wait("its return", lambda: column(cluster, "state")[2] == "up")
+        cluster.create_on("t", *[[1]] * 6)
+        wait("a rebalance", lambda: column(cluster, "replicas") == [3, 3, 0])
+        assert "Broker 3 has failed repeatedly" in ottla(cluster, "cluster balance")
+        ottla(cluster, "cluster rebalance")
+        assert column(cluster, "replicas") == [2, 2, 2]
+        ottla(cluster, "topic alter t -r 3")
+        assert column(cluster, "replicas") == [6, 6, 6]
+
+
+@cases.tag("slow")
 def test_a_rebalance_evens_out_bytes_where_counts_are_even():
     with started({"ottla.balance.min.bytes": 100_000}) as (cluster, _):
         cluster.create_on("empty", *[[2], [3], [4]] * 4)

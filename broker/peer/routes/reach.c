@@ -48,6 +48,8 @@ void reach_send(struct peer_link *link, uint64_t now_ms)
     }
     int32_t reached[LIVENESS_NODES];
     struct peer_clock_request request = {.time_ms = clock_wall_ms(), .reached = reached};
+    request.disk_latency_us = atomic_load(&broker->liveness->disk_latency_us);
+    request.is_disk_slow = now_ms < atomic_load(&broker->liveness->disk_slow_until_ms);
     bool sends_leaderships = config_is_controller_only(broker->config) && !link->is_to_controller &&
                              peers_is_alive(broker, link->node) &&
                              evbuffer_get_length(link->out) == 0;

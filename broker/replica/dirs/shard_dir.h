@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "broker/data_dir.h"
 #include "broker/replica/bypass/run_queue.h"
+#include "broker/replica/leadership/write_latency.h"
 #include "broker/replica/memory/usage.h"
 
 struct shard_dir {
@@ -13,6 +14,7 @@ struct shard_dir {
     struct log_writer *writer; /* the directory's */
     struct log_shard *logs;    /* owned */
     struct run_queue runs;
+    struct write_latency latency;
     struct list writes;  /* of this turn, not yet submitted to the journal */
     struct list dirty;   /* partition groups that need a checkpoint, oldest first */
     uint64_t written_ms; /* when a journal write of a replicated partition group last completed */

@@ -15,12 +15,10 @@
 #include "broker/replica/group_members.h"
 #include "broker/peer/peers.h"
 #include "messages/errors.h"
-#include "broker/replica/space/full_disk.h"
 
 enum {
     NEAR_ENTRIES = 256,          /* so far behind counts as caught up: the rest is on its way */
     TELL_EVERY_MS = 1000,
-    BALANCE_AT_ONCE = 256,       /* hand-overs; the others come a second later */
     BALANCE_AGAIN_MS = 1000,
     LEAVE_AGAIN_MS = 1000,
 };
@@ -236,11 +234,7 @@ static int32_t heir_of(const struct group *group)
         place->replicas[0] == raft_id(group->raft)) {
         return RAFT_NO_NODE;
     }
-    const struct cluster_broker *broker =
-        cluster_image_find(group->shard->replicas->cluster, place->replicas[0]);
-    bool is_good = broker != NULL && !broker->is_fenced && !broker->is_stopping &&
-                   !full_disk_on(group, broker->id);
-    return is_good ? broker->id : RAFT_NO_NODE;
+    return leadership_may_return(group, place->replicas[0]) ? place->replicas[0] : RAFT_NO_NODE;
 }
 
 void group_balance_tick(struct replicas *replicas, uint64_t now_ms)
@@ -260,13 +254,13 @@ void group_balance_tick(struct replicas *replicas, uint64_t now_ms)
         return;
     }
     struct group *group = replicas->groups;
-    for (; group != NULL && handed < BALANCE_AT_ONCE; group = group->by_id.next) {
+    for (; group != NULL && handed < LEADERSHIP_MAX_TRANSFERS; group = group->by_id.next) {
         int32_t heir = heir_of(group);
         if (heir != RAFT_NO_NODE && group_hand_to(group, heir) == KAFKA_NONE) {
             handed++;
         }
     }
-    if (handed == BALANCE_AT_ONCE) {
+    if (handed == LEADERSHIP_MAX_TRANSFERS) {
         replicas->next_balance_ms = now_ms + BALANCE_AGAIN_MS;
     }
     if (handed > 0) {

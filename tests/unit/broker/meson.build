@@ -12,7 +12,7 @@ wrapped = {
   'replica/recovery/test_unread': ['group_close'],
 }
 foreach path : [
-  'replica/test_claims',
+  'replica/test_claims', 'replica/test_leadership',
   'api/records/test_batch_rules', 'api/records/test_fetch_session', 'api/test_dispatch',
   'coordinator/test_offsets_group', 'coordinator/test_pattern',
   'net/test_frame_budget', 'net/test_mailbox',
