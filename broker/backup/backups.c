@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -64,6 +65,24 @@ void backups_record_time(struct record_list *records, const char *key, int64_t t
     char text[24];
     snprintf(text, sizeof text, "%" PRId64, time_ms);
     backups_record(records, key, text);
+}
+
+int64_t backups_name_time(const struct backup_name *name)
+{
+    enum { MIN_YEAR = 1970 - 1900, MAX_YEAR = 9998 - 1900 };
+    struct tm parts = {0};
+    const char *millis = strptime(name->text, "%Y%m%dT%H%M%S.", &parts);
+    return millis != NULL && parts.tm_year >= MIN_YEAR && parts.tm_year <= MAX_YEAR
+               ? (int64_t)timegm(&parts) * 1000 + strtol(millis, NULL, 10)
+               : 0;
+}
+
+void backups_pass_name(struct backups *backups, const struct backup_name *name)
+{
+    int64_t time_ms = backups_name_time(name);
+    if (time_ms > backups->last_attempt_ms) {
+        backups->last_attempt_ms = time_ms;
+    }
 }
 
 struct uuid backups_read_id(const struct image *image, const char *key)

@@ -59,6 +59,8 @@ static enum status apply_retention(struct remote_job *job)
         config_long(operation->backups->broker->config, CONFIG_OTTLA_BACKUP_RETENTION_MS);
     struct backup_summaries all = {0};
     int64_t newest_ms = 0;
+    int64_t now_ms = clock_wall_ms();
+    int64_t made_ms = now_ms;
     enum status status =
         catalog_list(job->node->store, &operation->backups->catalog, &all, &job->error);
     for (size_t i = all.count; i > 0 && status == STATUS_OK; i--) {
@@ -66,12 +68,14 @@ static enum status apply_retention(struct remote_job *job)
         if (!backup_same_writer(summary, &operation->summary)) {
             continue;
         }
+        /* A backup with a future time is at least as old as the next one. */
+        made_ms = summary->time_ms <= now_ms ? summary->time_ms : made_ms;
         if (newest_ms == 0) {
+            backups_pass_name(operation->backups, &summary->name);
             newest_ms = summary->time_ms;
             job->node->is_backup_partial = summary->is_partial;
         } else if (summary->is_scheduled && retention_ms >= 0 && !operation->is_restoring &&
-                   clock_wall_ms() - summary->time_ms > retention_ms &&
-                   !backup_is_last_copy(&all, i - 1)) {
+                   now_ms - made_ms > retention_ms && !backup_is_last_copy(&all, i - 1)) {
             operation->is_full = true;
             status = remove_backup(job, summary, "by ottla.backup.retention.ms");
         }

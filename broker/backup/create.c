@@ -46,22 +46,26 @@ static void reset_report(struct operation *operation, const struct image *image)
 {
     const struct topic_image *topic;
     operation->losses = operation->notes = (struct losses){&operation->report};
+    operation->skips_tiers = false;
     for (uint32_t cursor = 0; (topic = image_next_topic(image, &cursor)) != NULL;) {
         if (topic_image_settings(topic)->is_restoring) {
+            operation->skips_tiers |= topic_image_settings(topic)->is_tiered;
             losses_add(&operation->losses, "%.*s: the topic is missing: its restore is blocked.",
                        VIEW_PRINT(topic->name));
         }
     }
 }
 
-/* Restores and retention go by this time, so it rises even if the clock has stepped back. */
-static int64_t next_time(struct backups *backups)
+/* Names order the backups and adoptions, so they rise even if the clock has stepped back. */
+static struct backup_name next_name(const struct operation *operation)
 {
-    int64_t now_ms = clock_wall_ms();
-    int64_t last_ms = backups->broker->remote->last_backup_ms;
-    last_ms = backups->last_attempt_ms > last_ms ? backups->last_attempt_ms : last_ms;
-    backups->last_attempt_ms = now_ms > last_ms ? now_ms : last_ms + 1;
-    return backups->last_attempt_ms;
+    struct backups *backups = operation->backups;
+    const struct backup_summary *own = &operation->summary;
+    int64_t min_ms = own->time_ms > own->adopted_ms ? own->time_ms : own->adopted_ms;
+    backups_pass_name(backups, &own->parent);
+    backups->last_attempt_ms =
+        min_ms > backups->last_attempt_ms ? min_ms : backups->last_attempt_ms + 1;
+    return backup_name_new(backups->last_attempt_ms, operation->epoch);
 }
 
 static void start_attempt(struct operation *operation)
@@ -80,8 +84,8 @@ static void start_attempt(struct operation *operation)
         operation_end(operation);
         return;
     }
-    operation->summary.time_ms = next_time(operation->backups);
-    operation->summary.name = backup_name_new(operation->summary.time_ms, operation->epoch);
+    operation->summary.time_ms = clock_wall_ms();
+    operation->summary.name = next_name(operation);
     operation->summary.is_scheduled = uuid_is_zero(operation->id);
     operation->backup = operation->summary.name;
     operation->next_group_id = image_next_group_id(image);
@@ -101,7 +105,7 @@ static enum status find_last_backup(struct remote_job *job)
     enum status status = catalog_list(job->node->store, &operation->backups->catalog, &all, &error);
     for (size_t i = 0; status == STATUS_OK && i < all.count; i++) {
         if (backup_same_writer(&all.items[i], &operation->summary)) {
-            job->node->last_backup_ms = all.items[i].time_ms;
+            backups_pass_name(operation->backups, &all.items[i].name);
         }
     }
     free(all.items);
@@ -198,6 +202,11 @@ static void history_advanced(struct operation *operation)
 
 static void leaders_released(struct operation *operation)
 {
+    if (operation->skips_tiers && store_is_adopting(backups_image(operation->backups))) {
+        losses_add(&operation->notes,
+                   "The adoption is not complete: tiered topics keep their local segments until a "
+                   "backup reaches all their partitions.");
+    }
     operation_check_store(operation, STORE_NEED_ADVANCE, history_advanced);
 }
 
@@ -292,6 +301,7 @@ static void drop_silent_groups(struct operation *operation, uint64_t timeout_ms)
             continue;
         }
         round_skip(group);
+        operation->skips_tiers |= topic_image_settings(topic)->is_tiered;
         if (view_is(topic->name, TOPIC_TRANSACTION_STATE)) {
             losses_add(&operation->losses, "%s has no leader, so transactions may be torn.",
                        partition_label(topic, group->id).text);

@@ -38,6 +38,9 @@ void defaults_add(struct broker_defaults *defaults, struct backup_metadata_setti
                                                   arena_copy(defaults->arena, setting.value),
                                                   setting.is_cluster_wide};
     }
+    if (is_new || is_higher(defaults->lowest[index], setting.value)) {
+        defaults->lowest[index] = arena_copy(defaults->arena, setting.value);
+    }
     defaults->count += is_new;
 }
 
@@ -65,6 +68,34 @@ void defaults_add_config(struct broker_defaults *defaults, const struct config *
         }
     }
     assert(defaults->count < DEFAULTS_MAX);
+}
+
+void defaults_apply_cluster_wide(struct broker_defaults *defaults, const struct config *config)
+{
+    struct broker_defaults next = {defaults->arena};
+    defaults_add_config(&next, config);
+    for (int32_t i = 0; i < next.count; i++) {
+        int32_t index = index_of(defaults->items, defaults->count, next.items[i].name);
+        if (next.items[i].is_cluster_wide && index < defaults->count) {
+            defaults->items[index] = next.items[i];
+            defaults->lowest[index] = next.items[i].value;
+            defaults->is_mixed[index] = false;
+        }
+    }
+}
+
+struct view defaults_lowest(const struct broker_defaults *defaults, struct view name)
+{
+    int32_t index = index_of(defaults->items, defaults->count, name);
+    return index < defaults->count ? defaults->lowest[index] : VIEW_NULL;
+}
+
+bool defaults_reach(const struct broker_defaults *defaults,
+                    const struct backup_metadata_setting *setting)
+{
+    struct view lowest = defaults_lowest(defaults, setting->name);
+    return lowest.data != NULL &&
+           (view_equal(lowest, setting->value) || is_higher(lowest, setting->value));
 }
 
 struct view defaults_find(const struct backup_metadata_setting *items, int32_t count,

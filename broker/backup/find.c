@@ -194,7 +194,9 @@ static enum status add_candidates(struct search *search)
     const struct operation *operation = search->operation;
     const char *name = operation->backup.text;
     enum status status = STATUS_OK;
-    if (name[0] == '\0' && search->all.unreadable > 0) {
+    /* The schedule cannot name a backup, so it takes the newest that is readable. */
+    if (name[0] == '\0' && search->all.unreadable > 0 &&
+        operation->type != OPERATION_VERIFY_SLICE) {
         return store_fail(search->error, STATUS_CORRUPT,
                           "the summary of a backup is corrupt or of a later "
                           "version, so the newest backup is unknown; name one");

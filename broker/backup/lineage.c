@@ -54,7 +54,9 @@ enum status lineage_is_forked(struct object_store *store, const struct backup_su
         if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
             return status;
         }
-        *is_forked = status == STATUS_OK || !succeeds(backups, i, next);
+        /* Release 0.3.0 recorded neither parents nor peers, so its drills look like successors. */
+        *is_forked =
+            status == STATUS_OK || next->parent.text[0] == '\0' || !succeeds(backups, i, next);
     }
     return STATUS_OK;
 }

@@ -124,6 +124,30 @@ static bool restore_record(struct command *command, struct view value)
     return true;
 }
 
+struct config *metadata_restored_config(const struct backup_metadata *metadata,
+                                        const struct config *base, struct arena *arena)
+{
+    struct config_setting *settings =
+        arena_take(arena, (size_t)metadata->records_count + 1, sizeof *settings);
+    size_t count = 0;
+    for (int32_t i = 0; i < metadata->records_count; i++) {
+        int16_t id;
+        int16_t version;
+        struct view body;
+        struct config_record record;
+        enum config_key key;
+        if (metadata_record_open(metadata->records[i].value, &id, &version, &body) == STATUS_OK &&
+            id == config_record_type.id && message_has_version(&config_record_type, version) &&
+            message_decode_whole(&config_record_type, version, body, arena, &record) == STATUS_OK &&
+            is_cluster_default(&record) && record.value.data != NULL &&
+            config_key_find(CONFIG_SCOPE_BROKER, record.name, &key)) {
+            settings[count++] =
+                (struct config_setting){key, CONFIG_ORIGIN_ALL_BROKERS, record.value};
+        }
+    }
+    return config_with(base, settings, count);
+}
+
 bool metadata_restore_cluster(struct command *command, const struct backup_metadata *metadata,
                               const char *cluster_id)
 {

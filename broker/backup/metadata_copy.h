@@ -25,4 +25,8 @@ struct view metadata_restore_topic(struct command *command,
                                    const struct backup_metadata_topic *topic, struct view name,
                                    const struct restore_source *source);
 
+/* `base` with the backup's cluster-wide configs. Release it with config_free. */
+struct config *metadata_restored_config(const struct backup_metadata *metadata,
+                                        const struct config *base, struct arena *arena);
+
 #endif

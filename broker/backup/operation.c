@@ -416,6 +416,9 @@ static void describe_all(const struct list *list, bool is_done, struct uuid offs
             .is_done = is_done,
             .done_bytes = at->done_bytes,
             .error = view_text(is_done ? at->error.text : at->round.problem.text)};
+        if (restore_is_cancelled(at)) {
+            row->error = VIEW_LITERAL("it was cancelled, because the topic was deleted");
+        }
         if (is_done) {
             row->is_lossy = at->is_lossy;
             row->losses = at->losses.items;

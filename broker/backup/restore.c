@@ -98,9 +98,23 @@ static bool has_all_brokers(const struct operation *operation)
                 (are_few ? FEW_BROKERS_SETTLE_MS : SETTLE_MS));
 }
 
+static void started(struct operation *operation)
+{
+    if (operation->type == OPERATION_RESTORE && !operation->is_dry_run) {
+        const struct topic_image *topic =
+            image_topic(backups_image(operation->backups), view_text(operation->new_name));
+        if (topic == NULL) {
+            store_fail(&operation->error, STATUS_NOT_FOUND, "the topic was deleted");
+        } else if (topic_image_settings(topic)->is_restoring) {
+            operation->restoring_id = topic->id;
+        }
+    }
+    operation_end(operation);
+}
+
 static void has_defaults(struct operation *operation)
 {
-    operation_command(operation, make_records, operation_end);
+    operation_command(operation, make_records, started);
 }
 
 static void found(struct operation *operation)
@@ -135,7 +149,7 @@ static void record_acceptance(struct metadata_command *command, struct image *im
 
 static void running_inspected(struct operation *operation)
 {
-    operation_command(operation, record_acceptance, operation_end);
+    operation_command(operation, record_acceptance, started);
 }
 
 static enum status inspect_running(struct remote_job *job)

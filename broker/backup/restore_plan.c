@@ -35,8 +35,11 @@ static enum status plan_last_upload(struct operation *operation,
                           "was adopted after it",
                           VIEW_PRINT(topic->name));
     }
-    if (status == STATUS_OK && description.time_ms >= operation->summary.time_ms &&
-        description.topics->partition_count >= backed_up) {
+    /* Within one history, more partitions prove a later description, whatever the clocks were. */
+    if (status == STATUS_OK && description.topics->partition_count >= backed_up &&
+        (description.time_ms >= operation->summary.time_ms ||
+         (description.topics->partition_count > backed_up &&
+          description.adopted_ms == source->adopted_ms))) {
         *topic = *description.topics;
     }
     source->to_last_upload = is_tiered(topic);

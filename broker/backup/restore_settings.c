@@ -2,6 +2,7 @@
  * retention and opens no access in silence. */
 #include <assert.h>
 
+#include "broker/backup/metadata_copy.h"
 #include "broker/backup/state.h"
 #include "broker/config/value.h"
 #include "io/clock.h"
@@ -41,9 +42,12 @@ static void carry_default(struct operation *operation, const struct config *conf
                           const struct backup_metadata_setting *setting)
 {
     struct topic_override override;
+    bool is_retention =
+        view_equal(setting->name, RETENTION_MS) || view_is(setting->name, "retention.bytes");
     /* A cluster gets its cluster-wide defaults back. */
     if ((operation->type == OPERATION_RESTORE_CLUSTER && setting->is_cluster_wide) ||
-        !defaults_differ(&operation->defaults, setting)) {
+        !defaults_differ(&operation->defaults, setting) ||
+        (is_retention && defaults_reach(&operation->defaults, setting))) {
         return;
     }
     enum carried result = carried_topic_config(config, setting->name, setting->value, true,
@@ -67,7 +71,7 @@ static void plan_expiry(struct operation *operation, struct backup_metadata_topi
     const struct backup_metadata_config *policy =
         backup_find_config(topic, VIEW_LITERAL("cleanup.policy"));
     int64_t retention_ms = number_of(
-        retention != NULL ? retention->value : new_value(operation, TOPIC_CONFIG_RETENTION_MS));
+        retention != NULL ? retention->value : defaults_lowest(&operation->defaults, RETENTION_MS));
     bool expires =
         retention_ms >= 0 &&
         !view_is(policy != NULL ? policy->value : new_value(operation, TOPIC_CONFIG_CLEANUP_POLICY),
@@ -83,11 +87,6 @@ static void plan_expiry(struct operation *operation, struct backup_metadata_topi
         losses_add(&operation->notes,
                    "%.*s has records that are older than its retention.ms, and expire again unless "
                    "it is restored with %s.",
-                   VIEW_PRINT(topic->name), option);
-    } else if (expires && retention == NULL && operation->metadata.defaults_count == 0) {
-        losses_add(&operation->notes,
-                   "The backup does not have its brokers' defaults, so %.*s gets this cluster's "
-                   "retention. %s keeps older records.",
                    VIEW_PRINT(topic->name), option);
     }
 }
@@ -139,6 +138,16 @@ void restore_plan_settings(struct operation *operation, const struct config *con
     const struct backup_metadata *metadata = &operation->metadata;
     if (operation->defaults.count == 0) { /* no broker has reported its own */
         defaults_add_config(&operation->defaults, config);
+    }
+    if (operation->type == OPERATION_RESTORE_CLUSTER) {
+        struct config *restored = metadata_restored_config(metadata, config, &operation->arena);
+        defaults_apply_cluster_wide(&operation->defaults, restored);
+        config_free(restored);
+    }
+    if (metadata->defaults_count == 0) {
+        losses_add(&operation->notes,
+                   "The backup does not have its brokers' defaults, so this cluster's apply. Its "
+                   "retention.ms, retention.bytes and cleanup.policy may remove records.");
     }
     for (int32_t i = 0; i < metadata->defaults_count && i < DEFAULTS_MAX; i++) {
         carry_default(operation, config, &metadata->defaults[i]);

@@ -73,12 +73,36 @@ static void open_topics(struct metadata_command *command, struct image *image,
     }
 }
 
+bool restore_is_cancelled(const struct operation *operation)
+{
+    return !uuid_is_zero(operation->restoring_id) &&
+           operation->epoch == operation->backups->epoch &&
+           image_topic_by_id(backups_image(operation->backups), operation->restoring_id) == NULL;
+}
+
+static void note_completions(struct backups *backups)
+{
+    for (struct list_link *link = list_first(&backups->recent); link != NULL;
+         link = list_next(&backups->recent, link)) {
+        struct operation *operation = container_of(link, struct operation, link);
+        const struct topic_image *topic =
+            image_topic_by_id(backups_image(backups), operation->restoring_id);
+        if (topic != NULL && !topic_image_settings(topic)->is_restoring) {
+            operation->restoring_id = (struct uuid){0};
+        }
+    }
+}
+
 static void topics_opened(struct metadata_command *command, int16_t error)
 {
     struct backups *backups = container_of(command, struct backups, restored);
     assert(backups->is_watching);
     backups->is_watching = false;
-    if (error == KAFKA_NONE && !restore_is_running(backups_image(backups))) {
+    if (error != KAFKA_NONE) {
+        return;
+    }
+    note_completions(backups);
+    if (!restore_is_running(backups_image(backups))) {
         log_info("backup", "The restore is complete.");
     }
 }

@@ -62,9 +62,10 @@ struct operation {
     /* Its report, which jobs write and clients read after the end. */
     struct arena report;
     struct losses losses;
-    struct losses notes;   /* warnings, and the candidates of an ambiguous choice */
-    bool is_lossy;         /* the losses are the only reason for the error */
-    struct buffer offsets; /* struct describe_backup_operations_response_offset */
+    struct losses notes;      /* warnings, and the candidates of an ambiguous choice */
+    bool is_lossy;            /* the losses are the only reason for the error */
+    struct buffer offsets;    /* struct describe_backup_operations_response_offset */
+    struct uuid restoring_id; /* of the topic that it restores, until that is complete */
 
     /* While it runs. A job has the fields from `arena` on for itself. */
     int32_t epoch; /* of the active controller */
@@ -92,6 +93,7 @@ struct operation {
     int64_t grace_left_ms;      /* the shortest of a deleted topic; 0: none */
     struct history_token token; /* of an adoption */
     bool is_restoring;          /* some topic is */
+    bool skips_tiers; /* the backup leaves out a tiered partition, so it ends no adoption */
 };
 
 struct backups {
@@ -146,6 +148,13 @@ struct view backups_read(const struct image *image, const char *key);
 void backups_record(struct record_list *records, const char *key, const char *text);
 int64_t backups_read_time(const struct image *image, const char *key);
 void backups_record_time(struct record_list *records, const char *key, int64_t time_ms);
+
+/* The time in a backup's name, or 0 if it is implausible. It orders the backups, and may be ahead
+ * of the summary's time, which gives the age. */
+int64_t backups_name_time(const struct backup_name *name);
+
+/* Makes the names of later backups sort after this one. For the running operation or its job. */
+void backups_pass_name(struct backups *backups, const struct backup_name *name);
 
 /* operation.c. After each of the next four, `next` runs, unless the step has failed or the node is
  * no longer the active controller; then the operation ends. */
@@ -226,6 +235,9 @@ void restore_watch_describe(const struct backups *backups, struct arena *arena,
 
 /* Whether topics are being restored, and all of them wait for a lost object. */
 bool restore_is_blocked(const struct backups *backups);
+
+/* Whether the operation has started a restore whose topic was deleted before it was complete. */
+bool restore_is_cancelled(const struct operation *operation);
 
 /* Whether any topic is being restored. */
 bool restore_is_running(const struct image *image);

@@ -93,7 +93,8 @@ static void record_token(struct metadata_command *command, struct image *image,
     struct store_check *check = container_of(command, struct store_check, command);
     struct history_token stored = check->newest;
     check->has_advanced = history_token_equal(store_history_of(image).current, stored);
-    if (check->is_for_waiter && check->need == STORE_NEED_ADVANCE && store_is_adopting(image)) {
+    if (check->is_for_waiter && check->need == STORE_NEED_ADVANCE && !check->waiter->skips_tiers &&
+        store_is_adopting(image)) {
         store_record_adopting(records, false);
     }
     if (check->has_advanced) {

@@ -140,9 +140,10 @@ static enum status prepare_adoption(struct remote_job *job)
     own->adopted_ms = own->adopted_ms < clock_wall_ms() ? clock_wall_ms() : own->adopted_ms + 1;
     for (size_t i = 0; i < all.count; i++) {
         const struct backup_summary *backup = &all.items[i];
-        if (uuid_equal(backup->store_id, own->store_id) && backup->time_ms >= own->adopted_ms &&
-            backup->time_ms < MAX_TIME_MS) {
-            own->adopted_ms = backup->time_ms + 1;
+        int64_t time_ms = backups_name_time(&backup->name);
+        if (uuid_equal(backup->store_id, own->store_id) && time_ms >= own->adopted_ms &&
+            time_ms < MAX_TIME_MS) {
+            own->adopted_ms = time_ms + 1;
         }
     }
     free(all.items);

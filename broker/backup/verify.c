@@ -59,14 +59,16 @@ static void record_result(struct metadata_command *command, struct image *image,
     const struct operation *operation = container_of(command, struct operation, command);
     int64_t time_ms = operation->summary.time_ms;
     int64_t damaged_ms = backups_read_time(image, DAMAGED_KEY);
+    int64_t last_ms = operation->backups->broker->remote->last_backup_ms;
+    bool is_later =
+        time_ms == last_ms || (time_ms > damaged_ms && (last_ms == 0 || damaged_ms != last_ms));
     if (!operation->is_own || image_format_level(image) < FORMAT_LEVEL_PARTIAL) {
         return;
     }
-    if (operation->verification.is_damaged ? time_ms > damaged_ms : time_ms == damaged_ms) {
+    if (operation->verification.is_damaged ? is_later : time_ms == damaged_ms) {
         backups_record_time(records, DAMAGED_KEY, operation->verification.is_damaged ? time_ms : 0);
     }
-    if (operation->type == OPERATION_VERIFY_SLICE ||
-        time_ms >= operation->backups->broker->remote->last_backup_ms) {
+    if (operation->type == OPERATION_VERIFY_SLICE || time_ms == last_ms || last_ms == 0) {
         backups_record_time(records, VERIFIED_KEY, clock_wall_ms());
     }
 }

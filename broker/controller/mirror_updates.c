@@ -10,6 +10,7 @@
 #include "broker/controller/topic_plan.h"
 #include "broker/metadata/format_level.h"
 #include "protocol/mirror.h"
+#include "protocol/mirror_acceptance.h"
 
 enum { USUAL_REPLICATION_FACTOR = 3, MAX_SKIPPED_CONFIGS = 64, MAX_GAPS = 100 };
 
@@ -150,6 +151,7 @@ static void stop_topic(struct update *update, struct mirror_topic_record record,
     assert(reason.data != NULL);
     if (record.stop_reason.data == NULL) {
         record.stop_reason = reason;
+        record.gaps_count = MIRROR_HAS_ACCEPTANCE(&record) ? 0 : record.gaps_count;
         record_list_add(update->command.records, &mirror_topic_record_type, 0, &record);
     }
 }
@@ -161,6 +163,14 @@ static void note_gap(struct update *update, struct mirror_topic_record record)
     struct mirror_topic_record_gap gaps[MAX_GAPS];
     int64_t first = request->gap_first_offset;
     int32_t at = record.gaps_count;
+    bool is_accepted = MIRROR_HAS_ACCEPTANCE(&record);
+    if (is_accepted && request->gap_partition == MIRROR_ACCEPTANCE) {
+        record.gaps_count = 0;
+        record_list_add(update->command.records, &mirror_topic_record_type, 0, &record);
+    }
+    if (is_accepted || request->gap_partition < 0) {
+        return;
+    }
     for (int32_t i = 0; i < record.gaps_count && record.gaps_count <= MAX_GAPS; i++) {
         gaps[i] = record.gaps[i];
         at = gaps[i].partition == request->gap_partition ? i : at;

@@ -8,6 +8,7 @@
 #include "broker/metadata/format_level.h"
 #include "io/random.h"
 #include "protocol/mirror.h"
+#include "protocol/mirror_acceptance.h"
 
 enum { SETTINGS_MAX_BYTES = 512 * 1024 };
 enum { DEFAULT_SYNC_INTERVAL_MS = 5000, MIN_SYNC_INTERVAL_MS = 100 };
@@ -90,14 +91,21 @@ static struct refusal create(const struct mirror_image *image,
 
 /* The copier compares each log with its source again, and stops the topic if the cause remains. */
 static void retry_stopped_topics(const struct mirror_image *image, struct view mirror,
-                                 bool clears_gaps, struct record_list *records)
+                                 bool accepts_loss, struct record_list *records)
 {
+    struct mirror_topic_record_gap acceptance = {MIRROR_ACCEPTANCE};
     for (size_t i = 0; i < record_table_count(image->topics); i++) {
         struct mirror_topic_record topic =
             *(const struct mirror_topic_record *)record_table_at(image->topics, i);
-        if ((topic.stop_reason.data != NULL || (clears_gaps && topic.gaps_count > 0)) &&
+        bool is_stopped = topic.stop_reason.data != NULL || MIRROR_HAS_ACCEPTANCE(&topic);
+        bool clears_gaps = accepts_loss || MIRROR_HAS_ACCEPTANCE(&topic);
+        if ((is_stopped || (clears_gaps && topic.gaps_count > 0)) &&
             view_equal(topic.mirror, mirror)) {
             topic.gaps_count = clears_gaps ? 0 : topic.gaps_count;
+            if (accepts_loss && is_stopped && uuid_is_zero(topic.source_topic_id)) {
+                topic.gaps = &acceptance;
+                topic.gaps_count = 1;
+            }
             topic.stop_reason = VIEW_NULL;
             record_list_add(records, &mirror_topic_record_type, 0, &topic);
         }
@@ -154,7 +162,7 @@ struct refusal controller_alter_mirror(const struct controller *controller,
         retry_stopped_topics(image, mirror->name, request->accepts_loss, records);
     }
     struct mirror_record changed = *mirror;
-    changed.accepts_loss = request->accepts_loss;
+    changed.accepts_loss = request->accepts_loss && state != MIRROR_RUNNING;
     mirror_record_state(&changed, mirror->state == MIRROR_PROMOTED ? MIRROR_DELETED : state,
                         records);
     return REFUSAL_NONE;

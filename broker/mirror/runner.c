@@ -135,7 +135,14 @@ static bool end_appends(struct mirror_host *host, struct mirror_append *appends)
 
 static void check_acls(struct mirror_host *host, size_t acl_count, struct losses *losses)
 {
-    carried_check_acls(runner_of(host)->node->broker->config, acl_count, losses);
+    const struct config *config = runner_of(host)->node->broker->config;
+    carried_check_acls(config, acl_count, losses);
+    if (acl_count > 0 && !host->mirror->copies_acls && carried_acls_are_enforced(config) &&
+        config_bool(config, CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND)) {
+        losses_add(losses, "Access control: the source has ACLs, but the mirror has no --acls and "
+                           "allow.everyone.if.no.acl.found is true here, so every client may read "
+                           "and write the topics that have no ACL here.");
+    }
 }
 
 static void publish(struct mirror_host *host, enum mirror_role role, struct mirror_report report)

@@ -10,6 +10,7 @@
 #include "cli/shortcuts/loss_report.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/backups/restored_offsets.h"
+#include "client/admin/topics.h"
 #include "io/clock.h"
 
 enum { POLL_MS = 50, PROGRESS_LINE_MS = 10000 };
@@ -85,7 +86,25 @@ static bool follow_operation(struct command *command, struct arena *arena, struc
             "the active controller has changed; see ottla backup list and ottla backup status"));
 }
 
-/* False if a lost object blocks the restore. */
+/* A restore also ends when its topic is deleted. A new active controller does not know the
+ * operation, so then the topic must exist. */
+static bool confirm_restore(struct command *command, struct arena *arena,
+                            const struct watched *watched,
+                            const struct describe_backup_operations_response *response)
+{
+    EACH_FIELD(operation, response->operations) {
+        if (uuid_equal(operation->id, watched->request.id)) {
+            return operation->error.length == 0 ||
+                   client_check(command->client, FAILURE_ARGUMENT,
+                                view_text(report_printable(arena, operation->error)));
+        }
+    }
+    const char *name = text_of(arena, watched->request.new_name);
+    struct topic_infos topics;
+    return admin_describe_topics(command->client, arena, (struct strings){&name, 1}, &topics);
+}
+
+/* False if a lost object blocks the restore, or it was cancelled. */
 static bool follow_restore(struct command *command, struct arena *arena, struct watched *watched,
                            const struct describe_backup_operations_response *response)
 {
@@ -106,7 +125,7 @@ static bool follow_restore(struct command *command, struct arena *arena, struct 
         return true;
     }
     watched->is_done = true;
-    return true;
+    return confirm_restore(command, arena, watched, response);
 }
 
 static bool watch(struct command *command, struct watched *watched,
@@ -322,6 +341,9 @@ static int run_restore(struct command *command, struct watched *watched)
                    client_failure(command->client).message);
     }
     if (is_started && !watch(command, watched, follow_restore)) {
+        if (watched->is_done) {
+            return people_error(command, "complete the restore");
+        }
         return people_error(command, "%s",
                             watched->is_lossy
                                 ? "complete the restore, so the topic stays closed"

@@ -4,11 +4,13 @@
 #include "services/mirror/coordinator.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdatomic.h>
 
 #include "base/log.h"
 #include "io/clock.h"
 #include "services/mirror/memo.h"
+#include "protocol/mirror_acceptance.h"
 
 enum { STANDBY_MS = 500, DRAINING_MS = 250, SEALING_MS = 50, QUIET_MS = 1000 };
 enum { CHECK_POLL_MS = 200, CHECK_KEPT_MS = 1000, CHECK_PATIENCE_MS = 4000 };
@@ -117,8 +119,29 @@ static void warn_of_open_access(struct mirror_coordinator *self, struct mirror_r
     host->check_acls(host, self->opens_access, &self->session.report.warnings);
 }
 
+static void end_acceptances(struct mirror_round *round)
+{
+    EACH(topic, round->status->topics) {
+        bool ends = MIRROR_HAS_ACCEPTANCE(topic->definition) && !round->is_read_only;
+        EACH_OF(copy, topic->partitions, topic->definition->partition_count) {
+            ends &= copy->source_end_offset >= 0;
+        }
+        const struct update_mirror_request request = {.update = MIRROR_NOTE_GAP,
+                                                      .topic = topic->definition->name,
+                                                      .topic_id = topic->definition->topic_id,
+                                                      .stop_reason = VIEW_EMPTY,
+                                                      .gap_partition = MIRROR_ACCEPTANCE};
+        struct update_mirror_response response;
+        if (ends && !mirror_update(round->session, request, round->arena, &response)) {
+            mirror_problem(round->session, topic->name, "Cannot end the acceptance of its loss",
+                           client_failure(round->session->local).message);
+        }
+    }
+}
+
 static bool begin_sync(struct mirror_coordinator *self, struct mirror_round *round)
 {
+    end_acceptances(round);
     const char *error = mirror_open_source(&self->session);
     if (error != NULL) {
         return mirror_problem(&self->session, NULL, "Cannot use the client settings", error);
@@ -139,6 +162,15 @@ static void sync_rest(struct mirror_round *round)
             losses_add(&round->session->report.losses,
                        "%s: the topic is stopped, so its later records and offsets are not copied.",
                        topic->name);
+        }
+        EACH_FIELD(gap, topic->definition->gaps) {
+            if (gap->partition != MIRROR_ACCEPTANCE) {
+                losses_add(&round->session->report.losses,
+                           "%s-%d: %" PRId64 " offsets from %" PRId64 " and below %" PRId64
+                           " are missing: the source deleted them before they were copied.",
+                           topic->name, gap->partition, gap->missed, gap->first_offset,
+                           gap->end_offset);
+            }
         }
     }
     mirror_sync_groups(round);

@@ -9,6 +9,7 @@
 #include "protocol/control.h"
 #include "protocol/legacy/message.h"
 #include "services/mirror/copier.h"
+#include "protocol/mirror_acceptance.h"
 
 enum { MAX_WAIT_MS = 250, LAST_FETCH_BY_NAME = 12, RECONNECT_MS = 500, MAX_THROTTLE_MS = 60000 };
 enum { MAX_FETCH_BYTES = 4 << 20, PARTITION_BYTES = 1 << 20 };
@@ -188,7 +189,7 @@ static bool pass_gap(struct copier *copier, struct copy *copy, int64_t first_off
                                                   .gap_first_offset = first_offset,
                                                   .gap_end_offset = copy->source_start};
     const struct mirror_record *mirror = session->host->mirror;
-    bool is_accepted = mirror->accepts_loss && mirror->state == MIRROR_RUNNING;
+    bool is_accepted = MIRROR_HAS_ACCEPTANCE(copy->topic) && mirror->state == MIRROR_RUNNING;
     if (first_offset > copy->start_offset && uuid_is_zero(copy->topic->source_topic_id) &&
         !is_accepted) {
         copier_stop_topic(

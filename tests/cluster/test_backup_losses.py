@@ -127,6 +127,10 @@ def test_a_corrupt_object_blocks_only_its_topic_until_the_loss_is_accepted():
             assert missing(error) == set(range(10, 20)) and "--accept-loss" in error
             ottla(old, "restore", "bad", "--as", "rest", "--accept-loss")
             assert Log(old, "rest").read() == without(30, range(10, 20))
+            ottla(old, "restore", "bad", "--as", "dropped", status=1)
+            for topic, cancelled in (("rest", 0), ("dropped", 1)):
+                ottla(old, "topic", "delete", topic, "--yes")
+                assert str(ottla(old, "backup", "status")).count("cancelled") == cancelled
         with single(store.settings | {"ottla.restore.url": store.url}) as new:
             assert Log(new, "good").read() == numbered(0, 10)
             until("the block", lambda: [one["blocked"] for one in restores(new)] == [True])
@@ -165,7 +169,8 @@ def test_groups_work_again_once_the_loss_of_their_offsets_is_accepted():
 def test_the_schedule_finds_a_corrupt_object_and_uploads_it_again():
     with tiered(1, SMALL | {"ottla.backup.verify.interval.ms": 300}) as (cluster, store):
         plain(cluster, "t", 30)
-        create(cluster)
+        name = create(cluster)["name"]
+        next(store.path.rglob(f"{name}.json")).with_name(f"1{name[1:]}.json").write_text("{")
         path = store.files()[1]
         saved = path.read_bytes()
         flip(path)

@@ -147,9 +147,20 @@ def test_a_successor_without_a_topic_id_deletes_nothing():
         assert "999999999" not in str(target.configs(TOPIC_RESOURCE, TOPIC, ["retention.ms"]))
         mirror.run("resume", "--accept-loss")
         mirror.wait_end(TOPIC, 0, 51)
-        mirror.run("promote")
+        wait_for(
+            "the sync that also ends the acceptance",
+            lambda: "999999999" in str(target.configs(TOPIC_RESOURCE, TOPIC, ["retention.ms"])),
+        )
+        target.stop(1)
+        source.append(batch([b"third"]), 49)
+        source.start = 100
+        target.start(1)
+        mirror.wait_problem(TOPIC, "it may be another topic")
         assert read_log(target[1], TOPIC)[:2] == (50, 51)
-        assert "999999999" in str(target.configs(TOPIC_RESOURCE, TOPIC, ["retention.ms"]))
+        mirror.run("resume", "--accept-loss")
+        mirror.wait_end(TOPIC, 0, 101)
+        mirror.run("promote")
+        assert read_log(target[1], TOPIC)[:2] == (100, 101)
 
 
 def test_offsets_reach_a_group_with_members_or_are_a_loss():
@@ -276,8 +287,11 @@ def test_a_gap_is_a_problem_until_it_is_accepted():
         target.restart(1)
         mirror.wait_problem("t", "deleted 6 offsets of partition 0")
         assert metrics.Scrape(target[1]).total("ottla_mirror_missed_offsets") == 6
+        for words in (["--dry-run"], []):
+            assert "t-0: 6 offsets from 10" in mirror.run("promote", *words, code=1)
         mirror.run("resume", "--accept-loss")
         assert mirror.status()["problems"] == []
+        mirror.run("promote")
 
 
 def test_no_retention_shortens_and_no_access_opens_in_silence():
@@ -291,6 +305,16 @@ def test_no_retention_shortens_and_no_access_opens_in_silence():
         with ScriptedSource(configs={"retention.ms": "-2"}) as old:
             text = Mirror(target, "old").run("create", "--from", old.bootstrap, code=1)
         assert "retention.ms=-2 is not valid" in text
+
+
+def test_a_target_that_allows_everyone_warns_unless_acls_are_copied():
+    key = "allow.everyone.if.no.acl.found"
+    with pair(acls.AUTHORIZER, acls.AUTHORIZER | {key: "true"}) as (source, target):
+        with source.connect() as client:
+            acls.grant(client, acls.acl("app", acls.READ, acls.TOPIC, "t"))
+        Mirror(target).create(source)
+        assert key in output(target, "mirror", "promote", "m", "--dry-run")
+        assert key not in output(target, "mirror", "alter", "m", "--acls")
 
 
 def test_old_messages_keep_their_offsets():

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The choice of a backup, and the settings, offsets and uploads that a restore carries."""
 
+import json
 import os
 import re
 import sys
@@ -75,7 +76,12 @@ def test_a_successor_needs_no_name_but_a_second_one_does():
             origin = create(first)["name"]
         with restored(store) as second:
             Log(second, "t").fill(20)
-            create(second)
+            made = create(second)
+        summary = next(store.path.rglob(made["name"] + ".json"))
+        saved = summary.read_text()
+        summary.write_text(json.dumps(json.loads(saved) | {"parent": None}))  # as of release 0.3.0
+        expect_no_restore(store, "name one", origin, made["name"])
+        summary.write_text(saved)
         with restored(store) as third:
             assert Log(third, "t").read() == numbered(0, 20)
         with restored(store, {"ottla.restore.backup": origin}) as sibling:
@@ -124,6 +130,22 @@ def test_topics_keep_the_defaults_of_their_brokers():
             with restored(store, settings) as new:
                 assert new.configs(2, "t", keys) == dict.fromkeys(keys, "-1")
                 assert new.configs(2, "short", keys)["retention.ms"] == short
+
+
+def test_the_longer_default_retention_applies():
+    keys = ["retention.ms", "retention.bytes"]
+    with directory() as store:
+        with single(store.settings | {"log.retention.bytes": 10**9}) as old:
+            plain(old, "t", 5)
+            old.alter_configs(4, "", {"log.retention.ms": "3600000"})
+            old.alter_configs(4, "1", {"log.retention.ms": str(7 * DAY_MS)})
+            create(old)
+            old.alter_configs(4, "1", {"log.retention.ms": "-1"})
+            ottla(old, "restore", "t", "--as", "u")
+            assert old.configs(2, "u", keys)["retention.ms"] == "-1"
+        with restored(store) as new:
+            expected = {"retention.ms": str(7 * DAY_MS), "retention.bytes": "-1"}
+            assert new.configs(2, "t", keys) == expected
 
 
 def test_a_restore_opens_no_access_in_silence():
@@ -223,12 +245,13 @@ def test_the_last_backup_is_the_newest_after_the_clock_steps_back():
         with cluster:
             log = plain(cluster, "t", 10)
             set_offset(DAY_MS)
-            create(cluster)
+            ahead = create(cluster)
             set_offset(0)
             cluster.restart(1)
             log.fill(20)
-            name = create(cluster)["name"]
-            assert ottla(cluster, "restore", "t", "--as", "copy")["backup"] == name
+            last = create(cluster)
+            assert last["time_ms"] < ahead["time_ms"]
+            assert ottla(cluster, "restore", "t", "--as", "copy")["backup"] == last["name"]
             assert Log(cluster, "copy").read() == numbered(0, 20)
 
 

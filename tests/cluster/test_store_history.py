@@ -109,6 +109,27 @@ def test_a_new_store_gets_the_tiered_segments_before_they_leave_the_disk():
         assert log.wait_remote(60).read(20) == numbered(20, 70)
 
 
+@cases.tag("ci")
+def test_an_adoption_lasts_while_a_tiered_partition_has_no_leader():
+    with tiered(3, {"ottla.remote.timeout.ms": 3000}) as (cluster, store):
+        down = cluster.metadata_leader() % 3 + 1
+        cluster.create_on("t", [down])
+        log = Log(cluster, "t")
+        log.alter(remote_storage_enable="true", internal_segment_bytes=2000)
+        until("an upload", lambda: log.fill(log.offset() + 5).offset(LATEST_TIERED) > 0)
+        end = log.offset()
+        cluster.stop(down)
+        store.path.rename(store.path.with_name("lost"))
+        log.alter(local_retention_bytes=1)
+        for words in (("adopt", "--yes"), ("create",)):
+            error = ottla(cluster, "backup", *words, status=1)
+            assert "adoption is not complete" in error, error
+        cluster.start(down)
+        assert log.offset(EARLIEST_LOCAL) == 0
+        ottla(cluster, "backup", "create")
+        assert log.wait_remote(1).read() == numbered(0, end)
+
+
 def test_the_uploads_of_an_abandoned_history_are_no_loss():
     with directory() as store, single(store.settings | {GRACE: 10**8}) as first:
         log = Log.create(first, "t").fill(30).wait_remote(20)

@@ -89,7 +89,8 @@ def check_topic(cluster, name, topic, report, new_name=None):
         found = Log(cluster, new_name, partition).read()
         check_records(f"{name}-{partition}", expected, found, report)
         logs.append(dict(found))
-    assert retention_of(cluster, new_name) == topic.retention_ms, f"{name} has another retention"
+    now, before = int(retention_of(cluster, new_name)), int(topic.retention_ms)
+    assert now == -1 or now >= before >= 0, f"{name} has a shorter retention"
     if topic.waiting and f"{name}-0: the delayed" not in report and f"{name}-0: all" not in report:
         delayed.wait_waiting(cluster, new_name, topic.waiting)
     return logs

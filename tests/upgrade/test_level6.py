@@ -118,6 +118,7 @@ def restore(end, release, is_secured):
             cluster[1].binary = None
             cluster[1].overrides["ottla.restore.url"] = store.url
             tiering.wait_log(cluster.start(1), "The restore is complete")
+            tiering.wait_log(cluster[1], "retention.bytes and cleanup.policy may remove records")
             expect(tiered.log.read(committed=True), tiered.records())
             expect(level6.committed(cluster, "g", "tiered"), 17)
             check(kinds)

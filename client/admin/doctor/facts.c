@@ -62,7 +62,7 @@ static void ask_for_backups(struct client *client, struct arena *arena, struct c
     }
     facts->backups = response.url.data != NULL ? BACKUPS_LISTED : BACKUPS_NO_STORE;
     EACH_FIELD(backup, response.backups) {
-        if (backup->is_own && backup->time_ms > facts->last_backup_ms) {
+        if (backup->is_own) { /* the last is the newest, whatever its clock was */
             facts->last_backup_ms = backup->time_ms;
             facts->is_backup_partial = backup->is_partial || backup->is_damaged;
         }

@@ -9,6 +9,7 @@
 #include "client/util/pattern.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "protocol/mirror_acceptance.h"
 
 enum { MAX_SETTINGS = 1000, MAX_PARTITIONS = 1 << 24, CHECK_POLL_MS = 100 };
 
@@ -97,6 +98,9 @@ static struct mirror_status status_of(struct arena *arena,
                 (struct describe_mirrors_response_problem){topic->name, topic->stop_reason};
         }
         EACH_FIELD(gap, topic->gaps) {
+            if (gap->partition == MIRROR_ACCEPTANCE) {
+                continue;
+            }
             status.gap_count++;
             *ARRAY_PUSH(arena, status.problems) = (struct describe_mirrors_response_problem){
                 topic->name,
