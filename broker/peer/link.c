@@ -341,7 +341,7 @@ static void hello_answered(struct peer_link *link, struct slice frame)
     } else if (hello_objection(link->shard->broker, link->node, &hello, text, sizeof text) !=
                NULL) {
         peers_met(link, hello.node_id, hello.cluster_id);
-        if (hello_may_change(link, &hello)) {
+        if (hello_may_change(link, &hello) || link->detour.is_taken) {
             broken(link, text);
         } else {
             broken_for(link, text, BACKOFF_REFUSED_MS);
@@ -609,7 +609,8 @@ static void try_now(struct peer_link *link)
     link->place = *place;
     link->address = 0;
     link->is_reversed = false;
-    if (detour_choose(link) || resolver_numeric(place->host, place->port, &link->addresses)) {
+    if (link->is_pinned || detour_choose(link) ||
+        resolver_numeric(place->host, place->port, &link->addresses)) {
         try_address(link);
         return;
     }

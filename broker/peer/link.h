@@ -79,6 +79,7 @@ struct peer_link {
     struct link_login *login;    /* while greeting, before PeerHello */
     struct peer_addresses addresses;
     int address;                 /* the one being tried */
+    bool is_pinned;              /* `addresses` is fixed: the host is not resolved */
     uint32_t backoff_ms;
     uint64_t changed_ms;         /* when it was made, came up or ceased to be up */
     uint64_t down_ms;            /* when it ceased to be up; 0: never was */
@@ -105,6 +106,14 @@ struct peer_link *link_new(struct shard *shard, int32_t node, const struct place
 /* An auxiliary link that connects from now on, and is put in the owner's list. */
 struct peer_link *link_new_auxiliary(struct shard *shard, int32_t node, const struct places *places,
                                      const struct link_purpose *purpose, struct list *list);
+
+/* Makes a new auxiliary link dial only the address at which a direct link is up. */
+static inline void link_pin(struct peer_link *link, const struct peer_link *direct)
+{
+    link->addresses.list[0] = direct->addresses.list[direct->address];
+    link->addresses.count = 1;
+    link->is_pinned = true;
+}
 
 /* Disconnects an auxiliary link, and frees it at the end of this turn. */
 void link_retire(struct peer_link *link);

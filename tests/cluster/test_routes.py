@@ -4,6 +4,7 @@
 import contextlib
 import os
 import shutil
+import socket
 import sys
 import tempfile
 
@@ -77,9 +78,66 @@ def is_rejected(port, api, **fields):
     return False
 
 
+def hello(client, cluster, process, node=1):
+    fields = {"clusterId": cluster.cluster_id, "wantedId": node, "shardCount": 1}
+    return client.call("PeerHello", 1, **PEER_VERSIONS, **process, **fields)
+
+
 def greet(client, cluster, process):
-    hello = {"clusterId": cluster.cluster_id, "wantedId": 1, "shardCount": 1}
-    return client.call("PeerHello", 1, **PEER_VERSIONS, **process, **hello)["errorCode"]
+    return hello(client, cluster, process)["errorCode"]
+
+
+def controller_port(cluster):
+    return int(cluster[1].overrides["listeners"].rpartition(":")[2])
+
+
+def process_of_broker(cluster):
+    """Node 2's identity, from the PeerHello responses of nodes 1 and 2."""
+    process = {"nodeId": 9, "incarnation": b"9" * 16}
+    for node, port in ((1, controller_port(cluster)), (2, cluster[2].port)):
+        with Client(port) as client:
+            response = hello(client, cluster, process, node)
+        assert response["errorCode"] == NONE, response
+        process = {"nodeId": node, "incarnation": response["incarnation"]}
+    return process
+
+
+def test_a_relay_ignores_the_address_in_a_hello():
+    cluster = Cluster(2, PATIENT | {"ottla.shards": 1}, voters=1)
+    with cluster, socket.create_server(("127.0.0.1", 0)) as other:
+        process = process_of_broker(cluster)
+        told = {"host": "127.0.0.1", "port": other.getsockname()[1]}
+        with Client(controller_port(cluster)) as link, Client(controller_port(cluster)) as client:
+            assert greet(link, cluster, process | told) == NONE
+            cluster.create_on("t", [2])
+            response = client.call("PeerRelay", 0, **process, targetId=2)
+            assert response["errorCode"] == BROKER_NOT_AVAILABLE, response
+
+
+def test_only_a_brokers_host_is_relayed_to_a_controller_listener():
+    with Cluster(3, PATIENT | {"ottla.shards": 1}, voters=1) as cluster:
+        process = process_of_broker(cluster)
+
+        def is_relayed(source):
+            with Client(cluster[3].port) as client, contextlib.suppress(*LOST):
+                address = client.socket.getpeername()
+                client.close()
+                client.socket = socket.create_connection(address, 30, (source, 0))
+                return client.call("PeerRelay", 0, **process, targetId=1)["errorCode"] == NONE
+            return False
+
+        wait_for("the links of node 3", lambda: is_relayed("127.0.0.1"))
+        assert not is_relayed("127.0.0.2")
+        line = "Relaying node 2 (User:ANONYMOUS from 127.0.0.1:"
+        wait_for("the log line", lambda: line in cluster[3].log_tail(1000))
+
+
+def test_an_offer_for_another_controller_is_rejected():
+    process = {"nodeId": 9, "incarnation": b"9" * 16}
+    with SeparateRoles(1, 1, PATIENT) as cluster, cluster.connect(1) as link:
+        assert greet(link, cluster, process) == NONE
+        assert is_rejected(cluster[1].port, "PeerReverse", **process, wantedId=3)
+        wait_for("the reason", lambda: "takes no reverse link" in cluster[1].log_tail(1000))
 
 
 def test_a_reverse_link_needs_a_known_process_and_a_valid_shard():
@@ -89,8 +147,8 @@ def test_a_reverse_link_needs_a_known_process_and_a_valid_shard():
         offers = [{**process, "nodeId": node} for node in (-1, 1, 2, 2**31 - 1)]
         offers += [{**process, "shard": shard} for shard in (-1, 1000)]
         for offer in offers:
-            assert is_rejected(cluster[1].port, "PeerReverse", **offer), offer
-        assert is_rejected(cluster[2].port, "PeerReverse", **process)
+            assert is_rejected(cluster[1].port, "PeerReverse", **offer, wantedId=1), offer
+        assert is_rejected(cluster[2].port, "PeerReverse", **process, wantedId=2)
         wait_for(
             "the reasons",
             lambda: cluster[1].log_tail(1000).count("takes no reverse link") == len(offers),
@@ -101,7 +159,7 @@ def test_a_reverse_link_needs_a_known_process_and_a_valid_shard():
 def test_a_relay_serves_only_known_processes_and_keeps_listeners_apart():
     process = {"nodeId": 9, "incarnation": b"9" * 16}
     with Cluster(2, {"ottla.node.silent.ms": 5000, "ottla.shards": 1}) as cluster:
-        port = int(cluster[1].overrides["listeners"].rpartition(":")[2])
+        port = controller_port(cluster)
         assert is_rejected(port, "PeerRelay", **process, targetId=2)
         with Client(port) as link:
             assert greet(link, cluster, process) == NONE

@@ -12,6 +12,7 @@
 #include "broker/peer/node_level.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
+#include "broker/peer/routes/relay.h"
 #include "broker/request/request.h"
 #include "messages/api_keys.h"
 #include "messages/peer_install.h"
@@ -192,6 +193,15 @@ const char *peer_access_fault(const struct request *request)
         return "this node's metadata log has another history";
     }
     return NULL;
+}
+
+bool peer_access_allows_relay(const struct connection *connection, int32_t node, bool to_broker)
+{
+    if (to_broker) {
+        return connection->listener->is_inter_broker;
+    }
+    return is_quorum_listener(connection->shard->broker, connection->listener) ||
+           relay_is_host_of(connection->shard, node, connection->address);
 }
 
 bool peer_access_allows_route(const struct connection *connection, int32_t node,

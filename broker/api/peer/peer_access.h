@@ -51,4 +51,9 @@ const char *peer_access_fault(const struct request *request);
 bool peer_access_allows_route(const struct connection *connection, int32_t node,
                               struct uuid incarnation);
 
+/* Whether a relay may lead from this connection to that kind of listener. A firewall may be all
+ * that protects a controller listener, and an incarnation is no secret, so a request from another
+ * listener must come from the node's registered host. */
+bool peer_access_allows_relay(const struct connection *connection, int32_t node, bool to_broker);
+
 #endif

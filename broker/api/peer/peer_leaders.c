@@ -13,6 +13,7 @@
 #include "broker/replica/awaited.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
+#include "broker/peer/peer_table.h"
 #include "broker/peer/routes/reach.h"
 #include "messages/peer.h"
 
@@ -125,12 +126,21 @@ static void post_leg(const struct request *request, struct shard *shard)
     shard_post(shard, &leg->mail);
 }
 
+static bool is_from_controller(const struct connection *connection)
+{
+    const struct shard *shard = connection->shard;
+    const struct peer_link *link =
+        shard->peers != NULL ? peers_link(shard, liveness_id(connection->peer)) : NULL;
+    return connection->is_reversed || (link != NULL && link->is_to_controller);
+}
+
 void peer_leaders_handle(struct request *request)
 {
     struct broker *broker = request->home->broker;
     assert(request->connection->peer != NULL);
     const struct peer_leaders_request *wire = request->message;
-    bool is_wanted = request->api_version == 0 || reach_note_serving(broker, wire->leader_id);
+    bool is_wanted = request->api_version == 0 || (is_from_controller(request->connection) &&
+                                                   reach_note_serving(broker, wire->leader_id));
     for (int i = 0; i < broker->shard_count && is_wanted; i++) {
         post_leg(request, &broker->shards[i]);
     }

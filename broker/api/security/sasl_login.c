@@ -76,6 +76,7 @@ static const char *objection(const struct request *request)
         return "the client did not finish its re-authentication";
     }
     if (login->is_early && request->api_key != API_PEER_HELLO &&
+        request->api_key != API_PEER_REVERSE && request->api_key != API_PEER_RELAY &&
         atomic_load(&request->home->broker->serving)) {
         return "the client logged in before this node had the current credentials";
     }

@@ -169,7 +169,7 @@ void detour_end(struct peer_link *link)
     if (link->detour.is_taken) {
         publish(link, false);
     }
-    link->detour = (struct detour){0};
+    link->detour = (struct detour){.is_wanted = link->detour.is_taken}; /* try another relay */
 }
 
 /* Why a link that is up leads nowhere, or null. A proxy may acknowledge data that it does not

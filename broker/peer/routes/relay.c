@@ -3,7 +3,10 @@
 #include "broker/peer/routes/relay.h"
 
 #include <errno.h>
+#include <netdb.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/bytes.h"
 #include "base/memory.h"
@@ -107,21 +110,45 @@ static void target_failed(struct peer_link *link)
     close_relay(link->owner);
 }
 
-const struct place *relay_find_target(const struct shard *shard, int32_t target, bool to_broker)
+static bool is_dialed(const struct peer_link *link)
+{
+    return link != NULL && reach_is_direct(link) && !link->is_reversed;
+}
+
+/* Any other address may come from a PeerHello, whose sender chooses it freely. */
+static bool is_at_recorded_place(const struct peer_link *link)
+{
+    return place_equal(&link->place, &link->places.recorded) &&
+           link->place.is_broker == link->places.recorded.is_broker;
+}
+
+const struct peer_link *relay_find_target(const struct shard *shard, int32_t target, bool to_broker)
 {
     struct peer_link *link = shard->peers != NULL ? peers_link(shard, target) : NULL;
-    if (link == NULL || !reach_is_direct(link) || link->is_reversed ||
-        shard->peers->relay_count >= RELAYS_PER_SHARD) {
+    if (!is_dialed(link) || shard->peers->relay_count >= RELAYS_PER_SHARD) {
         return NULL;
     }
-    const struct place *places[] = {&link->place, &data_link_of(link)->place, &link->places.told,
-                                    &link->places.recorded};
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        if (places[i]->port != 0 && places[i]->is_broker == to_broker) {
-            return places[i];
-        }
+    const struct peer_link *data = data_link_of(link);
+    if (to_broker) {
+        return is_dialed(data) && data->place.is_broker ? data : NULL;
     }
-    return NULL;
+    bool is_listener_known = link->is_to_controller || data != link || is_at_recorded_place(link);
+    return is_listener_known && !link->place.is_broker ? link : NULL;
+}
+
+bool relay_is_host_of(const struct shard *shard, int32_t node, const char *address)
+{
+    const struct peer_link *link = shard->peers != NULL ? peers_link(shard, node) : NULL;
+    char host[PEER_HOST_BYTES];
+    if (!is_dialed(link) || strcmp(link->place.host, link->places.recorded.host) != 0 ||
+        getnameinfo((const struct sockaddr *)&link->addresses.list[link->address],
+                    sizeof link->addresses.list[0], host, sizeof host, NULL, 0,
+                    NI_NUMERICHOST) != 0) {
+        return false;
+    }
+    char prefix[sizeof host + 3];
+    snprintf(prefix, sizeof prefix, strchr(host, ':') != NULL ? "[%s]:" : "%s:", host);
+    return strncmp(address, prefix, strlen(prefix)) == 0;
 }
 
 /* The response is the last data under the sender's TLS session with this node. */
@@ -137,7 +164,7 @@ static bool respond(struct side *sender, int32_t correlation_id)
 }
 
 void relay_open(struct shard *shard, struct transport *transport, int32_t correlation_id,
-                int32_t target, const struct place *place)
+                const struct peer_link *target)
 {
     static const struct link_purpose purpose = {.logged_in = target_connected,
                                                 .failed = target_failed};
@@ -152,10 +179,13 @@ void relay_open(struct shard *shard, struct transport *transport, int32_t correl
         close_relay(relay);
         return;
     }
-    struct places plain = {.recorded = *place};
+    struct places plain = {.recorded = target->place};
     plain.recorded.is_broker = true; /* so that the null `dial` applies */
     plain.recorded.dial = NULL;
-    link_new_auxiliary(shard, target, &plain, &purpose, &relay->dialing)->owner = relay;
+    struct peer_link *link =
+        link_new_auxiliary(shard, target->node, &plain, &purpose, &relay->dialing);
+    link->owner = relay;
+    link_pin(link, target);
 }
 
 void relays_close(struct peers *peers)

@@ -22,7 +22,8 @@ static void swap_roles(struct peer_link *offer)
     const struct broker *broker = offer->shard->broker;
     const struct peer_reverse_request request = {.node_id = broker->node_id,
                                                  .incarnation = broker->self.incarnation,
-                                                 .shard = offer->offered_shard};
+                                                 .shard = offer->offered_shard,
+                                                 .wanted_id = offer->node};
     link_send(offer, API_PEER_REVERSE, 0, &request);
     link_flush(offer);
     if (offer->transport == NULL || evbuffer_get_length(offer->out) > 0 ||
@@ -53,6 +54,9 @@ void reverse_offer(struct peer_link *link, int32_t count)
         offer->offered_shard = i;
         offer->detour.is_always_wanted = link->detour.is_taken;
         offer->detour.relay = link->detour.relay;
+        if (!link->detour.is_taken && !link->is_reversed) {
+            link_pin(offer, link);
+        }
     }
 }
 

@@ -2,6 +2,7 @@
  * counted, so that a controlled shutdown can wait for them, but not limited. */
 #include "broker/net/acceptor.h"
 
+#include <arpa/inet.h>
 #include <assert.h>
 #include <stdio.h>
 
@@ -27,7 +28,9 @@ bool node_accept(struct wire *wire, int place, int from, unsigned port, struct w
         return false;
     }
     char address[CONNECTION_ADDRESS_BYTES];
-    snprintf(address, sizeof address, "place-%d", from);
+    char host[INET_ADDRSTRLEN];
+    inet_ntop(AF_INET, &(struct in_addr){(in_addr_t)from}, host, sizeof host);
+    snprintf(address, sizeof address, "%s:0", host);
     broker->connection_register->count++;
     connection_open(&broker->shards[node->next_loop++ % (unsigned)broker->shard_count],
                     transport_from_wire(wire, place, end), listener_on(broker, port), address);
