@@ -15,7 +15,8 @@ struct storage {
 /* The whole list if the arena has no room for one. */
 static struct view unlisted = {(const uint8_t *)"The losses cannot be listed.", 28};
 
-static struct view format_loss(struct arena *arena, const char *format, va_list arguments)
+__attribute__((format(printf, 2, 0))) static struct view
+format_loss(struct arena *arena, const char *format, va_list arguments)
 {
     char text[LOSS_MAX_BYTES + 2];
     int length = vsnprintf(text, sizeof text, format, arguments);
