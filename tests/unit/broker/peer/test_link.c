@@ -140,6 +140,7 @@ static void free_node(struct node *node)
         shard_close(&broker->shards[i]);
         connections_free(broker->shards[i].connections);
         cluster_image_unref(broker->shards[i].replicas->cluster);
+        free(broker->shards[i].replicas->leadership.guards);
         free(broker->shards[i].replicas);
         fetch_sessions_free(broker->shards[i].sessions);
         free(broker->shards[i].sessions);
