@@ -5,7 +5,6 @@ project('ottla', 'c',
   default_options: [
     'c_std=gnu17',
     'warning_level=3',
-    'werror=true',
     'buildtype=debugoptimized',
     'b_pie=true',
     'b_ndebug=false',
@@ -31,8 +30,12 @@ if get_option('optimization') in ['2', '3'] and get_option('b_sanitize') == 'non
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif
 add_project_link_arguments(cc.get_supported_link_arguments(
-  '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack', '-Wl,-z,pack-relative-relocs'),
-  language: 'c')
+  '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack'), language: 'c')
+# A linker may know this format although the C library cannot load it.
+if cc.get_define('__GLIBC_MINOR__', prefix: '#include <features.h>').version_compare('>=36')
+  add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,pack-relative-relocs'),
+    language: 'c')
+endif
 
 python = find_program('python3')
 root = include_directories('.')

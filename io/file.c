@@ -116,15 +116,25 @@ static int open_flags(unsigned flags)
     return result;
 }
 
+/* STATX_DIOALIGN and its fields, so that a build with older headers still asks a newer kernel. */
+enum { DIRECT_ALIGNMENT_MASK = 0x2000, DIRECT_ALIGNMENT_AT = 0x98 };
+#ifdef STATX_DIOALIGN
+_Static_assert(STATX_DIOALIGN == DIRECT_ALIGNMENT_MASK
+               && offsetof(struct statx, stx_dio_mem_align) == DIRECT_ALIGNMENT_AT, "Linux's ABI");
+#endif
+
 /* The alignment of direct I/O, which Linux reports since 6.1; 0 if FILE_ALIGNMENT is too small. */
 static size_t ask_direct_unit(int descriptor)
 {
     struct statx info;
+    struct { uint32_t memory, offset; } alignment = {0};
+    if (statx(descriptor, "", AT_EMPTY_PATH, DIRECT_ALIGNMENT_MASK, &info) == 0
+        && (info.stx_mask & DIRECT_ALIGNMENT_MASK) != 0) {
+        memcpy(&alignment, (char *)&info + DIRECT_ALIGNMENT_AT, sizeof alignment);
+    }
     unsigned unit = FILE_ALIGNMENT;
-    if (statx(descriptor, "", AT_EMPTY_PATH, STATX_DIOALIGN, &info) == 0
-        && (info.stx_mask & STATX_DIOALIGN) != 0 && info.stx_dio_mem_align > 0) {
-        unit = info.stx_dio_mem_align > info.stx_dio_offset_align ? info.stx_dio_mem_align
-                                                                  : info.stx_dio_offset_align;
+    if (alignment.memory > 0) {
+        unit = alignment.memory > alignment.offset ? alignment.memory : alignment.offset;
     }
     return FILE_ALIGNMENT % unit == 0 ? unit : 0;
 }

@@ -14,7 +14,7 @@ static struct security_failure load_failure; /* empty: loaded */
 static void load(void)
 {
     static const struct library_symbol symbols[] = {CURL_FUNCTIONS(CURL_PLACE){NULL, 0}};
-    library_load("libcurl.so.4", "libcurl (Debian's package libcurl4)", symbols, &curl,
+    library_load("libcurl.so.4", "libcurl (package libcurl4 or libcurl)", symbols, &curl,
                  &load_failure);
     if (load_failure.text[0] == '\0' && curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
         security_fail(&load_failure, "cannot initialize libcurl");

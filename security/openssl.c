@@ -20,7 +20,8 @@ static void load(void)
     static const struct library_symbol symbols[] = {OPENSSL_FUNCTIONS(OPENSSL_PLACE){NULL, 0}};
     char file[32];
     (void)snprintf(file, sizeof file, "libssl.so.%d", OPENSSL_SHLIB_VERSION);
-    library_load(file, "OpenSSL (Debian's package libssl3)", symbols, &openssl, &load_failure);
+    library_load(file, "OpenSSL (package libssl3 or openssl-libs)", symbols, &openssl,
+                 &load_failure);
     /* OpenSSL's state lasts as long as the process. Its cleanup at exit would leak the legacy
      * provider, which stays loaded once a key store has needed it. */
     if (load_failure.text[0] == '\0' &&

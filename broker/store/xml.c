@@ -45,7 +45,7 @@ static struct security_failure load_failure; /* empty: loaded */
 static void load(void)
 {
     static const struct library_symbol symbols[] = {EXPAT_FUNCTIONS(EXPAT_PLACE){NULL, 0}};
-    library_load("libexpat.so.1", "expat (Debian's package libexpat1)", symbols, &expat,
+    library_load("libexpat.so.1", "expat (package libexpat1 or expat)", symbols, &expat,
                  &load_failure);
 }
 

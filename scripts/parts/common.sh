@@ -1,10 +1,17 @@
 # Shared by scripts/run and scripts/test: where things are, and how Debian packages get installed.
 # Sourced, not run. Sets TOP, BUILD, CACHE, PYTHON, CONSOLE, SETUP_LOG.
 
+# First, because the rest needs GNU's tools and a newer Bash than macOS has.
+if [ "$(uname -s)" != Linux ]; then
+  echo "$(basename "$0"): Ottla runs on Linux. On macOS and Windows, use: docker compose up" >&2
+  exit 1
+fi
+
 TOP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 BUILD=${OTTLA_BUILD:-$TOP/build}
 CACHE=$(realpath -m "${OTTLA_CACHE:-$HOME/.cache/ottla-test}")
 PYTHON=/usr/bin/python3
+[ -x $PYTHON ] || PYTHON=python3
 CONSOLE=${OTTLA_CONSOLE:-true}
 SETUP_LOG=$BUILD/setup.log
 
@@ -12,13 +19,12 @@ SETUP_LOG=$BUILD/setup.log
 export CCACHE_DIR=${CCACHE_DIR:-$CACHE/ccache} CCACHE_NOHASHDIR=1
 { mkdir -p "$CCACHE_DIR" 2>/dev/null && [ -w "$CCACHE_DIR" ]; } || export CCACHE_DISABLE=1
 
-# What it takes to build the broker.
-BUILD_PACKAGES=(gcc libc6-dev meson ninja-build pkg-config python3 libevent-dev libjansson-dev
-  liblz4-dev libzstd-dev libsnappy-dev zlib1g-dev libisal-dev libssl-dev libpcre2-dev uthash-dev
-  libxxhash-dev libcurl4-openssl-dev libkrb5-dev libyaml-dev libexpat1-dev libseccomp2 check ccache)
+. "$TOP/scripts/parts/requirements.sh"
 
 say() { echo "== $*" >&2; }
 die() { echo "$(basename "$0"): $*" >&2; exit 1; }
+
+[[ $CONSOLE = true || $CONSOLE = false ]] || die "OTTLA_CONSOLE is true or false"
 
 as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"
@@ -53,6 +59,10 @@ logged() {
 # install_packages NAME..: installs what is missing; asks nothing, does nothing when all is there.
 install_packages() {
   local name missing=()
+  if ! has_apt; then
+    [ $# = 0 ] || say "without apt, assuming that the equivalents of these are installed: $*"
+    return
+  fi
   for name in "$@"; do
     [ "$(dpkg-query -W -f='${db:Status-Status}' "$name" 2>/dev/null)" = installed ] ||
       missing+=("$name")
@@ -64,21 +74,34 @@ install_packages() {
     --no-install-recommends "${missing[@]}" || die "could not install ${missing[*]}"
 }
 
-# install_build_packages [NAME..]: what the build needs, and these.
-install_build_packages() {
-  if [ "$CONSOLE" = true ]; then set -- esbuild ca-certificates "$@"; fi
-  install_packages "${BUILD_PACKAGES[@]}" "$@"
+# has_option DIR -DNAME=true|false: whether the build directory has that value.
+has_option() {
+  local setting=${2#-D}
+  tr -d ' \n' <"$1/meson-info/intro-buildoptions.json" |
+    grep "\"name\":\"${setting%=*}\",\"value\":${setting#*=}" >/dev/null
 }
 
-# build_broker DIR TARGET [MESON OPTION..]: configures once, compiles what changed.
-build_broker() {
-  local dir=$1 target=$2
-  shift 2
+# configure_build DIR [MESON OPTION..]: an existing directory takes only the boolean options.
+configure_build() {
+  local dir=$1 option changes=()
+  shift
   if [ ! -e "$dir/build.ninja" ]; then
     say "building in $dir, which takes some minutes; details in $SETUP_LOG"
     logged meson setup "$@" "$dir" "$TOP" || die "meson setup failed"
+    return
   fi
-  logged ninja -C "$dir" "$target" || die "the build in $dir failed"
+  for option in "$@"; do
+    case $option in -D*=true|-D*=false) has_option "$dir" "$option" || changes+=("$option") ;; esac
+  done
+  [ ${#changes[@]} -gt 0 ] || return 0
+  ninja -C "$dir" build.ninja >/dev/null || true # an old directory learns new options
+  logged meson configure "${changes[@]}" "$dir" || die "meson configure failed"
+}
+
+# build_broker DIR TARGET [MESON OPTION..]: configures, and compiles what changed.
+build_broker() {
+  configure_build "$1" "${@:3}"
+  logged ninja -C "$1" "$2" || die "the build in $1 failed"
 }
 
 has_node() {
@@ -94,12 +117,24 @@ install_node() {
 
 # build_product DIR TARGET [MESON OPTION..]: build_broker, with the console if CONSOLE says so.
 build_product() {
-  local built=false
-  [[ $CONSOLE = true || $CONSOLE = false ]] || die "OTTLA_CONSOLE is true or false"
-  if [ -e "$1/build.ninja" ]; then
-    ninja --quiet -C "$1" build.ninja >/dev/null || true # an old directory learns the option
-    if grep -q console_files "$1/build.ninja"; then built=true; fi
-    [ "$built" = "$CONSOLE" ] || logged meson configure "-Dconsole=$CONSOLE" "$1"
-  fi
   build_broker "$@" "-Dconsole=$CONSOLE"
+}
+
+# build_program: the program in BUILD, for a user. It needs no test library, warnings do not stop
+# it, and neither does the console unless OTTLA_CONSOLE demands it.
+build_program() {
+  local options=(--buildtype=release)
+  [ -e "$BUILD/build.ninja" ] || options+=(-Dtests=false)
+  configure_build "$BUILD" "${options[@]}" "-Dconsole=$CONSOLE"
+  if [[ $CONSOLE = true && -z ${OTTLA_CONSOLE:-} ]] &&
+    ! logged ninja -C "$BUILD" console/console_files.c 2>/dev/null; then
+    say "building without the web console, which needs esbuild and the npm registry."
+    say "$(grep -a '^Cannot build the web console' "$SETUP_LOG" | tail -n 1) See $SETUP_LOG."
+    CONSOLE=false
+    configure_build "$BUILD" -Dconsole=false
+  fi
+  logged ninja -C "$BUILD" ottla && return
+  has_option "$BUILD" -Dwerror=true || die "the build in $BUILD failed"
+  say "scripts/test has made warnings errors in $BUILD; building again without that"
+  build_broker "$BUILD" ottla -Dwerror=false
 }

@@ -22,7 +22,7 @@ static struct security_failure load_failure; /* empty: loaded */
 static void load(void)
 {
     static const struct library_symbol symbols[] = {GSS_SYMBOLS(GSS_PLACE){NULL, 0}};
-    library_load("libgssapi_krb5.so.2", "Kerberos (Debian's package libgssapi-krb5-2)", symbols,
+    library_load("libgssapi_krb5.so.2", "Kerberos (package libgssapi-krb5-2 or krb5-libs)", symbols,
                  &gss, &load_failure);
 }
 

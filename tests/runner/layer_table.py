@@ -13,7 +13,7 @@ TIERS = ("quick", "default", "ci", "full", "nightly")
 
 KERBEROS = "krb5-kdc krb5-admin-server krb5-user python3-gssapi libsasl2-modules-gssapi-mit"
 CLIENTS = "librdkafka-dev libdlt2 libwrap0"
-CLANG = "clang libclang-rt-14-dev"
+CLANG = "clang libclang-rt-dev"
 PODMAN = "podman buildah runc netavark aardvark-dns iptables debootstrap systemd dpkg-dev"
 
 
@@ -47,6 +47,7 @@ LAYERS = {
     "console": Layer("full", "chromium fonts-liberation", uses_java=False),
     "suites": Layer("full", f"{CLIENTS} g++ make rapidjson-dev"),
     "containers": Layer("full", f"{PODMAN} {KERBEROS}"),
+    "release": Layer("full", f"{PODMAN} qemu-user-static rpm", uses_java=False),
     "oracle": Layer("nightly", CLIENTS),
     "planted": Layer("nightly", CLIENTS, uses_java=False),
     "search": Layer("nightly", f"{CLIENTS} {CLANG}"),

@@ -70,7 +70,7 @@ def input_files(task):
 
 def pass_entry(task):
     """Where the task's pass is recorded; None for a task that checks the source tree itself."""
-    if not task.binaries or task.layer in ("lint", "planted", "search"):
+    if not task.binaries or task.layer in ("lint", "release", "planted", "search"):
         return None
     files = [*task.binaries, *(TOP / name for name in sorted(input_files(task)))]
     words = [*task.argv, *(test.name for test in task.tests), *sorted(task.env.items())]

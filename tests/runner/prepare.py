@@ -1,6 +1,7 @@
 """Installs and builds what the selected tests need, and no more."""
 
 import os
+import shutil
 import subprocess
 import sys
 
@@ -10,9 +11,10 @@ from plan import variant_of
 
 PACKAGES = (
     "python3-venv python3-yaml procps git util-linux iproute2 e2fsprogs xfsprogs kcat openssl curl "
-    "mosquitto-clients ca-certificates"
+    "mosquitto-clients ca-certificates check ccache"
 )
-JAVA = "openjdk-17-jdk-headless maven libzookeeper-java"
+JAVA = "default-jdk-headless maven libzookeeper-java"
+FOR_TESTS = ("-Dtests=true", "-Dwerror=true")
 SANITIZERS = {"sanitize": "address,undefined", "threads": "thread"}
 # The programs that a file of cases runs besides the broker.
 PROGRAMS = {
@@ -30,8 +32,9 @@ def shell(*words):
 
 
 def configure():
-    shell("install_build_packages", *PACKAGES.split())
-    shell("build_product", BUILD, "build.ninja", "--buildtype=release")
+    bundler = [] if os.environ.get("OTTLA_CONSOLE") == "false" else ["esbuild"]
+    shell("install_build_packages", *PACKAGES.split(), *bundler)
+    shell("build_product", BUILD, "build.ninja", "--buildtype=release", *FOR_TESTS)
 
 
 def packages_of(tests):
@@ -61,7 +64,7 @@ def build(variant, targets):
     if variant:
         settings = ["--buildtype=debugoptimized", "-Db_lundef=false", "-Dconsole=false"]
         settings.append("-Db_sanitize=" + SANITIZERS[variant])
-        shell("build_broker", build_dir(variant), "build.ninja", *settings)
+        shell("build_broker", build_dir(variant), "build.ninja", *settings, *FOR_TESTS)
     shell("logged", "ninja", "-C", build_dir(variant), *sorted(targets))
 
 
@@ -80,6 +83,9 @@ def prepare(tests):
         shell("say", "building the releases, unless they are cached")
         # If that fails, each case says why.
         subprocess.call([sys.executable, TESTS / "upgrade/releases.py"], stdout=subprocess.DEVNULL)
+    if "release" in layers and os.geteuid() == 0 and "OTTLA_DIST" not in os.environ:
+        shutil.rmtree(BUILD / "dist", ignore_errors=True)  # so that a failed build fails each case
+        subprocess.call([TOP / "scripts/release", "--output", BUILD / "dist"], stdout=sys.stderr)
 
 
 def hide_runtimes(tasks, folder):
