@@ -8,17 +8,27 @@ FROM debian:12-slim AS build
 ARG OTTLA_CONSOLE=true
 WORKDIR /src
 COPY . .
-RUN OTTLA_BUILD=/build scripts/run --build-only
+RUN OTTLA_BUILD=/build scripts/run --build-only && packaging/notices /build >/build/NOTICES.txt
 
-FROM debian:12-slim
+# scripts/release replaces both stages. Its program needs only the first list.
+FROM debian:12-slim AS system
+ARG PACKAGES="busybox ca-certificates curl libcurl4 libexpat1 libgssapi-krb5-2 libssl3 \
+    libyaml-0-2 netcat-openbsd"
+ARG LINKED="libevent-core-2.1-7 libevent-extra-2.1-7 libevent-pthreads-2.1-7 libisal2 \
+    libjansson4 liblz4-1 libpcre2-8-0 libsnappy1v5 libzstd1 zlib1g"
 RUN apt-get update -qq \
- && apt-get install -y -qq --no-install-recommends busybox ca-certificates curl libcurl4 \
-    libevent-core-2.1-7 libevent-extra-2.1-7 libevent-pthreads-2.1-7 libgssapi-krb5-2 libisal2 \
-    libjansson4 liblz4-1 libpcre2-8-0 libsnappy1v5 libssl3 libyaml-0-2 libzstd1 \
-    libexpat1 netcat-openbsd zlib1g \
+ && apt-get install -y -qq --no-install-recommends $PACKAGES $LINKED \
  && rm -rf /var/lib/apt/lists/*
+
+FROM system
+LABEL org.opencontainers.image.title="Ottla" \
+      org.opencontainers.image.description="A message broker that speaks Kafka's wire protocol" \
+      org.opencontainers.image.licenses="Apache-2.0"
+COPY LICENSE /usr/share/doc/ottla/
+COPY --from=build /build/NOTICES.txt /usr/share/doc/ottla/
 COPY --from=build /build/ottla /usr/bin/ottla
 COPY packaging/image /usr/share/ottla/image
+ARG SOURCE_DATE_EPOCH
 RUN /usr/share/ottla/image/install
 # The replay cache of Kerberos must be writable with a read-only root too.
 ENV OTTLA_IMAGE_ROOT=/ OTTLA_BOOTSTRAP_SERVER=localhost:9092 KRB5RCACHEDIR=/dev/shm

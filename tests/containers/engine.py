@@ -129,6 +129,7 @@ def build_with_binary(tag=IMAGE, context=TOP, binary=None):
         os.mkdir(stage + "/build")
         shutil.copy(binary or os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"),
                     stage + "/build/ottla")
+        write(stage + "/build/NOTICES.txt", run(TOP + "/packaging/notices", stage).stdout)
         build(tag, context, "--build-context", "build=" + stage)
 
 
