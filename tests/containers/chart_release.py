@@ -21,6 +21,8 @@ def until(what, check):
 
 
 class Release(PodRunner):
+    chart = CHART
+
     def __init__(self, namespace, values):
         super().__init__(namespace)
         kubernetes.add_namespace(namespace)
@@ -38,10 +40,10 @@ class Release(PodRunner):
         super().__exit__(*error)
         helm("uninstall", "ottla", "-n", self.namespace, "--ignore-not-found")
 
-    def apply(self, check=True, **changes):
+    def apply(self, check=True, options=(), **changes):
         print("helm upgrade", changes, flush=True)
-        words = ("upgrade", "--install", "ottla", CHART, "-n", self.namespace, "--wait")
-        done = helm(*words, values=self.values | changes, check=check)
+        words = ("upgrade", "--install", "ottla", self.chart, "-n", self.namespace, "--wait")
+        done = helm(*words, *options, values=self.values | changes, check=check)
         assert (done.returncode == 0) == check, done.stdout
         self.values |= changes if check else {}
         return done.stdout

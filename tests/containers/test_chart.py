@@ -35,6 +35,7 @@ VARIANTS = [
     {**TLS, "serviceMonitor": {**ON, "labels": {"release": "prometheus"}}},
     {**SASL, "serviceMonitor": ON, "mqtt": {**ON, "serviceType": "LoadBalancer"}},
     EVERYTHING,
+    yaml.safe_load(Path(engine.TOP, "tests/lint/usual-values.yaml").read_text()),
     {"external": {**ON, **BALANCER, "annotations": {"hostname": "k{id}.example.com"}}},
     {"store": {"url": "s3://b/p", "region": "r", "endpoint": "http://s3", "secret": "keys"}},
     {
@@ -48,20 +49,6 @@ VARIANTS = [
         "extraVolumes": [{"name": "more", "emptyDir": {}}],
         "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}],
     },
-]
-MISTAKES = [
-    ({"replicaCount": 3}, "replicaCount"),
-    ({"replicas": 2}, "1 or at least 3"),
-    ({"voters": 5}, "below voters"),
-    ({"tls": ON}, "tls.secret"),
-    ({"sasl": {"secret": "passwords"}}, "sasl.enabled"),
-    ({"users": [{"name": "shop"}]}, "needs sasl.enabled"),
-    ({"topics": [{"name": "a; b"}]}, "/topics/0/name"),
-    ({"topics": [{"name": "a", "replicationFactor": 4}]}, "exceeds replicas"),
-    ({"config": {"listeners": "PLAINTEXT://:1"}}, "may not set listeners"),
-    ({**SASL, "config": {"ottla.http.listener.name": ""}}, "may not set"),
-    ({"external": {**ON, "type": "LoadBalancer"}}, "external.host"),
-    ({"store": {"backupIntervalHours": 1}}, "needs store.url"),
 ]
 
 
@@ -83,12 +70,6 @@ def test_the_api_server_accepts_every_variant():
                 api("namespaces/variants/pods?dryRun=All", pod)
     version = yaml.safe_load(Path(CHART, "Chart.yaml").read_text())["appVersion"]
     assert f"version: '{version}'" in Path(engine.TOP, "meson.build").read_text()
-
-
-def test_mistakes_in_the_values_are_named():
-    for values, message in MISTAKES:
-        done = helm("template", CHART, values=values, check=False)
-        assert done.returncode == 1 and message in done.stdout, (values, done.stdout[:500])
 
 
 def mqtt_code(release, user, password):

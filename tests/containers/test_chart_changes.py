@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""A cluster of the Helm chart scales, upgrades and loses pods while a producer runs."""
+"""A cluster of the Helm chart scales, upgrades, loses pods, changes protocols and is restored."""
 
+import json
 import subprocess
 import tempfile
 import threading
@@ -12,6 +13,11 @@ import kubernetes
 from chart_release import BOOTSTRAP, ON, Release, until
 
 import cases
+
+RELEASE_0_3_0 = "dd67d6515780aa3e8c95dbc045acfc40d37ebe54"
+TLS = {"tls": {**ON, "secret": "certificate"}}
+SASL = {"sasl": {**ON, "secret": "passwords"}}
+ADMIN = ("-Xsasl.mechanism=SCRAM-SHA-512", "-Xsasl.username=admin", "-Xsasl.password=secret")
 
 
 @contextmanager
@@ -81,6 +87,59 @@ def test_scaling_an_upgrade_and_lost_pods_lose_nothing():
             assert "86400000" in release.ottla("topic", "describe", "orders", "--all")
             lose_a_pod(release)
             scale_up_and_down(release)  # the same number and volume again
+
+
+def records(*options):
+    words = ("kcat", "-b", BOOTSTRAP, "-C", "-t", "orders", "-e", "-q", *options)
+    return engine.run(*words, check=False).stdout.split()
+
+
+def test_an_installation_of_the_last_chart_gets_tls_and_sasl():
+    with Release("protocols", {"external": ON, "topics": [{"name": "orders"}]}) as release:
+        export = f"git archive {RELEASE_0_3_0}:packaging/helm | tar -x -C {release.home}"
+        engine.run("sh", "-c", export, cwd=engine.TOP)
+        release.chart = release.home + "/ottla"
+        release.apply()
+        release.ottla("produce", "orders", "kept")
+        release.chart, release.min_ready = kubernetes.CHART, 3
+        assert "empty volumes" in release.apply(check=False, fullnameOverride="kafka")
+        assert "listeners.internal.protocol" in release.apply(check=False, **TLS, **SASL)
+        listeners = dict.fromkeys(("internal", "client"), {"protocol": "PLAINTEXT"})
+        release.apply(options=["--reuse-values"], **TLS, **SASL, listeners=listeners)
+        trust = "-Xssl.ca.location=" + release.ca
+        assert records("-Xsecurity.protocol=sasl_ssl", trust, *ADMIN) == ["kept"]
+        assert "kept" not in records()
+        plain = ("kcat", "-b", f"{release.pod(0).ip}:9092", "-L")
+        assert '"orders"' in engine.run(*plain).stdout
+        page = engine.run("curl", "-s", f"http://{release.pod(0).ip}:9404/").stdout
+        assert "a Kafka listener uses TLS" in page, page
+        changed = {"client": {"protocol": "SASL_SSL"}, "external": {"protocol": "SASL_PLAINTEXT"}}
+        release.apply(listeners=listeners | changed)
+        assert records("-Xsecurity.protocol=sasl_plaintext", *ADMIN) == ["kept"]
+        assert release.status_of("/api/v1/topics") == 401
+        assert release.status_of("/api/v1/topics", "-u", "admin:secret") == 200
+        assert release.min_ready == 2
+
+
+def test_a_new_cluster_is_restored_from_a_backup():
+    values = {**SASL, "external": ON, "store": {"claim": "store"}, "topics": [{"name": "orders"}]}
+    spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
+    claim = {"metadata": {"name": "store"}, "spec": spec}
+    by_certificate = {**TLS, "sasl": SASL["sasl"] | {"superUsers": ["CN=test"]}}
+    by_certificate["listeners"] = {"internal": {"protocol": "SSL"}}
+    with tempfile.TemporaryDirectory() as saved:
+        with Release("lost", values | by_certificate) as release:
+            release.api("persistentvolumeclaims", claim)
+            release.apply()
+            release.ottla("produce", "orders", "saved")
+            assert "Created backup" in release.ottla("backup", "create")
+            engine.run("cp", "-a", release.home + "/store", saved)
+        with Release("restored", values) as release:
+            release.api("persistentvolumeclaims", claim)
+            engine.run("cp", "-a", saved + "/store", release.home)
+            release.apply(restore=ON)
+            assert not json.loads(release.ottla("backup", "status", "--json"))["restores"]
+            assert records("-Xsecurity.protocol=sasl_plaintext", *ADMIN) == ["saved"]
 
 
 OPTIONS = None

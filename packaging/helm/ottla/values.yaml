@@ -1,13 +1,21 @@
-# docs/kubernetes.md explains these. clusterId, voters, tls.enabled, sasl.enabled and storage
-# cannot change after the installation.
+# docs/kubernetes.md explains these. The names, clusterId, voters, storage and the protocol of the
+# internal listener cannot change after the installation.
+
+nameOverride: ""
+fullnameOverride: "" # the name of the Service and the StatefulSet, such as kafka
+commonLabels: {} # for all objects and pods
+commonAnnotations: {}
 
 image:
+  registry: "" # if it is set, global.imageRegistry replaces it
   repository: ottla
   tag: "" # the chart's appVersion
+  digest: "" # sha256:...
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of Secrets
+imagePullSecrets: [] # the same; global.imagePullSecrets is added too
 
-replicas: 3 # 1, or at least 3
+# replicas: 3 # 1, or at least 3; replicaCount is another name for it
 voters: 0 # the first pods form the controller quorum; 0 means 3, or 1 with one replica
 clusterId: "" # derived from the namespace and the release
 clusterDomain: cluster.local
@@ -51,6 +59,20 @@ sasl:
   # The keys are user names and the values passwords: node, admin, each of `users`, and metrics for
   # the ServiceMonitor.
   secret: ""
+  superUsers: [] # besides node and admin: user names, or subjects of certificates
+
+# PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. The default follows from tls.enabled and sasl.enabled.
+listeners:
+  client: {protocol: ""} # port 9092; also for the console, metrics and the registry
+  external: {protocol: ""}
+  internal: {protocol: ""} # brokers, controllers and hooks
+
+# The Service for bootstrapping, the console and the registry.
+service:
+  type: ClusterIP
+  port: 9092
+  labels: {}
+  annotations: {}
 
 # - {name: orders, partitions: 6, replicationFactor: 3, config: {retention.ms: 86400000}}
 topics: []
@@ -89,14 +111,39 @@ store:
   claim: "" # a ReadWriteMany PersistentVolumeClaim
   backupIntervalHours: 0
 
+# Fills a new cluster from a backup. A cluster that has had topics ignores it.
+restore:
+  enabled: false
+  url: "" # the default is the store above, whose region, endpoint and secret apply here too
+  backup: "" # the default is the newest
+  acceptLoss: false
+  noExpiry: false
+  lastUpload: false
+
 serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
 
 serviceAccount:
+  create: true
+  name: ""
   annotations: {}
 
+rbac:
+  create: true # the ClusterRole of `rack`
+
+podDisruptionBudget:
+  enabled: true
+
+# The Jobs that run before and after a change.
+hooks:
+  annotations: {}
+  podAnnotations: {} # such as linkerd.io/inject: disabled
+  podLabels: {}
+  resources: {} # the default requests 50m and 32Mi, with limits of 1 CPU and 256Mi
+
+securityContext: {} # of containers; by default a read-only root, no capabilities, no escalation
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 999
@@ -110,6 +157,12 @@ podLabels: {}
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
+affinity: {} # podAntiAffinity replaces spread.nodes; hooks get nodeAffinity
+topologySpreadConstraints: [] # these replace spread.zones; labelSelector defaults to the brokers
+schedulerName: ""
 extraEnv: []
+extraEnvFrom: []
+extraInitContainers: []
+extraContainers: []
 extraVolumes: []
 extraVolumeMounts: []

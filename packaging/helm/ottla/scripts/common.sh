@@ -1,5 +1,6 @@
 #!/bin/bash
-# The login of the node user, and the queries that several scripts share.
+# The login of the node user, and the queries that several scripts share. They use the internal
+# listener, because its PROTOCOL is the same on old and new pods.
 set -euo pipefail
 
 fail() {
@@ -27,11 +28,13 @@ write_keystore() {
 write_client_settings() {
   local key password
   echo "security.protocol=$PROTOCOL"
-  if [[ $PROTOCOL == *SSL ]]; then
+  if [ -d /etc/ottla/tls ]; then
     for key in tls.key tls.crt ca.crt; do
       [ -s "/etc/ottla/tls/$key" ] || fail "The Secret of tls.secret needs the key $key."
     done
     write_keystore
+  fi
+  if [[ $PROTOCOL == *SSL ]]; then
     echo ssl.truststore.location=/etc/ottla/tls/ca.crt
     echo ssl.keystore.location=/run/ottla/keystore.pem
   fi

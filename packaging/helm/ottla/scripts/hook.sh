@@ -71,19 +71,31 @@ set_topic() {
   retry 30 alter_topic "$@"
 }
 
+# A broker is ready once the restore has begun, so the topics may still be incomplete.
+wait_for_restore() {
+  local status
+  while true; do
+    status=$(retry 60 admin backup status --json)
+    [[ ${status//[[:space:]]/} != *'"restores":[]'* ]] || return 0
+    [[ ${status//[[:space:]]/} != *'"blocked":true'* ]] || fail "The restore is blocked: $status"
+    sleep 2
+  done
+}
+
 provision() {
   local id
   for ((id = 0; id < REPLICAS; id++)); do
     echo "Waiting for pod $SET_NAME-$id."
     retry 3600 is_ready "$(pod_host "$id")" >/dev/null
   done
+  [ "${RESTORE-}" != true ] || wait_for_restore
   unregister_surplus
   # shellcheck source=/dev/null
   . /etc/ottla/chart/provision
 }
 
 write_client_settings
-OTTLA_BOOTSTRAP_SERVER=$(seq -s , -f "$(pod_host %g):9092" 0 $((VOTERS - 1)))
+OTTLA_BOOTSTRAP_SERVER=$(seq -s , -f "$(pod_host %g):9091" 0 $((VOTERS - 1)))
 if [[ $1 == pre-upgrade && $REQUIRE_HEALTHY == true ]]; then
   retry 20 admin cluster status ||
     fail "The cluster is not healthy. Repair it, or set upgrade.requireHealthy=false."

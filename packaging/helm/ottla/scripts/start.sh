@@ -24,7 +24,7 @@ settings=("node.id=$id" "process.roles=$roles" "listeners=$listeners"
 
 rm -f /run/ottla/ready-since
 write_client_settings
-if [[ $PROTOCOL == *SSL ]]; then
+if [ -d /etc/ottla/tls ]; then
   while sleep 10; do write_keystore || true; done &
 fi
 exec ottla server /etc/ottla/chart/server.properties "${settings[@]/#/--override=}"

@@ -2,7 +2,7 @@
 on `replicas` above 3, or scaling would restart every pod. */}}
 {{- define "ottla.ownedSettings" -}}
 {{- $name := include "ottla.name" . }}
-{{- $protocol := include "ottla.protocol" . }}
+{{- $protocols := include "ottla.protocols" . | fromYaml }}
 {{- $voters := list }}
 {{- range until (int (include "ottla.voters" .)) }}
 {{- $voters = append $voters (printf "%d@%s-%d.%s:9093" . $name . (include "ottla.podDomain" $)) }}
@@ -14,32 +14,47 @@ log.dirs: /data/ottla
 controller.quorum.voters: {{ join "," $voters }}
 controller.listener.names: CONTROLLER
 inter.broker.listener.name: INTERNAL
-listener.security.protocol.map: {{ replace "*" $protocol "CLIENT:*,INTERNAL:*,CONTROLLER:*,EXTERNAL:*" }}
+listener.security.protocol.map: {{ with $protocols }}CLIENT:{{ .client }},INTERNAL:{{ .internal }},CONTROLLER:{{ .internal }},EXTERNAL:{{ .external }}{{ end }}
 ottla.http.listener: ":9404"
 ottla.http.allowed.hosts: {{ concat $hosts .Values.console.allowedHosts | join "," }}
 ottla.balance.enable: {{ .Values.balance.enabled }}
-{{- if ne $protocol "PLAINTEXT" }}
+{{- if or .Values.tls.enabled .Values.sasl.enabled }}
 ottla.http.listener.name: CLIENT
 {{- end }}
 {{- if .Values.tls.enabled }}
 ssl.keystore.location: /run/ottla/keystore.pem
 ssl.truststore.location: /etc/ottla/tls/ca.crt
 {{- end }}
-{{- if eq $protocol "SSL" }}
+{{- if has "SSL" (values $protocols) }}
 ssl.client.auth: required
 {{- end }}
-{{- if .Values.sasl.enabled }}
+{{- if hasPrefix "SASL" $protocols.internal }}
 sasl.mechanism.controller.protocol: SCRAM-SHA-512
 sasl.mechanism.inter.broker.protocol: SCRAM-SHA-512
 sasl.jaas.config: ${dir:/run/ottla:jaas}
+{{- end }}
+{{- if .Values.sasl.enabled }}
+{{- $superUsers := concat (list "node" "admin") (.Values.sasl.superUsers | default list) }}
+{{- if eq $protocols.internal "PLAINTEXT" }}{{ $superUsers = append $superUsers "ANONYMOUS" }}{{ end }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users: User:node;User:admin
+super.users: {{ join ";User:" $superUsers | print "User:" | quote }}
 {{- end }}
 {{- if .Values.registry.enabled }}
 ottla.schema.registry.listener: ":8081"
 {{- end }}
 {{- if .Values.mqtt.enabled }}
 ottla.mqtt.listeners: {{ .Values.tls.enabled | ternary "tls://:8883" "tcp://:1883" }}
+{{- end }}
+{{- if (.Values.restore).enabled }}
+{{- with .Values.restore }}
+ottla.restore.url: {{ coalesce .url $.Values.store.url "file:///store" | quote }}
+ottla.restore.accept.loss: {{ .acceptLoss | default false }}
+ottla.restore.last.upload: {{ .lastUpload | default false }}
+ottla.restore.no.expiry: {{ .noExpiry | default false }}
+{{- with .backup }}
+ottla.restore.backup: {{ quote . }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- with .Values.store }}
 {{- if or .url .claim }}
@@ -58,9 +73,9 @@ ottla.remote.s3.endpoint: {{ quote . }}
 
 {{/* Broker keys that `config` may override. */}}
 {{- define "ottla.defaultSettings" -}}
-default.replication.factor: {{ min 3 .Values.replicas }}
-min.insync.replicas: {{ min 2 .Values.replicas }}
-ottla.internal.topic.min.brokers: {{ min 3 .Values.replicas }}
+default.replication.factor: {{ min 3 (include "ottla.replicas" .) }}
+min.insync.replicas: {{ min 2 (include "ottla.replicas" .) }}
+ottla.internal.topic.min.brokers: {{ min 3 (include "ottla.replicas" .) }}
 {{- if not (dig "limits" "cpu" "" .Values.resources) }}
 ottla.shards: 2 # not one for each CPU of a large machine
 {{- end }}

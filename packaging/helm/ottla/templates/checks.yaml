@@ -2,17 +2,59 @@
 {{- $v := .Values }}
 {{- $name := include "ottla.name" . }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,48}$" $name) }}
-  {{- fail "The release name must start with a letter, and have no dot and at most 43 characters." }}
+  {{- fail "The release name must start with a letter, and have no dot and at most 43 characters. With nameOverride or fullnameOverride, the whole name may have 49." }}
 {{- end }}
-{{- if eq (int $v.replicas) 2 }}
+{{- $replicas := int (include "ottla.replicas" .) }}
+{{- if and $v.replicaCount (ne (int $v.replicaCount) $replicas) }}
+  {{- fail "replicaCount is another name for replicas; set only one of them." }}
+{{- end }}
+{{- if eq $replicas 2 }}
   {{- fail "replicas must be 1 or at least 3: two nodes have no majority while one restarts." }}
 {{- end }}
-{{- if gt (int $v.voters) (int $v.replicas) }}
+{{- if gt (int $v.voters) $replicas }}
   {{- fail "replicas must not be below voters." }}
 {{- end }}
 {{- range list "tls" "sasl" }}
   {{- if eq (get $v .).enabled (empty (get $v .).secret) }}
     {{- fail (printf "Set both %s.enabled and %s.secret, or neither." . .) }}
+  {{- end }}
+{{- end }}
+{{- $protocols := include "ottla.protocols" . | fromYaml }}
+{{- range $listener, $protocol := $protocols }}
+  {{- range $part, $value := dict "SSL" "tls" "SASL" "sasl" }}
+    {{- if and (contains $part $protocol) (not (get $v $value).enabled) }}
+      {{- fail (printf "listeners.%s.protocol=%s needs %s.enabled." $listener $protocol $value) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if and $v.sasl.superUsers (not $v.sasl.enabled) }}
+  {{- fail "sasl.superUsers needs sasl.enabled." }}
+{{- end }}
+{{- if and $v.sasl.enabled (eq $protocols.internal "SSL") (not $v.sasl.superUsers) }}
+  {{- fail "The brokers log in with their certificate: add its subject, such as CN=ottla, to sasl.superUsers." }}
+{{- end }}
+{{- if and $v.serviceAccount.annotations (not (dig "create" true $v.serviceAccount)) }}
+  {{- fail "serviceAccount.annotations needs serviceAccount.create." }}
+{{- end }}
+{{- if and ($v.affinity).podAntiAffinity (eq $v.spread.nodes "required") }}
+  {{- fail "affinity.podAntiAffinity replaces spread.nodes; set only one of them." }}
+{{- end }}
+{{- if and $v.topologySpreadConstraints (eq $v.spread.zones "required") }}
+  {{- fail "topologySpreadConstraints replaces spread.zones; set only one of them." }}
+{{- end }}
+{{- range list $v.commonLabels ($v.hooks).podLabels ($v.service).labels }}
+  {{- range $key, $_ := . }}
+    {{- if or (hasKey (include "ottla.selector" $ | fromYaml) $key) (hasKey (include "ottla.labels" $ | fromYaml) $key) }}
+      {{- fail (printf "The chart sets the label %s itself." $key) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- with $v.restore }}
+  {{- if and .enabled (not (or .url $v.store.url $v.store.claim)) }}
+    {{- fail "restore.enabled needs restore.url, store.url or store.claim." }}
+  {{- end }}
+  {{- if and (not .enabled) (compact (values .)) }}
+    {{- fail "The values below restore need restore.enabled." }}
   {{- end }}
 {{- end }}
 {{- range $v.users }}
@@ -27,7 +69,7 @@
   {{- end }}
 {{- end }}
 {{- range $v.topics }}
-  {{- if gt (int .replicationFactor) (int $v.replicas) }}
+  {{- if gt (int .replicationFactor) $replicas }}
     {{- fail (printf "The replicationFactor of topic %s exceeds replicas." .name) }}
   {{- end }}
 {{- end }}
@@ -40,8 +82,8 @@
 {{- end }}
 {{- with $v.store }}
   {{- if and .url .claim }}{{ fail "Set only one of store.url and store.claim." }}{{ end }}
-  {{- if and (or .region .endpoint .secret) (not .url) }}
-    {{- fail "store.region, store.endpoint and store.secret need store.url." }}
+  {{- if and (or .region .endpoint .secret) (not (or .url ($v.restore).url)) }}
+    {{- fail "store.region, store.endpoint and store.secret need store.url or restore.url." }}
   {{- end }}
   {{- if and .backupIntervalHours (not (or .url .claim)) }}
     {{- fail "store.backupIntervalHours needs store.url or store.claim." }}
@@ -51,6 +93,15 @@
   {{- $old := dig "metadata" "annotations" "ottla/fixed" "" (first .spec.volumeClaimTemplates) }}
   {{- $new := include "ottla.fixed" $ }}
   {{- if ne $old $new }}
-    {{- fail (printf "These cannot change after the installation: it has %q, but the values give %q." $old $new) }}
+    {{- fail (printf "These cannot change after the installation: it has %q, but the values give %q. To add TLS or SASL for clients, keep the protocol in listeners.internal.protocol." $old $new) }}
+  {{- end }}
+{{- else }}
+  {{- if .Release.IsUpgrade }}
+    {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+      {{- $labels := .metadata.labels | default dict }}
+      {{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (regexMatch "^ottla-[0-9]" (get $labels "helm.sh/chart")) }}
+        {{- fail (printf "The name cannot change from %s to %s: the pods would get empty volumes." .metadata.name $name) }}
+      {{- end }}
+    {{- end }}
   {{- end }}
 {{- end }}

@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: ConfigMap
-metadata: {{- include "ottla.metadata" (list . "") | nindent 2 }}
+metadata: {{- include "ottla.metadata" (dict "root" .) | nindent 2 }}
 data:
   server.properties: {{- include "ottla.properties" . | toYaml | nindent 4 }}
   provision: {{- include "ottla.provision" . | toYaml | nindent 4 }}

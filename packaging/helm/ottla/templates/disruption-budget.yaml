@@ -1,7 +1,7 @@
-{{- if gt (int .Values.replicas) 1 }}
+{{- if and (gt (int (include "ottla.replicas" .)) 1) (dig "enabled" true (.Values.podDisruptionBudget | default dict)) }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {{- include "ottla.metadata" (list . "") | nindent 2 }}
+metadata: {{- include "ottla.metadata" (dict "root" .) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:

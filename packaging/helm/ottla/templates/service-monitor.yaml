@@ -1,8 +1,8 @@
 {{- if .Values.serviceMonitor.enabled }}
+{{- $protocol := (include "ottla.protocols" . | fromYaml).client }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata: {{- include "ottla.metadata" (list . "") | nindent 2 }}
-    {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}
+metadata: {{- include "ottla.metadata" (dict "root" . "labels" .Values.serviceMonitor.labels) | nindent 2 }}
 spec:
   selector:
     matchLabels: {{- include "ottla.selector" . | nindent 6 }}
@@ -10,17 +10,17 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .Values.serviceMonitor.interval }}
-      {{- with .Values.tls.secret }}
+      {{- with hasSuffix "SSL" $protocol | ternary .Values.tls.secret "" }}
       scheme: https
       tlsConfig:
         serverName: {{ include "ottla.host" $ }}
         ca: {secret: {name: {{ quote . }}, key: ca.crt}}
-        {{- if not $.Values.sasl.enabled }}
+        {{- if eq $protocol "SSL" }}
         cert: {secret: {name: {{ quote . }}, key: tls.crt}}
         keySecret: {name: {{ quote . }}, key: tls.key}
         {{- end }}
       {{- end }}
-{{- if .Values.sasl.enabled }}
+{{- if hasPrefix "SASL" $protocol }}
       basicAuth:
         username: {name: {{ include "ottla.name" . }}-metrics-user, key: username}
         password: {name: {{ quote .Values.sasl.secret }}, key: metrics}
@@ -28,7 +28,7 @@ spec:
 # A ServiceMonitor takes even the user name from a Secret.
 apiVersion: v1
 kind: Secret
-metadata: {{- include "ottla.metadata" (list . "-metrics-user") | nindent 2 }}
+metadata: {{- include "ottla.metadata" (dict "root" . "suffix" "-metrics-user") | nindent 2 }}
 data: {username: {{ b64enc "metrics" }}}
 {{- end }}
 {{- end }}

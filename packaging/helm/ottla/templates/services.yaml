@@ -1,10 +1,11 @@
 apiVersion: v1
 kind: Service
-metadata: {{- include "ottla.metadata" (list . "") | nindent 2 }}
+metadata: {{- include "ottla.metadata" (dict "root" . "labels" (.Values.service).labels "annotations" (.Values.service).annotations) | nindent 2 }}
 spec:
+  type: {{ (.Values.service).type | default "ClusterIP" }}
   selector: {{- include "ottla.selector" . | nindent 4 }}
   ports:
-    - {name: kafka, port: 9092, targetPort: kafka}
+    - {name: kafka, port: {{ (.Values.service).port | default 9092 }}, targetPort: kafka}
     - {name: http, port: 9404, targetPort: http}
     {{- if .Values.registry.enabled }}
     - {name: registry, port: 8081, targetPort: registry}
@@ -12,8 +13,7 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-metadata: {{- include "ottla.metadata" (list . "-nodes") | nindent 2 }}
-    app.kubernetes.io/component: broker
+metadata: {{- include "ottla.metadata" (dict "root" . "suffix" "-nodes" "labels" (include "ottla.selector" . | fromYaml)) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true # pods become ready only after they have found each other
@@ -27,7 +27,7 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-metadata: {{- include "ottla.metadata" (list . "-mqtt") | nindent 2 }}
+metadata: {{- include "ottla.metadata" (dict "root" . "suffix" "-mqtt") | nindent 2 }}
 spec:
   type: {{ .Values.mqtt.serviceType }}
   selector: {{- include "ottla.selector" . | nindent 4 }}
@@ -35,12 +35,12 @@ spec:
     - {name: mqtt, port: {{ .Values.tls.enabled | ternary 8883 1883 }}, targetPort: mqtt}
 {{- end }}
 {{- $external := .Values.external }}
-{{- range $id := until ($external.enabled | ternary (int .Values.replicas) 0) }}
+{{- range $id := until ($external.enabled | ternary (int (include "ottla.replicas" .)) 0) }}
 ---
 apiVersion: v1
 kind: Service
-metadata: {{- include "ottla.metadata" (list $ (printf "-external-%d" $id)) | nindent 2 }}
-  annotations: {{ toJson $external.annotations | replace "{id}" (toString $id) }}
+{{- $annotations := toJson $external.annotations | replace "{id}" (toString $id) | fromJson }}
+metadata: {{- include "ottla.metadata" (dict "root" $ "suffix" (printf "-external-%d" $id) "annotations" $annotations) | nindent 2 }}
 spec:
   type: {{ $external.type }}
   publishNotReadyAddresses: true # a broker leads some partitions while others still catch up

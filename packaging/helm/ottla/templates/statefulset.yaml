@@ -2,33 +2,41 @@
 {{- $selector := include "ottla.selector" . | fromYaml }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {{- include "ottla.metadata" (list . "") | nindent 2 }}
+metadata: {{- include "ottla.metadata" (dict "root" .) | nindent 2 }}
 spec:
-  replicas: {{ .Values.replicas }}
+  replicas: {{ include "ottla.replicas" . }}
   serviceName: {{ $name }}-nodes
   podManagementPolicy: Parallel # no pod is ready before a majority runs
   updateStrategy: {type: RollingUpdate}
   selector: {matchLabels: {{ toJson $selector }}}
   template:
     metadata:
-      labels: {{ merge (dict) $selector .Values.podLabels | toJson }}
+      labels: {{ merge (dict) $selector .Values.podLabels (.Values.commonLabels | default dict) | toJson }}
       annotations:
         checksum/config: {{ print (include "ottla.properties" .) (.Files.Get "scripts/start.sh") | sha256sum | quote }}
         kubectl.kubernetes.io/default-container: ottla
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- with merge (dict) (.Values.podAnnotations | default dict) (.Values.commonAnnotations | default dict) }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "ottla.pod" . | nindent 6 }}
-      serviceAccountName: {{ $name }}
+      serviceAccountName: {{ include "ottla.serviceAccount" . | quote }}
       terminationGracePeriodSeconds: {{ .Values.upgrade.terminationGracePeriodSeconds }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
       topologySpreadConstraints:
+        {{- range .Values.topologySpreadConstraints }}
+        - {{ hasKey . "labelSelector" | ternary . (merge (dict "labelSelector" (dict "matchLabels" $selector)) .) | toJson }}
+        {{- else }}
         - topologyKey: {{ quote .Values.rack.label }}
           maxSkew: 1
           whenUnsatisfiable: {{ eq .Values.spread.zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector: {matchLabels: {{ toJson $selector }}}
+        {{- end }}
       affinity:
+        {{- range $kind, $rules := .Values.affinity }}{{ with $rules }}
+        {{ $kind }}: {{ toJson . }}
+        {{- end }}{{ end }}
+        {{- if not (.Values.affinity).podAntiAffinity }}
         podAntiAffinity:
           {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $selector) }}
           {{- if eq .Values.spread.nodes "required" }}
@@ -37,8 +45,12 @@ spec:
           preferredDuringSchedulingIgnoredDuringExecution:
             - {weight: 100, podAffinityTerm: {{ toJson $term }}}
           {{- end }}
-      {{- if .Values.rack.enabled }}
+        {{- end }}
+      {{- if or .Values.rack.enabled .Values.extraInitContainers }}
       initContainers:
+      {{- end }}
+      {{- with .Values.extraInitContainers }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- if .Values.rack.enabled }}
         - name: rack
           {{- include "ottla.container" . | nindent 10 }}
           command: [bash, /etc/ottla/chart/rack.sh, {{ quote .Values.rack.label }}]
@@ -57,7 +69,7 @@ spec:
           env:
             {{- include "ottla.env" . | nindent 12 }}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: OTTLA_BOOTSTRAP_SERVER, value: "$(POD_NAME).$(POD_DOMAIN):9092"}
+            - {name: OTTLA_BOOTSTRAP_SERVER, value: "$(POD_NAME).$(POD_DOMAIN):9091"}
             {{- with .Values.external }}
             {{- if .enabled }}
             - name: EXTERNAL_HOST
@@ -72,8 +84,10 @@ spec:
             {{- end }}
             {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
-          {{- with .Values.store.secret }}
-          envFrom: [{secretRef: {name: {{ quote . }}}}]
+          {{- $sources := .Values.extraEnvFrom | default list }}
+          {{- with .Values.store.secret }}{{ $sources = append $sources (dict "secretRef" (dict "name" .)) }}{{ end }}
+          {{- with $sources }}
+          envFrom: {{ toJson . }}
           {{- end }}
           ports:
             - {name: internal, containerPort: 9091}
@@ -118,6 +132,7 @@ spec:
             - {name: store, mountPath: /store}
             {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- with .Values.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
         - {name: chart, configMap: {name: {{ $name }}}}
         {{- include "ottla.volumes" . | nindent 8 }}

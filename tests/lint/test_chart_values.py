@@ -1,0 +1,130 @@
+#!/usr/bin/env python3
+"""What Helm renders from the chart's values. The layer `containers` installs it."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import yaml
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import conda
+from ottla import TOP
+
+ON = {"enabled": True}
+TLS = {"tls": {**ON, "secret": "certificate"}}
+SASL = {"sasl": {**ON, "secret": "passwords"}}
+MISTAKES = [
+    ({"replica": 3}, "'replica'"),
+    ({"replicaCount": 5, "replicas": 3}, "only one"),
+    ({"replicas": 2}, "1 or at least 3"),
+    ({"voters": 5}, "below voters"),
+    ({"tls": ON}, "tls.secret"),
+    ({"sasl": {"secret": "passwords"}}, "sasl.enabled"),
+    ({"users": [{"name": "shop"}]}, "needs sasl.enabled"),
+    ({"topics": [{"name": "a; b"}]}, "/topics/0/name"),
+    ({"topics": [{"name": "a", "replicationFactor": 4}]}, "exceeds replicas"),
+    ({"config": {"listeners": "PLAINTEXT://:1"}}, "may not set listeners"),
+    ({**SASL, "config": {"ottla.http.listener.name": ""}}, "may not set"),
+    ({"external": {**ON, "type": "LoadBalancer"}}, "external.host"),
+    ({"store": {"backupIntervalHours": 1}}, "needs store.url"),
+    ({"fullnameOverride": "a.b"}, "no dot"),
+    ({"commonLabels": {"app.kubernetes.io/component": "broker"}}, "sets the label"),
+    ({**SASL, "listeners": {"external": {"protocol": "SASL_SSL"}}}, "needs tls.enabled"),
+    ({**TLS, **SASL, "listeners": {"internal": {"protocol": "SSL"}}}, "sasl.superUsers"),
+    ({"restore": ON}, "needs restore.url"),
+    ({"restore": {"url": "s3://b"}}, "need restore.enabled"),
+]
+
+
+def template(values):
+    helm = conda.programs("kubernetes-helm==4.2.0") + "/helm"
+    words = [helm, "template", "my", Path(TOP, "packaging/helm/ottla"), "--values", "-"]
+    return subprocess.run(words, input=json.dumps(values), capture_output=True, text=True)
+
+
+def render(values):
+    """{KIND/NAME: object}"""
+    done = template(values)
+    assert done.returncode == 0, done.stderr
+    objects = filter(None, yaml.safe_load_all(done.stdout))
+    return {f"{one['kind']}/{one['metadata']['name']}": one for one in objects}
+
+
+def settings(objects):
+    lines = objects["ConfigMap/my-ottla"]["data"]["server.properties"].splitlines()
+    return dict(line.split("=", 1) for line in lines if line)
+
+
+def test_mistakes_are_named():
+    for values, message in MISTAKES:
+        done = template(values)
+        assert done.returncode == 1 and message in done.stderr, (values, done.stderr)
+
+
+def test_the_usual_values_reach_their_objects():
+    values = yaml.safe_load(Path(__file__).with_name("usual-values.yaml").read_text())
+    objects = render(values)
+    kinds = {one["kind"] for one in objects.values()}
+    assert kinds == {"ConfigMap", "Job", "Service", "StatefulSet"}, kinds
+    brokers, job = objects["StatefulSet/kafka"], objects["Job/kafka-provision"]
+    broker, hook = brokers["spec"]["template"], job["spec"]["template"]
+    for one in (*objects.values(), broker, hook):
+        assert one["metadata"]["labels"]["team"] == "1", one
+        assert one["metadata"]["labels"]["app.kubernetes.io/name"] == "queue", one
+        assert one["metadata"]["annotations"]["owner"] == "a: b", one
+        assert ("mesh" in one["metadata"]["annotations"]) == (one is hook), one
+        assert ("hook" in one["metadata"]["labels"]) == (one is hook), one
+    for pod in (broker["spec"], hook["spec"]):
+        main = pod["containers"][0]
+        assert main["image"] == "mirror.example.com/ottla:1@" + values["image"]["digest"]
+        assert main["securityContext"]["readOnlyRootFilesystem"] is False
+        assert main["securityContext"]["capabilities"] == {"drop": ["ALL"]}
+        assert pod["imagePullSecrets"] == [{"name": "own"}, {"name": "shared"}]
+        assert pod["affinity"]["nodeAffinity"] == values["affinity"]["nodeAffinity"]
+        assert pod["schedulerName"] == "other"
+    assert hook["spec"]["containers"][0]["resources"] == values["hooks"]["resources"]
+    assert job["metadata"]["annotations"]["helm.sh/hook-weight"] == "5"
+    pod = broker["spec"]
+    assert (brokers["spec"]["replicas"], pod["serviceAccountName"]) == (5, "existing")
+    (spread,) = pod["topologySpreadConstraints"]
+    assert (spread["maxSkew"], spread["labelSelector"]) == (2, brokers["spec"]["selector"])
+    assert "podAntiAffinity" in pod["affinity"]
+    names = [one["name"] for one in pod["initContainers"] + pod["containers"]]
+    assert names == ["first", "rack", "ottla", "beside"]
+    assert pod["containers"][0]["envFrom"] == values["extraEnvFrom"]
+    service = objects["Service/kafka"]["spec"]
+    assert (service["type"], service["ports"][0]["port"]) == ("NodePort", 29092)
+
+
+def test_only_the_internal_protocol_is_fixed():
+    def claims(objects):
+        return objects["StatefulSet/my-ottla"]["spec"]["volumeClaimTemplates"]
+
+    listeners = {"internal": {"protocol": "PLAINTEXT"}, "client": {"protocol": "SASL_PLAINTEXT"}}
+    mixed = render({**TLS, **SASL, "listeners": listeners, "serviceMonitor": ON})
+    secured = render({**TLS, **SASL, "listeners": {"client": {"protocol": "PLAINTEXT"}}})
+    assert claims(mixed) == claims(render({})) != claims(secured)
+    protocols = "CLIENT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT,EXTERNAL:SASL_SSL"
+    assert settings(mixed)["listener.security.protocol.map"] == protocols
+    assert settings(secured)["super.users"] == "User:node;User:admin"
+    (endpoint,) = mixed["ServiceMonitor/my-ottla"]["spec"]["endpoints"]
+    assert "basicAuth" in endpoint and "scheme" not in endpoint
+
+
+def test_a_restore_reads_the_store_or_its_own_url():
+    store = {"store": {"url": "s3://new"}}
+    assert "ottla.restore.url" not in settings(render(store))
+    assert settings(render({**store, "restore": ON}))["ottla.restore.url"] == "s3://new"
+    restore = {**ON, "url": "s3://old", "backup": "name", "noExpiry": True}
+    found = settings(render({**store, "restore": restore}))
+    keys = ("url", "backup", "no.expiry", "accept.loss")
+    assert [found["ottla.restore." + key] for key in keys] == ["s3://old", "name", "true", "false"]
+
+
+if __name__ == "__main__":
+    cases.main("lint", globals())
