@@ -71,7 +71,7 @@ subdir('console')
 build_commit = vcs_tag(input: 'cli/build_commit.c.in', output: 'build_commit.c', fallback: '',
   command: ['sh', meson.project_source_root() / 'cli/build_commit.sh', meson.project_source_root()])
 executable('ottla', cli_sources, http_api_sources, console_sources, version_header, build_commit,
-  dependencies: [cli_dep, takeover_dep, mirror_dep, registry_dep, broker_dep, yaml_headers],
+  dependencies: [cli_dep, takeover_dep, mirror_dep, registry_dep, broker_dep],
   install: true)
 subdir('packaging')
 if get_option('tests')

@@ -45,7 +45,8 @@ struct broker {
     int shard_count;
 
     /* Lifecycle */
-    atomic_bool serving; /* client requests run; before that they are parked */
+    atomic_bool serving;         /* client requests run; before that they are parked */
+    atomic_bool is_provisioning; /* it serves, but is not ready before ottla.init.file is applied */
     atomic_bool stopping;
     atomic_bool closing;           /* leadership is transferred: no partition group opens or ends */
     atomic_int handing_over;       /* shards that still transfer leadership at shutdown */
@@ -104,6 +105,10 @@ struct broker {
 
     /* request/ */
     const struct request_dispatcher *dispatcher;
+    const struct declared_topics *declared_topics; /* null: none */
+
+    /* api/ */
+    struct fault_table *faults; /* null outside `ottla dev` */
 
     /* balance/; on shard 0 */
     struct balancer *balancer; /* null until it is first needed */

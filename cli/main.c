@@ -11,9 +11,11 @@
 #include "cli/help.h"
 #include "cli/container/container.h"
 #include "cli/container/zookeeper/stand_in.h"
+#include "cli/dev/command.h"
 #include "cli/node_command.h"
 #include "cli/redpanda/rpk.h"
 #include "cli/registry/command.h"
+#include "cli/shortcuts/apply.h"
 #include "cli/shortcuts/people.h"
 #include "cli/shortcuts/schema.h"
 #include "cli/tools/tools.h"
@@ -36,7 +38,8 @@ static const struct {
     const char *name;
     int (*main)(int count, char **words);
 } commands[] = {
-    {"trace", people_trace_main},
+    {"trace", people_trace_main},           {"dev", dev_command_main},
+    {"apply", people_apply_main},           {"export", people_export_main},
     {"acl", people_acl_main},               {"user", people_user_main},
     {"profile", people_profile_main},       {"doctor", people_doctor_main},
     {"--list-tools", list_tools},           {"cluster", people_cluster_main},

@@ -17,10 +17,7 @@ cli_lib = static_library('cli',
   'records/record_format.c',
   'records/typed_records.c',
   include_directories: root, dependencies: [client_dep, remote_registry_dep])
-cli_dep = declare_dependency(link_with: cli_lib, dependencies: [client_dep, remote_registry_dep])
-
-# libyaml is loaded at run time (redpanda/yaml_props.h).
-yaml_headers = dependency('yaml-0.1').partial_dependency(compile_args: true, includes: true)
+cli_dep = declare_dependency(link_with: cli_lib, dependencies: [client_dep, provision_dep])
 
 # The rest of the program.
 cli_sources = files(
@@ -47,9 +44,20 @@ cli_sources = files(
   'container/zookeeper/presence.c',
   'container/zookeeper/registration.c',
   'container/zookeeper/stand_in.c',
+  'dev/command.c',
+  'dev/control.c',
+  'dev/directory.c',
+  'dev/fault_json.c',
+  'dev/nodes.c',
+  'dev/proxy.c',
+  'dev/settings.c',
+  'init/declarations.c',
+  'init/local_access.c',
+  'init/provisioner.c',
   'main.c',
   'node_command.c',
   'shortcuts/acl.c',
+  'shortcuts/apply.c',
   'shortcuts/backup.c',
   'shortcuts/balance.c',
   'shortcuts/cluster.c',

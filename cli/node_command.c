@@ -15,9 +15,10 @@
 #include "broker/server/broker.h"
 #include "broker/version.h"
 #include "cli/build_commit.h"
-#include "cli/services.h"
+#include "cli/init/declarations.h"
+#include "cli/init/provisioner.h"
+#include "client/provision/manifest_files.h"
 #include "io/config_file.h"
-#include "services/mirror/service.h"
 #include "cli/format.h"
 #include "cli/container/container.h"
 #include "cli/recover.h"
@@ -242,6 +243,14 @@ static enum log_level level_of(const char *name)
     return LOG_OFF;
 }
 
+void node_command_configure_log(const struct config *config)
+{
+    log_set_level(level_of(config_string(config, CONFIG_OTTLA_LOG_LEVEL)));
+    if (strcmp(config_string(config, CONFIG_OTTLA_LOG_FORMAT), "json") == 0) {
+        log_use_json();
+    }
+}
+
 /* Null, with a message, for an invalid configuration. `container` is null outside the image. */
 static struct config *load(struct config_sources *sources, struct container *container)
 {
@@ -254,10 +263,7 @@ static struct config *load(struct config_sources *sources, struct container *con
         fprintf(stderr, "ottla: %s\n", why);
         return NULL;
     }
-    log_set_level(level_of(config_string(config, CONFIG_OTTLA_LOG_LEVEL)));
-    if (strcmp(config_string(config, CONFIG_OTTLA_LOG_FORMAT), "json") == 0) {
-        log_use_json();
-    }
+    node_command_configure_log(config);
     if (container != NULL && container_configure(container, &config) != STATUS_OK) {
         config_free(config);
         return NULL;
@@ -266,7 +272,7 @@ static struct config *load(struct config_sources *sources, struct container *con
 }
 
 static int run_configured(const struct arguments *arguments, struct container *container,
-                          const struct config *config)
+                          const struct config *config, struct manifest *manifest)
 {
     if (arguments->command == COMMAND_FORMAT) {
         struct format_settings format = arguments->format;
@@ -283,6 +289,10 @@ static int run_configured(const struct arguments *arguments, struct container *c
     if (arguments->has['p']) {
         return settings_print(config);
     }
+    if (arguments->command == COMMAND_SERVER && container == NULL &&
+        !declarations_load(manifest, config)) {
+        return 1;
+    }
     const struct takeover_options takeover = {
         .action = arguments->command == COMMAND_SERVER ? TAKEOVER_START
                   : arguments->has['U']                ? TAKEOVER_UNDO
@@ -295,8 +305,9 @@ static int run_configured(const struct arguments *arguments, struct container *c
     if (code != 0 || arguments->command == COMMAND_TAKEOVER) {
         return code;
     }
-    return container != NULL ? container_serve(container, config)
-                             : broker_run(config, NULL, &node_services, &mirror_service);
+    return container != NULL
+               ? container_serve(container, config)
+               : provisioner_run_broker(config, &(struct provisioning){manifest}, NULL);
 }
 
 /* Loads the configuration and runs server, format, recover or takeover. */
@@ -314,7 +325,11 @@ static int run(const struct arguments *arguments)
                        : arguments->command == COMMAND_SERVER ? CONTAINER_SERVE
                                                               : CONTAINER_MAINTAIN);
     struct config *config = load(&sources, container);
-    int code = config != NULL ? run_configured(arguments, container, config) : 1;
+    struct arena arena;
+    array_arena_init(&arena);
+    struct manifest manifest = manifest_new(&arena);
+    int code = config != NULL ? run_configured(arguments, container, config, &manifest) : 1;
+    arena_free(&arena);
     config_free(config);
     container_close(container);
     return code;

@@ -11,6 +11,11 @@
  * 0 on success, 1 on failure, 2 for a usage error. */
 int node_command_main(int count, char **words, void (*print_help)(void));
 
+struct config;
+
+/* Sets the level and the format of the log. */
+void node_command_configure_log(const struct config *config);
+
 struct node_settings {
     int32_t node_id;
     struct strings roles;

@@ -26,6 +26,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "io/unsynced.h"
 
 struct file {
     atomic_uint references;
@@ -41,6 +42,13 @@ static _Thread_local struct {
     bool (*should_retry)(void *context);
     void *context;
 } no_descriptors;
+
+static bool skips_syncs;
+
+void file_skip_syncs(void)
+{
+    skips_syncs = true;
+}
 
 static enum status status_of_errno(int error)
 {
@@ -113,7 +121,7 @@ static int open_flags(unsigned flags)
     result |= (flags & FILE_EMPTY) != 0 ? O_TRUNC : 0;
     result |= (flags & FILE_DIRECT) != 0 ? O_DIRECT : 0;
     result |= (flags & FILE_DURABLE) != 0 ? O_DSYNC : 0;
-    return result;
+    return skips_syncs ? result & ~(O_DIRECT | O_DSYNC) : result;
 }
 
 /* STATX_DIOALIGN and its fields, so that a build with older headers still asks a newer kernel. */
@@ -413,7 +421,7 @@ enum status file_write(struct file *file, uint64_t position, const struct iovec 
 
 enum status file_sync(struct file *file)
 {
-    if (fdatasync(file->descriptor) != 0) {
+    if (!skips_syncs && fdatasync(file->descriptor) != 0) {
         return sync_failure("sync", file->path);
     }
     return STATUS_OK;
@@ -423,7 +431,8 @@ enum status file_write_back(struct file *file, uint64_t position, size_t length,
 {
     assert(length > 0 && position <= INT64_MAX - length);
     unsigned flags = SYNC_FILE_RANGE_WRITE | (waits ? SYNC_FILE_RANGE_WAIT_AFTER : 0);
-    if (sync_file_range(file->descriptor, (off_t)position, (off_t)length, flags) == 0) {
+    if (skips_syncs
+        || sync_file_range(file->descriptor, (off_t)position, (off_t)length, flags) == 0) {
         return STATUS_OK;
     }
     /* Sandboxes may lack or deny the call; the next sync then does all the work. */
@@ -569,7 +578,8 @@ enum status file_sync_directory(const char *path)
     if (descriptor < 0) {
         return failure("open", path);
     }
-    enum status status = fsync(descriptor) == 0 ? STATUS_OK : sync_failure("sync", path);
+    enum status status =
+        skips_syncs || fsync(descriptor) == 0 ? STATUS_OK : sync_failure("sync", path);
     close(descriptor);
     return status;
 }
@@ -603,7 +613,7 @@ enum status file_open_file_system(const char *directory, struct file **file_syst
 
 enum status file_sync_all(struct file *file_system)
 {
-    if (syncfs(file_system->descriptor) != 0) {
+    if (!skips_syncs && syncfs(file_system->descriptor) != 0) {
         return sync_failure("sync the file system of", file_system->path);
     }
     return STATUS_OK;

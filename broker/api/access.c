@@ -10,7 +10,7 @@
 #include "messages/errors.h"
 #include "protocol/api_table.h"
 
-void access_respond_with_error(struct request *request, int16_t error)
+const void *access_error_response(struct request *request, int16_t error)
 {
     const struct message_type *type = request->api->response;
     void *response = request_take(request, 1, type->body->size_bytes);
@@ -18,7 +18,12 @@ void access_respond_with_error(struct request *request, int16_t error)
     const char *field = walk_find((struct walked){type->body, response}, "errorCode", FIELD_INT16);
     assert(field != NULL && error != KAFKA_NONE);
     memcpy((char *)response + (field - (char *)response), &error, sizeof error);
-    request_answer(request, request->home, response);
+    return response;
+}
+
+void access_respond_with_error(struct request *request, int16_t error)
+{
+    request_answer(request, request->home, access_error_response(request, error));
 }
 
 static struct view resource_name(const struct request *request, enum acl_resource resource)

@@ -29,4 +29,7 @@ bool access_check(const struct service *service, struct request *request);
 /* Responds with this top-level error and defaults in all other fields. */
 void access_respond_with_error(struct request *request, int16_t error);
 
+/* That response, in the request's arena. */
+const void *access_error_response(struct request *request, int16_t error);
+
 #endif

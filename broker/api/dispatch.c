@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "broker/api/extensions/handlers.h"
+#include "broker/api/faults/injection.h"
 #include "broker/api/grants/handlers.h"
 #include "broker/api/forward.h"
 #include "broker/api/groups/handlers.h"
@@ -364,7 +365,11 @@ static void dispatch(struct request *request)
     }
     struct quota_span span;
     quota_span_begin(&span, request, request->home);
-    serve(service, request);
+    if (request->home->broker->faults == NULL) {
+        serve(service, request);
+    } else {
+        injection_serve(service, request, serve);
+    }
     quota_span_end(&span);
 }
 

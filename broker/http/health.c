@@ -37,6 +37,9 @@ const char *health_unready_reason(const struct broker *broker)
     if (!atomic_load(&broker->serving)) {
         return "starting: recovering the logs or waiting for the controller quorum";
     }
+    if (atomic_load(&broker->is_provisioning)) {
+        return "starting: applying ottla.init.file";
+    }
     /* Partitions elect their own leaders, so a broker serves those without a controller. */
     if (!knows_active_controller(broker) && !leads_partitions(broker)) {
         return "no active controller: a majority of the controller quorum is unreachable";

@@ -12,6 +12,7 @@
 #include "broker/quorum/controller_call.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
+#include "broker/request/declared_topics.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/create_topics.h"
@@ -398,7 +399,8 @@ const struct topic_image *mqtt_require_topic(struct shard *shard, struct view na
 {
     const struct topic_image *topic = replicas_topic(shard->replicas, name);
     if (topic == NULL && !mqtt_local(shard)->is_stopped &&
-        clock_monotonic_ms() >= target_of(shard, name)->next_create_ms) {
+        clock_monotonic_ms() >= target_of(shard, name)->next_create_ms &&
+        !declared_topics_claim(shard->broker, name)) {
         create_topic(shard, target_of(shard, name));
     }
     return topic != NULL && topic->partition_count > 0 ? topic : NULL;

@@ -70,6 +70,7 @@ struct connection {
     char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
     bool is_acting;              /* its principal is from PeerActAs, not from its login */
     bool is_service;             /* of a node's own service: no ACL or quota applies */
+    bool is_local;               /* from a thread of this process (broker/net/local_socket.h) */
     bool is_reversed;            /* this node has opened it (broker/peer/routes/reverse.h) */
     bool is_delegated;           /* it logged in with a delegation token */
     struct sasl_login *login;    /* broker/api/security/sasl_login.h; null before a handshake */

@@ -50,6 +50,7 @@ static void socket_arrived(struct shard *shard, struct mail *mail)
         assert(local->listener->security == NULL && connection->principal == NULL);
         connection->counted = false; /* its opener has limits of its own */
         connection->principal = local->user;
+        connection->is_local = true;
         connection->is_service = local->is_service;
     }
     free(local);

@@ -48,6 +48,7 @@ struct request {
     struct view client_id;
     struct request_sender sender; /* set once the message is decoded */
     struct request_quota *quota;  /* in the arena; null: none applies (request_quota.h) */
+    struct injection *injection;  /* in the arena; null: no injected fault (broker/api/faults/) */
     struct view body;             /* the encoded message, part of the frame */
     void *message;                /* the decoded request, of the api's request type */
     void *state;                  /* a handler's own, in the arena */

@@ -459,8 +459,7 @@ static enum status start_shards(struct broker *broker)
     return STATUS_OK;
 }
 
-/* On shard 0, or before it runs. */
-static void start_accepting(struct broker *broker)
+void broker_start_accepting(struct broker *broker)
 {
     update_connection_quota(broker);
     for (int i = 0; i < server_of(broker)->acceptor_count && !server_of(broker)->accepting; i++) {
@@ -489,35 +488,11 @@ static void broker_ready(struct broker *broker)
         mail->run = serve_parked;
         shard_post(&broker->shards[i], mail);
     }
-    start_accepting(broker);
-    mqtt_start(broker);
-    for (int i = 0; i < broker->listeners.count; i++) {
-        const struct listener *listener = &broker->listeners.items[i];
-        if (!listener->is_controller && listener->advertised_host.data == NULL) {
-            log_warn("server", "Listener %.*s is listening on port %u, but is not in "
-                     "advertised.listeners, so its clients cannot find this broker. Add it there.",
-                     VIEW_PRINT(listener->name), listener->port);
-        } else if (!listener->is_controller) {
-            log_info("server", "Listener %.*s is listening on port %u and is advertised as "
-                     "%.*s:%u.", VIEW_PRINT(listener->name), listener->port,
-                     VIEW_PRINT(listener->advertised_host),
-                     listener->advertised_port != 0 ? listener->advertised_port : listener->port);
-        }
-    }
-    log_info("server", "Using %d shards and a memory budget of %" PRIu64 " MiB.",
-             broker->shard_count, server_of(broker)->memory.total_bytes >> 20);
-    for (int i = METADATA_DIR + 1; i < broker->dir_count; i++) {
-        if (!data_dir_is_offline(&broker->dirs[i])) {
-            log_info("storage", "Also using the data directory %s%s.", broker->dirs[i].path,
-                     node_level_allows_dirs(broker) ? "" : ", from cluster format level 6 on");
-        }
-    }
-    log_info("server", "ready after %" PRIu64 " ms: node %d of cluster %s, data in %s",
-             (clock_monotonic_ns() - server_of(broker)->started_ns) / 1000000, broker->node_id,
-             broker->cluster_id, log_dir_path(broker->log_dir));
-    const struct ready_listener *ready_listener = server_of(broker)->ready_listener;
-    if (ready_listener != NULL) {
-        ready_listener->ready(ready_listener->context, broker);
+    if (atomic_load(&broker->is_provisioning)) {
+        const struct ready_listener *listener = server_of(broker)->ready_listener;
+        listener->provision(listener->context, broker);
+    } else {
+        broker_admit_clients(broker);
     }
 }
 
@@ -790,7 +765,7 @@ enum status broker_open(struct broker *broker)
             registration_start(broker);
         }
         if (broker->in_cluster) {
-            start_accepting(broker); /* the others come in, before this node is ready for clients */
+            broker_start_accepting(broker); /* for other nodes, before it is ready for clients */
         }
         status = start_shards(broker);
     }

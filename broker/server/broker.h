@@ -45,6 +45,11 @@ struct ready_listener {
     void *context;
     /* Once, before the first start, when threads may be created. May be null. */
     void (*starting)(void *context);
+    /* Before each start, with the new broker. May be null. */
+    void (*created)(void *context, struct broker *broker);
+    /* On shard 0, if `created` has set is_provisioning: local sockets are served now, and the node
+     * gets ready with broker_admit_clients. It must not block. */
+    void (*provision)(void *context, struct broker *broker);
 };
 
 struct server {
@@ -112,6 +117,12 @@ MUST_USE bool broker_check_start(const struct config *config, bool binds_ports);
 /* Opens ports, data directory and journal and starts the shards. On failure one line in the log
  * says why; stop and free it all the same. */
 MUST_USE enum status broker_open(struct broker *broker);
+
+/* On shard 0, once the node serves: accepts clients, and reports that it is ready. */
+void broker_admit_clients(struct broker *broker);
+
+/* On shard 0, or before it runs: starts the Kafka listeners' acceptors, unless they run. */
+void broker_start_accepting(struct broker *broker);
 
 /* Starts a controlled shutdown and returns; each shard ends its loop when it is done. */
 void broker_begin_shutdown(struct broker *broker);

@@ -102,6 +102,9 @@ static int run_once(const struct config *config, const struct ready_listener *li
 {
     struct broker *broker = broker_new(config, true);
     server_of(broker)->ready_listener = listener;
+    if (listener != NULL && listener->created != NULL) {
+        listener->created(listener->context, broker);
+    }
     struct http_server *http = NULL;
     enum status status = broker_configure(broker);
     struct mirrors *mirrors = mirrors_new(broker, mirror, server_of(broker)->memory.total_bytes);

@@ -17,6 +17,7 @@
 #include "broker/quorum/controller_call.h"
 #include "broker/replica/read/read.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/declared_topics.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/create_topics.h"
@@ -127,6 +128,10 @@ static void created(struct controller_call *call, int16_t error, struct view bod
 static void create_topic(struct dead_letters *job)
 {
     assert(!job->is_calling);
+    if (declared_topics_claim(job->leader->shard->broker, topic_name(job->leader))) {
+        fail(job, "it is being created from the init file");
+        return;
+    }
     struct create_topics_request_creatable_topic_config configs[] = {
         {VIEW_LITERAL("errors.deadletterqueue.group.enable"), VIEW_LITERAL("true")},
         {VIEW_LITERAL("message.timestamp.type"), VIEW_LITERAL("CreateTime")}};

@@ -29,6 +29,7 @@ struct container {
     enum container_purpose purpose;
     struct plan plan;
     const struct config_sources *sources;
+    struct manifest manifest;
     int health_file;
     struct member *member; /* null unless the cluster meets in ZooKeeper */
 };
@@ -165,6 +166,11 @@ enum status container_configure(struct container *container, struct config **con
             meeting_hold(plan, *config, container->member, container->purpose == CONTAINER_SERVE);
         status = status == STATUS_OK ? reload(container, config) : status;
     }
+    /* Before the change of user, since only root may be able to read a password file. */
+    if (status == STATUS_OK && container->purpose == CONTAINER_SERVE &&
+        !startup_load_manifest(plan, *config, &container->manifest)) {
+        status = STATUS_INVALID;
+    }
     if (status == STATUS_OK && container->purpose != CONTAINER_INSPECT) {
         status = owner_become(plan, *config, container->health_file);
     }
@@ -247,7 +253,9 @@ int container_serve(struct container *container, const struct config *config)
                    ? meeting_format(&container->plan, config, container->member)
                    : format_if_needed(container, config);
     fflush(stdout);
-    return code != 0 ? code : startup_run_broker(config, container->health_file, container->member);
+    return code != 0 ? code
+                     : startup_run_broker(config, &container->manifest, container->health_file,
+                                          container->member);
 }
 
 void container_close(struct container *container)

@@ -4,24 +4,9 @@
 #include <string.h>
 #include <yaml.h>
 
-#include "security/library.h"
-
 enum { DEPTH_MAX = 16, NODES_MAX = 10000, KEY_MAX_BYTES = 1024 };
 
-#define YAML_FUNCTIONS(F)     \
-    F(yaml_document_delete)   \
-    F(yaml_document_get_node) \
-    F(yaml_parser_delete)     \
-    F(yaml_parser_initialize) F(yaml_parser_load) F(yaml_parser_set_input_string)
-#define YAML_FIELD(name) __typeof__(name) *(name);
-#define YAML_PLACE(name) {#name, offsetof(struct libyaml, name)},
-
-struct libyaml {
-    YAML_FUNCTIONS(YAML_FIELD)
-};
-
 struct walk {
-    struct libyaml yaml;
     yaml_document_t document;
     struct arena *arena;
     struct props *props;
@@ -35,7 +20,7 @@ static const char *scalar_of(struct walk *walk, const yaml_node_t *node)
 
 static bool add_node(struct walk *walk, const char *key, int index, int depth)
 {
-    const yaml_node_t *node = walk->yaml.yaml_document_get_node(&walk->document, index);
+    const yaml_node_t *node = yaml_document_get_node(&walk->document, index);
     bool is_good =
         depth < DEPTH_MAX && ++walk->node_count < NODES_MAX && strlen(key) < KEY_MAX_BYTES;
     if (node == NULL || !is_good) {
@@ -52,7 +37,7 @@ static bool add_node(struct walk *walk, const char *key, int index, int depth)
     } else if (node->type == YAML_MAPPING_NODE) {
         const yaml_node_pair_t *pair = node->data.mapping.pairs.start;
         for (; pair < node->data.mapping.pairs.top && is_good; pair++) {
-            const yaml_node_t *name = walk->yaml.yaml_document_get_node(&walk->document, pair->key);
+            const yaml_node_t *name = yaml_document_get_node(&walk->document, pair->key);
             is_good = name != NULL && name->type == YAML_SCALAR_NODE &&
                       add_node(walk,
                                text_format(walk->arena, "%s%s%s", key, key[0] != '\0' ? "." : "",
@@ -66,18 +51,14 @@ static bool add_node(struct walk *walk, const char *key, int index, int depth)
 const char *yaml_props_add(struct arena *arena, const char *root, const char *text,
                            struct props *props)
 {
-    static const struct library_symbol symbols[] = {YAML_FUNCTIONS(YAML_PLACE){NULL, 0}};
     struct walk walk = {.arena = arena, .props = props};
-    struct security_failure failure = {0};
     yaml_parser_t parser;
-    library_load("libyaml-0.so.2", "libyaml (Debian's package libyaml-0-2)", symbols, &walk.yaml,
-                 &failure);
-    if (failure.text[0] != '\0' || walk.yaml.yaml_parser_initialize(&parser) == 0) {
-        return text_format(arena, "%s", failure.text);
+    if (yaml_parser_initialize(&parser) == 0) {
+        return "out of memory";
     }
     const char *error = NULL;
-    walk.yaml.yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
-    if (walk.yaml.yaml_parser_load(&parser, &walk.document) == 0) {
+    yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
+    if (yaml_parser_load(&parser, &walk.document) == 0) {
         error = text_format(arena, "line %zu is not YAML: %s", parser.problem_mark.line + 1,
                             parser.problem != NULL ? parser.problem : "out of memory");
     } else {
@@ -85,8 +66,8 @@ const char *yaml_props_add(struct arena *arena, const char *root, const char *te
             error = text_format(arena, "it has over %d levels or %d values, or an invalid key",
                                 DEPTH_MAX, NODES_MAX);
         }
-        walk.yaml.yaml_document_delete(&walk.document);
+        yaml_document_delete(&walk.document);
     }
-    walk.yaml.yaml_parser_delete(&parser);
+    yaml_parser_delete(&parser);
     return error;
 }

@@ -1,5 +1,4 @@
-/* YAML as flat properties: the value of `a: {b: [x]}` has the key a.b[0]. libyaml is loaded at run
- * time, so that only Redpanda's stacks pay for it. */
+/* YAML as flat properties: the value of `a: {b: [x]}` has the key a.b[0]. */
 #ifndef OTTLA_CLI_REDPANDA_YAML_PROPS_H
 #define OTTLA_CLI_REDPANDA_YAML_PROPS_H
 

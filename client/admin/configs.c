@@ -101,8 +101,8 @@ const char *admin_config_value(const struct resource_config *config, const char 
     return entry != NULL ? entry->value : NULL;
 }
 
-bool admin_alter_config(struct client *client, struct arena *arena, enum admin_resource type,
-                        const char *name, struct props set, struct strings deleted)
+static bool alter(struct client *client, struct arena *arena, enum admin_resource type,
+                  const char *name, struct props set, struct strings deleted, bool validates_only)
 {
     assert(name != NULL);
     struct incremental_alter_configs_request_alter_configs_resource resource = {(int8_t)type,
@@ -117,7 +117,7 @@ bool admin_alter_config(struct client *client, struct arena *arena, enum admin_r
             (struct incremental_alter_configs_request_alterable_config){
                 view_text(prop->key), OPERATION_SET, view_text(prop->value)};
     }
-    const struct incremental_alter_configs_request request = {&resource, 1};
+    const struct incremental_alter_configs_request request = {&resource, 1, validates_only};
     struct incremental_alter_configs_response response;
     int32_t id = 0;
     bool is_local =
@@ -130,6 +130,18 @@ bool admin_alter_config(struct client *client, struct arena *arena, enum admin_r
     return client_check_results(client, response.responses_count, 1) &&
            client_check(client, response.responses[0].error_code,
                         response.responses[0].error_message);
+}
+
+bool admin_alter_config(struct client *client, struct arena *arena, enum admin_resource type,
+                        const char *name, struct props set, struct strings deleted)
+{
+    return alter(client, arena, type, name, set, deleted, false);
+}
+
+bool admin_validate_config(struct client *client, struct arena *arena, enum admin_resource type,
+                           const char *name, struct props set)
+{
+    return alter(client, arena, type, name, set, (struct strings){0}, true);
 }
 
 bool admin_list_config_resources(struct client *client, struct arena *arena,

@@ -67,6 +67,10 @@ MUST_USE bool admin_alter_config(struct client *client, struct arena *arena,
                                  enum admin_resource type, const char *name, struct props set,
                                  struct strings deleted);
 
+/* Whether the cluster would accept these values. It changes nothing. */
+MUST_USE bool admin_validate_config(struct client *client, struct arena *arena,
+                                    enum admin_resource type, const char *name, struct props set);
+
 /* The names of the resources of a type, from ListConfigResources (KIP-1142). */
 MUST_USE bool admin_list_config_resources(struct client *client, struct arena *arena,
                                           enum admin_resource type, struct strings *names);

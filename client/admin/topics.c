@@ -146,6 +146,15 @@ static void await_propagation(struct client *client, struct arena *arena, const 
     client_settings(client)->auto_creates_topics = auto_creates;
 }
 
+int32_t admin_replication_factor(const struct topic_info *topic)
+{
+    int32_t min = 0;
+    EACH(partition, topic->partitions) {
+        min = min == 0 || partition->replicas.count < min ? partition->replicas.count : min;
+    }
+    return min;
+}
+
 bool admin_create_topic(struct client *client, struct arena *arena, const struct new_topic *topic)
 {
     assert(topic->assignment.count == 0 ||
@@ -162,13 +171,14 @@ bool admin_create_topic(struct client *client, struct arena *arena, const struct
         *ADMIN_PUSH(arena, entry.configs) = (struct create_topics_request_creatable_topic_config){
             view_text(config->key), view_text(config->value)};
     }
-    struct create_topics_request request = {&entry, 1, client_settings(client)->request_timeout_ms};
+    struct create_topics_request request = {&entry, 1, client_settings(client)->request_timeout_ms,
+                                            topic->validates_only};
     struct create_topics_response response;
     bool is_done =
         client_request(client, TO_CONTROLLER, API_CREATE_TOPICS, &request, arena, &response) &&
         client_check_results(client, response.topics_count, 1) &&
         client_check(client, response.topics[0].error_code, response.topics[0].error_message);
-    if (is_done) {
+    if (is_done && !topic->validates_only) {
         await_propagation(client, arena, topic->name, 1);
     }
     return is_done;

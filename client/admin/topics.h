@@ -16,6 +16,7 @@ struct new_topic {
     int16_t replication_factor;      /* -1: the broker's default */
     struct replica_lists assignment; /* if not empty, both numbers are -1 */
     struct props configs;
+    bool validates_only;
 };
 
 /* The names of all topics. */
@@ -31,6 +32,9 @@ MUST_USE bool admin_describe_topics(struct client *client, struct arena *arena,
 MUST_USE bool admin_describe_topics_paged(struct client *client, struct arena *arena,
                                           struct strings names, int32_t page_size,
                                           struct topic_infos *topics);
+
+/* The fewest replicas of any partition, since a reassignment adds some for a while. */
+int32_t admin_replication_factor(const struct topic_info *topic);
 
 /* Creates a topic, and waits until the bootstrap broker lists it. */
 MUST_USE bool admin_create_topic(struct client *client, struct arena *arena,

@@ -46,8 +46,9 @@ struct strings text_split(struct arena *arena, const char *text, char separator)
 MUST_USE bool text_cut(struct arena *arena, const char *text, char separator, const char **before,
                        const char **after);
 
-/* Whether the text begins with the prefix. */
+/* Whether the text begins with the prefix, or ends with the suffix. */
 bool text_starts_with(const char *text, const char *prefix);
+bool text_ends_with(const char *text, const char *suffix);
 
 /* Parses a decimal number with an optional sign and nothing else. False when it is out of range. */
 MUST_USE bool text_to_int64(const char *text, int64_t min, int64_t max, int64_t *number);

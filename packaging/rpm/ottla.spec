@@ -19,7 +19,7 @@ License: Apache-2.0
 Requires: libssl.so.3()(64bit)
 Requires(pre): /usr/sbin/useradd
 Recommends: ca-certificates libcurl.so.4()(64bit) libexpat.so.1()(64bit)
-Recommends: libgssapi_krb5.so.2()(64bit) libyaml-0.so.2()(64bit)
+Recommends: libgssapi_krb5.so.2()(64bit)
 Conflicts: confluent-kafka confluent-server
 
 %description

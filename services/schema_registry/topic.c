@@ -7,13 +7,13 @@
 #include "client/admin/groups.h"
 #include "client/admin/topics.h"
 #include "client/admin/offsets.h"
+#include "client/records/batch_append.h"
 #include "io/clock.h"
 #include "messages/list_offsets.h"
 #include "messages/metadata.h"
-#include "messages/produce.h"
 #include "protocol/records.h"
 
-enum { LAST_PRODUCE_WITH_NAMES = 12, POLL_TIMEOUT_MS = 1000 };
+enum { POLL_TIMEOUT_MS = 1000 };
 
 static bool list_offset(struct client *client, const char *topic, int64_t timestamp,
                         uint64_t deadline, int64_t *offset)
@@ -170,7 +170,6 @@ bool topic_append(struct client *client, const char *topic, struct ticket ticket
 {
     struct batch_builder builder;
     struct buffer batch = {0};
-    struct arena arena;
     assert(records.count > 1 && ticket.producer_id > 0 && ticket.sequence >= 0);
     batch_builder_start(&builder);
     builder.header.producer_id = ticket.producer_id;
@@ -181,27 +180,9 @@ bool topic_append(struct client *client, const char *topic, struct ticket ticket
                           view_text(record->value), NULL, 0);
     }
     batch_builder_finish(&builder, 0, &batch);
-    struct produce_request_partition_produce_data partition = {0, {buffer_view(&batch)}};
-    struct produce_request_topic_produce_data data = {
-        view_text(topic), .partition_data = &partition, .partition_data_count = 1};
-    const struct produce_request request = {VIEW_NULL, -1,
-                                            client_settings(client)->request_timeout_ms, &data, 1};
-    struct produce_response response;
-    array_arena_init(&arena);
-    const struct call call = {TO_LEADER(topic, 0),
-                              {API_PRODUCE, &request, 0, LAST_PRODUCE_WITH_NAMES},
-                              &response,
-                              &arena};
-    bool is_done = client_call(client, &call) &&
-                   client_check_results(client, response.responses_count, 1) &&
-                   client_check_results(client, response.responses->partition_responses_count, 1);
-    if (is_done) {
-        int code = response.responses->partition_responses->error_code;
-        is_done =
-            code == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER || code == KAFKA_DUPLICATE_SEQUENCE_NUMBER ||
-            client_check(client, code, response.responses->partition_responses->error_message);
-    }
-    arena_free(&arena);
+    bool is_done = batch_append(client, topic, 0, buffer_view(&batch)) ||
+                   client_failure(client).code == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER ||
+                   client_failure(client).code == KAFKA_DUPLICATE_SEQUENCE_NUMBER;
     buffer_free(&batch);
     return is_done;
 }

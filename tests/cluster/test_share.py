@@ -7,6 +7,7 @@ import functools
 import itertools
 import os
 import sys
+import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -426,6 +427,24 @@ def test_a_dead_letter_waits_for_its_topic_through_a_crash():
             queue.wait_start(2)
         ((headers, key, value),) = dead_letters(cluster, "dlq.t", 1)
         assert (dict(headers)["__dlq.errors.offset"], key, value) == (b"0", None, None)
+
+
+def test_a_declared_dead_letter_topic_is_created_from_its_declaration():
+    with tempfile.NamedTemporaryFile("w", buffering=1) as file:
+        config = "{errors.deadletterqueue.group.enable: true}"
+        print(f"topics: [{{name: dlq.t, partitions: 4, config: {config}}}]", file=file)
+        creates = {"errors.deadletterqueue.auto.create.topics.enable": "true"}
+        with started(settings=SETTINGS | creates | {"ottla.init.file": file.name}) as cluster:
+            assert cluster.connect().delete_topics(["dlq.t"]) == {"dlq.t": 0}
+            queue = Queue.create(
+                cluster, "t", configs={"errors.deadletterqueue.topic.name": "dlq.t"}
+            )
+            queue.produce(1)
+            with queue.member() as member:
+                assert member.take() == [(0, 0, 1)]
+                assert member.acknowledge((0, 0, [REJECT])) == NONE
+                queue.wait_start(1)
+            assert len(cluster.connect().metadata()["dlq.t"][1]) == 4
 
 
 def evict(cluster, topic):

@@ -21,7 +21,7 @@ executable('fuzz_config', 'fuzz_config.c', dependencies: config_dep, c_args: '-f
 executable('fuzz_container', 'fuzz_container.c', '../../cli/container/mounts.c',
   '../../cli/container/topic_list.c', '../../cli/redpanda/broker_keys.c',
   '../../cli/redpanda/start_flags.c', '../../cli/redpanda/yaml_props.c',
-  dependencies: [config_dep, client_dep, yaml_headers],
+  dependencies: [config_dep, client_dep, yaml],
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_cli', 'fuzz_cli.c', dependencies: cli_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
@@ -50,3 +50,5 @@ foreach name : ['avro_schema', 'avro_data', 'json_schema', 'json_data', 'proto_t
 endforeach
 executable('fuzz_registry', 'fuzz_registry.c', dependencies: registry_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
+executable('fuzz_provision', 'fuzz_provision.c', '../../cli/dev/fault_json.c',
+  dependencies: provision_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')

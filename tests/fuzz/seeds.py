@@ -165,10 +165,24 @@ def delay_seeds():
     yield bytes(2 * number for number in (0, 9, 2, 2, *runs))
 
 
+def provision_seeds():
+    yield (b'x-a: &a {config: {cleanup.policy: [compact], segment.ms: 8.64e+07, retention.ms: 3d}}\n'
+           b'topics:\n- {name: a, partitions: 2, replicationFactor: 1, records: r, <<: [*a]}\n---\n'
+           b'\0{"key": "k", "value": 1}\r\n\n{"key_base64": "AA=="}')
+    yield (b'users:\n- name: u\n  passwordFile: p\n  mechanisms: SCRAM-SHA-512\n  acls:\n'
+           b'  - {resource: group, name: g, pattern: prefixed, operations: [Read], host: h}\n'
+           b'  - {resource: cluster, operations: All, permission: deny}\n\0secret\n')
+    yield (b'schemas:\n- {subject: a, file: f, references: [{name: n, subject: b}]}\n'
+           b'- {subject: b, file: f, type: AVRO, compatibility: FULL}\n'
+           b'- {subject: b, schema: x, references: [{name: m, subject: b, version: 1}]}\n\0"int"')
+    yield b'{"api":"Produce","topic":"a","partition":0,"error":"REQUEST_TIMED_OUT","count":-1}'
+    yield b'{"api":"Heartbeat","node":1,"group":"g","delay_ms":5,"disconnect":"after"}'
+
+
 def main():
     makers = {'http': http_seeds, 'search': search_seeds, 'delay': delay_seeds,
               'legacy': legacy_seeds, 'mirror': batch_seeds, 'mqtt': mqtt_seeds,
-              'remote': remote_seeds,
+              'remote': remote_seeds, 'provision': provision_seeds,
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,

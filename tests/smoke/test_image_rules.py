@@ -335,7 +335,7 @@ def test_topics_exist_when_the_broker_is_announced():
             assert topics_of(broker) == {"a": 3, "b": 1, "c": 2}
             assert root.run("container-health")[0] == 0
             log = broker.text()
-            assert 'skipping "d:x:1"' in log and "cannot create e: INVALID_REPLICATION" in log
+            assert 'skipping "d:x:1"' in log and "cannot create topic e: " in log
         assert root.run("container-health")[0] == 1
         with Served(root, KAFKA_CREATE_TOPICS="a:1:1\nf:1:1:compact,delete\n",
                     KAFKA_CREATE_TOPICS_SEPARATOR="$'\n'") as broker:
@@ -343,6 +343,28 @@ def test_topics_exist_when_the_broker_is_announced():
             described = root.run("kafka-topics", "--bootstrap-server", broker.bootstrap,
                                  "--describe", "--topic", "f")[1]
             assert "cleanup.policy=compact,delete" in described and "ERROR" not in broker.text()
+
+
+def test_declared_topics_are_not_auto_created_with_defaults():
+    def requested(broker):
+        response = Client(broker.port).call("Metadata", 5, topics=[{"name": one} for one in "abc"])
+        counts = [len(topic["partitions"]) for topic in response["topics"]]
+        return all(counts) and counts
+
+    with Root() as root:
+        root.write("/docker-entrypoint-initdb.d/topics.yml", "topics: [{name: a, partitions: 4}]")
+        root.write("/docker-entrypoint-initdb.d/.hidden.yaml", "[")
+        # The broker cannot create c, so its clients still get it with the defaults.
+        with Served(root, KAFKA_CREATE_TOPICS="a:2:1,b:6:1,c:2:3") as broker:
+            assert requested(broker) == [4, 6, 1]
+            Client(broker.port).delete_topics("ab")
+            assert wait_for("the topics", lambda: requested(broker)) == [4, 6, 1]
+        os.mkdir(root.path + "/docker-entrypoint-initdb.d/missing.yaml")
+        listener = f"PLAINTEXT://127.0.0.1:{free_port()}"
+        assert root.run("server", KAFKA_LISTENERS=listener)[0] == 1
+        assert "missing.yaml: it is a directory. Docker" in root.log
+        with Served(root, KAFKA_OTTLA_INIT_FILE="") as broker:
+            assert requested(broker) == [4, 6, 1]
 
 
 def test_the_health_check_and_the_topics_outlast_a_restart_within_the_process():

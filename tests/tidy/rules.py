@@ -48,6 +48,8 @@ MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/c
 MUTABLE_STATICS |= {"broker/store/xml.c"}
 # So are the copies of secrets, which are made before the first thread starts.
 MUTABLE_STATICS |= {"io/kept_files.c"}
+# So is the switch with which `ottla dev` turns syncs off, also before the first thread.
+MUTABLE_STATICS |= {"io/file.c"}
 HALF_DONE = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK")) + r")\b")
 MACHINE_PATH = re.compile(r"(?<![\w./-])/(" + "|".join(("wo" + "rk", "ro" + "ot")) + r")/[\w.]")
 MARKER = re.compile(r"\[(disk|wire)\]")

@@ -17,6 +17,7 @@
 #include "broker/request/name_set.h"
 #include "broker/api/node_endpoint.h"
 #include "broker/request/authorize.h"
+#include "broker/request/declared_topics.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/directory.h"
@@ -402,7 +403,7 @@ void metadata_handle(struct request *request)
                 is_visible(request, name) &&
                 (may_create_any(request) ||
                  request_may_quietly(request, request->home, ACL_CREATE, ACL_TOPIC, name)) &&
-                name_set_add(&seen, name)) {
+                name_set_add(&seen, name) && !declared_topics_claim(request->home->broker, name)) {
                 auto_create_add(&state->create, name);
             }
         }

@@ -13,6 +13,7 @@
 
 #include "broker/api/records/fetch_replica.h"
 #include "broker/api/records/fetch_state.h"
+#include "broker/api/faults/injection.h"
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/legacy/versions.h"
@@ -450,6 +451,10 @@ static void find_topic(struct fetch *fetch, struct fetch_part *part, bool by_id)
                part->asked.partition >= topic->partition_count) {
         part->part.error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     } else {
+        part->part.error =
+            injected_error(fetch->request, topic->name, part->asked.partition, FAULT_BEFORE);
+    }
+    if (part->part.error == KAFKA_NONE) {
         part->topic = topic_refs_take(&fetch->request->home->replicas->topic_refs, topic);
     }
 }

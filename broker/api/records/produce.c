@@ -13,6 +13,7 @@
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/request/fan_out.h"
+#include "broker/api/faults/injection.h"
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
 #include "broker/api/records/produce_forward.h"
@@ -396,6 +397,13 @@ static void produce_done(struct request *request)
         return;
     }
     count_traffic(request);
+    for (int32_t i = 0; request->injection != NULL && i < state->part_count; i++) {
+        struct produce_part *part = &state->parts[i];
+        if (part->part.error == KAFKA_NONE) {
+            part->part.error =
+                injected_error(request, part->topic->name, part->part.partition, FAULT_AFTER);
+        }
+    }
     if (message->acks == ACKS_NONE) {
         bool failed = false;
         for (int32_t i = 0; i < state->part_count; i++) {
@@ -512,6 +520,10 @@ static void begin_part(struct request *request, struct produce_part *part,
     topic_refs_take(&request->home->replicas->topic_refs, part->topic);
     if (data->index < 0 || data->index >= part->topic->partition_count) {
         part->part.error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+        return;
+    }
+    part->part.error = injected_error(request, part->topic->name, data->index, FAULT_BEFORE);
+    if (part->part.error != KAFKA_NONE) {
         return;
     }
     if (message->acks < ACKS_ALL || message->acks > ACKS_LEADER) {

@@ -1,0 +1,382 @@
+/* A thread applies the manifest as a client of its own node, and repeats the parts that may still
+ * succeed. It then sleeps until a client requests a declared topic that is missing.
+ *
+ * A single node gets ready when all is applied. A node of a cluster waits only
+ * briefly, because the brokers that a topic needs may be waiting for this one's health check. A
+ * failure that no retry can cure stops a node that is not ready yet. */
+#include "cli/init/provisioner.h"
+
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/quorum/cluster.h"
+#include "broker/request/declared_topics.h"
+#include "cli/init/local_access.h"
+#include "cli/services.h"
+#include "client/provision/apply.h"
+#include "io/clock.h"
+#include "services/mirror/service.h"
+
+enum { FIRST_ATTEMPT_MS = 3000, RETRY_MS = 1000, QUICK_RETRY_MS = 3, WARNING_MS = 60000 };
+enum { PATIENCE_MS = 60000, OPTIONAL_MS = 600000, OPTIONAL_ALONE_MS = 30000 };
+enum { THREAD_STACK_BYTES = 4 * 1024 * 1024 };
+
+enum state { DUE, SETTLED, RELEASED /* an optional topic that may be auto-created */ };
+
+/* The steps, after which comes one for each topic. */
+enum { STEP_USERS, STEP_ACLS, STEP_SCHEMAS, STEP_TOPICS };
+
+/* The reasons for another attempt, and failures. */
+enum { NEEDS_RETRY = 1, NEEDS_BROKERS = 2, HAS_FAILED = 4 };
+
+struct provisioner {
+    struct provisioning settings;
+    const struct ready_listener *listener;
+    struct declared_topics declared;
+    pthread_t main_thread;
+    int stop_fd;
+    int wake_fd;
+    _Atomic uint8_t *states; /* of each step */
+    int step_count;
+    bool has_failed;
+
+    /* Of one start of the broker */
+    struct broker *broker;
+    struct local_access access;
+    struct mail admission;
+    pthread_t thread;
+    bool has_thread;
+    bool may_grow;
+    bool is_checked;
+    bool is_admitted;
+    uint64_t started_ms;
+    uint64_t warning_due_ms;
+
+    /* Of the running step */
+    const struct manifest_topic *topic;
+    unsigned outcome;
+};
+
+static int compare_with_topic(const void *name, const void *topic)
+{
+    return view_compare(*(const struct view *)name,
+                        view_text(((const struct manifest_topic *)topic)->name));
+}
+
+static bool claim(void *context, struct view name)
+{
+    struct provisioner *self = context;
+    const struct manifest *manifest = self->settings.manifest;
+    const struct manifest_topic *topic =
+        bsearch(&name, manifest->topics.items, (size_t)manifest->topics.count, sizeof *topic,
+                compare_with_topic);
+    uint8_t state = SETTLED;
+    if (topic != NULL &&
+        atomic_compare_exchange_strong(
+            &self->states[STEP_TOPICS + (topic - manifest->topics.items)], &state, DUE)) {
+        eventfd_write(self->wake_fd, 1);
+    }
+    return topic != NULL && state != RELEASED;
+}
+
+/* One attempt --------------------------------------------------------------------------------- */
+
+static uint64_t elapsed_ms(const struct provisioner *self)
+{
+    return clock_monotonic_ms() - self->started_ms;
+}
+
+static bool is_optional(const struct provisioner *self)
+{
+    return self->topic != NULL && self->topic->is_optional;
+}
+
+static unsigned outcome_of(const struct provisioner *self, int code)
+{
+    if (code == KAFKA_INVALID_REPLICATION_FACTOR && self->may_grow) {
+        uint64_t max_ms = self->broker->in_cluster ? OPTIONAL_MS : OPTIONAL_ALONE_MS;
+        return is_optional(self) && elapsed_ms(self) > max_ms ? HAS_FAILED : NEEDS_BROKERS;
+    }
+    bool may_pass = kafka_error_is_retriable(code) || code == KAFKA_TOPIC_ALREADY_EXISTS ||
+                    code == FAILURE_UNRESOLVED;
+    return may_pass && (self->is_admitted || elapsed_ms(self) < PATIENCE_MS) ? NEEDS_RETRY
+                                                                             : HAS_FAILED;
+}
+
+static void report(struct apply *apply, enum apply_event event, const char *place, int code,
+                   const char *text)
+{
+    struct provisioner *self = apply->context;
+    unsigned outcome = event != APPLY_FAILURE ? 0 : outcome_of(self, code);
+    self->outcome |= outcome;
+    if (atomic_load(&self->broker->stopping) || (apply->is_check && outcome != HAS_FAILED)) {
+        return;
+    }
+    if (outcome == HAS_FAILED) {
+        log_error("init", "%s: %s", place, text);
+    } else if (event == APPLY_CHANGE) {
+        log_info("init", "%s: %s", place, text);
+    } else if (event == APPLY_DIFFERENCE) {
+        log_warn("init", "%s: %s. A start changes nothing that exists; use ottla apply.", place,
+                 text);
+    } else if (code != KAFKA_TOPIC_ALREADY_EXISTS && clock_monotonic_ms() >= self->warning_due_ms) {
+        log_warn("init", "%s: will retry, but %s", place, text);
+    }
+}
+
+static int count_brokers(struct apply *apply)
+{
+    struct cluster_info cluster;
+    return client_describe_cluster_once(apply->client, false,
+                                        client_retry_start(apply->client).deadline, apply->arena,
+                                        &cluster)
+               ? cluster.nodes.count
+               : 0;
+}
+
+/* The first schema creates the registry's topic, which keeps the replicas that it gets then. */
+static bool schemas_must_wait(const struct provisioner *self, struct apply *apply)
+{
+    const struct config *config = self->broker->config;
+    int expected = config_int(config, CONFIG_DEFAULT_REPLICATION_FACTOR);
+    if (config_has_role(config, "controller") && self->broker->voter_count > expected) {
+        expected = self->broker->voter_count;
+    }
+    EACH(topic, apply->manifest->topics) {
+        expected = topic->replication_factor > expected ? topic->replication_factor : expected;
+    }
+    if (expected > registry_defaults.replication_factor) {
+        expected = registry_defaults.replication_factor;
+    }
+    return apply->manifest->schemas.count > 0 && self->may_grow && elapsed_ms(self) < PATIENCE_MS &&
+           count_brokers(apply) < expected;
+}
+
+static void run_step(struct provisioner *self, struct apply *apply, int step)
+{
+    self->topic = step >= STEP_TOPICS ? &apply->manifest->topics.items[step - STEP_TOPICS] : NULL;
+    self->outcome = 0;
+    if (apply->is_cut_off) {
+        self->outcome = NEEDS_RETRY;
+    } else if (step == STEP_USERS) {
+        apply_users(apply);
+    } else if (step == STEP_ACLS) {
+        apply_acls(apply);
+    } else if (step == STEP_SCHEMAS && schemas_must_wait(self, apply)) {
+        self->outcome = NEEDS_BROKERS;
+    } else if (step == STEP_SCHEMAS) {
+        apply_schemas(apply);
+    } else if (!apply->is_check || !is_optional(self)) {
+        apply_topic(apply, self->topic);
+    }
+}
+
+static unsigned run_pass(struct provisioner *self, struct apply *apply)
+{
+    unsigned all = 0;
+    for (int step = 0; step < self->step_count; step++) {
+        if (atomic_load(&self->states[step]) != DUE) {
+            continue;
+        }
+        run_step(self, apply, step);
+        bool is_released = (self->outcome & HAS_FAILED) != 0 && is_optional(self);
+        if (!apply->is_check && (self->outcome == 0 || (self->outcome & HAS_FAILED) != 0)) {
+            atomic_store(&self->states[step], is_released ? RELEASED : SETTLED);
+        }
+        all |= is_released ? 0 : self->outcome;
+    }
+    return all;
+}
+
+static bool waits_for_all(const struct provisioner *self)
+{
+    return !self->broker->in_cluster || self->settings.min_brokers > 0;
+}
+
+static unsigned attempt(struct provisioner *self)
+{
+    struct arena arena;
+    unsigned outcome = 0;
+    if (!local_access_open(&self->access, self->broker, self->stop_fd)) {
+        log_error("init", "The broker advertises no listener.");
+        return HAS_FAILED;
+    }
+    array_arena_init(&arena);
+    struct apply apply = {self->settings.manifest, self->access.client,  &arena,
+                          self->access.registry,   .only_creates = true, .report = report,
+                          .context = self};
+    if (!self->is_admitted && !waits_for_all(self)) {
+        client_settings(apply.client)->end_ms = clock_monotonic_ms() + FIRST_ATTEMPT_MS;
+    }
+    if (!self->is_checked && self->settings.min_brokers > 1 &&
+        count_brokers(&apply) < self->settings.min_brokers) {
+        outcome = NEEDS_RETRY;
+    } else if (!self->is_checked) {
+        self->is_checked = apply.is_check = true;
+        outcome = run_pass(self, &apply) & HAS_FAILED;
+    }
+    if (outcome == 0) {
+        apply.is_check = false;
+        outcome = run_pass(self, &apply);
+    }
+    if (outcome != 0 && self->is_checked && !apply.is_cut_off &&
+        clock_monotonic_ms() >= self->warning_due_ms) {
+        self->warning_due_ms = clock_monotonic_ms() + WARNING_MS;
+    }
+    arena_free(&arena);
+    local_access_close(&self->access);
+    return outcome;
+}
+
+/* The thread ---------------------------------------------------------------------------------- */
+
+static void admit(struct shard *shard, struct mail *mail)
+{
+    (void)mail;
+    if (!atomic_load(&shard->broker->stopping)) {
+        broker_admit_clients(shard->broker);
+    }
+}
+
+static void fail_start(struct provisioner *self)
+{
+    log_error("init", "Stopping, because the init file cannot be applied.");
+    self->has_failed = true;
+    /* NOLINTNEXTLINE(bugprone-bad-signal-to-kill-thread): the main thread waits for this signal */
+    pthread_kill(self->main_thread, SIGTERM);
+}
+
+/* False if the broker stops. */
+static bool pause_after(struct provisioner *self, unsigned outcome)
+{
+    struct pollfd events[] = {{self->stop_fd, POLLIN}, {self->wake_fd, POLLIN}};
+    uint64_t wait_ms = QUICK_RETRY_MS + elapsed_ms(self) / 16;
+    eventfd_t count;
+    poll(events, outcome == 0 ? 2 : 1,
+         outcome == 0         ? -1
+         : wait_ms < RETRY_MS ? (int)wait_ms
+                              : RETRY_MS);
+    eventfd_read(self->wake_fd, &count);
+    return events[0].revents == 0;
+}
+
+static void *thread_main(void *context)
+{
+    struct provisioner *self = context;
+    unsigned outcome;
+    do {
+        outcome = attempt(self);
+        if (self->is_admitted || atomic_load(&self->broker->stopping)) {
+            continue;
+        }
+        if ((outcome & HAS_FAILED) != 0) {
+            fail_start(self);
+            break;
+        }
+        if ((outcome & NEEDS_RETRY) == 0 ||
+            (!waits_for_all(self) && elapsed_ms(self) >= FIRST_ATTEMPT_MS)) {
+            self->is_admitted = true;
+            self->admission = (struct mail){.run = admit};
+            shard_post(&self->broker->shards[0], &self->admission);
+        }
+    } while (pause_after(self, outcome));
+    return NULL;
+}
+
+/* The broker's callbacks ---------------------------------------------------------------------- */
+
+static void on_starting(void *context)
+{
+    const struct provisioner *self = context;
+    if (self->listener->starting != NULL) {
+        self->listener->starting(self->listener->context);
+    }
+}
+
+static void on_created(void *context, struct broker *broker)
+{
+    struct provisioner *self = context;
+    self->broker = broker;
+    self->access = (struct local_access){0};
+    self->is_checked = self->is_admitted = false;
+    for (int step = 0; step < self->step_count; step++) {
+        atomic_store(&self->states[step], self->settings.is_applied ? SETTLED : DUE);
+    }
+    atomic_store(&broker->is_provisioning, true);
+    broker->declared_topics = self->step_count > STEP_TOPICS ? &self->declared : NULL;
+    if (self->listener->created != NULL) {
+        self->listener->created(self->listener->context, broker);
+    }
+}
+
+static void on_provision(void *context, struct broker *broker)
+{
+    struct provisioner *self = context;
+    pthread_attr_t attributes;
+    self->may_grow =
+        self->settings.min_brokers == 0 && (broker->in_cluster || cluster_may_be_joined(broker));
+    self->started_ms = clock_monotonic_ms();
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
+    self->has_thread = self->stop_fd >= 0 && self->wake_fd >= 0 &&
+                       pthread_create(&self->thread, &attributes, thread_main, self) == 0;
+    pthread_attr_destroy(&attributes);
+    if (!self->has_thread) {
+        log_error("init", "Cannot start a thread. Raise the limits on processes and open files.");
+        fail_start(self);
+    }
+}
+
+static void on_ready(void *context, const struct broker *broker)
+{
+    const struct provisioner *self = context;
+    if (self->listener->ready != NULL) {
+        self->listener->ready(self->listener->context, broker);
+    }
+}
+
+static void on_stopped(void *context)
+{
+    struct provisioner *self = context;
+    eventfd_t count;
+    if (self->has_thread) {
+        eventfd_write(self->stop_fd, 1);
+        pthread_join(self->thread, NULL);
+        eventfd_read(self->stop_fd, &count);
+        self->has_thread = false;
+    }
+    if (self->listener->stopped != NULL) {
+        self->listener->stopped(self->listener->context);
+    }
+}
+
+int provisioner_run_broker(const struct config *config, const struct provisioning *provisioning,
+                           const struct ready_listener *listener)
+{
+    const struct manifest *manifest = provisioning->manifest;
+    if (manifest_size(manifest) == 0 && provisioning->min_brokers <= 1) {
+        return broker_run(config, listener, &node_services, &mirror_service);
+    }
+    struct provisioner self = {*provisioning,
+                               listener != NULL ? listener : &(struct ready_listener){0},
+                               {claim, &self},
+                               pthread_self(),
+                               .stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+                               .wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+                               .step_count = STEP_TOPICS + manifest->topics.count};
+    void *states = memory_new_zero((size_t)self.step_count, sizeof *self.states);
+    self.states = states;
+    const struct ready_listener own = {on_ready,    on_stopped, &self,
+                                       on_starting, on_created, on_provision};
+    int code = broker_run(config, &own, &node_services, &mirror_service);
+    close(self.stop_fd);
+    close(self.wake_fd);
+    free(states);
+    return self.has_failed ? 1 : code;
+}

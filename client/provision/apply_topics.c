@@ -1,0 +1,161 @@
+/* A topic of a manifest: its creation, or else its partitions, replicas and settings. */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "client/admin/configs.h"
+#include "client/admin/topics.h"
+#include "client/provision/apply.h"
+
+/* The cluster validates the settings together, and its message names the key. */
+static const char *place_of_failure(const struct apply *apply, const struct manifest_topic *topic)
+{
+    const char *place = topic->place;
+    size_t longest = 0;
+    for (int32_t i = 0; i < topic->config_places.count; i++) {
+        const char *key = topic->config.items[i].key;
+        if (strlen(key) > longest && strstr(client_failure(apply->client).message, key) != NULL) {
+            place = topic->config_places.items[i];
+            longest = strlen(key);
+        }
+    }
+    return place;
+}
+
+static bool create(struct apply *apply, const struct manifest_topic *topic)
+{
+    const struct new_topic request = {topic->name, topic->partitions, topic->replication_factor,
+                                      .configs = topic->config, .validates_only = apply->is_check};
+    bool is_done = admin_create_topic(apply->client, apply->arena, &request);
+    return apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
+                         "create topic %s", topic->name);
+}
+
+/* A broker describes a value in its own spelling: "0.5" for "0.50", "a,b" for "a, b". */
+static bool is_same_value(struct arena *arena, const char *declared, const char *described)
+{
+    char *ends[2];
+    bool is_same_number = strtod(declared, &ends[0]) == strtod(described, &ends[1]) &&
+                          ends[0] != declared && *ends[0] == '\0' && *ends[1] == '\0';
+    int64_t integers[2];
+    if (text_to_int64(declared, INT64_MIN, INT64_MAX, &integers[0]) &&
+        text_to_int64(described, INT64_MIN, INT64_MAX, &integers[1])) {
+        return integers[0] == integers[1];
+    }
+    return is_same_number ||
+           strcasecmp(strings_join(arena, text_split(arena, declared, ','), ","), described) == 0;
+}
+
+static void update_config(struct apply *apply, const struct manifest_topic *topic)
+{
+    struct arena *arena = apply->arena;
+    const char *name = topic->name;
+    struct resource_configs configs;
+    struct props changes = {0};
+    struct strings texts = {0};
+    if (!admin_describe_configs(apply->client, arena, ADMIN_TOPIC, (struct strings){&name, 1},
+                                false, &configs) ||
+        !client_check(apply->client, configs.items->failure.code,
+                      view_text(configs.items->failure.message))) {
+        apply_outcome(apply, false, topic->place, "read the settings of topic %s", name);
+        return;
+    }
+    EACH(setting, topic->config) {
+        const struct admin_config *old = ARRAY_FIND(configs.items->entries, setting->key);
+        bool is_set = old != NULL && old->source == ADMIN_SOURCE_TOPIC && old->value != NULL;
+        if (!is_set || !is_same_value(arena, setting->value, old->value)) {
+            props_set(arena, &changes, setting->key, setting->value);
+            strings_add(arena, &texts,
+                        text_format(arena, "%s=%s instead of %s", setting->key, setting->value,
+                                    is_set ? old->value : "the default"));
+        }
+    }
+    const char *text = strings_join(arena, texts, ", ");
+    if (changes.count > 0 && apply->only_creates) {
+        apply_report(apply, APPLY_DIFFERENCE, topic->place, "topic %s is declared with %s", name,
+                     text);
+    } else if (changes.count > 0) {
+        bool is_done = apply->is_check
+                           ? admin_validate_config(apply->client, arena, ADMIN_TOPIC, name, changes)
+                           : admin_alter_config(apply->client, arena, ADMIN_TOPIC, name, changes,
+                                                (struct strings){0});
+        apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
+                      "give topic %s %s", name, text);
+    }
+}
+
+static void report_mismatch(struct apply *apply, const struct manifest_topic *topic,
+                            const char *member, int declared, int actual, const char *remedy)
+{
+    apply_report(apply, apply->only_creates ? APPLY_DIFFERENCE : APPLY_FAILURE, topic->place,
+                 "topic %s is declared with %s=%d instead of %d%s", topic->name, member, declared,
+                 actual, apply->only_creates ? "" : remedy);
+}
+
+static void update_layout(struct apply *apply, const struct manifest_topic *topic,
+                          const struct topic_info *info)
+{
+    int32_t partitions = info->partitions.count;
+    int32_t replicas = admin_replication_factor(info);
+    if (topic->partitions > partitions && apply->adds_partitions) {
+        apply_outcome(apply,
+                      apply->is_check ||
+                          admin_create_partitions(apply->client, apply->arena, topic->name,
+                                                  topic->partitions, NULL),
+                      topic->place, "give topic %s %d partitions instead of %d", topic->name,
+                      topic->partitions, partitions);
+    } else if (topic->partitions > 0 && topic->partitions != partitions) {
+        report_mismatch(
+            apply, topic, "partitions", topic->partitions, partitions,
+            topic->partitions > partitions
+                ? ". More partitions move keys; allow that with --add-partitions."
+                : ". Partitions cannot be removed; correct the file, or use a new topic.");
+    }
+    int32_t factor = topic->replication_factor;
+    if (factor > 0 && factor != replicas && apply->replicate != NULL) {
+        apply_outcome(apply, apply->replicate(apply, topic->name, factor), topic->place,
+                      "give topic %s %d replicas instead of %d", topic->name, factor, replicas);
+    } else if (factor > 0 && factor != replicas) {
+        report_mismatch(apply, topic, "replicationFactor", factor, replicas,
+                        ". That moves data; allow it with --change-replication, or on Kafka use "
+                        "kafka-reassign-partitions.");
+    }
+}
+
+static void reconcile(struct apply *apply, const struct manifest_topic *topic)
+{
+    const char *name = topic->name;
+    struct topic_infos found;
+    if (!client_fetch_topics(apply->client, &(struct strings){&name, 1}, apply->arena, &found) ||
+        !client_check_results(apply->client, found.count, 1)) {
+        apply_outcome(apply, false, topic->place, "look up topic %s", name);
+        return;
+    }
+    int code = found.items->error_code;
+    if (code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION || code == KAFKA_INVALID_TOPIC_EXCEPTION) {
+        if (create(apply, topic)) {
+            apply_seeds(apply, topic, true);
+        }
+    } else if (!client_check(apply->client, code, VIEW_NULL)) {
+        apply_outcome(apply, false, topic->place, "look up topic %s", name);
+    } else {
+        update_layout(apply, topic, found.items);
+        if (topic->config.count > 0) {
+            update_config(apply, topic);
+        }
+        apply_seeds(apply, topic, false);
+    }
+}
+
+void apply_topic(struct apply *apply, const struct manifest_topic *topic)
+{
+    struct arena *outer = apply->arena;
+    struct arena scratch;
+    array_arena_init(&scratch);
+    apply->arena = &scratch;
+    if (!apply->is_cut_off) {
+        reconcile(apply, topic);
+    }
+    apply->arena = outer;
+    arena_free(&scratch);
+}

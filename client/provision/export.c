@@ -1,0 +1,293 @@
+/* Builds a libyaml document, whose emitter does the quoting. */
+#include "client/provision/export.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <yaml.h>
+
+#include "client/admin/configs.h"
+#include "client/admin/topics.h"
+#include "client/provision/manifest.h"
+#include "client/schemas/remote_registry.h"
+
+enum { ROOT = 1 };
+
+struct exporter {
+    struct client *client;
+    struct arena *arena;
+    struct registry_access registry;
+    yaml_document_t document;
+    const char *invalid; /* a text that is not UTF-8 */
+    int schemas;
+    struct strings subjects;
+    const char *subject;
+};
+
+/* Nodes are libyaml's indexes. */
+static int scalar(struct exporter *out, const char *text)
+{
+    bool reads_as_null = text[0] == '\0' || same_text(text, "null") || same_text(text, "~");
+    yaml_scalar_style_t style = reads_as_null                ? YAML_DOUBLE_QUOTED_SCALAR_STYLE
+                                : strchr(text, '\n') != NULL ? YAML_LITERAL_SCALAR_STYLE
+                                                             : YAML_ANY_SCALAR_STYLE;
+    int node = yaml_document_add_scalar(&out->document, NULL,
+                                        (yaml_char_t *)text_mutable(out->arena, text), -1, style);
+    out->invalid = node != 0 ? out->invalid : text_mutable(out->arena, text);
+    return node != 0 ? node : ROOT;
+}
+
+static int set(struct exporter *out, int mapping, const char *key, int value)
+{
+    yaml_document_append_mapping_pair(&out->document, mapping, scalar(out, key), value);
+    return value;
+}
+
+/* A null text or the default one is left out. */
+static void set_text(struct exporter *out, int mapping, const char *key, const char *text,
+                     const char *default_text)
+{
+    if (text != NULL && !same_text(text, default_text)) {
+        set(out, mapping, key, scalar(out, text));
+    }
+}
+
+static int set_list(struct exporter *out, int mapping, const char *key)
+{
+    return set(out, mapping, key,
+               yaml_document_add_sequence(&out->document, NULL, YAML_BLOCK_SEQUENCE_STYLE));
+}
+
+static int add_entry(struct exporter *out, int list, yaml_mapping_style_t style)
+{
+    int entry = yaml_document_add_mapping(&out->document, NULL, style);
+    yaml_document_append_sequence_item(&out->document, list, entry);
+    return entry;
+}
+
+/* Throttles and the source of a restore belong to a running operation. */
+static bool is_exported(const struct admin_config *setting)
+{
+    return setting->source == ADMIN_SOURCE_TOPIC && setting->value != NULL &&
+           !text_ends_with(setting->name, ".replication.throttled.replicas") &&
+           !same_text(setting->name, "ottla.restore.source");
+}
+
+static bool add_topic(struct exporter *out, int list, const struct topic_info *topic)
+{
+    const char *name = topic->name;
+    struct resource_configs configs;
+    if (!client_check(out->client, topic->error_code, VIEW_NULL) ||
+        !admin_describe_configs(out->client, out->arena, ADMIN_TOPIC, (struct strings){&name, 1},
+                                false, &configs) ||
+        !client_check(out->client, configs.items->failure.code,
+                      view_text(configs.items->failure.message))) {
+        struct last_failure *failure = client_last_failure(out->client);
+        return failure_set(failure, failure->code, "Topic %s: %s", name, failure->message);
+    }
+    int entry = add_entry(out, list, YAML_BLOCK_MAPPING_STYLE);
+    int config = 0;
+    set_text(out, entry, "name", name, NULL);
+    set_text(out, entry, "partitions", text_number(out->arena, topic->partitions.count), NULL);
+    set_text(out, entry, "replicationFactor",
+             text_number(out->arena, admin_replication_factor(topic)), NULL);
+    EACH(setting, configs.items->entries) {
+        if (is_exported(setting) && config == 0) {
+            config = set(out, entry, "config",
+                         yaml_document_add_mapping(&out->document, NULL, YAML_BLOCK_MAPPING_STYLE));
+        }
+        set_text(out, config, setting->name, is_exported(setting) ? setting->value : NULL, NULL);
+    }
+    return true;
+}
+
+static bool add_topics(struct exporter *out)
+{
+    struct topic_infos topics;
+    if (!client_fetch_topics(out->client, NULL, out->arena, &topics)) {
+        return false;
+    }
+    int list = set_list(out, ROOT, "topics");
+    EACH(topic, topics) {
+        if (!topic->is_internal && !same_text(topic->name, "_schemas") &&
+            !add_topic(out, list, topic)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Orders the entries of a file, each of which has several operations. */
+static int compare_entries(const struct binding *a, const struct binding *b)
+{
+    int order = strcmp(a->principal, b->principal);
+    order = order != 0 ? order : binding_compare_resources(a, b);
+    order = order != 0 ? order : strcmp(a->host, b->host);
+    return order != 0 ? order : a->permission - b->permission;
+}
+
+static int compare_acls(const void *a, const void *b)
+{
+    int order = compare_entries(a, b);
+    return order != 0 ? order : binding_compare(a, b);
+}
+
+/* Adds the user, and takes its ACLs off the front of the sorted ones. */
+static void add_user(struct exporter *out, int users, const char *principal, struct bindings *acls)
+{
+    struct arena *arena = out->arena;
+    const char *type;
+    const char *name;
+    int user = add_entry(out, users, YAML_BLOCK_MAPPING_STYLE);
+    int list = 0;
+    int operations = 0;
+    if (!text_cut(arena, principal, ':', &type, &name)) {
+        out->invalid = type = name = principal;
+    }
+    set_text(out, user, "name", name, NULL);
+    set_text(out, user, "principalType", type, text_starts_with(name, "User:") ? NULL : "User");
+    for (; acls->count > 0 && same_text(acls->items->principal, principal); acls->count--) {
+        const struct binding *acl = acls->items++;
+        if (list == 0 || compare_entries(acl - 1, acl) != 0) {
+            const char *resource = manifest_word(arena, binding_resource_types, acl->resource_type);
+            list = list != 0 ? list : set_list(out, user, "acls");
+            int entry = add_entry(out, list, YAML_FLOW_MAPPING_STYLE);
+            set_text(out, entry, "resource", resource, NULL);
+            set_text(out, entry, "name", same_text(resource, "cluster") ? NULL : acl->name, NULL);
+            set_text(out, entry, "pattern",
+                     manifest_word(arena, binding_pattern_types, acl->pattern_type), "literal");
+            operations = set_list(out, entry, "operations");
+            set_text(out, entry, "host", acl->host, "*");
+            set_text(out, entry, "permission",
+                     manifest_word(arena, binding_permissions, acl->permission), "allow");
+        }
+        yaml_document_append_sequence_item(
+            &out->document, operations,
+            scalar(out, manifest_word(arena, binding_operations, acl->operation)));
+    }
+}
+
+static bool add_users(struct exporter *out)
+{
+    const struct binding all = {BINDING_ANY, NULL,        BINDING_ANY, NULL,
+                                NULL,        BINDING_ANY, BINDING_ANY};
+    struct bindings acls = {0};
+    struct scram_users users;
+    struct strings principals = {0};
+    if (!admin_describe_scram(out->client, out->arena, NULL, &users) ||
+        (!admin_describe_acls(out->client, out->arena, &all, &acls) &&
+         client_failure(out->client).code != KAFKA_SECURITY_DISABLED)) {
+        return false;
+    }
+    EACH(user, users) {
+        strings_add(out->arena, &principals, text_format(out->arena, "User:%s", user->name));
+    }
+    EACH(acl, acls) {
+        strings_add(out->arena, &principals, acl->principal);
+    }
+    strings_sort_unique(&principals);
+    ARRAY_SORT(acls, compare_acls);
+    int list = set_list(out, ROOT, "users");
+    EACH(principal, principals) {
+        add_user(out, list, *principal, &acls);
+    }
+    return true;
+}
+
+static const struct doc *get(struct task *task, const struct exporter *out, const char *path)
+{
+    return out->registry.call(task, out->registry.context, "GET", path, NULL);
+}
+
+static void list_subjects(struct task *task, void *context)
+{
+    struct exporter *out = context;
+    EACH_IN(const struct doc, name, doc_items(get(task, out, "/subjects"), DOC_ARRAY)) {
+        strings_add(out->arena, &out->subjects, text_of(out->arena, view_text(name->text)));
+    }
+}
+
+static void add_subject(struct task *task, void *context)
+{
+    static const char *const keys[] = {"name", "subject", "version"};
+    struct exporter *out = context;
+    const char *quoted = remote_quote(task, out->subject);
+    const char *path = task_format(task, "/subjects/%s/versions", quoted);
+    const char *level = doc_get_text(
+        task, registry_find(task, out->registry, task_format(task, "/config/%s", quoted), NULL),
+        "compatibilityLevel");
+    EACH_IN(const struct doc, number, doc_items(get(task, out, path), DOC_ARRAY)) {
+        const struct doc *version =
+            get(task, out,
+                task_format(task, "%s/%s", path, remote_quote(task, doc_print(task, number, 0))));
+        int entry = add_entry(out, out->schemas, YAML_BLOCK_MAPPING_STYLE);
+        int references = 0;
+        set_text(out, entry, "subject", out->subject, NULL);
+        set_text(out, entry, "type", doc_get_text(task, version, "schemaType"), "AVRO");
+        set_text(out, entry, "compatibility", level, NULL);
+        set_text(out, entry, "schema", remote_member(task, version, "schema"), NULL);
+        EACH_IN(const struct doc, reference,
+                doc_items(doc_get(task, version, "references"), DOC_ARRAY)) {
+            references = references != 0 ? references : set_list(out, entry, "references");
+            int item = add_entry(out, references, YAML_FLOW_MAPPING_STYLE);
+            EACH_OF(key, keys, 3) {
+                set_text(out, item, *key, remote_member(task, reference, *key), NULL);
+            }
+        }
+        level = NULL;
+    }
+}
+
+static bool run_task(struct exporter *out, void (*run)(struct task *task, void *context))
+{
+    struct task task;
+    task_init(&task);
+    bool is_done = task_try(&task, run, out) || failure_set(client_last_failure(out->client),
+                                                            FAILURE_ARGUMENT, "%s", task.message);
+    task_free(&task);
+    return is_done;
+}
+
+static bool add_schemas(struct exporter *out)
+{
+    bool is_done = run_task(out, list_subjects);
+    out->schemas = set_list(out, ROOT, "schemas");
+    for (int32_t i = 0; i < out->subjects.count && is_done; i++) {
+        out->subject = out->subjects.items[i];
+        is_done = run_task(out, add_subject);
+    }
+    return is_done;
+}
+
+static int write_text(void *text, unsigned char *bytes, size_t length)
+{
+    buffer_append(text, bytes, length);
+    return 1;
+}
+
+bool export_cluster(struct client *client, struct arena *arena, struct registry_access registry,
+                    struct buffer *text)
+{
+    struct exporter out = {client, arena, registry};
+    struct last_failure *failure = client_last_failure(client);
+    yaml_emitter_t emitter;
+    if (yaml_emitter_initialize(&emitter) == 0 ||
+        yaml_document_initialize(&out.document, NULL, NULL, NULL, 1, 1) == 0) {
+        abort(); /* out of memory */
+    }
+    yaml_document_add_mapping(&out.document, NULL, YAML_BLOCK_MAPPING_STYLE);
+    yaml_emitter_set_output(&emitter, write_text, text);
+    yaml_emitter_set_unicode(&emitter, 1);
+    yaml_emitter_set_width(&emitter, -1);
+    bool is_done =
+        add_topics(&out) && add_users(&out) && (registry.call == NULL || add_schemas(&out)) &&
+        (out.invalid == NULL ||
+         failure_set(failure, FAILURE_ARGUMENT, "A file cannot hold the name %s.", out.invalid));
+    if (is_done) { /* the emitter frees the document */
+        is_done = yaml_emitter_dump(&emitter, &out.document) != 0 ||
+                  failure_set(failure, FAILURE_ARGUMENT, "Cannot write YAML.");
+    } else {
+        yaml_document_delete(&out.document);
+    }
+    yaml_emitter_delete(&emitter);
+    return is_done;
+}
