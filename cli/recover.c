@@ -18,6 +18,7 @@
 #include "broker/replica/recovery/boot.h"
 #include "broker/server/broker.h"
 #include "broker/server/data_directory.h"
+#include "broker/replica/caching/cached_boot.h"
 #include "cli/format_voters.h"
 #include "io/clock.h"
 #include "storage/checkpoint.h"
@@ -102,6 +103,9 @@ static bool open_journal(struct recovery *recovery)
         return false;
     }
     boot_replayed(&recovery->boot);
+    if (cached_boot_load(&recovery->boot, settings.directory) != STATUS_OK) {
+        return refuse("cannot read the cache files in the journal's directory");
+    }
     const struct journal_boot *metadata = boot_find(&recovery->boot, METADATA_GROUP_ID);
     return recovery->dir_index != METADATA_DIR ||
            (metadata != NULL && (metadata->count > 0 || metadata->mark > 0)) ||
@@ -127,6 +131,7 @@ static bool find_end(struct recovery *recovery, struct journal_boot *part,
         checkpoint_free(&checkpoint);
         return false;
     }
+    cached_boot_merge(part, checkpoint.index);
     boot_start_window(part, &checkpoint, &config);
     checkpoint_free(&checkpoint);
     struct raft *raft = raft_create(&config);
@@ -158,7 +163,9 @@ static void written(struct journal_op *op, enum status status)
 static void take(struct recovery *recovery, const struct journal_boot *part, uint64_t index,
                  uint64_t term)
 {
-    size_t kept = part->is_kept ? part->count + 1 : 0;
+    size_t cached =
+        part->cached_from > 0 ? part->records[part->count - 1].index + 1 - part->cached_from : 0;
+    size_t kept = part->is_kept ? part->count + 1 : cached;
     struct takeover *takeover =
         memory_new_zero(1, sizeof *takeover + (kept + OWN_RECORDS) * sizeof(struct journal_record));
     struct journal_record *own = takeover->records + kept;
@@ -172,6 +179,9 @@ static void take(struct recovery *recovery, const struct journal_boot *part, uin
                                                        .voted_for = part->voted_for,
                                                        .tag = part->turn << BOOT_TURN_SHIFT};
         memcpy(takeover->records + 1, part->records, part->count * sizeof *part->records);
+    } else if (cached > 0) {
+        memcpy(takeover->records, part->records + part->count - cached,
+               cached * sizeof *part->records);
     }
     own[0] = (struct journal_record){.kind = JOURNAL_TRUNCATE, .group = group, .index = index + 1};
     own[1] = (struct journal_record){.kind = JOURNAL_ENTRY,

@@ -378,7 +378,7 @@ static void skip_parts(struct iovec *parts, int *first, int count, size_t done)
     }
 }
 
-enum { PARTS_AT_ONCE = 256 };
+enum { PARTS_AT_ONCE = 1024 };
 
 /* Writes up to PARTS_AT_ONCE parts whole; `*position` moves past them. */
 static enum status write_some(struct file *file, uint64_t *position, const struct iovec *parts,

@@ -58,6 +58,7 @@ void raft_become_follower(struct raft *raft, uint64_t term, int32_t leader)
     raft->transfer_to = RAFT_NO_NODE;
     raft->by_order = false;
     raft->uses_grant = false;
+    raft->tail_goal = UINT64_MAX;
     if (was_leader) {
         raft_fail_reads(raft);
     }
@@ -92,6 +93,29 @@ static bool said_no(const struct raft *raft, const struct raft_peer *peer, uint6
     return peer != NULL && peer->ballot == RAFT_BALLOT_NO;
 }
 
+static bool said_intact_yes(const struct raft *raft, const struct raft_peer *peer, uint64_t unused)
+{
+    return said_yes(raft, peer, unused) &&
+           (peer == NULL ? raft->tail_nonce : peer->tail_nonce) == 0;
+}
+
+static bool has_no_better_log(const struct raft *raft, const struct raft_peer *peer,
+                              uint64_t unused)
+{
+    return said_yes(raft, peer, unused) || said_forgetful_yes(raft, peer, unused) ||
+           (peer != NULL && peer->ballot == RAFT_BALLOT_ABSTAINS);
+}
+
+static bool has_won(const struct raft *raft)
+{
+    bool may_lack_tail = raft->tail_nonce != 0;
+    for (uint32_t i = 0; i < raft->peer_count; i++) {
+        may_lack_tail = may_lack_tail || raft->peers[i].tail_nonce != 0;
+    }
+    return raft_has_quorum_with(raft, said_yes, said_forgetful_yes) &&
+           (!may_lack_tail || raft_sees_all_tails(raft, said_intact_yes, has_no_better_log));
+}
+
 static void request_votes(struct raft *raft, enum raft_message_kind kind, uint64_t term)
 {
     for (uint32_t i = 0; i < raft->peer_count && !raft->uses_grant; i++) {
@@ -110,11 +134,12 @@ static void request_votes(struct raft *raft, enum raft_message_kind kind, uint64
 static void count_ballots(struct raft *raft)
 {
     assert(raft->role == RAFT_PRE_CANDIDATE || raft->role == RAFT_CANDIDATE);
-    if (raft->uses_grant || raft_has_quorum_with(raft, said_yes, said_forgetful_yes)) {
+    if (raft->uses_grant || has_won(raft)) {
         if (raft->role == RAFT_PRE_CANDIDATE) {
             raft_campaign(raft, false);
         } else {
             raft->min_term = 0;
+            raft->tail_nonce = 0;
             raft_begin_leading(raft);
         }
     } else if (raft_has_quorum(raft, said_no, 0)) {
@@ -232,6 +257,7 @@ static void grant(struct raft *raft, int32_t candidate)
     struct raft_message *reply = raft_emit_message(raft, RAFT_VOTE_REPLY, candidate);
     reply->accepted = true;
     reply->forgot = raft->forgot;
+    reply->commit = raft->tail_nonce;
 }
 
 void raft_handle_saved(struct raft *raft, uint64_t term, int32_t voted_for)
@@ -357,6 +383,7 @@ void raft_handle_vote_request(struct raft *raft, const struct raft_message *mess
         reply->forgot = raft->forgot;
         reply->term = message->term;
         reply->hint_index = raft->min_term;
+        reply->commit = raft->tail_nonce;
     } else {
         vote(raft, message->from);
     }
@@ -377,10 +404,15 @@ void raft_handle_vote_reply(struct raft *raft, const struct raft_message *messag
     if (pre && message->hint_index > raft->min_term && message->hint_index <= RAFT_MIN_TERM_MAX) {
         raft->min_term = (uint32_t)message->hint_index;
     }
+    if (peer->ballot == RAFT_BALLOT_OPEN && !message->accepted && message->forgot) {
+        peer->ballot = RAFT_BALLOT_ABSTAINS;
+        raft_tail_abstained(raft);
+    }
     if (peer->ballot == RAFT_BALLOT_OPEN) {
         peer->ballot = !message->accepted ? RAFT_BALLOT_NO
                        : message->forgot  ? RAFT_BALLOT_FORGETFUL
                                           : RAFT_BALLOT_YES;
+        peer->tail_nonce = (uint32_t)message->commit;
     }
     count_ballots(raft);
 }

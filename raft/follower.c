@@ -152,7 +152,8 @@ void raft_handle_heartbeat(struct raft *raft, const struct raft_message *message
     if (commit > raft->commit) {
         raft_commit_to(raft, commit);
     }
-    bool rests = raft_rest_if_complete(raft, message);
+    raft_tail_heartbeat(raft, message);
+    bool rests = raft->tail_nonce == 0 && raft_rest_if_complete(raft, message);
     if (!rests) {
         raft_wake(raft);
     }
@@ -161,6 +162,7 @@ void raft_handle_heartbeat(struct raft *raft, const struct raft_message *message
     reply->hint_index = raft->saved_term == raft->term ? raft_acknowledgeable(raft) : 0;
     reply->round = message->round;
     reply->sleep = rests;
+    reply->commit = raft->tail_nonce;
 }
 
 void raft_handle_persisted(struct raft *raft, uint64_t term, uint64_t index)

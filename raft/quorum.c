@@ -99,6 +99,30 @@ bool raft_has_quorum_with(const struct raft *raft, raft_voter_test *test,
     return sets_agree(raft, &question);
 }
 
+static uint32_t count_passing(const struct raft *raft, uint8_t flag, raft_voter_test *test)
+{
+    bool is_voter = (raft_configuration_flags(&raft->active, raft->id) & flag) != 0;
+    uint32_t count = is_voter && (test == NULL || test(raft, NULL, 0)) ? 1 : 0;
+    for (uint32_t i = 0; i < raft->peer_count; i++) {
+        const struct raft_peer *peer = &raft->peers[i];
+        count += (peer->flags & flag) != 0 && (test == NULL || test(raft, peer, 0)) ? 1 : 0;
+    }
+    return count;
+}
+
+bool raft_sees_all_tails(const struct raft *raft, raft_voter_test *intact, raft_voter_test *agrees)
+{
+    static const uint8_t sets[] = {RAFT_VOTER, RAFT_OLD_VOTER};
+    for (size_t i = 0; i < sizeof sets; i++) {
+        uint32_t voters = count_passing(raft, sets[i], NULL);
+        if (2 * count_passing(raft, sets[i], intact) < voters &&
+            count_passing(raft, sets[i], agrees) < voters) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static uint64_t match_of(const struct raft *raft, const struct raft_peer *peer)
 {
     if (planted(PLANT_LEADER_COUNTS_UNSYNCED) && peer == NULL) {

@@ -126,12 +126,16 @@ struct raft_message {
     uint64_t term;
     uint64_t index;
     uint64_t log_term;
-    uint64_t commit;
-    uint64_t hint_index;
+    uint64_t commit;     /* in a reply to a vote request or a heartbeat: the sender's tail_nonce */
+    uint64_t hint_index; /* HEARTBEAT: the receiver's tail_nonce, with index = the last entry */
     uint64_t round;
     const struct raft_entry *entries;
     size_t entry_count;
 };
+
+/* The reply to a PRE_VOTE or VOTE for a replica whose log is unusable. It is no vote, but tells the
+ * candidate not to wait for that log (lost_tail.c). */
+struct raft_message raft_abstention(const struct raft_message *request);
 
 /* ---- Events -------------------------------------------------------------------------------- */
 
@@ -341,6 +345,8 @@ struct raft_config {
                              * an election with its pre-vote among three or more voters skips to
                              * this term; 0 = none */
     struct raft_grant grant; /* the latest; this process cannot use it */
+    uint32_t tail_nonce;    /* not 0: it may lack entries that it acknowledged before their sync
+                             * (lost_tail.c); a new number at each start */
     bool withdrawn;         /* as after WITHDRAW */
     bool forgot;            /* it lost votes that it gave or entries that it acknowledged; until
                              * REJOIN it does not campaign, and of its votes one counts among an
@@ -415,6 +421,8 @@ bool raft_awaits_election(const struct raft *raft);
 uint64_t raft_grant_wanted_term(const struct raft *raft);
 /* Whether the log ends before the latest unclean election, so that this replica cannot lead. */
 bool raft_is_superseded(const struct raft *raft);
+/* Whether it started with a tail_nonce, and has neither caught up nor been elected since. */
+bool raft_may_lack_tail(const struct raft *raft);
 /* Memory that the group holds, without payloads. */
 size_t raft_memory_bytes(const struct raft *raft);
 

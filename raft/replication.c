@@ -133,6 +133,7 @@ void raft_send_heartbeats(struct raft *raft)
         message->commit = raft->commit < peer->match ? raft->commit : peer->match;
         message->round = raft->round;
         raft_call_to_rest(raft, message);
+        raft_tail_echo(raft, peer, message);
         peer->told_commit =
             message->commit > peer->told_commit ? message->commit : peer->told_commit;
     }
@@ -350,6 +351,7 @@ void raft_handle_heartbeat_reply(struct raft *raft, const struct raft_message *m
     peer->active = true;
     peer->gone = false;
     peer->withdrawn = message->withdrawn;
+    peer->tail_nonce = (uint32_t)message->commit;
     if (message->round > peer->round_acked) {
         peer->round_acked = message->round;
     }

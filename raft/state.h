@@ -20,6 +20,7 @@ enum raft_ballot {
     RAFT_BALLOT_YES,
     RAFT_BALLOT_FORGETFUL, /* yes, by one that has forgotten what it promised */
     RAFT_BALLOT_NO,
+    RAFT_BALLOT_ABSTAINS, /* raft_abstention */
 };
 
 /* What a leader or candidate knows of another member; no other role keeps these. */
@@ -35,6 +36,7 @@ struct raft_peer {
     bool gone;    /* dead for a while: the group may rest without it */
     bool withdrawn; /* did not say that it may vote */
     bool spare;   /* the latest commit did without it: see spares.c */
+    uint32_t tail_nonce; /* in its vote or its latest heartbeat reply */
     uint64_t match;
     uint64_t next;        /* the first entry that was not sent */
     uint64_t probe;       /* PROBE: the index that the latest probe asks about */
@@ -75,6 +77,7 @@ struct raft {
     uint64_t floor;          /* leader: its last index when it was elected, with the no-op */
     uint64_t due;            /* leader: entries up to here wait for no spare */
 
+    uint64_t tail_goal;      /* follower with a tail_nonce: the index that it must reach */
     uint64_t random;
     uint64_t round;      /* leader: heartbeat rounds so far */
     uint64_t rest_round; /* leader: first round of the current call to rest; 0 = none */
@@ -91,6 +94,7 @@ struct raft {
     int32_t transfer_to;
     uint32_t transfer_elapsed;
     uint32_t min_term; /* raft_config; also that of the voters that granted a pre-vote */
+    uint32_t tail_nonce; /* raft_config */
     struct raft_grant grant;
 
     uint8_t role; /* enum raft_role */
@@ -113,7 +117,7 @@ struct raft {
     uint64_t told_term;
 };
 
-_Static_assert(sizeof(struct raft) < 420, "an idle group stays small");
+_Static_assert(sizeof(struct raft) < 440, "an idle group stays small");
 
 /* ---- actions.c ---- */
 
@@ -166,6 +170,8 @@ bool raft_has_quorum_without(const struct raft *raft, raft_voter_test *test, uin
  * majorities of an even number have two voters in common, so that one of these does no harm. */
 bool raft_has_quorum_with(const struct raft *raft, raft_voter_test *test,
                           raft_voter_test *forgetful);
+/* Whether those that pass `intact` are in every majority, or all voters pass `agrees`. */
+bool raft_sees_all_tails(const struct raft *raft, raft_voter_test *intact, raft_voter_test *agrees);
 /* The largest index that a quorum has durably. */
 uint64_t raft_quorum_match(const struct raft *raft);
 /* Whether this node alone is the quorum. */
@@ -247,6 +253,16 @@ void raft_handle_grant(struct raft *raft, struct raft_grant grant, bool may_use)
 bool raft_grant_denies_vote(const struct raft *raft, const struct raft_message *request);
 /* A leader appends the entry that the latest grant needs, if any. The caller publishes it. */
 void raft_append_for_grant(struct raft *raft);
+
+/* ---- lost_tail.c ---- */
+
+/* Leader: tells a peer that may lack its tail how far it must get. */
+void raft_tail_echo(const struct raft *raft, const struct raft_peer *peer,
+                    struct raft_message *heartbeat);
+/* Follower: the state ends with a heartbeat after it has got that far. */
+void raft_tail_heartbeat(struct raft *raft, const struct raft_message *heartbeat);
+/* A peer has abstained. If all other voters have, none can supply a lost tail. */
+void raft_tail_abstained(struct raft *raft);
 
 /* ---- transfer.c ---- */
 

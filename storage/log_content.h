@@ -94,6 +94,7 @@ struct log_content {
     uint64_t unwritten_bytes;
     int64_t written_offset;    /* batches below are in files */
     int64_t synced_offset;     /* and below this on the disk */
+    int64_t held_from;         /* if is_held: cache/log_cache.h */
     int64_t records_unsynced;
     int64_t unsynced_since_ms; /* -1: nothing */
     struct log_write *flying;  /* the job in flight */
@@ -107,6 +108,7 @@ struct log_content {
     int64_t last_append_ms;
     int64_t last_read_ms;      /* -1: never */
     int64_t last_file_read_ms; /* of a read that the tail could not serve; -1: never */
+    bool is_held;
     bool directory_made;
     bool metadata_durable;     /* partition.metadata was synced */
     bool has_gaps;             /* a compacted log, or a copy of one: offsets may be missing */

@@ -16,6 +16,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "storage/cache/log_cache.h"
 #include "storage/log_content.h"
 #include "storage/flush/log_write_job.h"
 #include "storage/bypass/log_places.h"
@@ -285,7 +286,9 @@ static bool collect_batches(struct log_content *content, struct log_segment *seg
     size_t bytes = 0;
     size_t at = tail->written;
     int64_t placing_from = log_places_writing_from(content->places);
+    int64_t held_from = log_cache_held_from(content->log);
     bool has_places = false;
+    placing_from = held_from < placing_from ? held_from : placing_from;
     while (at + count < tail->count && count < JOB_BATCHES_MAX && bytes < JOB_BYTES_MAX
         && log_tail_at(tail, at + count)->segment == segment->base_offset
         && log_tail_at(tail, at + count)->base_offset < placing_from) {
@@ -326,6 +329,23 @@ static void launch_index(struct log_index *index, struct buffer *copy, uint64_t 
     log_index_launch(index);
     *position = index->written_bytes;
     buffer_append(copy, index->flying.data, index->flying.length);
+}
+
+/* Recovery takes a placed batch with an index entry for committed, so held ones get none yet. */
+static void launch_offsets(const struct log_content *content, struct log_index *index,
+    struct log_write *write)
+{
+    launch_index(index, &write->offsets, &write->offsets_position);
+    size_t kept = index->flying.length;
+    while (content->is_held && kept > 0 && write->base_offset
+        + log_index_load_offset(index->flying.data + kept - LOG_OFFSET_ENTRY_BYTES).offset
+        >= content->held_from) {
+        kept -= LOG_OFFSET_ENTRY_BYTES;
+    }
+    if (kept < index->flying.length) {
+        buffer_append(&index->pending, index->flying.data + kept, index->flying.length - kept);
+        index->flying.length = write->offsets.length = kept;
+    }
 }
 
 static struct file *ref_or_null(const struct log_handle *handle)
@@ -426,13 +446,23 @@ static struct log_write *new_write(struct partition_log *log, struct log_segment
     return write;
 }
 
+/* A flush ends before the held batches, so its sync does not wait for them. */
+static bool must_wait(const struct partition_log *log)
+{
+    const struct log_content *content = log->content;
+    if (!content->is_held || content->written_offset < content->held_from) {
+        return log_places_delay_writes(log);
+    }
+    return list_is_empty(&content->waiters) || content->synced_offset >= content->held_from;
+}
+
 void log_write_submit(struct partition_log *log)
 {
     struct log_content *content = log->content;
     if (list_contains(&content->dirty)) {
         list_remove(&content->dirty);
     }
-    if (content->flying != NULL || content->segment_count == 0 || log_places_delay_writes(log)) {
+    if (content->flying != NULL || content->segment_count == 0 || must_wait(log)) {
         return; /* the job in flight is followed by the next */
     }
     if (log->status != STATUS_OK) {
@@ -458,7 +488,7 @@ void log_write_submit(struct partition_log *log)
         || (write->sync && !content->metadata_durable);
     write->sync_names = write->sync && content->names_unsynced;
     write->job.sync = write->sync ? log_write_job_sync : NULL;
-    launch_index(&segment->offsets, &write->offsets, &write->offsets_position);
+    launch_offsets(content, &segment->offsets, write);
     launch_index(&segment->times, &write->times, &write->times_position);
     if (content->epochs_changed && write->sync) {
         log_epochs_save(&content->epochs, &write->epochs);
@@ -562,12 +592,14 @@ void partition_log_flush(struct partition_log *log,
 {
     assert(done != NULL);
     enum status status = partition_log_status(log);
-    if (status != STATUS_OK || partition_log_synced(log) >= log->next_offset) {
+    int64_t held_from = log_cache_held_from(log);
+    int64_t target = held_from < log->next_offset ? held_from : log->next_offset;
+    if (status != STATUS_OK || partition_log_synced(log) >= target) {
         done(context, status, partition_log_synced(log));
         return;
     }
     struct log_waiter *waiter = memory_new_zero(1, sizeof *waiter);
-    waiter->target_offset = log->next_offset;
+    waiter->target_offset = target;
     waiter->done = done;
     waiter->context = context;
     list_push_back(&log->content->waiters, &waiter->link);

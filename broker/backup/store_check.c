@@ -205,22 +205,6 @@ static void submit(struct backups *backups, bool writes)
     remote_job_submit(&backups->broker->shards[0], &check->job);
 }
 
-static uint32_t count_one(const struct journal_record *record)
-{
-    (void)record;
-    return 1;
-}
-
-/* With flush.policy=interval, a power failure could undo a stored token, which looks like a
- * rollback. */
-static void sync_metadata_commits(const struct group *group)
-{
-    if (group != NULL && group->dir->journal != NULL) {
-        journal_set_flush_rule(group->dir->journal, group->id,
-                               &(struct journal_flush_rule){1, 0, count_one});
-    }
-}
-
 void store_check_tick(struct backups *backups, uint64_t now_ms)
 {
     struct store_check *check = &backups->check;
@@ -246,7 +230,6 @@ void store_check_tick(struct backups *backups, uint64_t now_ms)
         check->is_running = true;
         check->is_for_waiter = check->waiter != NULL;
         check->has_advanced = false;
-        sync_metadata_commits(backups->broker->metadata->group);
         submit(backups, false);
     }
 }

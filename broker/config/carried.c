@@ -27,6 +27,9 @@ enum carried carried_topic_config(const struct config *target, struct view name,
         value.data == NULL) {
         return is_override ? CARRIED_NEVER : CARRIED_BY_DEFAULT;
     }
+    if (key == TOPIC_CONFIG_WRITE_CACHING && !is_override) {
+        return CARRIED_BY_DEFAULT; /* the source's default must not weaken this cluster's */
+    }
     if (topic_override_check(name, value, arena, override, &text) != STATUS_OK ||
         topic_config_effective(target, NULL, 0, key, arena, &text, &source) != STATUS_OK) {
         return CARRIED_INVALID;

@@ -79,6 +79,7 @@ struct topic_settings {
     bool is_copy_disabled;
     bool deletes_on_disable;
     bool is_restoring;                /* it has ottla.restore.source */
+    bool caches_writes;               /* write.caching */
     bool delays_delivery;             /* ottla.delayed.delivery.enable */
     uint8_t subject_strategies[2];    /* enum subject_strategy, of keys and of values */
 };

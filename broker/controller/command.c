@@ -186,6 +186,8 @@ struct refusal command_check_override(const struct command *command,
         why = VIEW_LITERAL("The consumption archive needs cluster format level 6.");
     } else if (topic_key_is_for_schemas(override.key) && level < FORMAT_LEVEL_SCHEMAS) {
         why = VIEW_LITERAL("Schema validation needs cluster format level 6.");
+    } else if (override.key == TOPIC_CONFIG_WRITE_CACHING && level < FORMAT_LEVEL_CACHING) {
+        why = VIEW_LITERAL("write.caching needs cluster format level 7.");
     } else if (topic_override_is_legacy(override) &&
                (!serves_legacy || level < FORMAT_LEVEL_LEGACY_KEYS)) {
         why = arena_format(command->arena, "%s%s is a config of Kafka 3, and needs %s.",

@@ -23,6 +23,7 @@ enum {
     FORMAT_LEVEL_BALANCE = 6,        /* the balancer's requests and reassignments */
     FORMAT_LEVEL_LEGACY_KEYS = 7,    /* the topic configs of Kafka 3 */
     FORMAT_LEVEL_PLANS = 7,          /* the partitions that a reassignment named; PeerMoved v1 */
+    FORMAT_LEVEL_CACHING = 7,        /* write.caching: tokens in votes, and cache files */
     FORMAT_LEVEL_GRANTS = 7,         /* grants for two replicas and for unclean elections */
     FORMAT_LEVEL_PARTIAL = 7,        /* partial backups and restores, and their other options */
     FORMAT_LEVEL_STORE_HISTORY = 7,  /* the history and adoption of the remote store's folder */

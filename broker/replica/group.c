@@ -16,6 +16,9 @@
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/replica/caching/cached_boot.h"
+#include "broker/replica/caching/held_batches.h"
+#include "broker/replica/caching/write_cache.h"
 #include "broker/replica/admission.h"
 #include "broker/replica/dirs/dir_move.h"
 #include "broker/replica/recovery/boot.h"
@@ -48,6 +51,7 @@
 #include "broker/replica/recovery/unread.h"
 #include "broker/peer/peers.h"
 #include "io/clock.h"
+#include "io/random.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"
 #include "storage/space/disk_space.h"
@@ -84,7 +88,7 @@ int16_t group_error(const struct group *group)
     return group->leads && !group->closed ? KAFKA_NONE : KAFKA_NOT_LEADER_OR_FOLLOWER;
 }
 
-static void mark_dirty(struct group *group)
+void group_mark_dirty(struct group *group)
 {
     if (!list_contains(&group->dirty)) {
         group->dirty_since_ms = clock_monotonic_ms();
@@ -119,10 +123,11 @@ static void apply_up_to(struct group *group, uint64_t last)
     if (claims_is_held(&group->claims, CLAIM_CATCH_UP)) {
         return; /* goes on when its logs are up to date */
     }
-    last = placing_apply_limit(group, last);
+    last = write_cache_apply_limit(group, placing_apply_limit(group, last));
     while (group->applied_index < last && group->storage == STATUS_OK) {
         struct raft_entry entry = *raft_entry_at(group->raft, group->applied_index + 1);
         assert(entry.index == group->applied_index + 1);
+        held_batches_apply(group, &entry);
         if (entry.kind == RAFT_ENTRY_DATA) {
             enum status status = apply_payload(group, entry.payload, now_ms);
             if (status == STATUS_BUSY) {
@@ -140,7 +145,7 @@ static void apply_up_to(struct group *group, uint64_t last)
         group->applied_term = entry.term;
         replay_limit_add(group, entry.payload.length);
     }
-    mark_dirty(group);
+    group_mark_dirty(group);
     proposals_complete(group);
     confirms_applied(group);
 }
@@ -297,6 +302,7 @@ static enum raft_result step(struct group *group, const struct raft_event *event
         step(group, &(struct raft_event){.kind = RAFT_EVENT_REJOIN}, NULL);
         group_loss_rejoined(group);
     }
+    write_cache_update(group);
     return result;
 }
 
@@ -332,6 +338,7 @@ void group_fail(struct group *group, enum status status)
     log_error("replica", "The replica of %s is offline: %s. Clients get KAFKA_STORAGE_ERROR; no "
               "acknowledged record is lost.", GROUP_LABEL(group), status_text(status));
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_WITHDRAW});
+    write_cache_drain(group);
     group_stop_leading(group);
     for (int32_t i = 0; i < group->partition_count; i++) {
         partition_wake(group->partitions[i]);
@@ -420,6 +427,8 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
         .grant = grants_latest(group),
         .withdrawn = group->storage != STATUS_OK,
         .forgot = group->loss != NULL,
+        .tail_nonce =
+            boot != NULL && boot->cache_token != 0 ? 1 + (uint32_t)random_below(UINT32_MAX) : 0,
         .min_term = has_past ? divergence_min_term() : 0,
     };
     boot_start_window(boot, checkpoint, &config);
@@ -565,6 +574,7 @@ static void start_raft(struct group *group, const struct group_start *start,
     group->takes_no_part = group->storage != STATUS_OK && group->topic != NULL;
     group_kept_return(group, start->boot, checkpoint_is_lost);
     group_loss_record(group);
+    write_cache_open(group, boot);
     placed_boot_settle(group, boot);
     if (group->takes_no_part) {
         group->boot = boot;
@@ -586,6 +596,7 @@ static void open_stored(struct group *group, const struct group_start *start)
     group_members_begin(group, start, &checkpoint);
     bool checkpoint_is_lost = group_loss_of_checkpoint(group, start, status);
     boot = checkpoint_is_lost ? NULL : boot;
+    cached_boot_merge(boot, checkpoint.index);
     if (placed_boot_read(group, boot, checkpoint.index) != STATUS_OK) {
         group->storage = STATUS_IO;
     }
@@ -681,6 +692,7 @@ void group_update_topic(struct group *group, struct topic_image *topic)
     if (grown && raft_commit_index(group->raft) > group->applied_index) {
         group_resume(group); /* what came for the new ones before they were known */
     }
+    write_cache_configure(group);
     grants_update(group, grant);
 }
 
@@ -696,6 +708,7 @@ void group_free(struct group *group)
     free(group->topic_name);
     free(group->members);
     free(group->full);
+    write_cache_free(group);
     free(group);
 }
 
@@ -719,6 +732,7 @@ void group_close(struct group *group, bool deleted)
     elections_leave(group);
     linger_leave(group);
     group->io_pending++; /* held: what ends with the logs must not free the group under our hands */
+    write_cache_drain(group);
     placing_close(group);
     install_end_pause(group);
     proposals_fail(group, STATUS_CLOSED);

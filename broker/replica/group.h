@@ -137,6 +137,8 @@ struct group {
     struct list installs;             /* of replicas, asked for by this leader (install.h) */
     struct list writes;               /* under way to the journal, of a group with peers */
     struct placing placing;
+    struct write_cache *cache;        /* caching/write_cache.h; null unless it has cached */
+    unsigned awaited_writes;          /* in the journal, and not in the background */
     unsigned io_pending;              /* journal and writer operations under way */
     struct list_link unread;          /* in the shard's groups that are to be opened again */
     struct journal_boot *boot;        /* of one that takes no part */
@@ -213,6 +215,9 @@ struct partition *group_partition(const struct group *group, int32_t number);
 
 /* Adds the partitions that a newer image of the topic gives to this group. */
 void group_update_topic(struct group *group, struct topic_image *topic);
+
+/* The group needs a checkpoint. */
+void group_mark_dirty(struct group *group);
 
 /* Writes a checkpoint in the background: the logs are synced, then the journal is told. */
 void group_checkpoint(struct group *group);

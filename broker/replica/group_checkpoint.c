@@ -13,6 +13,8 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/node.h"
+#include "broker/replica/caching/held_batches.h"
+#include "broker/replica/caching/write_cache.h"
 #include "broker/replica/group.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/recovery/group_kept.h"
@@ -127,20 +129,21 @@ void group_checkpoint(struct group *group)
         }
         return;
     }
+    write_cache_sync(group);
     struct checkpoint_run *run = memory_new_zero(1, sizeof *run);
     run->group = group;
     run->replay_bytes = replay_limit_cover(group);
     assert(group->applied_index >= group->marked_index);
     run->groups_path = log_dir_groups_path(group->dir->data->log_dir);
     run->checkpoint.group = group->id;
-    run->checkpoint.index = group->applied_index;
+    run->checkpoint.index = held_batches_stable(group).index;
     if (planted(PLANT_CHECKPOINT_AHEAD)) {
         run->checkpoint.index = raft_last_index(group->raft);
     }
     if (planted(PLANT_MARK_WITHOUT_CHECKPOINT) && group->dir->journal != NULL) {
         journal_mark(group->dir->journal, group->id, group->applied_index);
     }
-    run->checkpoint.term = group->applied_term;
+    run->checkpoint.term = held_batches_stable(group).term;
     group_members_save(group, &run->checkpoint);
     group->checkpointing = true;
     group->io_pending++;

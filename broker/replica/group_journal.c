@@ -7,6 +7,8 @@
 
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/replica/caching/held_batches.h"
+#include "broker/replica/caching/write_cache.h"
 #include "broker/replica/bypass/run_record.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/recovery/group_loss.h"
@@ -33,6 +35,7 @@ struct group_write {
     int64_t follower_bytes;  /* counted in memory/backlog.h */
     bool is_ordered;         /* it completes after the group's earlier runs */
     bool has_runs;
+    bool is_background;      /* of cached entries that are acknowledged already */
     size_t count;
     size_t capacity;
     struct journal_record records[];
@@ -84,6 +87,20 @@ static void end_queued(const struct group_write *write)
     }
 }
 
+static void end_ordered(const struct group_write *write)
+{
+    struct group *group = write->group;
+    const struct journal_record *last = &write->records[write->count - 1];
+    group->awaited_writes -= write->is_background ? 0 : 1;
+    if (group->cache == NULL || group->closed) {
+        return;
+    }
+    if (write->status == STATUS_OK) {
+        held_batches_synced(group, last);
+    }
+    cache_queue_schedule(group->cache);
+}
+
 static void complete(struct group_write *write)
 {
     struct group *group = write->group;
@@ -98,6 +115,9 @@ static void complete(struct group_write *write)
     }
     run_queue_count(&write->dir->runs, -(int64_t)write->backlog_bytes);
     memory_usage_add(&write->dir->backlog, -write->follower_bytes);
+    if (write->is_ordered) {
+        end_ordered(write);
+    }
     if (write->cost > 0) {
         end_queued(write);
     }
@@ -133,7 +153,8 @@ static void operation_ended(struct shard *shard, struct mail *mail)
         struct group_write *write = container_of(link, struct group_write, link);
         struct placing *placing = &write->group->placing;
         write->status = operation->status;
-        if ((write->has_runs && placing->runs > 0) ||
+        bool follows_runs = write->has_runs || (write->is_ordered && placing->is_cached);
+        if ((follows_runs && placing->runs > 0) ||
             (write->is_ordered && !list_is_empty(&placing->held))) {
             list_push_back(&placing->held, link);
         } else {
@@ -178,7 +199,8 @@ static struct operation *operation_new(struct shard *shard, struct list *writes)
     struct operation *operation =
         memory_new(sizeof *operation + count * sizeof(struct journal_record));
     *operation = (struct operation){
-        .op = {.records = operation->records, .done = journal_done, .keeps_payloads = true},
+        .op = {.records = operation->records, .done = journal_done, .keeps_payloads = true,
+               .is_background = true},
         .mail.run = operation_ended,
         .shard = shard};
     list_init(&operation->writes);
@@ -187,6 +209,7 @@ static struct operation *operation_new(struct shard *shard, struct list *writes)
         memcpy(operation->records + operation->op.record_count, write->records,
                write->count * sizeof write->records[0]);
         operation->op.record_count += write->count;
+        operation->op.is_background = operation->op.is_background && write->is_background;
         list_push_back(&operation->writes, &write->link);
         if (planted(PLANT_ACK_BEFORE_SYNC) && write->after.kind != 0 && !write->group->closed) {
             group_step(write->group, &write->after);
@@ -202,6 +225,7 @@ static void submit_writes(struct shard *shard, struct shard_dir *dir)
     struct list ops;
     list_init(&ops);
     run_queue_dispatch(dir);
+    cache_queue_dispatch(dir);
     while (!list_is_empty(&dir->writes)) {
         struct operation *operation = operation_new(shard, &dir->writes);
         if (dir->journal != NULL) {
@@ -236,6 +260,10 @@ static void enqueue(struct group_write *write)
 static void submit(struct group_write *write)
 {
     struct group *group = write->group;
+    if (!write->is_background) {
+        write_cache_drain(group);
+        group->awaited_writes++;
+    }
     group_journal_dispatch(group, SIZE_MAX);
     if (group_is_replicated(group)) {
         write->begun_ms = write->cost > 0 ? write->begun_ms : clock_monotonic_ms();
@@ -266,7 +294,7 @@ void group_journal_dispatch(struct group *group, size_t min_run_bytes)
 
 void group_journal_seal(struct group *group)
 {
-    assert(!group->placing.is_writing && !group->closed);
+    assert((!group->placing.is_writing || group->placing.is_cached) && !group->closed);
     struct group_write *write = write_new(group, 1);
     write->records[0] =
         (struct journal_record){.kind = JOURNAL_ENTRY, .tag = RUN_TAG_UNSEALED, .group = group->id};
@@ -338,6 +366,10 @@ static void fill(struct group_write *write, enum journal_kind kind, uint64_t fir
 void group_journal_append(struct group *group, uint64_t first, uint64_t last, uint64_t term)
 {
     assert(first <= last);
+    if (write_cache_append(group, first, last, term)) {
+        return;
+    }
+    write_cache_drain(group);
     struct group_write *write = write_new(group, last - first + 1);
     fill(write, JOURNAL_ENTRY, first, last);
     write->after.kind = RAFT_EVENT_PERSISTED;
@@ -359,6 +391,22 @@ void group_journal_append(struct group *group, uint64_t first, uint64_t last, ui
     } else {
         submit(write);
     }
+}
+
+void group_journal_write_entries(struct group *group, const struct group_entries *entries)
+{
+    struct group_write *write = write_new(group, entries->count);
+    for (size_t i = 0; i < entries->count; i++) {
+        write->records[i] = entries->records[i];
+        if (!planted(PLANT_WRITE_BORROWS)) {
+            block_ref(write->records[i].payload.block);
+        }
+    }
+    write->after = entries->after;
+    write->is_background = entries->is_background;
+    write->done = entries->done;
+    write->context = entries->context;
+    submit(write);
 }
 
 static void copied(void *context, enum status status)
@@ -396,6 +444,7 @@ static struct journal_record hard_state(struct group *group, uint64_t term, int3
     struct journal_record record = {
         .kind = JOURNAL_VOTE, .group = group->id, .term = term, .voted_for = voted_for};
     group_loss_fill(group, &record);
+    write_cache_fill_vote(group, &record);
     record.tag |= group->turn << BOOT_TURN_SHIFT;
     return record;
 }

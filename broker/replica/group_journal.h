@@ -10,6 +10,19 @@
 /* Submits entries first..last of the group's window; RAFT_EVENT_PERSISTED follows. */
 void group_journal_append(struct group *group, uint64_t first, uint64_t last, uint64_t term);
 
+/* Entries of the write cache, or references to them. */
+struct group_entries {
+    const struct journal_record *records; /* copied */
+    size_t count;
+    struct raft_event after; /* fed to Raft when they are durable; kind 0: nothing */
+    bool is_background;      /* later cached entries do not wait for them */
+    void (*done)(void *context, enum status status);
+    void *context;
+};
+
+/* Submits them; `done` runs on the shard. */
+void group_journal_write_entries(struct group *group, const struct group_entries *entries);
+
 /* Submits what is not applied once more, so that the journal need not keep where it was written
  * first. All that is applied must be covered by a checkpoint, and something must not be applied;
  * one at a time (`copying`). Not inside a step. */

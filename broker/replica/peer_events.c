@@ -9,6 +9,7 @@
 #include "broker/config/config.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
+#include "broker/replica/caching/write_cache.h"
 #include "broker/replica/elections.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/recovery/group_loss.h"
@@ -74,6 +75,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         return;
     }
     full_disk_note(group, message);
+    write_cache_abstain(group, message);
     if (group->takes_no_part || claims_is_held(&group->claims, CLAIM_FROZEN) ||
         !group_loss_lets_pass(group, message) || !divergence_admits(group, message)) {
         return;
@@ -210,6 +212,7 @@ static void tick_group(struct group *group, uint64_t now_ms)
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TICK, .hold = elections_hold(group)});
     in_sync_tick(group, now_ms);
     grants_tick(group, now_ms);
+    write_cache_tick(group, now_ms);
 }
 
 /* Of the groups that do not rest, those that this node leads need not wait for nodes that are dead

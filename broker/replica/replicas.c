@@ -13,6 +13,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/replica/caching/write_cache.h"
 #include "broker/replica/awaited.h"
 #include "broker/replica/compaction/purge_poll.h"
 #include "broker/replica/dirs/dir_assign.h"
@@ -132,6 +133,15 @@ static void shorten_replay(struct shard_task *task)
     }
 }
 
+/* Cached batches stay in the log tails, and must fit into the journal whole. */
+static size_t max_cached_bytes(const struct log_shard_settings *settings)
+{
+    enum { MIN_BYTES = 256 * 1024, MAX_BYTES = 64 * 1024 * 1024 };
+    size_t bytes = settings->tail_budget_bytes / 4 * 3;
+    bytes = bytes < MIN_BYTES ? MIN_BYTES : bytes > MAX_BYTES ? MAX_BYTES : bytes;
+    return bytes < settings->placed_limit_bytes / 3 ? bytes : settings->placed_limit_bytes / 3;
+}
+
 static void open_dirs(struct replicas *replicas, const struct replicas_parts *parts)
 {
     struct broker *broker = replicas->shard->broker;
@@ -158,6 +168,7 @@ static void open_dirs(struct replicas *replicas, const struct replicas_parts *pa
         dir->backlog = memory_usage_of(&broker->admission->backlog, part_count);
         dir->replay = memory_usage_of(&broker->admission->replay, part_count);
         run_queue_init(&dir->runs, replicas->shard);
+        cache_queue_init(&dir->cache, replicas->shard, max_cached_bytes(&settings));
         list_init(&dir->writes);
         list_init(&dir->dirty);
     }
@@ -232,6 +243,7 @@ void replicas_close(struct replicas *replicas)
     remote_shard_close(replicas);
     dir_move_free(replicas);
     for (int i = 0; i < replicas->dir_count; i++) {
+        cache_queue_free(&replicas->dirs[i].cache);
         log_shard_free(replicas->dirs[i].logs);
     }
     free(replicas->dirs);
@@ -253,6 +265,11 @@ void replicas_set_cluster(struct replicas *replicas, struct cluster_image *clust
     replicas->is_struck_off =
         !cluster->is_registered && (replicas->is_struck_off || before->is_registered);
     atomic_store(&replicas->shard->health.is_fenced, self->is_fenced || replicas->is_struck_off);
+    for (struct group *group = replicas->groups;
+         group != NULL && cluster->format_level != before->format_level;
+         group = group->by_id.next) {
+        write_cache_configure(group);
+    }
     cluster_image_unref(before);
     voters_demote_stopping(replicas);
 }
@@ -317,9 +334,6 @@ void replicas_add_group(struct replicas *replicas, struct group *group)
 void replicas_drop_group(struct replicas *replicas, struct group *group)
 {
     HASH_DELETE(by_id, replicas->groups, group);
-    if (group->dir->journal != NULL) {
-        journal_set_flush_rule(group->dir->journal, group->id, NULL);
-    }
     if (list_contains(&group->dirty)) {
         list_remove(&group->dirty);
     }
@@ -626,6 +640,9 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
 
 void replicas_checkpoint_all(struct replicas *replicas)
 {
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        write_cache_stop(group);
+    }
     for (int i = 0; i < replicas->dir_count; i++) {
         checkpoint_dir(&replicas->dirs[i]);
     }

@@ -73,36 +73,6 @@ static void resolve_settings(struct group *group)
     }
 }
 
-/* A DeleteRecords entry counts as one message, a Raft entry without data as none. */
-static uint32_t count_messages(const struct journal_record *record)
-{
-    struct view payload = {record->payload.data, record->payload.length};
-    struct batch_header header;
-    if (record->entry_kind != RAFT_ENTRY_DATA || payload.length <= GROUP_PAYLOAD_PREFIX) {
-        return 0;
-    }
-    struct view batch = payload_batch(payload, LOG_RECORDS);
-    batch = batch.length > 0 ? batch : payload_batch(payload, LOG_INTAKE);
-    return batch_read_header(batch, &header) == STATUS_OK ? (uint32_t)header.last_offset_delta + 1
-                                                          : 1;
-}
-
-/* Responses wait for the journal, not for the log, so the journal enforces the flush settings. */
-static void set_flush_rule(const struct group *group)
-{
-    const struct log_settings *logs = &group->log_settings;
-    struct journal *journal = group->dir->journal;
-    struct journal_flush_rule rule = {
-        .messages = (uint64_t)logs->flush_messages,
-        .delay_ms = logs->flush_ms > 0 ? (uint64_t)logs->flush_ms : 0,
-        .count_messages = count_messages,
-    };
-    bool is_set = logs->flush_messages != INT64_MAX || logs->flush_ms != INT64_MAX;
-    if (journal != NULL) {
-        journal_set_flush_rule(journal, group->id, is_set ? &rule : NULL);
-    }
-}
-
 void topic_log_adopt(struct group *group, struct topic_image *topic)
 {
     assert(group->topic == NULL || topic != NULL);
@@ -115,7 +85,6 @@ void topic_log_adopt(struct group *group, struct topic_image *topic)
     }
     group->is_restoring = topic != NULL && topic_image_settings(topic)->is_restoring;
     resolve_settings(group);
-    set_flush_rule(group);
 }
 
 int32_t topic_log_next_partition(const struct group *group, int32_t from)

@@ -367,16 +367,11 @@ static enum status open_directory(struct broker *broker)
 struct journal_settings broker_journal_settings(const struct config *config, const char *directory,
                                                 bool threaded)
 {
-    bool durable = strcmp(config_string(config, CONFIG_FLUSH_POLICY), "durable") == 0;
-    int64_t interval_ms = config_long(config, CONFIG_LOG_FLUSH_SCHEDULER_INTERVAL_MS);
     assert(directory != NULL);
     return (struct journal_settings){
         .directory = directory,
         .file_bytes = (uint64_t)config_long(config, CONFIG_JOURNAL_FILE_BYTES),
         .size_bytes = (uint64_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES),
-        .flush = durable ? JOURNAL_FLUSH_DURABLE : JOURNAL_FLUSH_INTERVAL,
-        .flush_interval_ms =
-            interval_ms > 0 && interval_ms < UINT32_MAX ? (uint32_t)interval_ms : 1000,
         .threaded = threaded,
     };
 }

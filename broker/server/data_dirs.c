@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"
+#include "broker/replica/caching/cached_boot.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/dirs/replica_copy.h"
 #include "storage/space/disk_space.h"
@@ -241,6 +242,7 @@ static enum status open_journal(struct data_dir *dir)
     const struct journal_handler handler = storage_watch_handler(dir);
     enum status status = journal_open(&settings, &handler, &dir->journal);
     boot_replayed(dir->boot);
+    status = status == STATUS_OK ? cached_boot_load(dir->boot, settings.directory) : status;
     dir->may_recover = status == STATUS_OK || status == STATUS_NO_SPACE;
     return status;
 }

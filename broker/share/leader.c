@@ -294,7 +294,7 @@ static void seek(struct share_leader *leader, struct partition *partition)
 
 int64_t share_leader_end(const struct share_leader *leader, const struct partition *partition)
 {
-    return replica_end(partition, leader->isolation);
+    return replica_synced_end(partition, leader->isolation);
 }
 
 int64_t share_leader_next(struct share_leader *leader, const struct partition *partition,

@@ -157,10 +157,10 @@ bool log_place_add(struct partition_log *log, const struct log_place_request *re
     return true;
 }
 
-bool log_place_start(struct partition_log *log)
+bool log_place_start(struct partition_log *log, struct list *cached)
 {
     const struct log_places *places = places_if_any(log);
-    return places != NULL && places->job != NULL && place_job_start(places->job);
+    return places != NULL && places->job != NULL && place_job_start(places->job, cached);
 }
 
 int64_t log_places_writing_from(const struct log_places *places)

@@ -48,6 +48,7 @@ struct log_place_request {
     struct log_location location; /* from log_place_plan, past the batches that come before */
     struct log_place_owner *owner;
     bool is_loaded; /* the directory is under load */
+    bool is_cached; /* the run is not synced (storage/cache/log_cache.h) */
 };
 
 /* After the last place that is not appended yet, or else at the log end. False without a segment.
@@ -58,8 +59,9 @@ MUST_USE bool log_place_plan(const struct partition_log *log, struct log_plan *p
  * the batch must go through the journal, for example near a roll. */
 MUST_USE bool log_place_add(struct partition_log *log, const struct log_place_request *request);
 
-/* Starts the write of that run. False if there is none. */
-bool log_place_start(struct partition_log *log);
+/* Starts the write of that run. False if there is none. The struct log_job of a cached run is
+ * added to `cached` instead, and the caller calls its `run` and `done`. */
+bool log_place_start(struct partition_log *log, struct list *cached);
 
 /* Whether there is a place from this index on, appended or not, or bytes of a dropped place. */
 bool log_place_exists(const struct partition_log *log, uint64_t index);

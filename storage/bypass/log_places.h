@@ -50,7 +50,7 @@ struct place_job *place_job_open(struct partition_log *log, const struct log_pla
 MUST_USE bool place_job_add(struct place_job *job, const struct log_place_request *request);
 
 /* False if the run is in flight already. */
-bool place_job_start(struct place_job *job);
+bool place_job_start(struct place_job *job, struct list *cached);
 
 /* Detaches the job in flight from its log. */
 void place_job_orphan(struct place_job *job);

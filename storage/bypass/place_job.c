@@ -25,6 +25,7 @@ struct place_job {
     struct block **blocks;
     int count;
     int capacity;
+    bool is_cached;
 };
 
 static enum status run(struct log_job *log_job)
@@ -37,6 +38,12 @@ static enum status run(struct log_job *log_job)
     status = status == STATUS_OK ? file_sync(job->file) : status;
     /* A file that was opened after the log writer's failed sync does not report that failure. */
     return status == STATUS_OK ? log_writer_status(log_job->shard->writer) : status;
+}
+
+static enum status run_cached(struct log_job *log_job)
+{
+    struct place_job *job = container_of(log_job, struct place_job, job);
+    return file_write(job->file, job->position, job->parts, job->count);
 }
 
 static void job_free(struct place_job *job)
@@ -97,12 +104,29 @@ static bool needs_page_cache(const struct partition_log *log, bool is_loaded)
     return log_has_readers(log) && (!is_loaded || !is_read_along || has_lagged);
 }
 
+/* A cached run is synced by the log writer, and so uses its file. `path` is set for other runs. */
+static enum status open_segment(struct partition_log *log, bool is_cached, char *path,
+                                struct file **file)
+{
+    struct log_segment *segment = log_active(log->content);
+    if (is_cached) {
+        enum status status = log_segment_file(log, segment, file);
+        *file = status == STATUS_OK ? file_ref(*file) : NULL;
+        return status;
+    }
+    log_content_path(log, segment->base_offset, LOG_FILE_LOG, path);
+    enum status status = file_open(path, FILE_WRITE, file);
+    if (status == STATUS_OK) {
+        log_writer_count_file(log->shard->writer, *file);
+    }
+    return status;
+}
+
 struct place_job *place_job_open(struct partition_log *log, const struct log_place_request *first)
 {
     char path[FILE_PATH_MAX];
     struct file *file;
-    log_content_path(log, first->location.segment, LOG_FILE_LOG, path);
-    if (file_open(path, FILE_WRITE, &file) != STATUS_OK) {
+    if (open_segment(log, first->is_cached, path, &file) != STATUS_OK) {
         return NULL;
     }
     struct place_job *job = memory_new(sizeof *job);
@@ -113,9 +137,9 @@ struct place_job *place_job_open(struct partition_log *log, const struct log_pla
                               .end = first->location.position,
                               .parts = memory_new(FIRST_CAPACITY * sizeof(struct iovec)),
                               .blocks = memory_new(FIRST_CAPACITY * sizeof(struct block *)),
-                              .capacity = FIRST_CAPACITY};
-    log_writer_count_file(log->shard->writer, file);
-    if (!needs_page_cache(log, first->is_loaded) &&
+                              .capacity = FIRST_CAPACITY,
+                              .is_cached = first->is_cached};
+    if (!job->is_cached && !needs_page_cache(log, first->is_loaded) &&
         file_open(path, FILE_WRITE | FILE_DIRECT, &job->direct) == STATUS_OK) {
         log_writer_count_file(log->shard->writer, job->direct);
     }
@@ -140,18 +164,22 @@ bool place_job_add(struct place_job *job, const struct log_place_request *reques
     return true;
 }
 
-bool place_job_start(struct place_job *job)
+bool place_job_start(struct place_job *job, struct list *cached)
 {
     struct log_shard *shard = job->log->shard;
     assert(job->count > 0);
     if (job->job.run != NULL) {
         return false;
     }
-    job->job = (struct log_job){.run = run,
+    job->job = (struct log_job){.run = job->is_cached ? run_cached : run,
                                 .done = done,
                                 .waits_for_space = is_still_needed,
                                 .wants_pages = job->direct != NULL};
-    log_writer_submit_placed(shard->writer, shard, &job->job);
+    if (job->is_cached) {
+        list_push_back(cached, &job->job.link);
+    } else {
+        log_writer_submit_placed(shard->writer, shard, &job->job);
+    }
     return true;
 }
 

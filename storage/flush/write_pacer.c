@@ -55,13 +55,18 @@ enum status write_pacer_write(struct write_pacer *pacer, struct file *file, uint
 {
     assert(part_count >= 0);
     enum status status = file_write(file, position, parts, part_count);
-    if (status != STATUS_OK || !write_pacer_is_pacing(pacer)) {
-        return status;
-    }
     uint64_t end = position;
     for (int i = 0; i < part_count; i++) {
         end += parts[i].iov_len;
     }
-    return write_back(pacer, file, position - position % WRITE_PACER_UNIT_BYTES,
-                      end - end % WRITE_PACER_UNIT_BYTES);
+    return status == STATUS_OK ? write_pacer_write_back(pacer, file, position, end) : status;
+}
+
+enum status write_pacer_write_back(struct write_pacer *pacer, struct file *file, uint64_t from,
+                                   uint64_t to)
+{
+    return write_pacer_is_pacing(pacer)
+               ? write_back(pacer, file, from - from % WRITE_PACER_UNIT_BYTES,
+                            to - to % WRITE_PACER_UNIT_BYTES)
+               : STATUS_OK;
 }

@@ -48,4 +48,8 @@ MUST_USE enum status write_pacer_write(struct write_pacer *pacer, struct file *f
                                        uint64_t position, const struct iovec *parts,
                                        int part_count);
 
+/* The same writeback, for a range that is in the page cache already. */
+MUST_USE enum status write_pacer_write_back(struct write_pacer *pacer, struct file *file,
+                                            uint64_t from, uint64_t to);
+
 #endif

@@ -16,35 +16,55 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
-#include "storage/journal/journal_flush.h"
 #include "storage/journal/journal_scan.h"
 #include "storage/journal/journal_state.h"
 #include "storage/space/disk_space.h"
 
-enum { DEFAULT_FLUSH_INTERVAL_MS = 1000, DEFAULT_SEAL_AFTER_MS = 100, STALL_LOOK_MS = 1000 };
+enum { DEFAULT_SEAL_AFTER_MS = 100, STALL_LOOK_MS = 1000 };
 
-/* Moves what was submitted to the writer's own list. */
-static void take_pending(struct journal *journal)
+void journal_take_pending(struct journal *journal)
 {
     pthread_mutex_lock(&journal->lock);
+    for (struct list_link *link = list_first(&journal->pending); link != NULL;
+         link = list_next(&journal->pending, link)) {
+        const struct journal_op *op = container_of(link, struct journal_op, link);
+        journal->waiting_records += op->is_background ? 0 : op->record_count;
+    }
     list_append_all(&journal->taken, &journal->pending);
-    journal->nudged = false;
     pthread_mutex_unlock(&journal->lock);
 }
 
-/* The next frame of waiting operations. False when there are none or there is no room. */
-static bool write_waiting(struct journal *journal)
+/* The next write of waiting operations. False when there are none or there is no room. */
+static bool write_waiting(struct journal *journal, bool overlaps)
 {
-    if (list_is_empty(&journal->taken)) {
-        return false;
-    }
     size_t limit = 0;
-    if (!journal_make_room(journal, &limit)) {
+    if (list_is_empty(&journal->taken) || !journal_make_room(journal, &limit)) {
         return false;
     }
-    enum status status = journal_write_frame(journal, limit, true);
-    (void)status; /* a failure has already ended everything that waits */
+    journal_write_operations(journal, limit, overlaps);
     return true;
+}
+
+static bool write_if_due(struct journal *journal)
+{
+    if (list_is_empty(&journal->taken) || !journal_can_overlap(journal)) {
+        return false;
+    }
+    if (!journal->settings.threaded) {
+        return write_waiting(journal, journal->settings.overlaps);
+    }
+    uint64_t now_ns = clock_monotonic_ns();
+    now_ns = now_ns > journal->expired_ns ? now_ns : journal->expired_ns;
+    uint64_t due_ns = journal_timing_due_ns(&journal->timing, now_ns, journal->write_count,
+        journal->waiting_records);
+    if (due_ns > now_ns) {
+        journal->due_ns = due_ns;
+        return false;
+    }
+    /* Through the page cache, one write could take the error that belongs to another. */
+    bool is_direct = file_direct_unit(journal_ring_current(&journal->ring)->file) > 1;
+    journal->timing.serial_until_ns = is_direct ? journal->timing.serial_until_ns : UINT64_MAX;
+    return write_waiting(journal, journal_timing_overlaps(&journal->timing, now_ns));
 }
 
 /* Vouches for the last frame when nothing came after it for a while. */
@@ -58,30 +78,13 @@ static bool seal(struct journal *journal, bool at_once)
         return false;
     }
     size_t limit = 0;
-    if (journal_sync(journal) != STATUS_OK || !journal_make_room(journal, &limit)) {
+    if (!journal_make_room(journal, &limit)) {
         return false;
     }
     /* Marks in this frame need not be vouched for: losing them costs only a longer replay. */
-    enum status status = journal_write_frame(journal, limit, false);
+    enum status status = journal_write_frame(journal, limit);
+    journal_trim_frames(journal, 1);
     journal->sealed = status == STATUS_OK;
-    return true;
-}
-
-static uint64_t next_sync_ms(const struct journal *journal)
-{
-    uint64_t interval_end_ms = journal->last_sync_ms + journal->settings.flush_interval_ms;
-    return interval_end_ms < journal->sync_due_ms ? interval_end_ms : journal->sync_due_ms;
-}
-
-static bool sync_by_interval(struct journal *journal)
-{
-    bool due = journal->now_ms >= next_sync_ms(journal);
-    if (!due || journal->synced == journal->sequence
-        || journal->settings.flush != JOURNAL_FLUSH_INTERVAL) {
-        return false;
-    }
-    enum status status = journal_sync(journal);
-    (void)status; /* a failure has already stopped the journal */
     return true;
 }
 
@@ -89,18 +92,22 @@ static bool sync_by_interval(struct journal *journal)
 static bool turn(struct journal *journal, uint64_t now_ms)
 {
     journal->now_ms = now_ms;
-    take_pending(journal);
+    journal->due_ns = UINT64_MAX;
+    journal_take_pending(journal);
     enum status status = journal_status(journal);
     if (status != STATUS_OK) {
         bool any = !list_is_empty(&journal->taken);
         journal_end_all(journal, status);
         return any;
     }
-    if (sync_by_interval(journal) || write_waiting(journal)) {
+    if (journal_complete_writes(journal) || (journal->pool != NULL && journal_extend_ring(journal))
+        || write_if_due(journal) || journal_perform_last_write(journal)) {
         return true;
     }
-    return journal_status(journal) == STATUS_OK
-        && (journal_tend_ring(journal) || seal(journal, false));
+    bool is_idle = journal->write_count == 0 && journal->due_ns == UINT64_MAX;
+    return is_idle && journal_status(journal) == STATUS_OK
+        && (journal_tend_ring(journal) || seal(journal, false)
+            || (!list_is_empty(&journal->taken) && !journal->stalled));
 }
 
 /* When the writer must look again though nobody wakes it; 0 for never. */
@@ -110,12 +117,8 @@ static uint64_t next_deadline_ms(const struct journal *journal)
     if (journal->stalled) {
         return journal->now_ms + STALL_LOOK_MS;
     }
-    if (!journal->sealed) {
+    if (!journal->sealed && journal->write_count == 0) {
         deadline = journal->last_write_ms + journal->settings.seal_after_ms;
-    }
-    if (journal->settings.flush == JOURNAL_FLUSH_INTERVAL && journal->synced != journal->sequence) {
-        uint64_t sync = next_sync_ms(journal);
-        deadline = deadline == 0 || sync < deadline ? sync : deadline;
     }
     if (deadline == 0 && !journal->has_shrunk && disk_space_is_full(journal->settings.space)) {
         deadline = journal->now_ms + STALL_LOOK_MS;
@@ -127,8 +130,9 @@ static uint64_t next_deadline_ms(const struct journal *journal)
 static bool wait_for_work(struct journal *journal)
 {
     bool failed = journal_status(journal) != STATUS_OK;
-    uint64_t deadline = failed ? 0 : next_deadline_ms(journal);
-    struct timespec until = {(time_t)(deadline / 1000), (long)(deadline % 1000) * 1000000};
+    uint64_t deadline = failed ? 0 : next_deadline_ms(journal) * 1000000;
+    deadline = journal->due_ns != UINT64_MAX ? journal->due_ns : deadline;
+    struct timespec until = {(time_t)(deadline / 1000000000), (long)(deadline % 1000000000)};
     pthread_mutex_lock(&journal->lock);
     int error = 0;
     while (list_is_empty(&journal->pending) && !journal->nudged && !journal->stopping
@@ -137,6 +141,8 @@ static bool wait_for_work(struct journal *journal)
                               : pthread_cond_timedwait(&journal->wake, &journal->lock, &until);
         assert(error == 0 || error == ETIMEDOUT);
     }
+    journal->nudged = false;
+    journal->expired_ns = error == ETIMEDOUT && deadline == journal->due_ns ? deadline : 0;
     bool go_on = !journal->stopping || !list_is_empty(&journal->pending);
     pthread_mutex_unlock(&journal->lock);
     return go_on;
@@ -176,27 +182,24 @@ static struct journal *new_journal(const struct journal_settings *settings,
     list_init(&journal->taken);
     list_init(&journal->packed);
     journal->groups = journal_groups_new();
-    journal->sync_due_ms = UINT64_MAX;
     journal->handler = *handler;
     journal->settings = *settings;
     journal->settings.directory = NULL; /* the ring has a copy */
-    if (settings->flush_interval_ms == 0) {
-        journal->settings.flush_interval_ms = DEFAULT_FLUSH_INTERVAL_MS;
-    }
     if (settings->seal_after_ms == 0) {
         journal->settings.seal_after_ms = DEFAULT_SEAL_AFTER_MS;
     }
-    journal_frame_init(&journal->frame);
     return journal;
 }
 
 static void free_journal(struct journal *journal)
 {
     assert(list_is_empty(&journal->pending) && list_is_empty(&journal->taken));
+    enum status status = journal_preallocation_end(journal);
+    (void)status; /* no frame depends on it */
+    journal_jobs_free(journal);
     journal_ring_close(&journal->ring);
     journal_groups_free(journal->groups);
-    journal_flush_free(journal);
-    journal_frame_free(&journal->frame);
+    journal_trim_frames(journal, 0);
     pthread_cond_destroy(&journal->wake);
     pthread_mutex_destroy(&journal->lock);
     pthread_mutex_destroy(&journal->groups_lock);
@@ -220,7 +223,6 @@ enum status journal_open(const struct journal_settings *settings,
         return status;
     }
     journal->synced = journal->sequence;
-    journal->written_oldest = journal->ring.oldest;
     journal->sealed = journal->sequence == 0;
     journal->now_ms = clock_monotonic_ms();
     journal->last_write_ms = journal->now_ms;
@@ -251,17 +253,13 @@ static void stop_thread(struct journal *journal)
 void journal_close(struct journal *journal)
 {
     stop_thread(journal);
-    take_pending(journal);
-    while (journal_status(journal) == STATUS_OK && write_waiting(journal)) {
-        take_pending(journal);
-    }
+    do {
+        journal_take_pending(journal);
+    } while (journal_sync(journal) == STATUS_OK && write_waiting(journal, false));
     if (journal_status(journal) == STATUS_OK) {
         seal(journal, true);
     }
-    if (journal_status(journal) == STATUS_OK) {
-        enum status status = journal_sync(journal);
-        (void)status; /* logged; there is nobody left to tell */
-    }
+    journal_take_pending(journal);
     journal_end_all(journal, STATUS_CLOSED);
     free_journal(journal);
 }
@@ -274,7 +272,7 @@ void journal_abandon(struct journal *journal)
     }
     pthread_mutex_unlock(&journal->lock);
     stop_thread(journal);
-    take_pending(journal);
+    journal_take_pending(journal);
     journal_end_all(journal, STATUS_CLOSED);
     free_journal(journal);
 }

@@ -72,10 +72,10 @@ struct journal_op {
     const struct journal_record *records;
     size_t record_count;
     /* Called once on the journal's thread (or inside journal_run_once). With STATUS_OK the records
-     * are on the disk (flush policy durable) or written (interval). May free the op and may submit
-     * others; must not block. */
+     * are on the disk. May free the op and may submit others; must not block. */
     void (*done)(struct journal_op *op, enum status status);
     bool keeps_payloads; /* the caller holds them until `done`, so the journal does not */
+    bool is_background;  /* no response waits for it */
     struct journal_layout *layout; /* see journal_op_lay_out; start it null */
 };
 
@@ -94,22 +94,16 @@ struct journal_damage {
     bool missing_file;  /* a whole file of the ring is not there; position and length are 0 */
 };
 
-enum journal_flush {
-    JOURNAL_FLUSH_DURABLE, /* done means: on the disk */
-    JOURNAL_FLUSH_INTERVAL /* done means: handed to the kernel; synced every flush_interval_ms */
-};
-
 struct journal_settings {
     const char *directory;     /* made when missing; the parent must exist */
     uint64_t file_bytes;       /* size of a new file of the ring; 0 means 16 MiB. Rounded down to a
                                   multiple of 4096 and to a quarter of size_bytes; min 64 KiB */
     uint64_t size_bytes;       /* the ring grows up to this, at least four files; 0: 512 MiB */
-    enum journal_flush flush;
-    uint32_t flush_interval_ms; /* for JOURNAL_FLUSH_INTERVAL; 0 means 1000 */
     uint32_t seal_after_ms;    /* after this long without work one empty frame is written, which
                                   vouches for the last one; 0 means 100 */
     bool threaded;             /* false: no thread is started, the owner calls journal_run_once
                                   (simulation); everything else is the same */
+    bool overlaps;             /* without a thread: writes overlap and end in reverse order */
     struct write_pacer *pacer; /* learns of writes and of a filling ring; not owned; may be null */
     struct disk_space *space;  /* not owned; may be null */
 };
@@ -145,6 +139,8 @@ struct journal_stats {
     uint64_t used_bytes;     /* files that some group still needs, and the current one */
     uint64_t write_ns;       /* time spent in writes and syncs */
     uint64_t longest_write_ns;
+    uint64_t busy_ns;        /* time during which a response waited for a write in flight */
+    uint64_t sync_bytes;     /* journal_timing_sync_bytes */
     uint64_t stalls;
     bool direct;             /* whether the file system took direct writes */
 };
@@ -188,21 +184,8 @@ void journal_mark(struct journal *journal, uint64_t group, uint64_t index);
  * thread. */
 void journal_forget(struct journal *journal, uint64_t group);
 
-/* Limits on the unsynced entries of one partition group: Kafka's flush.messages and flush.ms. */
-struct journal_flush_rule {
-    uint64_t messages; /* the operation that reaches this count is synced before it is done */
-    uint64_t delay_ms; /* max time until the sync, up to INT64_MAX; 0: before it is done */
-    /* The number of messages in an entry. Called on the journal's thread. */
-    uint32_t (*count_messages)(const struct journal_record *record);
-};
-
-/* Sets (copies) the rule of a group, or removes it if `rule` is null. JOURNAL_FLUSH_DURABLE meets
- * every rule, so it has an effect only with JOURNAL_FLUSH_INTERVAL. From any thread. */
-void journal_set_flush_rule(struct journal *journal, uint64_t group,
-    const struct journal_flush_rule *rule);
-
 /* One turn of the writer: the next frame, or some background work. For threaded = false only.
- * Returns whether it did anything. `now_ms` drives sealing and interval syncs. */
+ * Returns whether it did anything. `now_ms` drives sealing. */
 bool journal_run_once(struct journal *journal, uint64_t now_ms);
 
 /* STATUS_OK while the journal takes writes, else the failure that stopped it. From any thread. */

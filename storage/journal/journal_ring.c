@@ -18,9 +18,7 @@
 #include "storage/journal/journal_format.h"
 
 enum {
-    FILL_STEP_BYTES = 64 * 1024, /* a frame that comes meanwhile waits for one step */
-    LARGE_FRAME_BYTES = 128 * 1024,
-    FILL_AHEAD_BYTES = 4 * 1024 * 1024,
+    ZERO_PARTS = 64,
     DEFAULT_FILE_BYTES = 16 * 1024 * 1024,
     DEFAULT_FILES = 32,
     FILES_MIN = 4, /* the oldest needed file, the spare one, and two for a large record */
@@ -66,7 +64,7 @@ static enum status open_direct(struct journal_ring *ring, uint32_t number, unsig
 static enum status open_for_frames(struct journal_ring *ring, uint32_t number, unsigned more,
     struct file **file)
 {
-    if (ring->flush == JOURNAL_FLUSH_INTERVAL || planted(PLANT_JOURNAL_NOT_SYNCED)) {
+    if (planted(PLANT_JOURNAL_NOT_SYNCED)) {
         char path[FILE_PATH_MAX];
         path_of(ring, number, path);
         return file_open(path, FILE_WRITE | more, file);
@@ -74,16 +72,7 @@ static enum status open_for_frames(struct journal_ring *ring, uint32_t number, u
     return open_direct(ring, number, more | FILE_DURABLE, file);
 }
 
-/* Pages of zeroes, aligned for direct writes. */
-static const uint8_t *zeroes(struct journal_ring *ring)
-{
-    if (ring->zeroes == NULL) {
-        ring->zeroes = aligned_alloc(JOURNAL_PAGE, FILL_STEP_BYTES);
-        assert(ring->zeroes != NULL);
-        memset(ring->zeroes, 0, FILL_STEP_BYTES);
-    }
-    return ring->zeroes;
-}
+static _Alignas(JOURNAL_PAGE) uint8_t zero_page[JOURNAL_PAGE];
 
 static enum status write_bytes(struct file *file, uint64_t position, const uint8_t *bytes,
     size_t length)
@@ -110,7 +99,7 @@ static enum status read_filled(struct journal_file *file, bool *filled)
     return status;
 }
 
-static enum status write_filled(struct journal_file *file)
+static enum status write_filled(const struct journal_file *file)
 {
     uint8_t *page = aligned_alloc(JOURNAL_PAGE, JOURNAL_PAGE);
     assert(page != NULL);
@@ -153,8 +142,8 @@ static bool note_name(void *context, const char *name, bool is_directory)
     return true;
 }
 
-/* Makes file `number`, empty or in place of one that a crash left too short. */
-static enum status make_file(struct journal_ring *ring, uint32_t number, uint64_t file_bytes)
+enum status journal_ring_create(struct journal_ring *ring, uint32_t number, uint64_t file_bytes,
+    struct file **made)
 {
     struct file *file;
     enum status status = open_for_frames(ring, number, FILE_CREATE | FILE_EMPTY, &file);
@@ -176,12 +165,28 @@ static enum status make_file(struct journal_ring *ring, uint32_t number, uint64_
         (void)removed; /* what is left is too short, and made again at the next open */
         return status;
     }
+    *made = file;
+    return STATUS_OK;
+}
+
+void journal_ring_add(struct journal_ring *ring, uint32_t number, uint64_t file_bytes,
+    struct file *file)
+{
     struct journal_file *slot = add_slot(ring, number);
     file_unref(slot->file);
-    file_unref(slot->filler);
     *slot = (struct journal_file){.file = file, .number = number,
         .size_bytes = file_bytes - JOURNAL_PAGE};
-    return STATUS_OK;
+}
+
+/* Makes file `number`, empty or in place of one that a crash left too short. */
+static enum status make_file(struct journal_ring *ring, uint32_t number, uint64_t file_bytes)
+{
+    struct file *file;
+    enum status status = journal_ring_create(ring, number, file_bytes, &file);
+    if (status == STATUS_OK) {
+        journal_ring_add(ring, number, file_bytes, file);
+    }
+    return status;
 }
 
 /* A crash came while it was made. Without space the ring does without it. */
@@ -287,7 +292,7 @@ static void set_limits(struct journal_ring *ring, uint64_t size_bytes)
 
 enum status journal_ring_open(struct journal_ring *ring, const struct journal_settings *settings)
 {
-    *ring = (struct journal_ring){.flush = settings->flush, .direct = true};
+    *ring = (struct journal_ring){.direct = true};
     uint64_t configured = settings->file_bytes == 0 ? DEFAULT_FILE_BYTES : settings->file_bytes;
     uint64_t size_bytes = settings->size_bytes == 0 ? DEFAULT_FILES * configured
                                                     : settings->size_bytes;
@@ -317,12 +322,9 @@ void journal_ring_close(struct journal_ring *ring)
 {
     for (uint32_t i = 0; i < ring->file_count; i++) {
         file_unref(ring->files[i].file);
-        file_unref(ring->files[i].filler);
     }
     free(ring->files);
-    free(ring->zeroes);
     ring->files = NULL;
-    ring->zeroes = NULL;
     ring->file_count = 0;
 }
 
@@ -425,19 +427,6 @@ void journal_ring_switch(struct journal_ring *ring)
     ring->position = 0;
 }
 
-/* All of it was written: makes that durable, then says so in the last page. */
-static enum status end_filling(struct journal_file *file)
-{
-    assert(file->filled_bytes == file->size_bytes);
-    enum status status = STATUS_OK;
-    if (file->filler != NULL) {
-        status = file_sync(file->filler);
-        file_unref(file->filler);
-        file->filler = NULL;
-    }
-    return status == STATUS_OK ? write_filled(file) : status;
-}
-
 enum status journal_ring_shrink(struct journal_ring *ring, uint64_t *freed_bytes)
 {
     struct journal_file *file = free_file(ring);
@@ -452,66 +441,34 @@ enum status journal_ring_shrink(struct journal_ring *ring, uint64_t *freed_bytes
     status = status == STATUS_OK ? file_sync(file->file) : status;
     if (status == STATUS_OK && file->filled_bytes >= file->size_bytes) {
         file->filled_bytes = file->size_bytes;
-        status = end_filling(file);
+        status = write_filled(file);
     }
     return status;
 }
 
-/* Writes one step of zeroes behind what is filled, and the last page at the end. The zeroes need
- * not be durable before that, so a step is a plain write: with a sync for each the next frame
- * would wait several times as long. */
-static enum status fill_step(struct journal_ring *ring, struct journal_file *file)
+/* The zeros need not be durable before the last page says so. */
+enum status journal_ring_fill(struct journal_ring *ring, const struct journal_file *file,
+    uint64_t from, uint64_t to)
 {
-    assert(file->filled_bytes < file->size_bytes);
-    enum status status = STATUS_OK;
-    if (file->filler == NULL) {
-        status = open_direct(ring, file->number, 0, &file->filler);
+    struct iovec parts[ZERO_PARTS];
+    struct file *filler = NULL;
+    int count = (int)((to - from) / JOURNAL_PAGE);
+    assert(from < to && to <= file->size_bytes && count <= ZERO_PARTS);
+    for (int i = 0; i < count; i++) {
+        parts[i] = (struct iovec){zero_page, JOURNAL_PAGE};
     }
+    enum status status = open_direct(ring, file->number, 0, &filler);
     if (status == STATUS_NO_FILES) {
-        file->filler = file_ref(file->file); /* slower: this handle syncs every write */
+        filler = file_ref(file->file); /* slower: this handle syncs every write */
         status = STATUS_OK;
     }
-    uint64_t left = file->size_bytes - file->filled_bytes;
-    size_t step = left < FILL_STEP_BYTES ? (size_t)left : FILL_STEP_BYTES;
-    if (status == STATUS_OK) {
-        status = write_bytes(file->filler, file->filled_bytes, zeroes(ring), step);
+    status = status == STATUS_OK ? file_write(filler, from, parts, count) : status;
+    if (status == STATUS_OK && to == file->size_bytes) {
+        status = file_sync(filler);
+        status = status == STATUS_OK ? write_filled(file) : status;
     }
-    if (status != STATUS_OK) {
-        return status;
-    }
-    file->filled_bytes += step;
-    return file->filled_bytes == file->size_bytes ? end_filling(file) : STATUS_OK;
-}
-
-/* How far the next file is to be filled by now: it is begun in the middle of the current one and
- * ready at its end. In one go it would keep the disk, and all nodes that share one, from frames. */
-static uint64_t due_bytes(struct journal_ring *ring, const struct journal_file *next)
-{
-    assert(next->number != ring->current);
-    uint64_t half = journal_ring_current(ring)->size_bytes / 2;
-    uint64_t behind_half = ring->position > half ? ring->position - half : 0;
-    uint64_t due = behind_half == 0 ? 0 : behind_half * 2 + FILL_STEP_BYTES;
-    return due < next->size_bytes ? due : next->size_bytes;
-}
-
-enum status journal_ring_fill(struct journal_ring *ring, bool *worked)
-{
-    *worked = false;
-    if (ring->flush == JOURNAL_FLUSH_INTERVAL) {
-        return STATUS_OK; /* the page cache does not care */
-    }
-    struct journal_file *file = journal_ring_current(ring);
-    uint64_t due = ring->position + FILL_AHEAD_BYTES;
-    due = due < file->size_bytes ? due : file->size_bytes;
-    if (file->filled_bytes >= due) {
-        file = free_file(ring);
-        due = file == NULL ? 0 : due_bytes(ring, file);
-    }
-    if (file == NULL || file->filled_bytes >= due) {
-        return STATUS_OK;
-    }
-    *worked = true;
-    return fill_step(ring, file);
+    file_unref(filler);
+    return status;
 }
 
 /* The ring's files are all in one file system. */
@@ -520,37 +477,14 @@ bool journal_ring_takes_sectors(struct journal_ring *ring)
     return file_direct_unit(journal_ring_current(ring)->file) <= JOURNAL_SECTOR;
 }
 
-enum status journal_ring_write(struct journal_ring *ring, const struct iovec *parts, int part_count,
-    size_t padded_bytes)
+void journal_ring_advance(struct journal_ring *ring, size_t padded_bytes)
 {
     struct journal_file *file = journal_ring_current(ring);
     assert(file->generation == ring->generation && ring->generation > 0);
     assert(padded_bytes > 0 && padded_bytes <= journal_ring_room(ring));
     assert(padded_bytes % JOURNAL_PAGE == 0 && ring->position % JOURNAL_PAGE == 0);
-    uint64_t end = ring->position + padded_bytes;
-    /* Small frames pay for unwritten space each; large ones fill it themselves. */
-    while (ring->flush == JOURNAL_FLUSH_DURABLE && file->filled_bytes < end
-        && padded_bytes < LARGE_FRAME_BYTES) {
-        enum status filled = fill_step(ring, file);
-        if (filled != STATUS_OK) {
-            return filled;
-        }
-    }
-    enum status status = file_write(file->file, ring->position, parts, part_count);
-    if (status == STATUS_OK) {
-        ring->position = end;
-        file->filled_bytes = file->filled_bytes < end ? end : file->filled_bytes;
-        assert(file->filled_bytes <= file->size_bytes);
-    }
-    if (status == STATUS_OK && file->filler != NULL && file->filled_bytes == file->size_bytes) {
-        status = end_filling(file); /* by frames */
-    }
-    return status;
-}
-
-enum status journal_ring_sync(struct journal_ring *ring)
-{
-    return file_sync(journal_ring_current(ring)->file);
+    ring->position += padded_bytes;
+    file->filled_bytes = file->filled_bytes < ring->position ? ring->position : file->filled_bytes;
 }
 
 enum status journal_ring_resync(struct journal_ring *ring, struct journal_file *file,
@@ -563,13 +497,18 @@ enum status journal_ring_resync(struct journal_ring *ring, struct journal_file *
     return status == STATUS_OK ? file_sync(file->file) : status;
 }
 
-enum status journal_ring_erase(struct journal_ring *ring, struct journal_file *file,
-    uint64_t position)
+enum status journal_ring_erase(struct journal_file *file, uint64_t position)
 {
     assert(position + JOURNAL_PAGE <= file->size_bytes);
-    enum status status = write_bytes(file->file, position, zeroes(ring), JOURNAL_PAGE);
-    if (status == STATUS_OK && ring->flush == JOURNAL_FLUSH_INTERVAL) {
-        status = file_sync(file->file);
-    }
-    return status;
+    return write_bytes(file->file, position, zero_page, JOURNAL_PAGE);
+}
+
+const struct journal_file *journal_ring_next(struct journal_ring *ring)
+{
+    return free_file(ring);
+}
+
+uint32_t journal_ring_next_number(const struct journal_ring *ring)
+{
+    return missing_number(ring);
 }

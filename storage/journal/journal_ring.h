@@ -21,7 +21,6 @@ enum { JOURNAL_RING_FILES_MAX = 65536, JOURNAL_NAME_MAX = 32 };
 
 struct journal_file {
     struct file *file;       /* null: this number is missing on the disk */
-    struct file *filler;     /* the same file for zeroes, while it is being filled */
     uint32_t number;
     uint64_t size_bytes;     /* usable for frames; the last page is not */
     uint64_t filled_bytes;   /* written at least once up to here */
@@ -35,8 +34,7 @@ struct journal_ring {
     uint64_t limit_bytes;    /* size of the fully grown ring; constant after open */
     uint64_t assured_bytes;  /* limit_bytes without the two largest files: a record may start at the
                                 end of one, and one is the spare; constant after open */
-    enum journal_flush flush;
-    bool direct;
+    atomic_bool direct;
     bool is_new;             /* the directory held no file */
     struct journal_file *files; /* by number */
     uint32_t file_count;
@@ -46,7 +44,6 @@ struct journal_ring {
     uint64_t oldest;         /* oldest generation needed */
     uint64_t durable_oldest; /* as the last durable frame says */
     bool growth_failed;      /* the last try to make a file failed */
-    uint8_t *zeroes;         /* a page-aligned run of them, made when needed */
 };
 
 /* The name of a file of the ring. */
@@ -91,25 +88,32 @@ void journal_ring_switch(struct journal_ring *ring);
 /* Whether the parts of a frame may be any whole sectors; else they have to be pages. */
 bool journal_ring_takes_sectors(struct journal_ring *ring);
 
-/* Writes a frame (all parts together whole pages, each whole sectors) at the current position and
- * moves on. */
-MUST_USE enum status journal_ring_write(struct journal_ring *ring, const struct iovec *parts,
-    int part_count, size_t padded_bytes);
+/* Moves the position past a frame that the caller writes. */
+void journal_ring_advance(struct journal_ring *ring, size_t padded_bytes);
 
-/* Makes what was written into the current file durable (interval policy). */
-MUST_USE enum status journal_ring_sync(struct journal_ring *ring);
+/* The free file that follows the current one; null if there is none. */
+const struct journal_file *journal_ring_next(struct journal_ring *ring);
 
-/* A step of background work: fills a piece ahead of the current position, or of the file that comes
- * next, in the measure in which the current one is used up.
- * `*worked` says whether there was something to do. */
-MUST_USE enum status journal_ring_fill(struct journal_ring *ring, bool *worked);
+/* The number for a new file. */
+uint32_t journal_ring_next_number(const struct journal_ring *ring);
+
+/* Creates a file durably, without adding it to the ring. From any thread. */
+MUST_USE enum status journal_ring_create(struct journal_ring *ring, uint32_t number,
+    uint64_t file_bytes, struct file **made);
+
+/* Adds that file, and takes its reference. */
+void journal_ring_add(struct journal_ring *ring, uint32_t number, uint64_t file_bytes,
+    struct file *file);
+
+/* Writes up to 256 KiB of zeros, and at the file's end its last page. From any thread. */
+MUST_USE enum status journal_ring_fill(struct journal_ring *ring, const struct journal_file *file,
+    uint64_t from, uint64_t to);
 
 /* Writes the frames in [from, to) of a file again and syncs them (storage/flush/resync.h). */
 MUST_USE enum status journal_ring_resync(struct journal_ring *ring, struct journal_file *file,
     uint64_t from, uint64_t to);
 
 /* Overwrites one page with zeroes, durably: an invalid frame's start. */
-MUST_USE enum status journal_ring_erase(struct journal_ring *ring, struct journal_file *file,
-    uint64_t position);
+MUST_USE enum status journal_ring_erase(struct journal_file *file, uint64_t position);
 
 #endif

@@ -402,7 +402,7 @@ static enum status erase_behind(struct scan *scan, struct journal_file *file, ui
         && journal_reader_find(&reader, position, file->generation, 0, &found)) {
         log_warn("journal", "Truncated a torn write in journal file %u at position %" PRIu64 ". "
                  "This is normal after a crash.", (unsigned)file->number, found.position);
-        status = journal_ring_erase(scan->ring, file, found.position);
+        status = journal_ring_erase(file, found.position);
         position = found.position + JOURNAL_PAGE;
     }
     if (status == STATUS_OK) {

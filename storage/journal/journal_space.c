@@ -109,13 +109,13 @@ static enum status free_files(struct journal *journal)
         room = whole_pages(journal_ring_room(&journal->ring));
     }
     while (status == STATUS_OK && votes_are_behind(journal) && room >= JOURNAL_PAGE) {
-        status = journal_write_frame(journal, room, false);
+        status = journal_write_frame(journal, room);
         room = whole_pages(journal_ring_room(&journal->ring));
     }
     if (status == STATUS_OK && room >= JOURNAL_PAGE) {
-        status = journal_write_frame(journal, room, false);
+        status = journal_write_frame(journal, room);
     }
-    return status == STATUS_OK ? journal_sync(journal) : status;
+    return status;
 }
 
 /* Tells the owner which groups hold the oldest files. */
@@ -181,8 +181,9 @@ static enum status grow_on_full_disk(struct journal *journal)
 /* A free file, by freeing or growing. STATUS_BUSY when checkpoints must come first. */
 static enum status get_free_file(struct journal *journal)
 {
-    enum status status = STATUS_OK;
-    if (can_free(journal)) {
+    enum status status = journal_sync(journal);
+    status = status == STATUS_OK ? journal_preallocation_end(journal) : status;
+    if (status == STATUS_OK && !has_usable(journal) && can_free(journal)) {
         status = free_files(journal);
     }
     if (status != STATUS_OK || has_usable(journal)) {
@@ -212,6 +213,11 @@ static size_t usable_room(struct journal *journal)
         room = room > reserve ? room - reserve : 0;
     }
     return whole_pages(room);
+}
+
+size_t journal_usable_room(struct journal *journal)
+{
+    return usable_room(journal);
 }
 
 bool journal_make_room(struct journal *journal, size_t *limit_bytes)
@@ -249,7 +255,8 @@ static enum status give_up_space(struct journal *journal)
 {
     uint64_t freed_bytes = 0;
     journal->has_shrunk = true;
-    enum status status = journal_ring_shrink(&journal->ring, &freed_bytes);
+    enum status status = journal_preallocation_end(journal);
+    status = status == STATUS_OK ? journal_ring_shrink(&journal->ring, &freed_bytes) : status;
     if (status == STATUS_OK && freed_bytes > 0) {
         log_info("journal", "The disk has no free space and no reserve; freed %" PRIu64 " KiB of "
                  "the journal.", freed_bytes / 1024);
@@ -257,28 +264,31 @@ static enum status give_up_space(struct journal *journal)
     return status;
 }
 
-bool journal_tend_ring(struct journal *journal)
+static bool needs_file_soon(struct journal *journal)
 {
     struct journal_ring *ring = &journal->ring;
-    bool late = ring->position > journal_ring_current(ring)->size_bytes / 2;
+    return ring->position > journal_ring_current(ring)->size_bytes / 2 && !has_usable(journal);
+}
+
+bool journal_extend_ring(struct journal *journal)
+{
+    struct journal_ring *ring = &journal->ring;
+    bool wants_file = needs_file_soon(journal) && !can_free(journal) && !ring->growth_failed
+        && journal_ring_may_grow(ring) && !disk_space_is_full(journal->settings.space);
+    return journal_preallocate(journal, wants_file);
+}
+
+bool journal_tend_ring(struct journal *journal)
+{
     bool worked = false;
     enum status status =
         is_exhausted(journal) && !journal->has_shrunk ? give_up_space(journal) : STATUS_OK;
-    if (status == STATUS_OK && late && !has_usable(journal)) {
-        if (can_free(journal)) {
-            status = free_files(journal);
-            worked = has_usable(journal) || status != STATUS_OK;
-        } else if (!ring->growth_failed && journal_ring_may_grow(ring)
-            && !disk_space_is_full(journal->settings.space)) {
-            /* A failure here is no harm yet: it is tried again when the file is needed. */
-            worked = journal_ring_grow(ring) == STATUS_OK;
-        }
-    }
-    if (status == STATUS_OK && !worked) {
-        status = journal_ring_fill(ring, &worked);
+    if (status == STATUS_OK && needs_file_soon(journal) && can_free(journal)) {
+        status = free_files(journal);
+        worked = has_usable(journal);
     }
     if (status != STATUS_OK) {
         journal_fail(journal, status);
     }
-    return worked || status != STATUS_OK;
+    return worked || status != STATUS_OK || journal_extend_ring(journal);
 }

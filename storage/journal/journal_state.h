@@ -17,7 +17,24 @@
 #include "storage/journal/journal.h"
 #include "storage/journal/journal_frame.h"
 #include "storage/journal/journal_groups.h"
+#include "storage/journal/journal_preallocate.h"
 #include "storage/journal/journal_ring.h"
+#include "storage/journal/journal_timing.h"
+
+enum { JOURNAL_WRITE_FRAMES = 4, JOURNAL_MAX_FRAMES = 8 };
+
+/* Adjacent frames that share one synchronous write. */
+struct journal_write {
+    struct journal_job job;
+    struct file *file;        /* the ring's */
+    uint64_t position;
+    struct journal_frame *frames[JOURNAL_WRITE_FRAMES];
+    unsigned frame_count;
+    struct list ops;          /* those that end in these frames */
+    uint64_t oldest;          /* generation, as the frames say */
+    uint64_t next_oldest;     /* as frames may say once these are durable */
+    struct journal_sample sample;
+};
 
 struct journal {
     pthread_mutex_t lock;
@@ -30,25 +47,35 @@ struct journal {
 
     pthread_mutex_t groups_lock;
     struct journal_groups *groups;
-    struct journal_flush_entry *flush_rules;
 
     struct journal_handler handler;
     struct journal_settings settings;
     pthread_t thread;
     struct journal_ring ring;
-    struct journal_frame frame;
+    struct log_read_pool *pool; /* journal_jobs.h */
+    struct journal_preallocation preallocation;
+    struct journal_timing timing;
+    struct journal_write writes[JOURNAL_MAX_WRITES]; /* a ring of those in flight */
+    unsigned first_write;
+    unsigned write_count;
+    struct journal_frame *frame; /* being filled */
+    struct journal_frame *spare_frames[JOURNAL_MAX_FRAMES];
+    unsigned spare_count;
+    unsigned frames_in_flight;
+    size_t waiting_records;   /* in `taken`, without background operations */
+    size_t last_write_bytes;
+    uint64_t busy_until_ns;
+    uint64_t due_ns;          /* of the next write; UINT64_MAX: none waits for a time */
+    uint64_t expired_ns;      /* the `due_ns` that the last wait has reached; 0: none */
     struct list taken;        /* to be packed; the first may be packed in part */
-    struct list packed;       /* whole in frames; done when this frame is written */
+    struct list packed;       /* end in the frame being filled */
     size_t record_at;         /* next record of the first op in `taken` */
     size_t payload_at;        /* next payload byte of that record */
-    uint64_t sequence;        /* of the last frame written */
+    uint64_t sequence;        /* of the last frame filled */
     uint64_t synced;          /* frames up to here are durable */
-    uint64_t written_oldest;  /* as the last frame says; durable when that frame is */
-    uint64_t frame_oldest;    /* as the frame being filled will say */
+    uint64_t synced_oldest;   /* the oldest generation that is needed, by those frames */
     uint64_t now_ms;
     uint64_t last_write_ms;
-    uint64_t last_sync_ms;
-    uint64_t sync_due_ms;     /* set by flush rules; UINT64_MAX: none is due */
     uint64_t last_pressure_ms;
     bool opened;              /* a frame was written since the open */
     bool sealed;              /* nothing to vouch for */
@@ -57,13 +84,31 @@ struct journal {
     atomic_bool running;      /* the owner has begun; see journal_running */
 };
 
-/* Writes the next frame: what of votes, marks and taken operations fits in `limit_bytes`; may be
- * empty. Operations that are whole on the disk are done. A failure stops the journal. */
-MUST_USE enum status journal_write_frame(struct journal *journal, size_t limit_bytes,
-    bool with_operations);
+/* Moves what was submitted to `taken`. */
+void journal_take_pending(struct journal *journal);
 
-/* Makes written frames durable (interval policy; otherwise they are). */
+/* Writes a frame of the votes and marks that fit in `limit_bytes`, which may be none, and waits for
+ * it. A failure stops the journal. */
+MUST_USE enum status journal_write_frame(struct journal *journal, size_t limit_bytes);
+
+/* Whether a write may start before those in flight have ended. */
+bool journal_can_overlap(const struct journal *journal);
+
+/* Starts a write of taken operations, whose first frame has up to `limit_bytes`. Waits for it
+ * unless `overlaps`. */
+void journal_write_operations(struct journal *journal, size_t limit_bytes, bool overlaps);
+
+/* Completes the writes that have ended, in order. Returns whether there were any. */
+bool journal_complete_writes(struct journal *journal);
+
+/* Without threads: performs the latest write that is in flight. False if there is none. */
+bool journal_perform_last_write(struct journal *journal);
+
+/* Waits for all writes and completes them. Returns the journal's status. */
 MUST_USE enum status journal_sync(struct journal *journal);
+
+/* Frees the unused frames but `kept`. */
+void journal_trim_frames(struct journal *journal, unsigned kept);
 
 /* The writer can go no further: everything waiting and everything later ends with the status. */
 void journal_fail(struct journal *journal, enum status status);
@@ -74,6 +119,12 @@ void journal_end_all(struct journal *journal, enum status status);
 /* Sees to it that the next frame has somewhere to go. False: it has not, the ring is full (or
  * failed). */
 bool journal_make_room(struct journal *journal, size_t *limit_bytes);
+
+/* The room for the next frame in the current file. */
+size_t journal_usable_room(struct journal *journal);
+
+/* The part of journal_tend_ring that delays no write. */
+bool journal_extend_ring(struct journal *journal);
 
 /* Background work on the ring: frees, grows, fills. Whether it did something. */
 bool journal_tend_ring(struct journal *journal);

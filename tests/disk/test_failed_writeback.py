@@ -19,6 +19,7 @@ from mounts import Mounted, enter_namespace
 from ottla import Broker
 
 PLACED = 300000
+SETTINGS = {"checkpoint.interval.ms": 2000, "ottla.journal.bypass.bytes": 131072}
 
 
 def checkpoints(broker):
@@ -35,7 +36,7 @@ def fail_writeback(kind, sizes_before=(100,), kills=False):
     with (
         Mounted("tmpfs", 330) as pool,
         Mounted(kind, 320, parent=pool.path) as disk,
-        Broker({"checkpoint.interval.ms": 2000}, data_dir=disk.data) as broker,
+        Broker(SETTINGS, data_dir=disk.data) as broker,
     ):
         account = Account(broker.port, partitions=1)
         account.put_many(1)

@@ -18,6 +18,11 @@ LARGE = 200000
 TAIL = Tail(random.Random(1).randbytes(LARGE) + b"\0")
 
 
+def placing():
+    """Settings with metrics, and with a size for placing that does not follow the disk."""
+    return {**metrics.listener(), "ottla.journal.bypass.bytes": 131072}
+
+
 def write(client, sizes):
     """Produces a large batch for each true size and a small one for each other. Returns them as
     the log must have them, but for the first 16 bytes."""
@@ -76,7 +81,7 @@ def warm_up(client, brokers):
 
 
 def test_large_batches_bypass_the_journal_and_survive_a_kill():
-    with Broker(metrics.listener()) as broker:
+    with Broker(placing()) as broker:
         with Client(broker.port) as client:
             client.create_topic("t")
             sent, before = warm_up(client, [broker]), journal_bytes(broker)
@@ -108,16 +113,16 @@ def test_a_batch_without_its_header_is_a_torn_tail_and_no_error():
         assert "Truncated a torn write" in log and " ERROR " not in log, log
 
 
-def test_the_key_and_the_interval_policy_turn_it_off():
-    for settings in ({"ottla.journal.bypass.bytes": 0}, {"flush.policy": "interval"}):
-        with Broker({**metrics.listener(), **settings}) as broker, Client(broker.port) as client:
-            client.create_topic("t")
-            write(client, [True] * 40)
-            assert journal_bytes(broker) > 40 * LARGE
+def test_the_key_turns_it_off():
+    settings = {**placing(), "ottla.journal.bypass.bytes": 0}
+    with Broker(settings) as broker, Client(broker.port) as client:
+        client.create_topic("t")
+        write(client, [True] * 40)
+        assert journal_bytes(broker) > 40 * LARGE
 
 
 def test_followers_place_batches_too():
-    with Cluster(3, each={node: metrics.listener() for node in (1, 2, 3)}) as cluster:
+    with Cluster(3, each={node: placing() for node in (1, 2, 3)}) as cluster:
         cluster.create_on("t", [1, 2, 3])
         with cluster.connect(cluster.wait_leader("t")) as client:
             sent = warm_up(client, [cluster[node] for node in cluster])
@@ -132,7 +137,7 @@ def test_followers_place_batches_too():
 
 
 def test_a_segment_stays_until_a_checkpoint_covers_its_batches():
-    with Broker(metrics.listener()) as broker:
+    with Broker(placing()) as broker:
         with Client(broker.port) as client:
             client.create_topic("t", segment_bytes=4 << 20)
             count = len(warm_up(client, [broker]) + write(client, [True] * 50))
@@ -147,7 +152,7 @@ def test_a_segment_stays_until_a_checkpoint_covers_its_batches():
 
 
 def test_a_corrupt_placed_batch_takes_its_replica_offline():
-    with Broker(metrics.listener()) as broker:
+    with Broker(placing()) as broker:
         with Client(broker.port) as client:
             client.create_topic("t")
             client.create_topic("other")

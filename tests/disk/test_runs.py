@@ -16,7 +16,7 @@ from client import NONE, PRODUCE, Client, batch, produce_body, read_produce, wai
 from cluster import NO_PAIR_FAILOVER, Cluster, new_cluster_id
 from faulty import Faulty
 from test_from_one import find_others
-from test_placed_batches import TAIL, fetched, journal_bytes, split, stored, warm_up, write
+from test_placed_batches import TAIL, fetched, journal_bytes, placing, split, stored, warm_up, write
 from test_recover import recover
 
 SMALL = batch([bytes(1000)] * 16)
@@ -25,7 +25,7 @@ PRODUCERS, IN_FLIGHT, PARTITIONS, ROUNDS = 16, 5, 4, 8
 
 
 def three():
-    return Cluster(3, each={node: metrics.listener() for node in (1, 2, 3)}, kind=Faulty)
+    return Cluster(3, each={node: placing() for node in (1, 2, 3)}, kind=Faulty)
 
 
 def send(client, partition, data):
@@ -66,7 +66,7 @@ def check_flood(client, partition, count):
 
 
 def test_small_batches_bypass_the_journal_only_under_load():
-    with Faulty(metrics.listener()) as broker:
+    with Faulty(placing()) as broker:
         with Client(broker.port) as client:
             client.create_topic("t", PARTITIONS)
             client.create_topic("sparse")
@@ -117,7 +117,7 @@ def kill_in_a_run(broker, client, held):
 
 
 def test_the_reference_is_written_during_the_sync_of_its_run():
-    with Faulty(metrics.listener()) as broker:
+    with Faulty(placing()) as broker:
         with Client(broker.port) as client:
             client.create_topic("t")
             sent = [*kill_in_a_run(broker, client, "sync"), UNACKNOWLEDGED[16:]]
@@ -134,7 +134,7 @@ def test_the_reference_is_written_during_the_sync_of_its_run():
 
 
 def test_a_torn_run_is_truncated_for_good():
-    with Faulty(metrics.listener()) as broker:
+    with Faulty(placing()) as broker:
         with Client(broker.port) as client:
             client.create_topic("t")
             sent = kill_in_a_run(broker, client, "write")

@@ -11,6 +11,7 @@
 #include "io/file.h"
 #include "protocol/crc32c.h"
 #include "protocol/records.h"
+#include "storage/cache/cache_file.h"
 #include "storage/checkpoint.h"
 #include "storage/compaction/cleaner_checkpoint.h"
 #include "storage/journal/journal.h"
@@ -217,6 +218,26 @@ static void try_log(const uint8_t *data, size_t size)
     log_writer_free(writer);
 }
 
+static bool visit_cached(void *context, uint64_t token, const struct journal_record *record)
+{
+    cache_file_encode(context, token, record);
+    return true;
+}
+
+/* The first record gets a valid CRC. What is decoded encodes to the same bytes. */
+static void try_cache_file(uint8_t *bytes, size_t size)
+{
+    struct buffer again = {0};
+    if (size >= 44 && load_be32(bytes + 4) <= size - 44) {
+        store_be32(bytes, crc32c((struct view){bytes + 4, 40 + load_be32(bytes + 4)}));
+    }
+    if (cache_file_decode((struct view){bytes, size}, visit_cached, &again)
+        && memcmp(again.data, bytes, again.length) != 0) {
+        abort();
+    }
+    buffer_free(&again);
+}
+
 static void try_small_files(const uint8_t *data, size_t size)
 {
     struct producer_state *state = producer_state_new(100);
@@ -235,6 +256,7 @@ static void try_small_files(const uint8_t *data, size_t size)
     (void)status;
     log_epochs_free(&epochs);
     producer_state_free(state);
+    try_cache_file(memcpy(bytes, data, size), size);
     free(bytes);
 }
 

@@ -31,6 +31,7 @@ SETTINGS = {
     "connection.failed.authentication.delay.ms": 0,
     "auto.leader.rebalance.enable": "false",
     "log.cleaner.backoff.ms": 100,
+    "ottla.journal.bypass.bytes": 131072,  # not set, it would follow the disk
     "transaction.state.log.num.partitions": 3,
     "share.coordinator.state.topic.num.partitions": 1,
     "group.share.assignment.interval.ms": 0,
@@ -38,7 +39,7 @@ SETTINGS = {
 UNSTABLE_OFFSET_COMMIT = 88
 JOURNAL_BYTES = "ottla_journal_written_bytes_total"
 RUNS_LEVEL = 6
-PLACED_PADDING = bytes(140000)  # above the default of ottla.journal.bypass.bytes
+PLACED_PADDING = bytes(140000)  # above ottla.journal.bypass.bytes
 
 
 def configure(broker):

@@ -106,15 +106,18 @@ static bool has_majority(const struct surveyed_group *group,
 {
     int32_t voters = 0;
     int32_t present = 0;
+    int32_t intact = 0;
     for (int32_t i = 0; i < state->members_count; i++) {
         bool is_voter = (state->members[i].flags & flag) != 0;
         voters += is_voter;
         for (int32_t k = 0; is_voter && k < group->place->replica_count; k++) {
             const struct surveyed_replica *replica = &group->replicas[k];
-            present += replica->node == state->members[i].node_id && replica->state.can_vote;
+            bool votes = replica->node == state->members[i].node_id && replica->state.can_vote;
+            present += votes;
+            intact += votes && !replica->state.lost_tail;
         }
     }
-    return voters == 0 || present > voters / 2;
+    return present == voters || (present > voters / 2 && 2 * intact >= voters);
 }
 
 static void choose(struct surveyed_group *group)

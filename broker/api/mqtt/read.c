@@ -31,8 +31,11 @@ struct reading {
 static bool read_batches(struct reading *reading, struct partition *partition, int64_t from)
 {
     struct replica_reader *reader = &reading->reader;
-    const struct read_request request = {
-        .offset = from, .isolation = READ_COMMITTED, .max_bytes = MAX_BYTES, .whole_first = true};
+    const struct read_request request = {.offset = from,
+                                         .isolation = READ_COMMITTED,
+                                         .max_bytes = MAX_BYTES,
+                                         .whole_first = true,
+                                         .below = replica_synced_end(partition, READ_COMMITTED)};
     enum read_outcome outcome = replica_read_copy(reader, partition, &request, &reading->copy);
     if (outcome != READ_PENDING || reader->error != KAFKA_NONE) {
         reading->base.part.error = reader->error;
@@ -53,7 +56,7 @@ static bool serve(struct reading *reading, struct partition *partition)
 {
     int64_t start = partition_start_offset(partition);
     int64_t from = reading->request.offset > start ? reading->request.offset : start;
-    int64_t end = replica_end(partition, READ_COMMITTED);
+    int64_t end = replica_synced_end(partition, READ_COMMITTED);
     reading->response.start_offset = start;
     reading->response.next_offset = from;
     if (reading->request.waits && reading->request.offset >= end) {

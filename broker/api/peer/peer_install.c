@@ -16,7 +16,7 @@
 #include "raft/members.h"
 #include "storage/log_prefetch.h"
 
-enum { READ_BYTES_MAX = 8 * 1024 * 1024 };
+enum { READ_BYTES_MAX = 8 * 1024 * 1024, SYNC_WAIT_MS = 5 };
 
 struct install_state {
     struct install_order order;
@@ -139,6 +139,9 @@ static int16_t read_held(struct group *group, const struct peer_read_request *wi
 {
     int32_t partition = wire->partition_index;
     *wait_ms = (int32_t)throttle_wait_ms(group, partition, THROTTLE_LEADER);
+    if (*wait_ms == 0 && install_awaits_sync(group)) {
+        *wait_ms = SYNC_WAIT_MS;
+    }
     if (*wait_ms > 0) {
         return KAFKA_NONE;
     }

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -173,6 +174,27 @@ enum status placed_boot_restore(struct group *group, const struct journal_boot *
         status = log_place_restored(group->partitions[i]->log);
     }
     return status;
+}
+
+static int by_index(const void *index, const void *place)
+{
+    uint64_t wanted = *(const uint64_t *)index;
+    uint64_t found = ((const struct boot_place *)place)->index;
+    return (wanted > found) - (wanted < found);
+}
+
+bool placed_boot_reference(const struct journal_boot *boot, const struct journal_record *entry,
+                           uint8_t *reference)
+{
+    size_t count;
+    const struct boot_place *places = places_of(boot, &count);
+    const struct boot_place *place =
+        places != NULL ? bsearch(&entry->index, places, count, sizeof *places, by_index) : NULL;
+    if (place == NULL || place->payload != entry->payload.data) {
+        return false;
+    }
+    run_reference_store(&place->reference, reference);
+    return true;
 }
 
 void placed_boot_settle(struct group *group, const struct journal_boot *boot)

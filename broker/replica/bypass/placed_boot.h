@@ -6,6 +6,7 @@
 
 struct group;
 struct journal_boot;
+struct journal_record;
 struct raft;
 
 /* Before the logs are opened: replaces the references above the checkpoint by their batches. A
@@ -21,6 +22,10 @@ void placed_boot_keep(const struct group *group, const struct journal_boot *boot
 /* After Raft's log is restored: truncates it at a torn run, and gives the logs their places back.
  * STATUS_CORRUPT, logged, if a batch that was durable is lost. */
 MUST_USE enum status placed_boot_restore(struct group *group, const struct journal_boot *boot);
+
+/* Stores the reference of a restored entry. False if it has no place. */
+bool placed_boot_reference(const struct journal_boot *boot, const struct journal_record *entry,
+                           uint8_t *reference);
 
 /* Before Raft starts: records that truncation in the journal, and seals the other runs. */
 void placed_boot_settle(struct group *group, const struct journal_boot *boot);

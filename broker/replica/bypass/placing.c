@@ -22,6 +22,10 @@ static void written(struct log_place_owner *owner, enum status status)
         group_fail(group, status);
     }
     if (--group->placing.runs == 0) {
+        if (group->placing.is_cached) {
+            group->placing.is_writing = group->placing.is_cached = false;
+            run_queue_complete(group, 0);
+        }
         group_journal_release(group);
     }
 }
@@ -167,7 +171,8 @@ static struct partition *partition_of(const struct group *group,
 }
 
 /* Adds the record's batch to its partition's run, and stores the reference. */
-static bool place(struct partition *partition, const struct journal_record *record, uint8_t *bytes)
+static bool place(struct partition *partition, const struct journal_record *record, uint8_t *bytes,
+                  bool is_cached)
 {
     struct group *group = partition->group;
     const struct slice payload = record->payload;
@@ -177,7 +182,8 @@ static bool place(struct partition *partition, const struct journal_record *reco
                                                   payload.length - GROUP_PAYLOAD_PREFIX},
                                         .index = record->index,
                                         .owner = &group->placing.owner,
-                                        .is_loaded = group->dir->runs.is_loaded};
+                                        .is_loaded = group->dir->runs.is_loaded,
+                                        .is_cached = is_cached};
     partition_log_expect_readers(partition->log, raft_role(group->raft) == RAFT_LEADER);
     if (entry == NULL || entry->index <= group->applied_index ||
         !placing_locate(partition, entry, SEARCHED_ENTRIES_MOST, &request.location) ||
@@ -206,7 +212,7 @@ static size_t replace_by_references(struct group *group, struct journal_record *
         assert(previous == NULL || previous->index + 1 == record.index);
         if (partition == NULL || partition->run_bytes == 0 ||
             partition->run_bytes < min_run_bytes ||
-            !place(partition, &record, references->bytes + i * RUN_REFERENCE_BYTES)) {
+            !place(partition, &record, references->bytes + i * RUN_REFERENCE_BYTES, false)) {
             records[kept++] = record;
             continue;
         }
@@ -229,8 +235,7 @@ static size_t replace_by_references(struct group *group, struct journal_record *
 size_t placing_begin(struct group *group, struct journal_record *records, size_t count,
                      size_t min_run_bytes)
 {
-    struct placing *placing = &group->placing;
-    assert(!placing->is_writing && placing->runs == 0 && !list_contains(&placing->unsealed));
+    assert(!list_contains(&group->placing.unsealed));
     for (size_t i = 0; i < count; i++) {
         struct partition *partition = partition_of(group, &records[i]);
         if (partition != NULL) {
@@ -238,17 +243,32 @@ size_t placing_begin(struct group *group, struct journal_record *records, size_t
         }
     }
     count = replace_by_references(group, records, count, min_run_bytes);
+    placing_start(group, NULL);
+    return count;
+}
+
+bool placing_add_cached(struct group *group, const struct journal_record *record,
+                        uint8_t *reference)
+{
+    struct partition *partition = partition_of(group, record);
+    return partition != NULL && place(partition, record, reference, true);
+}
+
+void placing_start(struct group *group, struct list *cached)
+{
+    struct placing *placing = &group->placing;
+    assert(!placing->is_writing && placing->runs == 0);
     for (int32_t i = 0; i < group->partition_count; i++) {
         struct partition *partition = group->partitions[i];
         run_queue_sample(&group->dir->runs, partition->run_bytes);
         partition->run_bytes = 0;
-        placing->runs += partition->log != NULL && log_place_start(partition->log);
+        placing->runs += partition->log != NULL && log_place_start(partition->log, cached);
     }
     placing->is_writing = placing->runs > 0;
     if (placing->is_writing) {
+        placing->is_cached = cached != NULL;
         placing_hold(group);
     }
-    return count;
 }
 
 uint64_t placing_apply_limit(const struct group *group, uint64_t index)

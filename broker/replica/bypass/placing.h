@@ -28,6 +28,7 @@ struct placing {
     bool is_releasing;         /* its checkpoint counts in the run queue */
 
     bool is_writing;     /* runs or their references are in flight */
+    bool is_cached;      /* they are the cache queue's */
     unsigned runs;       /* in flight */
     enum status failure; /* of a run; no later write of the group counts as durable */
     struct list held;    /* finished journal writes that wait for the runs, in order */
@@ -50,6 +51,14 @@ bool placing_is_possible(const struct group *group);
  * and replaces their records by references. Returns the number of records that are left. */
 size_t placing_begin(struct group *group, struct journal_record *records, size_t count,
                      size_t min_run_bytes);
+
+/* Adds the entry to its partition's cached run, and stores RUN_REFERENCE_BYTES. False if it cannot
+ * be placed. */
+MUST_USE bool placing_add_cached(struct group *group, const struct journal_record *record,
+                                 uint8_t *reference);
+
+/* Starts the runs, as log_place_start does. */
+void placing_start(struct group *group, struct list *cached);
 
 /* Starts checkpoints if the shard's places in the directory approach their limit. */
 void placing_make_room(struct shard_dir *dir);

@@ -9,8 +9,9 @@
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 
-/* In parts or multiples of ottla.journal.bypass.bytes. */
+/* In parts or multiples of `large_bytes`. */
 enum { MIN_BATCH_PART = 32, MIN_RUN_PART = 10, LONG_RUN_FIFTHS = 2, LOADED_TIMES = 2 };
+enum { MAX_LARGE_BYTES = 4 * 1024 * 1024 };
 enum { SAMPLES = 1024, RETRY_SAMPLES = 256, PAUSE_US = 5000000, FULL_PLACES_PERCENT = 90 };
 enum { QUIET_US = 2000, MAX_LINGER_US = 10000, MAX_WAIT_US = 1000000, POLL_MS = 1 };
 
@@ -29,12 +30,11 @@ static void timer_expired(struct shard_timer *timer)
     wake(container_of(timer, struct run_queue, timer));
 }
 
-/* Placing takes a sync, which flush.policy=interval is there to avoid. */
 void run_queue_init(struct run_queue *queue, struct shard *shard)
 {
     const struct config *config = shard->broker->config;
     size_t bytes = (size_t)config_int(config, CONFIG_OTTLA_JOURNAL_BYPASS_BYTES);
-    bool is_on = bytes > 0 && view_is(config_text(config, CONFIG_FLUSH_POLICY), "durable");
+    bool is_on = bytes > 0;
     *queue = (struct run_queue){.shard = shard,
                                 .timer.run = timer_expired,
                                 .large_bytes = is_on ? bytes : SIZE_MAX,
@@ -83,10 +83,28 @@ void run_queue_sample(struct run_queue *queue, size_t bytes)
     queue->samples = queue->sampled_bytes = queue->long_run_bytes = 0;
 }
 
+/* A run saves the second write of its bytes, and costs a sync. A configured size stays as it is. */
+static void follow_disk(struct shard_dir *dir)
+{
+    struct run_queue *queue = &dir->runs;
+    const struct config *config = queue->shard->broker->config;
+    struct journal_stats stats;
+    if (dir->journal == NULL || !queue->shard->broker->threaded ||
+        config_origin(config, CONFIG_OTTLA_JOURNAL_BYPASS_BYTES) != CONFIG_ORIGIN_DEFAULT) {
+        return;
+    }
+    journal_read_stats(dir->journal, &stats);
+    uint64_t min_bytes = (uint64_t)config_int(config, CONFIG_OTTLA_JOURNAL_BYPASS_BYTES);
+    uint64_t bytes = stats.sync_bytes < MAX_LARGE_BYTES ? stats.sync_bytes : MAX_LARGE_BYTES;
+    queue->large_bytes = bytes > min_bytes ? bytes : min_bytes;
+    queue->loaded_bytes = queue->large_bytes * LOADED_TIMES;
+}
+
 /* The load ends at half of the threshold, so that the mode does not flap. */
 void run_queue_tick(struct shard_dir *dir)
 {
     struct run_queue *queue = &dir->runs;
+    follow_disk(dir);
     integrate_backlog(queue);
     uint64_t mean = queue->backlog_byte_us / (queue->backlog_us - queue->window_us + 1);
     uint64_t change = mean - queue->mean_backlog_bytes;
@@ -172,10 +190,15 @@ static bool should_linger(const struct group *group, uint64_t time_us)
 }
 
 /* Near the limit of places, waiting for the checkpoints is cheaper than writing twice. */
+bool run_queue_awaits_checkpoints(const struct shard_dir *dir)
+{
+    return dir->runs.checkpoints > 0 && log_place_used_percent(dir->logs) >= FULL_PLACES_PERCENT;
+}
+
 static uint64_t max_cost_of(const struct shard_dir *dir)
 {
     const struct run_queue *queue = &dir->runs;
-    if (queue->checkpoints > 0 && log_place_used_percent(dir->logs) >= FULL_PLACES_PERCENT) {
+    if (run_queue_awaits_checkpoints(dir)) {
         return 0;
     }
     return (uint64_t)queue->large_bytes * log_writer_pool_threads(dir->writer) /

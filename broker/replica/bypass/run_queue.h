@@ -21,7 +21,7 @@ struct run_queue {
     unsigned checkpoints;     /* in flight to release places */
     struct shard_timer timer; /* set while a run lingers */
 
-    size_t large_bytes;     /* ottla.journal.bypass.bytes; SIZE_MAX: nothing is placed */
+    size_t large_bytes;     /* worth a sync of their own; SIZE_MAX: nothing is placed */
     size_t min_batch_bytes; /* a smaller batch starts no queue and is no load */
     uint64_t loaded_bytes;  /* the directory's mean backlog from which it is under load */
     uint64_t cost;          /* in flight: journal bytes, and `large_bytes` for each run */
@@ -65,6 +65,9 @@ void run_queue_complete(struct group *group, uint64_t cost);
 
 /* All runs of the group are durable: a seal is to follow. */
 void run_queue_seal(struct group *group);
+
+/* Whether new places should wait until checkpoints have released older ones. */
+bool run_queue_awaits_checkpoints(const struct shard_dir *dir);
 
 /* At the end of a turn: dispatches the partition groups that are due, and the seals. */
 void run_queue_dispatch(struct shard_dir *dir);

@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/replica/caching/write_cache.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/dirs/raft_handover.h"
 #include "broker/replica/group_journal.h"
@@ -320,7 +321,8 @@ static void begin_pass(struct move *move)
 
 static bool is_settled(const struct group *group)
 {
-    return group->storage == STATUS_OK && group->loss == NULL && !group->is_rejoining;
+    return group->storage == STATUS_OK && group->loss == NULL && !group->is_rejoining &&
+           !raft_may_lack_tail(group->raft);
 }
 
 static void end_pass(struct move *move)
@@ -354,6 +356,7 @@ static void drain(struct move *move)
         enter(move, PHASE_CHECKPOINT);
         change_claim(move, CLAIM_FROZEN);
         group_step(group, &(struct raft_event){.kind = RAFT_EVENT_WITHDRAW});
+        write_cache_drain(group);
         group_checkpoint(group);
     }
     advance_after(move, POLL_MS);

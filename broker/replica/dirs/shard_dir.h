@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "broker/data_dir.h"
 #include "broker/replica/bypass/run_queue.h"
+#include "broker/replica/caching/cache_queue.h"
 #include "broker/replica/leadership/write_latency.h"
 #include "broker/replica/memory/usage.h"
 
@@ -14,6 +15,7 @@ struct shard_dir {
     struct log_writer *writer; /* the directory's */
     struct log_shard *logs;    /* owned */
     struct run_queue runs;
+    struct cache_queue cache;
     struct write_latency latency;
     struct list writes;  /* of this turn, not yet submitted to the journal */
     struct list dirty;   /* partition groups that need a checkpoint, oldest first */

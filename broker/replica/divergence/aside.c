@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/node.h"
+#include "broker/replica/caching/held_batches.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/recovery/group_discard.h"
@@ -165,6 +166,7 @@ void aside_start(struct group *group, void (*failed)(struct group *group, enum s
     *aside = (struct aside){
         .job = {.run = prepare, .done = prepared}, .group = group, .failed = failed, .flushes = 1};
     group->io_pending++;
+    held_batches_release(group);
     for (uint64_t index = raft_last_index(group->raft);
          index > group->applied_index && index > raft_start_index(group->raft); index--) {
         const struct raft_entry *entry = raft_entry_at(group->raft, index);

@@ -1,8 +1,10 @@
 /* Queries of a replica's local log and of its list of remote segments. */
 #include "broker/replica/read/log_info.h"
 
+#include "broker/replica/caching/write_cache.h"
 #include "broker/replica/dirs/shard_dir.h"
 #include "broker/replica/tiering/tier_log.h"
+#include "storage/cache/log_cache.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_prefetch.h"
 
@@ -27,6 +29,17 @@ int64_t replica_end(const struct partition *partition, enum isolation_level isol
 {
     return isolation == READ_COMMITTED ? partition_log_last_stable(partition->log)
                                        : partition_log_end(partition->log);
+}
+
+int64_t replica_synced_end(const struct partition *partition, enum isolation_level isolation)
+{
+    int64_t end = replica_end(partition, isolation);
+    int64_t held_from = log_cache_held_from(partition->log);
+    if (held_from >= end) {
+        return end;
+    }
+    write_cache_hurry(partition->group);
+    return held_from;
 }
 
 uint64_t replica_local_bytes(const struct partition *partition)

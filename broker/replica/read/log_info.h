@@ -21,6 +21,11 @@ int64_t replica_local_start(const struct partition *partition);
 /* The high watermark, or the last stable offset for READ_COMMITTED. */
 int64_t replica_end(const struct partition *partition, enum isolation_level isolation);
 
+/* The same without cached records, whose sync it starts; the partition's watches run at its end.
+ * For readers that store a position without a leader epoch: if a power failure took those records,
+ * they would skip the ones that get their offsets. */
+int64_t replica_synced_end(const struct partition *partition, enum isolation_level isolation);
+
 /* The size of the local segments. */
 uint64_t replica_local_bytes(const struct partition *partition);
 

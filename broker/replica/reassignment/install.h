@@ -69,4 +69,7 @@ uint64_t install_needed(const struct group *group);
 int16_t install_read(struct group *group, int32_t partition, int64_t offset,
                      size_t max_bytes, struct buffer *out);
 
+/* Whether reads must wait, because a catch-up includes cached batches. Starts their sync. */
+bool install_awaits_sync(struct group *group);
+
 #endif

@@ -11,6 +11,8 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/node.h"
+#include "broker/replica/caching/held_batches.h"
+#include "broker/replica/caching/write_cache.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/reassignment/install.h"
@@ -227,6 +229,17 @@ uint64_t install_needed(const struct group *group)
         needed = index < needed ? index : needed;
     }
     return needed;
+}
+
+bool install_awaits_sync(struct group *group)
+{
+    struct list_link *last = list_last(&group->installs);
+    bool waits = last != NULL && container_of(last, struct install_sending, link)->index >
+                                     held_batches_stable(group).index;
+    if (waits) {
+        write_cache_sync(group);
+    }
+    return waits;
 }
 
 int16_t install_read(struct group *group, int32_t number, int64_t offset, size_t max_bytes,

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/node.h"
+#include "broker/replica/caching/write_cache.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/recovery/group_discard.h"
@@ -508,6 +509,10 @@ void install_take(struct group *group, struct install_order *order)
     if (error == KAFKA_NONE && placing_exists(group, 0)) {
         /* The copy would overwrite or remove batches that the journal refers to. */
         group_make_room(group);
+        error = KAFKA_OPERATION_NOT_ATTEMPTED;
+    }
+    if (error == KAFKA_NONE && !write_cache_is_empty(group)) {
+        write_cache_drain(group);
         error = KAFKA_OPERATION_NOT_ATTEMPTED;
     }
     if (error == KAFKA_NONE && !backlog_begin_catch_up(group)) {

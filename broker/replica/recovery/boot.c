@@ -39,6 +39,11 @@ static void keep(struct journal_boot *part, const struct journal_record *record)
     }
 }
 
+void boot_add(struct journal_boot *part, const struct journal_record *record)
+{
+    keep(part, record);
+}
+
 /* Drops what a checkpoint covers. */
 static void apply_mark(struct journal_boot *part, uint64_t mark)
 {
@@ -148,7 +153,7 @@ static void apply_truncation(struct journal_boot *part, const struct journal_rec
     keep(part, truncation);
 }
 
-void boot_release(struct journal_boot *part)
+static void release_records(struct journal_boot *part)
 {
     for (size_t i = 0; i < part->count; i++) {
         block_unref(part->records[i].payload.block);
@@ -158,6 +163,16 @@ void boot_release(struct journal_boot *part)
     part->records = NULL;
     part->count = 0;
     part->capacity = 0;
+}
+
+void boot_release(struct journal_boot *part)
+{
+    const struct journal_record *cached = (const void *)part->cached.data;
+    for (size_t i = 0; i < part->cached.length / sizeof *cached; i++) {
+        block_unref(cached[i].payload.block);
+    }
+    buffer_free(&part->cached);
+    release_records(part);
 }
 
 void boot_forget(struct boot *boot, uint64_t group)
@@ -178,6 +193,8 @@ static void apply_vote(struct journal_boot *part, const struct journal_record *r
         part->loss = record->tag & ((1u << BOOT_TURN_SHIFT) - 1);
         part->turn = record->tag >> BOOT_TURN_SHIFT;
         part->catch_up_to = record->index;
+        part->cache_token = part->loss == BOOT_CACHES ? record->index : 0;
+        part->loss = part->loss == BOOT_CACHES ? BOOT_NOTHING_LOST : part->loss;
     }
 }
 
@@ -248,7 +265,7 @@ void boot_damage(void *context, const struct journal_damage *damage)
 static void take_kept(struct journal_boot *part, struct kept_records *kept)
 {
     assert(kept->group == part->group && kept->turn >= part->turn);
-    boot_release(part);
+    release_records(part);
     part->records = kept->records;
     part->count = kept->count;
     part->capacity = kept->count;

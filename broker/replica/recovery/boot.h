@@ -28,6 +28,7 @@ enum boot_loss {
     BOOT_LOST = 1,              /* no leader was confirmed since */
     BOOT_TOLD = 2,              /* the vote's term is that leader's or a later one; its index is
                                  * where that leader's log ended */
+    BOOT_CACHES = 3,            /* its index is a token (caching/write_cache.h) */
 };
 
 /* One group's records. */
@@ -47,6 +48,9 @@ struct journal_boot {
     struct journal_record *records; /* entries and truncations above the mark, in order */
     size_t count;
     size_t capacity;
+    uint64_t cache_token;       /* of the vote; 0: none */
+    struct buffer cached;       /* struct journal_record, from cache files */
+    uint64_t cached_from;       /* the index of the first of them in `records`; 0: none */
     struct buffer places;       /* of bypass/placed_boot.c */
 };
 
@@ -59,6 +63,9 @@ struct boot {
 /* The journal's handlers; context is the struct boot. */
 void boot_replay(void *context, const struct journal_record *record);
 void boot_damage(void *context, const struct journal_damage *damage);
+
+/* Appends an entry to the part's records, with a reference of its own. */
+void boot_add(struct journal_boot *part, const struct journal_record *record);
 
 /* The replay is over. */
 void boot_replayed(struct boot *boot);

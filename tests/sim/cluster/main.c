@@ -1,7 +1,8 @@
 /* Whole clusters in one process: brokers as they are, on simulated disks, clocks and networks, with
  * clients that write, read, commit offsets and change topics while everything goes wrong.
  *
- *   sim_cluster [--jobs N] [--tiers] [--balance] [--pairs] [--plant BUG] [SEED [COUNT [tell]]]
+ *   sim_cluster [--jobs N] [--tiers] [--balance] [--pairs] [--caching] [--plant BUG]
+ *               [SEED [COUNT [tell]]]
  *   sim_cluster --links [SEED [COUNT [tell]]]     only the scenario of links/broken_link.h
  *   sim_cluster --list
  *
@@ -13,8 +14,8 @@
  * processors, unless there are few seeds. About every second cluster changes who votes on metadata:
  * the first node begins alone, others come and go, and nodes move. Every fourth of the other ones
  * has a single voter. Even seeds also run exactly-once pipelines (transactions/ledger.h).
- * The seed also chooses the features of `struct features`. --tiers, --balance and --pairs turn
- * theirs on for every seed.
+ * The seed also chooses the features of `struct features`. An option with the name of one
+ * turns it on for every seed.
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -26,6 +27,7 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "tests/sim/cluster/balance/operator.h"
+#include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/compaction/keyed_writer.h"
@@ -220,6 +222,7 @@ struct features {
     bool has_imports; /* copies/importer.h */
     bool has_flips;   /* with scrubs: corruption/bit_flips.h */
     bool has_pairs;   /* two replicas of everything */
+    bool has_caching; /* caching/caching.h */
 };
 
 static struct features forced;
@@ -236,9 +239,11 @@ static struct features draw_features(void)
     features.has_imports |= world_chance(3);
     features.has_flips |= world_chance(2);
     features.has_pairs |= world_chance(5);
+    features.has_caching |= world_chance(4);
     world.random = world.seed;
-    world_say("tiers %d, balancing %d, imports %d, flipped bits %d, pairs %d", features.has_tiers,
-              features.has_balance, features.has_imports, features.has_flips, features.has_pairs);
+    world_say("tiers %d, balancing %d, imports %d, flipped bits %d, pairs %d, caching %d",
+              features.has_tiers, features.has_balance, features.has_imports, features.has_flips,
+              features.has_pairs, features.has_caching);
     return features;
 }
 
@@ -249,6 +254,7 @@ static struct outcome run(uint64_t seed, bool tell)
     sim_store.is_enabled = features.has_tiers;
     operator_is_enabled = features.has_balance;
     replication_factor = features.has_pairs ? 2 : REPLICAS_MOST;
+    caching_is_enabled = features.has_caching;
     check_start();
     sim_store_start();
     network_start(node_accept);
@@ -295,6 +301,7 @@ static struct outcome run(uint64_t seed, bool tell)
     network_end();
     world_end();
     check_end();
+    caching_is_enabled = false;
     return outcome;
 }
 
@@ -365,6 +372,11 @@ static int take_options(int count, char **arguments)
             taken++;
             continue;
         }
+        if (strcmp(option, "--caching") == 0) {
+            forced.has_caching = true;
+            taken++;
+            continue;
+        }
         if (strcmp(option, "--pairs") == 0) {
             forced.has_pairs = true;
             taken++;
@@ -412,6 +424,9 @@ static void run_one(uint64_t number, struct tally *tally)
     }
     rollback_run(seed, tells);
     lost_majority_run(seed, tells);
+    if (forced.has_caching || seed % 7 == 1) {
+        power_cut_run(seed, tells);
+    }
     struct outcome outcome = run(seed, tells);
     if (number == 0 && compares) {
         world_require(run(seed, false).trace == outcome.trace, "the same seed gives another run");

@@ -8,6 +8,7 @@ sim_cluster = executable('sim_cluster',
   'transport.c', 'voters.c', 'witness.c', 'workers.c', 'world.c',
   'checks/check_compaction.c', 'compaction/keyed_writer.c', '../log_oracle.c',
   'delay/delay_model.c', 'delay/delay_writer.c',
+  'caching/caching.c', 'caching/power_cut.c',
   'balance/operator.c', 'links/broken_link.c',
   'checks/check_records.c', 'copies/importer.c', 'copies/restorer.c', 'corruption/bit_flips.c',
   'checks/check_histories.c',
@@ -30,6 +31,7 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=replicas_change', '-Wl,--wrap=block_unref',
     '-Wl,--wrap=store_url_open', '-Wl,--wrap=log_read_pool_submit', '-Wl,--wrap=log_read_pool_stop',
     '-Wl,--wrap=tier_log_appended', '-Wl,--wrap=local_tier_trim', '-Wl,--wrap=metadata_restore_topic',
+    '-Wl,--wrap=write_cache_append', '-Wl,--wrap=journal_open',
     '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append'],
   dependencies: [broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
@@ -37,4 +39,6 @@ test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'],
 test('sim_cluster_tiers', sim_cluster, args: ['--tiers', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)
 test('sim_cluster_balance', sim_cluster, args: ['--balance', '1', '150'], suite: ['sim', 'cluster'],
+  timeout: 900)
+test('sim_cluster_caching', sim_cluster, args: ['--caching', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)

@@ -19,6 +19,7 @@
 #include "broker/quorum/metadata_state.h"
 #include "broker/server/storage_watch.h"
 #include "io/clock.h"
+#include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/loop.h"
@@ -125,6 +126,20 @@ void __wrap_log_writer_submit(struct log_writer *writer, struct log_shard *shard
 {
     current->writer_has_work = true;
     __real_log_writer_submit(writer, shard, job);
+}
+
+enum status __real_journal_open(const struct journal_settings *settings,
+                                const struct journal_handler *handler, struct journal **journal);
+enum status __wrap_journal_open(const struct journal_settings *settings,
+                                const struct journal_handler *handler, struct journal **journal);
+
+/* In some seeds the journals' writes overlap, as on a disk with slow syncs. */
+enum status __wrap_journal_open(const struct journal_settings *settings,
+                                const struct journal_handler *handler, struct journal **journal)
+{
+    struct journal_settings own = *settings;
+    own.overlaps = world.seed % 7 < 2;
+    return __real_journal_open(&own, handler, journal);
 }
 
 /* Without threads, the reader pool's jobs are the writer's. */
@@ -335,6 +350,7 @@ static void end_process(struct sim_node *node, bool vanishes, bool loses)
         network_place_died(node->id);
     }
     node->is_off = vanishes;
+    loses = loses && caching_lose_tail(node);
     node->lost_disk |= dirs_has_offline(node); /* a rebuild may have begun */
     enter(node);
     sim_disk_crash();
@@ -570,7 +586,8 @@ void node_lose_disk(struct sim_node *node)
 bool node_is_whole(struct sim_node *node)
 {
     struct broker *broker = node->broker;
-    if (node->has_flipped_bits || (broker != NULL && dirs_has_offline(node))) {
+    if (node->has_flipped_bits || caching_lacks_tail(node) ||
+        (broker != NULL && dirs_has_offline(node))) {
         return false;
     }
     if (!node->lost_disk) {

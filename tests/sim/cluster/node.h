@@ -44,6 +44,7 @@ struct sim_node {
         uint64_t max_id, earlier_max_id;
     } opened;                    /* partition groups, for check_recovery.c */
     bool lost_disk;              /* or a part of it, and has not caught up since */
+    bool lost_tail;              /* caching/caching.h */
     bool has_flipped_bits;       /* corruption/bit_flips.h */
     bool is_away;                /* and no fault's end starts it */
     bool missed;                 /* something was due while it was paused */

@@ -13,6 +13,7 @@
 #include "broker/quorum/quorum_search.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/balance/operator.h"
+#include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/node.h"
@@ -21,7 +22,7 @@
 
 #define CLUSTER_ID "c2ltdWxhdGVkQ2x1c3Rlcg"
 
-enum { LINE = 200, OWN = 14, ADMITTED_MOST = 2000 };
+enum { LINE = 200, OWN = 15, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
     "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=2",
@@ -120,6 +121,7 @@ void settings_make(struct sim_node *node)
     snprintf(own[11], LINE, "ottla.journal.bypass.bytes=%d", placed_from[world.seed % 5]);
     snprintf(own[12], LINE, "offsets.topic.replication.factor=%d", replication_factor);
     snprintf(own[13], LINE, "transaction.state.log.replication.factor=%d", replication_factor);
+    snprintf(own[14], LINE, "ottla.write.caching=%s", caching_is_enabled ? "true" : "false");
     for (int i = 0; i < FIXED; i++) {
         overrides[i] = fixed[i];
     }

@@ -133,7 +133,7 @@ static void check_durable(struct cluster *cluster, const struct node *node, uint
 {
     size_t count;
     const struct raft_member *members = raft_members(node->raft, &count);
-    if (faults_is_damaged(cluster)) {
+    if (faults_is_damaged(cluster) || cluster->caches) {
         return; /* what was acknowledged before the damage may count for a while */
     }
     if (!on_majority(cluster, members, count, RAFT_VOTER, index, term) ||

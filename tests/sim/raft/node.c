@@ -76,6 +76,7 @@ static void write_entries(struct cluster *cluster, struct node *node,
     for (uint64_t index = action->append.first; index <= action->append.last; index++) {
         struct record record = {.kind = RECORD_ENTRY, .entry = *raft_entry_at(node->raft, index)};
         record.notice_term = index == action->append.last ? action->append.term : 0;
+        record.is_cached = caching_takes(cluster, node, &record.entry);
         disk_add(cluster, &node->disk, &record);
     }
 }
@@ -281,6 +282,7 @@ void node_boot(struct cluster *cluster, struct node *node, const struct checkpoi
         .grant = grants_register(cluster, node),
         .withdrawn = node->withdrawn,
         .forgot = node->damaged,
+        .tail_nonce = node->tail_nonce,
     };
     node->raft = raft_create(&config);
     node->up = true;
@@ -309,6 +311,9 @@ void node_crash(struct cluster *cluster, struct node *node)
     node->up = false;
     cluster->crashes++;
     disk_crash(cluster, &node->disk);
+    if (cluster->caches) {
+        caching_crash(cluster, node);
+    }
 }
 
 /* ---- Arrivals ---- */

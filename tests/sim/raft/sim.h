@@ -47,6 +47,7 @@ struct record {
     uint64_t index;       /* TRUNCATE */
     uint64_t notice_term; /* ENTRY: the last of its APPEND if not 0 */
     struct raft_entry entry;
+    bool is_cached; /* caching.c */
 };
 
 /* What a node's partition logs and checkpoint file hold; written at once and for good. */
@@ -83,6 +84,7 @@ struct node {
     bool withdrawn;
     bool lingers;       /* it is owed LINGERED */
     bool damaged;       /* lost entries it had acknowledged; forgetful until they are back */
+    uint32_t tail_nonce; /* for its next start */
     uint64_t rejoin_at; /* the last index of the leader it followed first; 0 = none yet */
     uint64_t strike_at; /* 0 = not to be struck; see faults.c */
     uint64_t restart_at;
@@ -176,6 +178,7 @@ struct cluster {
     uint64_t now;
     bool trace;
     bool healed;
+    bool caches;
     uint32_t node_count;
     struct rng rng;
     struct plan plan;
@@ -251,6 +254,14 @@ void check_read(struct cluster *cluster, const struct node *node, uint64_t conte
 /* Once per tick of a node: it must not lead or rest without those it needs. */
 void check_contact(const struct cluster *cluster, struct node *node);
 void check_free(struct history *history);
+
+/* ---- caching.c ---- */
+
+/* Whether the node acknowledges this new entry before its sync. */
+bool caching_takes(const struct cluster *cluster, const struct node *node,
+                   const struct raft_entry *entry);
+/* After disk_crash. */
+void caching_crash(struct cluster *cluster, struct node *node);
 
 /* ---- grants.c ---- */
 

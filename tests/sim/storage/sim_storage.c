@@ -14,17 +14,9 @@
 
 enum { DEFAULT_COUNT = 500, LIVES_MAX = 6, STEPS_MAX = 700 };
 
-/* With interval syncs an acknowledged record survives the process, but not the power. */
-static bool loses_power(const struct world *world)
+static void restart(struct world *world)
 {
-    return world->journal_settings.flush == JOURNAL_FLUSH_DURABLE;
-}
-
-/* `is_synced`: the journal was closed without a failure. */
-static void restart(struct world *world, bool is_synced)
-{
-    bool may_lose_power = loses_power(world) || is_synced;
-    if (!may_lose_power || (!sim_disk_crashed() && world_random(world, 2) == 0)) {
+    if (!sim_disk_crashed() && world_random(world, 2) == 0) {
         sim_disk_keep();
     }
     sim_disk_restart();
@@ -44,9 +36,7 @@ static void plan_faults(struct world *world)
     case 2:
         break; /* only stopped or killed */
     default:
-        if (loses_power(world)) {
-            sim_disk_crash_after((int64_t)world_random(world, 400));
-        }
+        sim_disk_crash_after((int64_t)world_random(world, 400));
         break;
     }
 }
@@ -93,7 +83,7 @@ static void open_again(struct world *world)
             return; /* refused: the operator is asked */
         }
         world_close(world, false);
-        restart(world, false);
+        restart(world);
     }
 }
 
@@ -109,11 +99,10 @@ static void run(uint64_t seed)
         bool clean = !sim_disk_crashed() && !world.failed && world_random(&world, 2) == 0;
         world_close(&world, clean);
         sim_disk_set_capacity(0);
-        restart(&world, clean && !world.failed);
-        /* With interval syncs, what a flipped bit hits may be what was never synced. */
-        if (i + 1 == lives && loses_power(&world) && world_random(&world, 2) == 0) {
+        restart(&world);
+        if (i + 1 == lives && world_random(&world, 2) == 0) {
             tamper(&world);
-        } else if (loses_power(&world) && world_random(&world, 4) == 0) {
+        } else if (world_random(&world, 4) == 0) {
             sim_disk_crash_after((int64_t)world_random(&world, 30)); /* while opening */
         }
         open_again(&world);

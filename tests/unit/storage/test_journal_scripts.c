@@ -6,6 +6,7 @@
  *   mG.I  mark                        fG    forget                aG.T  forget, and a vote in one
  *   pG.I  copy of an entry            qG    the copies count
  *   w     the writer works until it is idle, no time passes
+ *   b     a write begins, and the next one overlaps it
  *   s     time passes: the last frame is vouched for
  *   c     close    k  kill            o     open; only the last one's replay counts
  *   !N+B  flip a bit of byte B in frame N (by sequence)
@@ -33,7 +34,7 @@ struct script {
     const char *title;
     const char *words;
     const char *replay;
-    enum journal_flush flush;
+    bool overlaps;
 };
 
 static const struct script scripts[] = {
@@ -75,12 +76,12 @@ static const struct script scripts[] = {
         "o e1.1 E1.2 w k -5 o", "DM e1.1"},
     {'W', "a file cut behind everybody's back is damage", "o e1.1 w e1.2 w E1.3 w k <2 o",
         "e1.1 e1.2 D?"},
-    {'X', "unsynced frames may be lost with all behind them", "o e1.1 w s e1.2 w e1.3 w k ?3+0 o",
-        "e1.1", JOURNAL_FLUSH_INTERVAL},
-    {'Y', "synced frames may not", "o e1.1 w e1.2 w s e1.3 w k ?1+0 o", "D? e1.2 e1.3",
-        JOURNAL_FLUSH_INTERVAL},
+    {'X', "a torn frame is cut with those that overlapped it",
+        "o e1.1 w s e1.2 b e1.3 w k ?3+0 o", "e1.1", true},
+    {'Y', "not once a later frame says that it was synced",
+        "o e1.1 w e1.2 b e1.3 w e1.4 w k ?2+0 o", "e1.1 D? e1.3 e1.4", true},
     {'Z', "what lay behind a cut stays away when others take its place",
-        "o e1.1 w s e1.2 w e1.3 w k ?3+0 o e2.1 w k o", "e1.1 e2.1", JOURNAL_FLUSH_INTERVAL},
+        "o e1.1 w s e1.2 b e1.3 w k ?3+0 o e2.1 w k o", "e1.1 e2.1", true},
     {'[', "who begins anew has a vote and nothing else",
         "o e1.1 v1.3 w a1.4 e1.2 w k o", "e1.1 v1.3 a1.4 e1.2"},
     {'\\', "an entry that was copied holds no file",
@@ -91,11 +92,13 @@ static const struct script scripts[] = {
     {'^', "copies that were cut off do not count with later ones",
         "o e1.1 w E2.1 w m2.1 p1.1 w k o E2.2 w m2.2 e1.2 p1.1 p1.2 q1 w E2.3 w k o",
         "m2.2 e1.2 p1.1 p1.2 q1 E2.3"},
+    {'_', "an overlapping frame does not free the file of a vote that a torn frame moved",
+        "o v1.3 E2.1 w m2.1 e3.1 b e3.2 b b k o", "v1.3 E2.1", true},
 };
 
 struct fixture {
     struct journal *journal;
-    enum journal_flush flush;
+    bool overlaps;
     char events[EVENTS_MAX];
     uint64_t now_ms;
     unsigned unfinished;
@@ -158,7 +161,7 @@ static void damage(void *context, const struct journal_damage *damage)
 static void open_journal(struct fixture *f)
 {
     struct journal_settings settings = {.directory = "/journal", .file_bytes = FILE_BYTES,
-        .size_bytes = FILE_BYTES * 20, .flush = f->flush, .flush_interval_ms = 500};
+        .size_bytes = FILE_BYTES * 20, .overlaps = f->overlaps};
     struct journal_handler handler = {.context = f, .replay = replay, .damage = damage};
     f->events[0] = '\0';
     ck_assert_int_eq(journal_open(&settings, &handler, &f->journal), STATUS_OK);
@@ -308,6 +311,9 @@ static void do_word(struct fixture *f, const char *word)
     case 'f':
         journal_forget(f->journal, group);
         break;
+    case 'b':
+        ck_assert(journal_run_once(f->journal, f->now_ms));
+        break;
     case 'w':
         work(f);
         break;
@@ -336,7 +342,7 @@ static void do_word(struct fixture *f, const char *word)
 START_TEST(journal_brings_back_what_it_must)
 {
     const struct script *script = &scripts[_i];
-    struct fixture f = {.flush = script->flush, .now_ms = 1000};
+    struct fixture f = {.overlaps = script->overlaps, .now_ms = 1000};
     char words[1024];
     sim_disk_reset(1);
     sim_clock_reset(1);
