@@ -91,6 +91,9 @@ static void read_syncs(const struct broker *broker, struct load_reading *reading
             journal_read_stats(broker->dirs[i].journal, &stats);
             reading->syncs += (int64_t)stats.frames;
             reading->sync_us += (int64_t)(stats.write_ns / 1000);
+            int64_t busy_us = (int64_t)(stats.busy_ns / 1000);
+            reading->sync_busy_us =
+                busy_us > reading->sync_busy_us ? busy_us : reading->sync_busy_us;
         }
     }
 }

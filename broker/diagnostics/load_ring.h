@@ -19,6 +19,7 @@ struct load_reading {
     int64_t disk_size_bytes;
     int64_t syncs; /* of the journals */
     int64_t sync_us;
+    int64_t sync_busy_us; /* in which responses waited for the busiest journal */
 };
 
 /* A zeroed ring is empty. */

@@ -5,6 +5,7 @@
 
 #include "cli/shortcuts/report.h"
 #include "client/admin/doctor/findings.h"
+#include "client/admin/doctor/sync_times.h"
 
 static const struct option_spec options[] = {
     {"strict", NULL, "Also exit with 1 after a warning or a skipped check."},
@@ -59,6 +60,13 @@ static int run(struct command *command)
     }
     EACH_OF(finding, shown.items, options_has(command->options, "json") ? 0 : shown.count) {
         print_finding(arena, finding);
+    }
+    EACH_OF(broker, facts.brokers.items,
+            options_has(command->options, "json") ? 0 : facts.brokers.count) {
+        double mean_ms = sync_time_of(&broker->load).mean_ms;
+        if (mean_ms >= 0) {
+            printf("A sync on broker %d takes %.2f ms.\n", broker->node.id, mean_ms);
+        }
     }
     report_done(command, doctor_json(shown),
                 shown.count == 0 ? "No problems found."

@@ -246,9 +246,11 @@ def diagnostic_paths() -> Json:
         "resource_type": one_of("TOPIC GROUP CLUSTER TRANSACTIONAL_ID"),
         "resource_name_": about(TEXT, "Without it: on some such resource, or on the cluster."),
     }
+    sync_time = members(broker=INT, mean_ms={"type": "number"}, busy_percent={"type": "number"})
+    doctor = members(items=array(finding), sync_times=array(sync_time))
     allowed = members(operations=array(TEXT))
     return {
-        "/doctor": {"get": operation("The findings of `ottla doctor`.", items(finding))},
+        "/doctor": {"get": operation("The findings of `ottla doctor`.", doctor)},
         "/stats/history": {"get": operation("The cluster's load over the last hour.", history)},
         "/topics/{topic}/held": {"get": operation("The records that consumers await.", held)},
         "/permissions": {"get": operation("The caller's rights.", allowed, query=resource)},

@@ -192,6 +192,9 @@ def test_charts_open_with_the_past_and_lead_to_the_findings(tab):
     findings = page.get_by_role("list", name="Findings")
     for text in (f"All brokers are in rack {MARKUP}", "no failure: pair.", "Remedy: Set ottla.rem"):
         expect(findings).to_contain_text(text)
+    expect(page.get_by_role("list", name="Sync times")).to_contain_text(
+        re.compile(r"Broker 1: [\d.]+ ms")
+    )
     tab.screenshot("doctor")
 
 

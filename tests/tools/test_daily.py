@@ -203,7 +203,7 @@ def test_the_doctor_on_one_broker():
             shell.run("backup create")
             assert shell.problems("backup") == []
             wait_for("the authority", lambda: "48 hours" in shell.problems("certificate")[0], 60)
-            shell.run("doctor --ignore disk")
+            assert "A sync on broker" in shell.run("doctor --ignore disk")
             assert shell.attempt("doctor --ignore disk --strict").code == 1
             first = shell.json(f"doctor -b 127.0.0.1:{other_port}")[0]
             assert first["severity"] == "error" and f"{lost} cannot be reached" in first["problem"]

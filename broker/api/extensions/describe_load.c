@@ -60,7 +60,8 @@ static void add_history(const struct broker *broker, struct arena *arena,
                                                    .disk_free_bytes = at->disk_free_bytes,
                                                    .disk_size_bytes = at->disk_size_bytes,
                                                    .syncs = at->syncs,
-                                                   .sync_us = at->sync_us};
+                                                   .sync_us = at->sync_us,
+                                                   .sync_busy_us = at->sync_busy_us};
     }
 }
 

@@ -5,6 +5,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "client/admin/doctor/sync_times.h"
+
 #define HOUR_MS 3600000.0
 #define DAY_MS (24 * HOUR_MS)
 
@@ -13,9 +15,10 @@ enum {
     DISK_WARNING_PERCENT = 85,
     DISK_ERROR_PERCENT = 95,
     TREND_MIN_MS = 10 * 60000,
-    SYNC_WINDOW_MS = 10 * 60000,
     SYNC_MIN_COUNT = 20,
     SLOW_SYNC_MS = 50,
+    LIMITING_SYNC_MS = 1,
+    LIMITING_BUSY_PERCENT = 60,
     CERTIFICATE_WARNING_DAYS = 21,
 };
 
@@ -149,6 +152,30 @@ static double between(int64_t earlier, int64_t later)
     return (double)later - (double)earlier;
 }
 
+static void check_syncs(struct exam *exam)
+{
+    const struct sync_time time = sync_time_of(&exam->broker->load);
+    if (time.count >= SYNC_MIN_COUNT && time.mean_ms > SLOW_SYNC_MS) {
+        report(exam, SEVERITY_WARNING, "sync",
+               text_format(exam->arena,
+                           "A journal write and sync takes %.0f ms on average, and producers with "
+                           "acks=all wait for it.",
+                           time.mean_ms),
+               "Use a local SSD or a volume with more IOPS and throughput, and keep other programs "
+               "off that disk.");
+    } else if (time.mean_ms >= LIMITING_SYNC_MS && time.busy_percent >= LIMITING_BUSY_PERCENT) {
+        report(exam, SEVERITY_WARNING, "sync",
+               text_format(exam->arena,
+                           "Syncs limit producers: one takes %.1f ms, and requests waited for them "
+                           "up to %.0f %% of the time. A producer with five batches of 16 KiB in "
+                           "flight reaches at most %.0f MB/s.",
+                           time.mean_ms, time.busy_percent, 5 * 16.384 / time.mean_ms),
+               "If producers need more, raise their batch.size and linger.ms, or add partitions. "
+               "Or set write.caching=true on topics that may lose a second of records when most "
+               "brokers lose power. See docs/write-caching.md.");
+    }
+}
+
 static void check_history(struct exam *exam, const struct describe_load_response_sample *first,
                           const struct describe_load_response_sample *last)
 {
@@ -166,21 +193,7 @@ static void check_history(struct exam *exam, const struct describe_load_response
                            span_of(exam, (double)last->disk_free_bytes * span_ms / growth)),
                free_space_remedy);
     }
-    while (between(first->time_ms, last->time_ms) > SYNC_WINDOW_MS) {
-        first++;
-    }
-    assert(first <= last);
-    double syncs = between(first->syncs, last->syncs);
-    double total_ms = between(first->sync_us, last->sync_us) / 1000;
-    if (syncs >= SYNC_MIN_COUNT && total_ms > syncs * SLOW_SYNC_MS) {
-        report(exam, SEVERITY_WARNING, "sync",
-               text_format(exam->arena,
-                           "A journal write and sync takes %.0f ms on average, and producers with "
-                           "acks=all wait for it.",
-                           total_ms / syncs),
-               "Use a local SSD or a volume with more IOPS and throughput, and keep other programs "
-               "off that disk.");
-    }
+    check_syncs(exam);
 }
 
 static void check_divergence(struct exam *exam, const struct describe_load_response *load)

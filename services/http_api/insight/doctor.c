@@ -1,5 +1,6 @@
 /* The findings of `ottla doctor`. This node reaches the others on the inter-broker listener. */
 #include "client/admin/doctor/findings.h"
+#include "client/admin/doctor/sync_times.h"
 #include "services/http_api/handlers.h"
 
 json_t *api_get_doctor(struct exchange *exchange)
@@ -9,5 +10,6 @@ json_t *api_get_doctor(struct exchange *exchange)
         !doctor_gather(exchange->client, exchange->arena, API_TIMEOUT_MS / 2, &facts)) {
         return NULL;
     }
-    return json_pack("{so}", "items", doctor_json(doctor_examine(exchange->arena, &facts)));
+    return json_pack("{soso}", "items", doctor_json(doctor_examine(exchange->arena, &facts)),
+                     "sync_times", sync_times_json(&facts));
 }

@@ -82,6 +82,20 @@ START_TEST(only_recent_and_repeated_slow_syncs_count)
 }
 END_TEST
 
+START_TEST(syncs_limit_producers_if_they_are_slow_and_busy)
+{
+    history[2].time_ms = history[1].time_ms + 10000;
+    history[2].syncs = 1500;
+    history[2].sync_us = history[2].sync_busy_us = 5990000;
+    ck_assert_str_eq(found(), "");
+    history[2].sync_us = history[2].sync_busy_us = 6000000;
+    ck_assert_str_eq(found(), "warning sync012");
+    ck_assert_ptr_nonnull(strstr(doctor_examine(&arena, &facts).items->problem, "most 20 MB/s"));
+    history[2].syncs = 6001;
+    ck_assert_str_eq(found(), "");
+}
+END_TEST
+
 START_TEST(backups_and_certificates_age)
 {
     facts.brokers.items->load.backup_interval_ms = 5 * hour_ms;
@@ -127,6 +141,7 @@ int main(void)
     tcase_add_checked_fixture(cases, set_up, tear_down);
     tcase_add_test(cases, a_disk_fills);
     tcase_add_test(cases, only_recent_and_repeated_slow_syncs_count);
+    tcase_add_test(cases, syncs_limit_producers_if_they_are_slow_and_busy);
     tcase_add_test(cases, backups_and_certificates_age);
     tcase_add_test(cases, errors_come_first);
     tcase_add_test(cases, the_ring_keeps_an_hour_and_follows_the_clock_back);

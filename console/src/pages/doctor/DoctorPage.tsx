@@ -21,6 +21,29 @@ interface Finding {
   remedy: string;
 }
 
+interface SyncTime {
+  broker: number;
+  mean_ms: number;
+  busy_percent: number;
+}
+
+function SyncTimes({ times }: { times: SyncTime[] }) {
+  return (
+    <Card title="Sync time in the last 10 minutes">
+      <ul class="findings" aria-label="Sync times">
+        {times.map(({ broker, mean_ms, busy_percent }) => (
+          <li key={broker}>
+            <p>
+              Broker {broker}: {mean_ms.toFixed(2)} ms. Requests waited for syncs up to{" "}
+              {busy_percent.toFixed(0)} % of the time.
+            </p>
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
 function Item({ severity, check, brokers, problem, remedy }: Finding) {
   return (
     <li>
@@ -42,7 +65,7 @@ function Item({ severity, check, brokers, problem, remedy }: Finding) {
 }
 
 export function DoctorPage() {
-  const load = useApi<{ items: Finding[] }>("/doctor");
+  const load = useApi<{ items: Finding[]; sync_times: SyncTime[] }>("/doctor");
   return (
     <>
       <PageHeader
@@ -74,6 +97,7 @@ export function DoctorPage() {
           }
         </Loaded>
       </Card>
+      {load.data?.sync_times[0] && <SyncTimes times={load.data.sync_times} />}
     </>
   );
 }
