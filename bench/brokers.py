@@ -110,6 +110,7 @@ class Broker:
     def __init__(self, home, port):
         self.home, self.port, self.pid = home, port, None
         self.address = "127.0.0.1:%d" % port
+        self.env = {}
         os.makedirs(home, exist_ok=True)
 
     def usage(self):
@@ -187,6 +188,7 @@ class Ottla(Broker):
                         "log.dirs=" + os.path.join(self.home, "data")) + tuple(self.overrides):
             command += ["--override", setting]
         env = {k: v for k, v in os.environ.items() if not k.startswith(("KAFKA_", "OTTLA_"))}
+        env.update(self.env)
         with open(self.log, "ab") as log, whole():
             began = time.monotonic()
             # Like Kafka, in its own session: the scheduler may share the cores by session.
@@ -218,7 +220,7 @@ class Kafka(Broker):
             raise BrokerError("setup-kafka.sh: " + done.stderr[-2000:])
 
     def environment(self):
-        return {"KAFKA_PEER_DIR": self.home, "KAFKA_PORT_SINGLE": str(self.port)}
+        return {"KAFKA_PEER_DIR": self.home, "KAFKA_PORT_SINGLE": str(self.port), **self.env}
 
     def link_jars(self):
         for entry in os.listdir(self.cache):

@@ -16,6 +16,8 @@ import statistics
 import subprocess
 import sys
 
+import profiles
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 HISTORY = os.path.join(HERE, "history.csv")
 SERIES = "retention.csv"   # the time series of bench/retention, next to the history
@@ -215,4 +217,5 @@ def append_history(rows, options):
             shown = {k: figure(v) if isinstance(v, float) else v for k, v in row.items()}
             if getattr(options, "sync", None):
                 shown["scenario"] += "-sync-" + options.sync
+            shown["scenario"] += profiles.label(options)
             writer.writerow({**stamp, **shown})

@@ -16,7 +16,8 @@ import sys
 import tempfile
 import time
 
-from brokers import BrokerError, Kafka, Ottla, end_on_sigterm, running
+import profiles
+from brokers import Broker, BrokerError, Kafka, Ottla, end_on_sigterm, running
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TOP = os.path.dirname(HERE)
@@ -41,10 +42,11 @@ def parser(description, scenarios, has_sync=False):
     p.add_argument("--ottla", default=os.environ.get("OTTLA_BIN", TOP + "/build/ottla"),
                    help="the broker's program (default build/ottla, a release build)")
     p.add_argument("--override", action="append", default=[], metavar="KEY=VALUE",
-                   help="a further setting of Ottla, e.g. flush.policy=interval")
+                   help="a further setting of Ottla, e.g. ottla.shards=1")
     if has_sync:
         p.add_argument("--sync", choices=("both", "neither"),
                        help="which brokers sync before they acknowledge (default: only Ottla)")
+        p.add_argument("--disk", choices=profiles.DISKS, help="a simulated disk for each broker")
     p.add_argument("--dir", default="/var/tmp", help="where the data goes (a real disk)")
     p.add_argument("--commit", help="the commit the program was built from (default: the tree's)")
     p.add_argument("--no-history", action="store_true", help="do not add to history.csv")
@@ -104,6 +106,8 @@ class Setting:
         if getattr(self.options, "sync", None) == "both":
             os.environ["KAFKA_EXTRA"] = (
                 os.environ.get("KAFKA_EXTRA", "") + ";log.flush.interval.messages=1")
+        if profiles.label(self.options):
+            print("# These figures are%s." % profiles.label(self.options).replace("-", " "))
         self.home = tempfile.mkdtemp(prefix="ottla-bench-", dir=self.options.dir)
         return self
 
@@ -123,7 +127,7 @@ class Setting:
     def overrides(self):
         """The settings of Ottla that the options ask for."""
         is_unsynced = getattr(self.options, "sync", None) == "neither"
-        return (["flush.policy=interval"] if is_unsynced else []) + self.options.override
+        return (["ottla.write.caching=true"] if is_unsynced else []) + self.options.override
 
     def ottla(self, directory="ottla", overrides=()):
         return self.own(Ottla(os.path.join(self.home, directory), self.binary(),
@@ -132,7 +136,13 @@ class Setting:
     def kafka(self):
         return self.own(Kafka(os.path.join(self.home, "kafka"), kafka_cache()))
 
+    def broker_env(self):
+        return profiles.broker_env(self.home, getattr(self.options, "disk", None),
+                                   getattr(self.options, "network_ms", 0))
+
     def own(self, broker):
+        if isinstance(broker, Broker):
+            broker.env = self.broker_env()
         self.brokers.append(broker)
         return broker
 
