@@ -29,6 +29,11 @@ bool raft_is_superseded(const struct raft *raft)
     return raft_window_last_term(&raft->window) < raft->grant.unclean_term && !raft->uses_grant;
 }
 
+uint64_t raft_unclean_term(const struct raft *raft)
+{
+    return raft->grant.unclean_term;
+}
+
 uint64_t raft_grant_wanted_term(const struct raft *raft)
 {
     if (!is_in_every_majority(raft) || raft_is_sole_voter(raft) || raft->uses_grant ||

@@ -40,6 +40,7 @@ struct raft_message raft_abstention(const struct raft_message *request)
                                  .forgot = true,
                                  .from = request->to,
                                  .to = request->from,
+                                 .unclean_term = request->unclean_term,
                                  .term = request->term - (is_pre_vote ? 1 : 0)};
 }
 

@@ -123,6 +123,7 @@ struct raft_message {
     int32_t from;
     int32_t to;
     int32_t note;   /* the caller's: Raft neither sets nor reads it */
+    uint32_t unclean_term; /* the caller's: that of the sender's latest grant */
     uint64_t term;
     uint64_t index;
     uint64_t log_term;
@@ -421,6 +422,10 @@ bool raft_awaits_election(const struct raft *raft);
 uint64_t raft_grant_wanted_term(const struct raft *raft);
 /* Whether the log ends before the latest unclean election, so that this replica cannot lead. */
 bool raft_is_superseded(const struct raft *raft);
+
+/* The term of the latest unclean grant, or 0. The caller must drop messages between replicas that
+ * differ in it: a superseded one could learn the new term before the grant, and lead the next. */
+uint64_t raft_unclean_term(const struct raft *raft);
 /* Whether it started with a tail_nonce, and has neither caught up nor been elected since. */
 bool raft_may_lack_tail(const struct raft *raft);
 /* Memory that the group holds, without payloads. */

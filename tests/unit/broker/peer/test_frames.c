@@ -69,6 +69,7 @@ static void check_same(const struct raft_message *a, const struct raft_message *
     ck_assert_uint_eq(a->term, b->term);
     ck_assert_uint_eq(a->index, b->index);
     ck_assert_uint_eq(a->log_term, b->log_term);
+    ck_assert_uint_eq(a->unclean_term, b->unclean_term);
     ck_assert_uint_eq(a->commit, b->commit);
     ck_assert_uint_eq(a->hint_index, b->hint_index);
     ck_assert_uint_eq(a->round, b->round);
@@ -154,6 +155,7 @@ START_TEST(every_field_comes_back)
             .term = 1 + (uint64_t)kind,
             .index = UINT64_C(1) << (40 + kind),
             .log_term = 3,
+            .unclean_term = 2,
             .commit = UINT64_MAX - 1,
             .hint_index = 5,
             .round = 6,
