@@ -69,6 +69,7 @@ static CURLcode perform(CURL *handle, struct http_client *client, struct http_cl
     curl.easy_setopt(handle, CURLOPT_LOW_SPEED_TIME, (client->timeout_ms + 999L) / 1000);
     curl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, on_data);
     curl.easy_setopt(handle, CURLOPT_WRITEDATA, call);
+    curl.easy_setopt(handle, CURLOPT_BUFFERSIZE, 256L * 1024);
     curl.easy_setopt(handle, CURLOPT_HEADERFUNCTION, on_header);
     curl.easy_setopt(handle, CURLOPT_HEADERDATA, call);
     curl.easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);

@@ -10,7 +10,7 @@
 #include "protocol/records.h"
 #include "storage/remote/local_tier.h"
 
-enum { PREFETCH_CHUNKS = 8 };
+enum { PREFETCH_CHUNKS = 4 * CHUNK_CACHE_SPAN };
 
 /* Null on a node without a store. */
 static struct chunk_cache *cache_of(const struct partition *partition)
@@ -51,11 +51,16 @@ static void prefetch(const struct partition *partition, int64_t offset)
             offset = segment->end_offset;
             continue;
         }
-        struct chunk chunk =
-            chunk_index_at(slice_view(bytes), chunk_index_find(slice_view(bytes), offset));
-        get((struct chunk_request){partition, segment, &chunk, true}, &bytes);
-        assert(chunk.end_offset > offset);
-        offset = chunk.end_offset;
+        struct view index = slice_view(bytes);
+        struct chunk span[CHUNK_CACHE_SPAN];
+        uint32_t number = chunk_index_find(index, offset);
+        unsigned count = 0;
+        do {
+            span[count++] = chunk_index_at(index, number++);
+        } while (count < CHUNK_CACHE_SPAN && number < chunk_index_count(index));
+        get((struct chunk_request){partition, segment, span, true, count - 1}, &bytes);
+        assert(span[0].end_offset > offset);
+        offset = span[0].end_offset;
     }
 }
 

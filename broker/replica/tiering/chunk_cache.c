@@ -27,14 +27,19 @@ struct cache_entry {
     bool is_evictable;
 };
 
+struct download_part {
+    struct cache_entry *entry;
+    struct chunk chunk; /* zeroed for the index */
+    struct block *block;
+};
+
 struct download {
     struct remote_job job;
     struct chunk_cache *cache;
-    struct cache_entry *entry;
     struct object_name folder;
     struct remote_segment segment;
-    struct chunk chunk; /* zeroed for the index */
-    struct block *block;
+    struct download_part parts[CHUNK_CACHE_SPAN]; /* adjacent */
+    unsigned part_count;
 };
 
 void chunk_cache_init(struct chunk_cache *cache, struct shard *shard)
@@ -98,42 +103,59 @@ static void wake_all(struct chunk_cache *cache)
     }
 }
 
+/* The chunks before a corrupt one are kept. */
+static enum status download_chunks(struct download *download, struct buffer *bytes)
+{
+    struct remote_job *job = &download->job;
+    const struct chunk *last = &download->parts[download->part_count - 1].chunk;
+    const struct object_name name =
+        remote_segment_name(download->folder.text, &download->segment, "log");
+    uint32_t start = download->parts[0].chunk.position;
+    const struct object_range range = {start, last->position + last->length - start};
+    buffer_extend(bytes, range.length); /* allocates once */
+    bytes->length = 0;
+    enum status status = object_get(job->node->store, name.text, range, bytes, &job->error);
+    for (unsigned i = 0; i < download->part_count && status == STATUS_OK; i++) {
+        struct download_part *part = &download->parts[i];
+        struct view batches =
+            view_slice(buffer_view(bytes), part->chunk.position - start, part->chunk.length);
+        status = chunk_check(&part->chunk, batches, name.text, &job->error);
+        part->block = status == STATUS_OK ? block_copy(batches) : NULL;
+    }
+    return status;
+}
+
 static enum status run_download(struct remote_job *job)
 {
     struct download *download = container_of(job, struct download, job);
-    const struct chunk *chunk = &download->chunk;
-    const char *folder = download->folder.text;
     struct buffer bytes = {0};
     enum status status;
-    if (chunk->length == 0) {
-        status = remote_segment_read_index(job->node->store, folder, &download->segment, &bytes,
-                                           &job->error);
+    if (download->parts[0].chunk.length == 0) {
+        status = remote_segment_read_index(job->node->store, download->folder.text,
+                                           &download->segment, &bytes, &job->error);
+        download->parts[0].block = status == STATUS_OK ? block_copy(buffer_view(&bytes)) : NULL;
     } else {
-        const struct object_name name = remote_segment_name(folder, &download->segment, "log");
-        const struct object_range range = {chunk->position, chunk->length};
-        status = object_get(job->node->store, name.text, range, &bytes, &job->error);
-        status = status == STATUS_OK
-                     ? chunk_check(chunk, buffer_view(&bytes), name.text, &job->error)
-                     : status;
+        status = download_chunks(download, &bytes);
     }
-    if (status == STATUS_OK) {
-        download->block = block_copy(buffer_view(&bytes));
-        job->node->bytes[REMOTE_READ] += bytes.length;
-    }
+    job->node->bytes[REMOTE_READ] += status == STATUS_OK ? bytes.length : 0;
     buffer_free(&bytes);
     return status;
 }
 
+/* After a failure, each chunk of a span gets a try of its own before a reader sees an error. */
 static void downloaded(struct remote_job *job, enum status status)
 {
     struct download *download = container_of(job, struct download, job);
     struct chunk_cache *cache = download->cache;
-    struct cache_entry *entry = download->entry;
-    assert(cache->downloads > 0 && entry->block == NULL);
-    entry->block = download->block;
-    entry->retry_ms = status == STATUS_OK ? 0 : clock_monotonic_ms() + RETRY_MS;
-    charge(cache, entry, ENTRY_BYTES + (entry->block != NULL ? entry->block->capacity : 0));
-    move_to(cache, entry, &cache->reserved);
+    bool has_failed = status != STATUS_OK && download->part_count == 1;
+    for (unsigned i = 0; i < download->part_count; i++) {
+        struct cache_entry *entry = download->parts[i].entry;
+        assert(cache->downloads > 0 && entry->block == NULL);
+        entry->block = download->parts[i].block;
+        entry->retry_ms = has_failed ? clock_monotonic_ms() + RETRY_MS : 0;
+        charge(cache, entry, ENTRY_BYTES + (entry->block != NULL ? entry->block->capacity : 0));
+        move_to(cache, entry, &cache->reserved);
+    }
     free(download);
     cache->downloads--;
     cache->generation++;
@@ -159,28 +181,6 @@ static bool admits(const struct chunk_cache *cache, struct chunk_request request
            !cache->shard->broker->closing && remote_rate_admits(&node->rates[REMOTE_READ]);
 }
 
-static void start_download(struct chunk_cache *cache, struct cache_entry *entry,
-                           struct chunk_request request)
-{
-    struct download *download = memory_new(sizeof *download);
-    *download = (struct download){{REMOTE_READ, run_download, downloaded},
-                                  cache,
-                                  entry,
-                                  remote_folder_of(request.partition),
-                                  *request.segment};
-    if (request.chunk != NULL) {
-        download->chunk = *request.chunk;
-    }
-    move_to(cache, entry, NULL);
-    charge(cache, entry, bytes_of(request));
-    while (cache->used_bytes > cache->capacity_bytes && !list_is_empty(&cache->evictable)) {
-        drop(cache, oldest_of(&cache->evictable));
-    }
-    cache->downloads++;
-    remote_rate_charge(&cache->shard->broker->remote->rates[REMOTE_READ], download->chunk.length);
-    remote_job_submit(cache->shard, &download->job);
-}
-
 static struct cache_key key_of(struct chunk_request request)
 {
     return (struct cache_key){request.segment->id,
@@ -200,6 +200,48 @@ static struct cache_entry *find(const struct chunk_cache *cache, struct cache_ke
     return entry;
 }
 
+static void add_part(struct download *download, struct cache_entry *entry,
+                     struct chunk_request request)
+{
+    struct chunk_cache *cache = download->cache;
+    const struct chunk chunk = request.chunk != NULL ? *request.chunk : (struct chunk){0};
+    if (entry == NULL) {
+        entry = memory_new_zero(1, sizeof *entry);
+        entry->key = key_of(request);
+        HASH_ADD_BYHASHVALUE(hh, cache->entries, key, sizeof entry->key, hash_of(entry->key),
+                             entry);
+    }
+    download->parts[download->part_count++] = (struct download_part){entry, chunk};
+    move_to(cache, entry, NULL);
+    charge(cache, entry, bytes_of(request));
+    remote_rate_charge(&cache->shard->broker->remote->rates[REMOTE_READ], chunk.length);
+}
+
+/* `entry` is that of a failed download, or null. */
+static void start_download(struct chunk_cache *cache, struct cache_entry *entry,
+                           struct chunk_request request)
+{
+    struct download *download = memory_new(sizeof *download);
+    *download = (struct download){{REMOTE_READ, run_download, downloaded},
+                                  cache,
+                                  remote_folder_of(request.partition),
+                                  *request.segment};
+    assert(request.following < CHUNK_CACHE_SPAN);
+    add_part(download, entry, request);
+    for (unsigned i = 0; i < request.following && entry == NULL; i++) {
+        request.chunk++;
+        if (find(cache, key_of(request)) != NULL || !admits(cache, request)) {
+            break;
+        }
+        add_part(download, NULL, request);
+    }
+    while (cache->used_bytes > cache->capacity_bytes && !list_is_empty(&cache->evictable)) {
+        drop(cache, oldest_of(&cache->evictable));
+    }
+    cache->downloads++;
+    remote_job_submit(cache->shard, &download->job);
+}
+
 enum status chunk_cache_get(struct chunk_cache *cache, struct chunk_request request,
                             struct slice *bytes)
 {
@@ -213,12 +255,6 @@ enum status chunk_cache_get(struct chunk_cache *cache, struct chunk_request requ
     bool is_due =
         entry == NULL || (list_contains(&entry->link) && clock_monotonic_ms() >= entry->retry_ms);
     if (is_due && admits(cache, request)) {
-        if (entry == NULL) {
-            entry = memory_new_zero(1, sizeof *entry);
-            entry->key = key_of(request);
-            HASH_ADD_BYHASHVALUE(hh, cache->entries, key, sizeof entry->key, hash_of(entry->key),
-                                 entry);
-        }
         start_download(cache, entry, request);
     }
     return status;

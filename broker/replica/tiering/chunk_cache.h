@@ -9,6 +9,8 @@
 #include "broker/replica/partition.h"
 #include "storage/remote/chunk_index.h"
 
+enum { CHUNK_CACHE_SPAN = 4 }; /* chunks in one download */
+
 struct chunk_cache {
     struct shard *shard;
     struct cache_entry *entries; /* uthash */
@@ -27,6 +29,7 @@ struct chunk_request {
     const struct remote_segment *segment;
     const struct chunk *chunk; /* null: the segment's index */
     bool is_prefetch;          /* it may use only half of the cache */
+    unsigned following;        /* adjacent chunks in the same array, which a download may add */
 };
 
 /* An empty cache. */
