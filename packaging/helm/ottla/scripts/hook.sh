@@ -46,31 +46,6 @@ unregister_surplus() {
   done
 }
 
-set_user() {
-  password_of "$1" | sed 's/\\/&&/g; s/^/SCRAM-SHA-512=password=/' >/run/ottla/credential
-  retry 30 admin kafka-configs --alter --user "$1" --add-config-file /run/ottla/credential
-}
-
-allow() {
-  retry 30 admin kafka-acls --add --allow-principal "User:$1" "${@:2}"
-}
-
-# Takes the arguments of set_topic.
-alter_topic() {
-  local text changes=("${@:4}")
-  text=$(admin kafka-topics --describe "--topic=${1//./\\.}") || return
-  [[ -z $2 || $text == *"PartitionCount: $2"$'\t'* ]] || changes+=(--partitions "$2")
-  [[ -z $3 || $text == *"ReplicationFactor: $3"$'\t'* ]] || changes+=(--replication-factor "$3")
-  ((${#changes[@]} == 0)) || admin topic alter "${changes[@]}" -- "$1"
-}
-
-# set_topic NAME PARTITIONS REPLICATION_FACTOR [--config KEY=VALUE]...; a number may be empty.
-set_topic() {
-  retry 30 admin topic create --if-not-exists ${2:+--partitions "$2"} \
-    ${3:+--replication-factor "$3"} "${@:4}" -- "$1"
-  retry 30 alter_topic "$@"
-}
-
 # A broker is ready once the restore has begun, so the topics may still be incomplete.
 wait_for_restore() {
   local status
@@ -90,8 +65,8 @@ provision() {
   done
   [ "${RESTORE-}" != true ] || wait_for_restore
   unregister_surplus
-  # shellcheck source=/dev/null
-  . /etc/ottla/chart/provision
+  retry 30 admin apply --file /etc/ottla/chart/provision.yaml \
+    --add-partitions --change-replication --update-passwords
 }
 
 write_client_settings

@@ -81,10 +81,6 @@ namespace: {{ quote .root.Release.Namespace }}
 {{ kindIs "string" . | ternary . (toJson .) }}
 {{- end }}
 
-{{- define "ottla.shellWord" -}}
-'{{ replace "'" "'\\''" . }}'
-{{- end }}
-
 {{/* The parts that brokers and hooks share. */}}
 {{- define "ottla.pod" -}}
 automountServiceAccountToken: false

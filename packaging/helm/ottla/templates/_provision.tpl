@@ -1,26 +1,21 @@
-{{/* The users, ACLs and topics of the values, as calls of the functions in scripts/hook.sh. */}}
+{{/* The users, ACLs and topics of the values, as a file for `ottla apply`. */}}
 {{- define "ottla.provision" -}}
-# Generated from the values.
+{{- $users := .Values.users | default list }}
 {{- if .Values.sasl.enabled }}
-set_user admin
+{{- $users = append $users (dict "name" "admin") }}
 {{- if .Values.serviceMonitor.enabled }}
-set_user metrics
-allow metrics --cluster --operation Describe
+{{- $describe := dict "resource" "cluster" "operations" (list "Describe") }}
+{{- $users = append $users (dict "name" "metrics" "acls" (list $describe)) }}
 {{- end }}
 {{- end }}
-{{- range $user := .Values.users }}
-set_user {{ .name }}
-{{- range .acls }}
-allow {{ $user.name }} --{{ .resource }}
-  {{- with .name }}={{ include "ottla.shellWord" . }}{{ end }}
-  {{- with .pattern }} --resource-pattern-type {{ . }}{{ end }}
-  {{- range .operations }} --operation {{ . }}{{ end }}
+{{- /* A name may come twice, but has only one password. */}}
+{{- $names := list }}
+{{- range $users }}
+{{- $names = append $names .name }}
 {{- end }}
+{{- range uniq $names }}
+{{- $login := dict "name" . "passwordFile" (print "/etc/ottla/sasl/" .) "mechanisms" "SCRAM-SHA-512" }}
+{{- $users = append $users $login }}
 {{- end }}
-{{- range .Values.topics }}
-set_topic {{ .name }} '{{ .partitions }}' '{{ .replicationFactor }}'
-  {{- range $key, $value := .config }} --config {{ $key }}=
-    {{- include "ottla.text" $value | include "ottla.shellWord" }}
-  {{- end }}
-{{- end }}
+{{- dict "topics" .Values.topics "users" $users | toYaml }}
 {{- end }}

@@ -3,5 +3,5 @@ kind: ConfigMap
 metadata: {{- include "ottla.metadata" (dict "root" .) | nindent 2 }}
 data:
   server.properties: {{- include "ottla.properties" . | toYaml | nindent 4 }}
-  provision: {{- include "ottla.provision" . | toYaml | nindent 4 }}
+  provision.yaml: {{- include "ottla.provision" . | toYaml | nindent 4 }}
   {{- (.Files.Glob "scripts/*").AsConfig | nindent 2 }}
