@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - run: .ci/in-debian scripts/release
       - run: scripts/publish --dry-run "$GITHUB_REF_NAME"
-      - run: .ci/in-debian env OTTLA_DIST=dist scripts/test release
+      - run: .ci/in-debian env OTTLA_DIST=dist scripts/test release testkit
       - run: .ci/in-debian .ci/run
       - uses: actions/upload-artifact@v4
         with:

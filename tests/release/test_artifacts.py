@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """The archives of a release on glibc 2.34 and under qemu-user, and the files that describe them."""
 
+import fnmatch
 import functools
 import json
 import os
 import re
 import subprocess
+import tarfile
 import tempfile
+import zipfile
 from pathlib import Path
 
 import dist  # puts the modules below on the path
@@ -128,6 +131,23 @@ def test_checksums_notices_and_sboms_cover_everything():
         names = " ".join(one["name"] for one in sbom["components"])
         assert not [name for name in LIBRARIES if name not in titles or name not in names], names
         assert "eslint" not in names
+
+
+def test_the_packages_for_tests_have_the_portable_programs():
+    with (
+        tarfile.open(artifact("*-maven.tar.gz")) as maven,
+        tarfile.open(artifact("*-npm.tgz")) as npm,
+    ):
+        (name,) = fnmatch.filter(maven.getnames(), "*/ottla-junit-*.jar")
+        jar = zipfile.ZipFile(maven.extractfile(name))
+        for architecture, machine in MACHINES.items():
+            wheel = zipfile.ZipFile(artifact(f"*_{machine}.whl"))
+            program = (unpacked(architecture) / "bin/ottla").read_bytes()
+            assert wheel.read("ottla/bin/ottla") == program
+            assert jar.read(f"ottla/linux-{architecture}") == program
+            assert npm.extractfile(f"package/bin/linux-{architecture}/ottla").read() == program
+            for names in wheel.namelist(), jar.namelist(), npm.getnames():
+                assert fnmatch.filter(names, f"*/NOTICES-{architecture}.txt"), names
 
 
 def test_a_build_in_another_place_gives_the_same_bytes():

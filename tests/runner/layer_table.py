@@ -44,6 +44,7 @@ LAYERS = {
     "clients": Layer("default", f"{CLIENTS} {KERBEROS}"),
     "apps": Layer("full", f"{CLIENTS} strace"),
     "tools": Layer("default", f"{CLIENTS} {KERBEROS}"),
+    "testkit": Layer("full"),
     "console": Layer("full", "chromium fonts-liberation", uses_java=False),
     "suites": Layer("full", f"{CLIENTS} g++ make rapidjson-dev"),
     "containers": Layer("full", f"{PODMAN} {KERBEROS}"),

@@ -20,6 +20,7 @@ import components
 import image
 import packages
 import program
+import wrappers
 from context import MACHINES, TOP, Failure, Release, emptied, run, say, shell
 
 
@@ -30,12 +31,16 @@ class Step(NamedTuple):
     needs_program: bool = True
 
 
+JAVA = "default-jdk-headless maven"
 STEPS = {
     "archive": Step(packages.archive, "ottla-VERSION-linux-ARCH.tar.gz"),
     "deb": Step(packages.deb, "the Debian packages"),
     "rpm": Step(packages.rpm, "the RPM packages", "rpm"),
     "image": Step(image.build, "the image, as an OCI archive", "buildah mmdebstrap"),
     "sbom": Step(components.sbom, "the program's components, in CycloneDX"),
+    "wheel": Step(wrappers.package("python"), "the wheels with the pytest fixtures"),
+    "maven": Step(wrappers.package("java"), "the JUnit and Spring artifacts", JAVA),
+    "npm": Step(wrappers.package("node"), "the npm package"),
     "chart": Step(packages.chart, "the Helm chart", needs_program=False),
 }
 FOR_ALL = "ca-certificates git python3-venv"
