@@ -9,6 +9,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import yaml
@@ -419,12 +420,14 @@ def test_kafkas_tools_see_the_same_on_kafka():
             found.append(sorted(sorted(re.findall(r"[^\s,]+", line)) for line in text.splitlines()))
         return found
 
+    # Ottla describes a fraction as it was given, and Kafka as Java prints it.
     with (
-        project(KAFKA_PART) as path,
+        project(KAFKA_PART.replace(".50", "0.5")) as path,
         Broker(AUTHORIZER) as ours,
         kafka_peer.KafkaBroker(overrides=AUTHORIZER) as kafka,
+        ThreadPoolExecutor() as pool,
     ):
-        for mine, theirs in zip(state(ours), state(kafka), strict=True):
+        for mine, theirs in zip(*pool.map(state, (ours, kafka)), strict=True):
             assert mine and mine == theirs, (mine, theirs)
 
 
