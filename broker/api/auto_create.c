@@ -10,6 +10,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/controller/controller.h"
 #include "broker/node.h"
+#include "broker/quorum/auto_create_call.h"
 #include "broker/quorum/brokers_to_come.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/replica/replicas.h"
@@ -83,12 +84,8 @@ static void created(struct controller_call *call, int16_t error, struct view bod
 
 static struct view encode_names(const struct auto_create *create)
 {
-    struct peer_auto_create_request message = {.names = create->names,
-                                               .names_count = create->count};
     struct buffer bytes = {0};
-    enum status status = message_encode_to(&peer_auto_create_request_type, 0, &message, &bytes);
-    assert(status == STATUS_OK); /* clients cannot name longer ones */
-    (void)status;
+    auto_create_encode(create->request->home->broker, create->names, create->count, &bytes);
     struct view copy = arena_copy(&create->request->arena, buffer_view(&bytes));
     buffer_free(&bytes);
     assert(copy.data != NULL);
@@ -114,6 +111,8 @@ void auto_create_go(struct auto_create *create, void (*done)(struct auto_create 
 
 /* ---- At the leader's ----------------------------------------------------------------------- */
 
+enum { DECODED_MAX_BYTES = 64 * 1024 * 1024 };
+
 struct creation {
     struct metadata_command command;
     struct request *request;
@@ -130,8 +129,8 @@ static void run(struct metadata_command *command, struct image *image,
     size_t count = (size_t)message->names_count;
     struct refusal *refusals = request_take(request, count, sizeof *refusals);
     int to_come = brokers_to_come(command->wait.from->broker, image);
-    enum status status = controller_auto_create(&controller, to_come, message->names, count,
-                                                &request->arena, records, refusals);
+    enum status status = controller_auto_create(&controller, to_come, message, &request->arena,
+                                                records, refusals);
     assert(status == STATUS_OK);
     (void)status;
     for (size_t i = 0; i < count; i++) {
@@ -155,8 +154,23 @@ static void ended(struct metadata_command *command, int16_t error)
     request_answer(request, request->home, &response);
 }
 
+/* The body of an older release ends after the names. */
+static void read_settings(struct request *request)
+{
+    struct peer_auto_create_request *whole = request_take(request, 1, sizeof *whole);
+    struct view body = request->body;
+    size_t limit_bytes = request->arena.limit_bytes;
+    request->arena.limit_bytes = DECODED_MAX_BYTES;
+    if (message_decode(&peer_auto_create_request_type, AUTO_CREATE_BODY_VERSION, &body,
+                       &request->arena, whole) == STATUS_OK) {
+        request->message = whole;
+    }
+    request->arena.limit_bytes = limit_bytes;
+}
+
 void peer_auto_create_handle(struct request *request)
 {
+    read_settings(request);
     const struct peer_auto_create_request *message = request->message;
     struct creation *creation = request_take(request, 1, sizeof *creation);
     assert(message->names_count >= 0); /* never null on the wire */

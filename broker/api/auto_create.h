@@ -1,6 +1,6 @@
 /* Topics that come into being because somebody asks for them: auto.create.topics.enable, and the
  * internal topics. All names of a request are made together by one command of the node that leads
- * the metadata log, whose configuration says how.
+ * the metadata log (quorum/auto_create_call.h).
  */
 #ifndef OTTLA_BROKER_API_AUTO_CREATE_H
 #define OTTLA_BROKER_API_AUTO_CREATE_H

@@ -9,12 +9,11 @@
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/quorum/controller_call.h"
+#include "broker/quorum/auto_create_call.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
-#include "messages/peer_controller.h"
 #include "messages/produce.h"
 #include "protocol/records.h"
 
@@ -106,12 +105,9 @@ static void created(struct controller_call *call, int16_t error, struct view bod
 static void create_topic(struct consumption_writer *writer)
 {
     struct view name = VIEW_LITERAL(CONSUMPTION_TOPIC);
-    const struct peer_auto_create_request message = {.names = &name, .names_count = 1};
     if (writer->create_body.length == 0) {
-        writer->create = (struct controller_call){
-            .api_key = API_PEER_AUTO_CREATE, .repeatable = true, .done = created};
-        controller_call_message(writer->shard, &writer->create, &peer_auto_create_request_type,
-                                &message, &writer->create_body);
+        writer->create.done = created;
+        auto_create_call(writer->shard, &writer->create, name, &writer->create_body);
     }
 }
 

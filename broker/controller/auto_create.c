@@ -5,8 +5,10 @@
 #include <assert.h>
 
 #include "broker/config/topic_name.h"
+#include "messages/peer_controller.h"
 #include "protocol/consumption.h"
 
+#define REQUEST peer_auto_create_request
 #define CREATABLE create_topics_request_creatable_topic
 #define SETTING create_topics_request_creatable_topic_config
 
@@ -46,6 +48,31 @@ static const struct internal_topic *find_internal(struct view name)
     return NULL;
 }
 
+bool controller_auto_create_uses(enum config_key key)
+{
+    bool uses = key == CONFIG_NUM_PARTITIONS || key == CONFIG_DEFAULT_REPLICATION_FACTOR;
+    for (size_t i = 0; i < sizeof internal_topics / sizeof *internal_topics; i++) {
+        const struct internal_topic *topic = &internal_topics[i];
+        uses |= key == topic->partitions || key == topic->replication ||
+                key == topic->segment_bytes || key == topic->min_insync;
+    }
+    return uses;
+}
+
+/* The requesting broker's value if it has a positive one, else the controller's. */
+static int32_t value_of(const struct command *command, const struct REQUEST *request,
+                        enum config_key key)
+{
+    assert(controller_auto_create_uses(key));
+    for (int32_t i = 0; i < request->settings_count; i++) {
+        if (view_is(request->settings[i].name, config_keys[key].name) &&
+            request->settings[i].value > 0) {
+            return request->settings[i].value;
+        }
+    }
+    return config_int(controller_config(command->controller), key);
+}
+
 static int32_t at_most(int32_t value, int32_t limit)
 {
     assert(limit > 0);
@@ -69,17 +96,18 @@ static struct view segment_key(int32_t bytes)
                                        : VIEW_LITERAL("segment.bytes");
 }
 
-static enum status wish_internal(const struct command *command,
+static enum status wish_internal(const struct command *command, const struct REQUEST *request,
                                  const struct internal_topic *internal, struct CREATABLE *topic)
 {
-    const struct config *config = controller_config(command->controller);
     struct SETTING *settings = arena_take(command->arena, MOST_SETTINGS, sizeof *settings);
     if (settings == NULL) {
         return STATUS_LIMIT;
     }
-    int32_t replication = config_int(config, internal->replication);
-    topic->num_partitions =
-        internal->partitions != CONFIG_KEY_COUNT ? config_int(config, internal->partitions) : 1;
+    int32_t replication = value_of(command, request, internal->replication);
+    int32_t segment_bytes = value_of(command, request, internal->segment_bytes);
+    topic->num_partitions = internal->partitions != CONFIG_KEY_COUNT
+                                ? value_of(command, request, internal->partitions)
+                                : 1;
     topic->replication_factor = (int16_t)at_most(replication, most_replicas(command));
     topic->configs = settings;
     settings[topic->configs_count++] =
@@ -87,10 +115,10 @@ static enum status wish_internal(const struct command *command,
     settings[topic->configs_count++] =
         (struct SETTING){VIEW_LITERAL("compression.type"), VIEW_LITERAL("producer")};
     settings[topic->configs_count++] =
-        (struct SETTING){segment_key(config_int(config, internal->segment_bytes)),
-                         config_text(config, internal->segment_bytes)};
+        (struct SETTING){segment_key(segment_bytes),
+                         arena_format(command->arena, "%d", segment_bytes)};
     if (internal->min_insync != CONFIG_KEY_COUNT) {
-        int32_t min_insync = at_most(config_int(config, internal->min_insync),
+        int32_t min_insync = at_most(value_of(command, request, internal->min_insync),
                                      topic->replication_factor);
         struct view text = arena_format(command->arena, "%d", min_insync);
         settings[topic->configs_count++] =
@@ -100,10 +128,10 @@ static enum status wish_internal(const struct command *command,
     return STATUS_OK;
 }
 
-static enum status wish_archive(const struct command *command, struct CREATABLE *topic)
+static enum status wish_archive(const struct command *command, const struct REQUEST *request,
+                                struct CREATABLE *topic)
 {
-    int32_t replication =
-        config_int(controller_config(command->controller), CONFIG_OFFSETS_TOPIC_REPLICATION_FACTOR);
+    int32_t replication = value_of(command, request, CONFIG_OFFSETS_TOPIC_REPLICATION_FACTOR);
     topic->num_partitions = CONSUMPTION_PARTITIONS;
     topic->replication_factor = (int16_t)at_most(replication, most_replicas(command));
     topic->configs = arena_take(command->arena, 1, sizeof *topic->configs);
@@ -115,20 +143,21 @@ static enum status wish_archive(const struct command *command, struct CREATABLE 
     return STATUS_OK;
 }
 
-static enum status create(struct command *command, struct view name, struct refusal *refusal,
-                          int64_t *partitions)
+static enum status create(struct command *command, const struct REQUEST *request, struct view name,
+                          struct refusal *refusal, int64_t *partitions)
 {
     struct CREATABLE topic = create_topics_request_creatable_topic_default;
     topic.name = name;
-    topic.num_partitions = -1;
-    topic.replication_factor = -1;
+    topic.num_partitions = value_of(command, request, CONFIG_NUM_PARTITIONS);
+    topic.replication_factor =
+        (int16_t)at_most(value_of(command, request, CONFIG_DEFAULT_REPLICATION_FACTOR), INT16_MAX);
     struct topic_wish wish = {.topic = &topic};
     const struct internal_topic *internal = find_internal(name);
     enum status status = STATUS_OK;
     if (internal != NULL || view_is(name, CONSUMPTION_TOPIC)) {
         wish.is_internal = true;
-        status = internal != NULL ? wish_internal(command, internal, &topic)
-                                  : wish_archive(command, &topic);
+        status = internal != NULL ? wish_internal(command, request, internal, &topic)
+                                  : wish_archive(command, request, &topic);
     }
     struct topic_plan plan;
     if (status == STATUS_OK) {
@@ -145,9 +174,11 @@ static enum status create(struct command *command, struct view name, struct refu
 }
 
 enum status controller_auto_create(const struct controller *controller, int brokers_to_come,
-                                   const struct view *names, size_t count, struct arena *arena,
+                                   const struct REQUEST *request, struct arena *arena,
                                    struct record_list *records, struct refusal *refusals)
 {
+    const struct view *names = request->names;
+    size_t count = (size_t)request->names_count;
     assert(count == 0 || (names != NULL && refusals != NULL));
     struct command command;
     struct key_set set = {0};
@@ -165,7 +196,7 @@ enum status controller_auto_create(const struct controller *controller, int brok
         } else if (image_topic(controller->image, names[i]) == NULL &&
                    set.marks[i] != KEY_LATER) {
             if (partitions < REQUEST_PARTITIONS_MOST) {
-                status = create(&command, names[i], &refusals[i], &partitions);
+                status = create(&command, request, names[i], &refusals[i], &partitions);
             } else {
                 refusals[i].error = KAFKA_LEADER_NOT_AVAILABLE; /* the client's retry creates it */
             }

@@ -41,6 +41,8 @@ enum {
     REQUEST_PARTITIONS_MOST = 100000  /* that one request may make */
 };
 
+struct peer_auto_create_request;
+
 struct controller {
     const struct image *image;
     /* controller_mutation_rate: whether so many partitions may be created or deleted. Null: yes. */
@@ -78,9 +80,12 @@ MUST_USE enum status controller_create_topics(const struct controller *controlle
  * UNKNOWN_TOPIC_OR_PARTITION when it is created and a topic of that name may have been deleted. */
 MUST_USE enum status controller_auto_create(const struct controller *controller,
                                             int brokers_to_come,
-                                            const struct view *names, size_t count,
+                                            const struct peer_auto_create_request *request,
                                             struct arena *arena, struct record_list *records,
                                             struct refusal *refusals);
+
+/* Whether a setting of that request can override this key of the controller. */
+bool controller_auto_create_uses(enum config_key key);
 
 /* DeleteTopics, versions 1 to 6. */
 MUST_USE enum status controller_delete_topics(const struct controller *controller,

@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/quorum/controller_call.h"
+#include "broker/quorum/auto_create_call.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "broker/request/declared_topics.h"
@@ -372,21 +372,21 @@ static void create_topic(struct shard *shard, struct target *target)
     const struct topic_image *state = mqtt_state_topic(shard);
     struct view name = view_text(target->name);
     target->next_create_ms = UINT64_MAX;
-    target->create = (struct controller_call){
-        .api_key = API_PEER_AUTO_CREATE, .repeatable = true, .done = created};
+    target->create = (struct controller_call){.repeatable = true, .done = created};
     if (state == NULL) {
-        const struct peer_auto_create_request request = {.names = &name, .names_count = 1};
-        controller_call_message(shard, &target->create, &peer_auto_create_request_type, &request,
-                                &target->create_body);
+        auto_create_call(shard, &target->create, name, &target->create_body);
         return;
     }
-    int32_t replicas = -1;
-    if (config_origin(shard->broker->config, CONFIG_DEFAULT_REPLICATION_FACTOR) ==
-        CONFIG_ORIGIN_DEFAULT) {
+    const struct config *config = shard->broker->config;
+    int32_t partitions = config_origin(config, CONFIG_NUM_PARTITIONS) == CONFIG_ORIGIN_DEFAULT
+                             ? -1
+                             : config_int(config, CONFIG_NUM_PARTITIONS);
+    int32_t replicas = config_int(config, CONFIG_DEFAULT_REPLICATION_FACTOR);
+    if (config_origin(config, CONFIG_DEFAULT_REPLICATION_FACTOR) == CONFIG_ORIGIN_DEFAULT) {
         partition_group_target(topic_image_group(state, 0), &replicas);
     }
     struct create_topics_request_creatable_topic topic = {
-        .name = name, .num_partitions = -1, .replication_factor = (int16_t)replicas};
+        .name = name, .num_partitions = partitions, .replication_factor = (int16_t)replicas};
     const struct create_topics_request request = {
         .topics = &topic, .topics_count = 1, .timeout_ms = ATTEMPT_MS};
     target->create.api_key = API_CREATE_TOPICS;

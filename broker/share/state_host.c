@@ -10,7 +10,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/quorum/controller_call.h"
+#include "broker/quorum/auto_create_call.h"
 #include "broker/replica/replicas.h"
 #include "messages/peer_controller.h"
 
@@ -59,12 +59,7 @@ bool share_partition_exists(const struct shard *shard, struct uuid topic_id, int
 void share_state_topic_create(struct shard *shard, struct controller_call *call,
                               struct buffer *body)
 {
-    assert(call->done != NULL);
-    struct view name = VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE);
-    const struct peer_auto_create_request message = {.names = &name, .names_count = 1};
-    *call = (struct controller_call){
-        .api_key = API_PEER_AUTO_CREATE, .repeatable = true, .done = call->done};
-    controller_call_message(shard, call, &peer_auto_create_request_type, &message, body);
+    auto_create_call(shard, call, VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE), body);
 }
 
 static struct hosted *hosted_of(void *owner)

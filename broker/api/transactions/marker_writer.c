@@ -10,7 +10,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/quorum/controller_call.h"
+#include "broker/quorum/auto_create_call.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
@@ -187,12 +187,9 @@ static void caught_up(struct controller_call *call, int16_t error, struct view b
 static void catch_up(struct marker_job *job)
 {
     struct view name = VIEW_LITERAL(TOPIC_TRANSACTION_STATE);
-    const struct peer_auto_create_request message = {.names = &name, .names_count = 1};
-    job->catch_up = (struct controller_call){
-        .api_key = API_PEER_AUTO_CREATE, .repeatable = true, .done = caught_up};
+    job->catch_up.done = caught_up;
     job->calls++;
-    controller_call_message(job->shard, &job->catch_up, &peer_auto_create_request_type, &message,
-                            &job->catch_up_body);
+    auto_create_call(job->shard, &job->catch_up, name, &job->catch_up_body);
 }
 
 /* The image of the topic if it has the partition; else null. */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "messages/peer_controller.h"
 #include "tests/unit/broker/controller/world.h"
 #include "tests/unit/runner.h"
 
@@ -25,7 +26,8 @@ static void create_before(int to_come, size_t count, const char *const *texts)
     for (size_t i = 0; i < count; i++) {
         names[i] = view_text(texts[i]);
     }
-    ck_assert_int_eq(controller_auto_create(&world.controller, to_come, names, count,
+    struct peer_auto_create_request wanted = {.names = names, .names_count = (int32_t)count};
+    ck_assert_int_eq(controller_auto_create(&world.controller, to_come, &wanted,
                                             &world.arena, &world.records, refusals),
                      STATUS_OK);
     world_commit(&world);

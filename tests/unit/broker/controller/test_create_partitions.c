@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "protocol/codec.h"
+#include "messages/peer_controller.h"
 #include "tests/unit/broker/controller/world.h"
 #include "tests/unit/runner.h"
 
@@ -203,7 +204,8 @@ START_TEST(internal_topics_keep_their_cap)
     world_start(&world, NO_SETTINGS);
     struct view name = view_text("__consumer_offsets");
     struct refusal refusal;
-    ck_assert_int_eq(controller_auto_create(&world.controller, 0, &name, 1, &world.arena,
+    struct peer_auto_create_request wanted = {.names = &name, .names_count = 1};
+    ck_assert_int_eq(controller_auto_create(&world.controller, 0, &wanted, &world.arena,
                                             &world.records, &refusal),
                      STATUS_OK);
     world_commit(&world);

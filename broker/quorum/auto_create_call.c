@@ -1,0 +1,44 @@
+/* Builds PeerAutoCreate requests, with the keys that this broker's configuration sets. */
+#include "broker/quorum/auto_create_call.h"
+
+#include <assert.h>
+
+#include "broker/controller/controller.h"
+#include "broker/node.h"
+#include "messages/api_keys.h"
+#include "messages/peer_controller.h"
+
+enum { MAX_SETTINGS = 32 };
+
+void auto_create_encode(const struct broker *broker, struct view *names, int32_t count,
+                        struct buffer *body)
+{
+    struct peer_auto_create_request_setting settings[MAX_SETTINGS];
+    struct peer_auto_create_request request = {
+        .names = names, .names_count = count, .settings = settings};
+    for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
+        enum config_key key = (enum config_key)(BROKER_CONFIG_FIRST + i);
+        if (config_origin(broker->config, key) != CONFIG_ORIGIN_DEFAULT &&
+            controller_auto_create_uses(key)) {
+            assert(request.settings_count < MAX_SETTINGS);
+            settings[request.settings_count++] = (struct peer_auto_create_request_setting){
+                view_text(config_keys[key].name), config_int(broker->config, key)};
+        }
+    }
+    body->length = 0;
+    enum status status =
+        message_encode_to(&peer_auto_create_request_type, AUTO_CREATE_BODY_VERSION, &request, body);
+    assert(status == STATUS_OK); /* a client's request cannot hold a longer name */
+}
+
+void auto_create_call(struct shard *shard, struct controller_call *call, struct view name,
+                      struct buffer *body)
+{
+    assert(call->done != NULL);
+    auto_create_encode(shard->broker, &name, 1, body);
+    *call = (struct controller_call){.api_key = API_PEER_AUTO_CREATE,
+                                     .repeatable = true,
+                                     .body = buffer_view(body),
+                                     .done = call->done};
+    controller_call(shard, call);
+}

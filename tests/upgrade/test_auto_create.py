@@ -1,0 +1,29 @@
+#!/usr/bin/env python3
+"""The controller of an older release auto-creates topics, and ignores the broker's defaults."""
+
+import os
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import releases
+from client import wait_for
+from cluster import Cluster
+
+TAGS = {"*_from_8ff5503": "slow"}
+
+
+def with_an_old_controller(release):
+    def partitions():
+        found = client.call("Metadata", 12, topics=[{"name": "t"}], allowAutoTopicCreation=True)
+        return found["topics"][0]["partitions"]
+
+    cluster = Cluster(2, each={1: {"num.partitions": 2}, 2: {"num.partitions": 3}}, voters=1)
+    cluster[1].binary = release
+    with cluster, cluster.connect(2) as client:
+        assert len(wait_for("the topic", partitions, 60)) == 2
+
+
+if __name__ == "__main__":
+    cases.main("upgrade", releases.for_each(with_an_old_controller=with_an_old_controller))
