@@ -213,6 +213,23 @@ def test_a_classic_group_is_upgraded_and_downgraded_while_it_runs():
         assert client.committed("g", [("t", 0)]) == {("t", 0): (7, NONE)}
 
 
+def test_a_classic_member_gets_its_id_before_its_subscription_is_read():
+    def join(member, protocol_type="consumer"):
+        fields = {"groupId": "g", "sessionTimeoutMs": 60000, "protocolType": protocol_type}
+        protocols = [{"name": "a", "metadata": b""}]
+        response = client.call("JoinGroup", 5, memberId=member, protocols=protocols, **fields)
+        return response["errorCode"], response["memberId"]
+
+    inconsistent_protocol, member_id_required = 23, 79
+    with one_node() as (_, client):
+        Member(client).beat()
+        error, member = join("")
+        assert error == member_id_required and member
+        assert join(member)[0] == inconsistent_protocol
+        assert join(member, "connect") == (inconsistent_protocol, "")
+        assert len(describe(client, "Consumer")["members"]) == 1
+
+
 def test_an_empty_group_changes_its_type_and_keeps_its_offsets():
     with one_node({"group.consumer.migration.policy": "disabled"}) as (broker, client):
         old, new = ClassicMember(client), Member(client)
@@ -300,6 +317,16 @@ def test_a_share_group_reads_added_partitions_from_their_start():
         grow(client, "t", 8)
         wait_for("the next one", lambda: len(member.beat()) == 8)
         assert share_offsets(client) == {p: (-1, -1) if p < 6 else (0, 1) for p in range(8)}
+
+
+def test_an_added_partition_raises_a_share_groups_epoch_once():
+    with one_node() as (_, client):
+        member = ShareMember(client)
+        wait_for("the partitions' state", lambda: member.beat() == ALL)
+        epoch = member.epoch
+        grow(client, "t", 7)
+        wait_for("the added partition", lambda: len(member.beat()) == 7)
+        assert member.epoch == epoch + 1
 
 
 def test_a_streams_source_topic_may_be_late_and_a_changelog():

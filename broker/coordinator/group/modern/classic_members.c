@@ -12,22 +12,15 @@
 
 enum { MEMBER_ID_REQUIRED_VERSION = 4, REBALANCE_TIMEOUT_VERSION = 1, LEAVE_BATCH_VERSION = 3 };
 
-static enum kafka_error check_join(struct modern_call *call, const struct modern_group *group,
-                                   struct consumer_protocol_subscription *subscription)
+static bool may_join(const struct modern_call *call, const struct modern_group *group)
 {
     const struct join_group_request *request = call->request;
     bool is_supported = false;
     for (int32_t i = 0; i < request->protocols_count && !is_supported; i++) {
         is_supported = migration_all_support(group, request->protocols[i].name);
     }
-    if (group->type != &consumer_group_type || migration_is_disabled(call->all) || !is_supported ||
-        !view_is(request->protocol_type, "consumer")) {
-        return KAFKA_INCONSISTENT_GROUP_PROTOCOL;
-    }
-    return migration_read_subscription(request->protocols[0].metadata, call->context.arena,
-                                       subscription)
-               ? KAFKA_NONE
-               : KAFKA_INCONSISTENT_GROUP_PROTOCOL;
+    return group->type == &consumer_group_type && !migration_is_disabled(call->all) &&
+           is_supported && view_is(request->protocol_type, "consumer");
 }
 
 /* Returns whether the subscription changed. */
@@ -109,9 +102,11 @@ void classic_member_join(struct modern_call *call, struct modern_group *group)
     const struct join_group_request *request = call->request;
     struct join_group_response *response = call->response;
     struct consumer_protocol_subscription subscription;
-    enum kafka_error error = check_join(call, group, &subscription);
-    if (error != KAFKA_NONE) {
-        modern_fail(call, error, NULL);
+    if (!may_join(call, group)) {
+        coordinator_refuse(call->api, call->context.version, request,
+                           KAFKA_INCONSISTENT_GROUP_PROTOCOL, call->context.arena, response);
+        response->member_id = VIEW_EMPTY; /* as in Kafka; a classic group returns the id */
+        modern_respond(call, NULL);
         return;
     }
     bool is_new = request->member_id.length == 0;
@@ -132,8 +127,11 @@ void classic_member_join(struct modern_call *call, struct modern_group *group)
                            call->context.arena, response);
         response->member_id = heartbeat.member_id;
         modern_respond(call, NULL);
-    } else {
+    } else if (migration_read_subscription(request->protocols[0].metadata, call->context.arena,
+                                           &subscription)) {
         join(&heartbeat, &subscription);
+    } else {
+        modern_fail(call, KAFKA_INCONSISTENT_GROUP_PROTOCOL, NULL);
     }
 }
 

@@ -8,12 +8,16 @@
 
 #define CURRENT_TOPIC share_group_current_member_assignment_value_topic_partitions
 
+/* Only initialized partitions are assigned, so a new one raises the epoch once, when it is. */
 static uint64_t refresh(struct modern_group *group)
 {
-    uint64_t hash = subscriptions_refresh(group);
+    uint64_t hash = 0;
+    (void)subscriptions_refresh(group);
     for (const struct subscribed_name *at = group->names; at != NULL; at = at->hh.next) {
         int32_t ready = share_topic_ready_count(share_topic(group, at->id));
-        hash += ready > 0 ? subscriptions_hash(at->name, (uint64_t)ready) : 0;
+        ready = ready < at->partition_count ? ready : at->partition_count; /* the image may lag */
+        struct view id = {at->id.bytes, UUID_BYTES};
+        hash += ready > 0 ? subscriptions_hash(id, (uint64_t)ready) : 0;
     }
     group->share->needs_scan = true;
     return hash;
