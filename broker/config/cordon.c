@@ -40,6 +40,15 @@ bool cordon_covers(struct view text, struct view directory)
     return false;
 }
 
+bool cordon_is_subset(struct view text, struct view current)
+{
+    bool is_subset = !view_is(config_trim(current), "*");
+    while (text.length > 0 && is_subset) {
+        is_subset = cordon_covers(current, next_item(&text));
+    }
+    return is_subset;
+}
+
 bool cordon_is_configured(const struct config *config)
 {
     uint32_t count = 0;

@@ -22,6 +22,9 @@ MUST_USE enum status cordon_check(const struct config *config, struct view text,
 /* Whether a value covers the directory. */
 bool cordon_covers(struct view text, struct view directory);
 
+/* Whether `text` names only directories that `current` names. */
+bool cordon_is_subset(struct view text, struct view current);
+
 /* Whether a checked value covers all directories of a broker that has so many. */
 bool cordon_covers_all(struct view text, int32_t directory_count);
 

@@ -47,6 +47,14 @@ static struct view group_value(const struct describer *from, enum config_key key
                                            key);
 }
 
+bool describe_lists_topic_key(const struct topic_override *overrides, uint32_t count,
+                              enum config_key key)
+{
+    /* The restore source is state of the controller, which tools must not copy to other topics. */
+    return !config_keys[key].internal || (key != TOPIC_CONFIG_OTTLA_RESTORE_SOURCE &&
+                                          topic_override_find(overrides, count, key) != NULL);
+}
+
 static bool is_set(const struct describer *from, enum config_key key)
 {
     if (config_keys[key].scope == CONFIG_SCOPE_GROUP) {
@@ -57,8 +65,8 @@ static bool is_set(const struct describer *from, enum config_key key)
                setting(from, from->node_id, behind).data != NULL ||
                setting(from, VIEW_EMPTY, behind).data != NULL;
     }
-    if (topic_key_is_for_schemas(key) || topic_key_is_legacy(key)) {
-        return topic_override_find(from->overrides, from->override_count, key) != NULL;
+    if (config_keys[key].scope == CONFIG_SCOPE_TOPIC) {
+        return describe_lists_topic_key(from->overrides, from->override_count, key);
     }
     return setting(from, from->resource->resource_name, key).data != NULL ||
            setting(from, VIEW_EMPTY, key).data != NULL;
@@ -129,6 +137,17 @@ static void add_broker_synonyms(const struct describer *from, struct chain chain
     }
 }
 
+/* Kafka documents every key, and programs do not expect null. */
+static const char *documentation_of(const struct config_key_info *info)
+{
+    if (info->documentation != NULL) {
+        return info->documentation;
+    }
+    return info->status == CONFIG_STATUS_IGNORED    ? "This key has no effect in Ottla."
+           : info->status == CONFIG_STATUS_REJECTED ? "Ottla does not support this key."
+                                                    : "For tests.";
+}
+
 /* The first in the list is the one in use. */
 static void finish_row(const struct describer *from, const struct config_key_info *info,
                        struct ROW *row)
@@ -141,7 +160,7 @@ static void finish_row(const struct describer *from, const struct config_key_inf
         row->synonyms_count > 0 ? row->synonyms[0].source : (int8_t)CONFIG_SOURCE_DEFAULT;
     row->synonyms_count = from->request->include_synonyms ? row->synonyms_count : 0;
     bool documented = from->request->include_documentation;
-    row->documentation = documented ? view_text(info->documentation) : VIEW_NULL;
+    row->documentation = documented ? view_text(documentation_of(info)) : VIEW_NULL;
 }
 
 /* What is set for that broker, and for all, while they run. */

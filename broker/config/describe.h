@@ -37,6 +37,10 @@ struct describe_sources {
     size_t store_setting_count;
 };
 
+/* Whether responses list this key of a topic with these overrides. */
+bool describe_lists_topic_key(const struct topic_override *overrides, uint32_t count,
+                              enum config_key key);
+
 /* Fills the answer to a request in any version; whatever it points to lives in the arena, the
  * configuration, the sources or the request. Mistakes of the client are error codes in the
  * answer. STATUS_LIMIT when the arena is full. */

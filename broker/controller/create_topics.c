@@ -7,6 +7,7 @@
 
 #include <assert.h>
 
+#include "broker/config/describe.h"
 #include "broker/config/topic_name.h"
 
 #define CREATABLE create_topics_request_creatable_topic
@@ -37,7 +38,7 @@ static enum status fill_rows(struct creator *creator, const struct topic_overrid
     enum status status = STATUS_OK;
     for (int i = 0; i < TOPIC_CONFIG_COUNT && status == STATUS_OK; i++) {
         enum config_key key = (enum config_key)(TOPIC_CONFIG_FIRST + i);
-        if (config_keys[key].internal) {
+        if (!describe_lists_topic_key(overrides, count, key)) {
             continue;
         }
         struct ROW *row = &(*rows)[(*row_count)++];

@@ -81,8 +81,9 @@ static int next_place(const struct command *command, const struct choice *choice
 /* The brokers for the next group. The first replica, the preferred leader, moves on by one broker
  * from group to group. Where the others begin moves on when each broker had its turn, so that the
  * loss of a broker does not burden its neighbour alone. Where those that are there do not suffice,
- * others are the last replicas: they will be back. */
-static int32_t *choose_replicas(struct command *command, int32_t replication)
+ * others are the last replicas: they will be back. A round of turns counts from the topic's first
+ * group (`slot` 0), so that each whole round gives every broker as many of the topic's replicas. */
+static int32_t *choose_replicas(struct command *command, int32_t replication, uint32_t slot)
 {
     size_t count = (size_t)command->broker_count;
     assert(command->next_group > METADATA_GROUP_ID && count > 0);
@@ -95,7 +96,8 @@ static int32_t *choose_replicas(struct command *command, int32_t replication)
         return NULL;
     }
     uint64_t first = command->next_group % count;
-    uint64_t shift = count > 1 ? command->next_group / count % (count - 1) : 0;
+    uint64_t round_start = command->next_group - slot % count;
+    uint64_t shift = count > 1 ? round_start / count % (count - 1) : 0;
     int place = (int)first;
     for (int32_t i = 0; i < there; i++) {
         place = i == 1 ? (int)((first + 1 + shift) % count) : place;
@@ -157,7 +159,7 @@ enum status placement_spread(struct command *command, const struct topic_image *
             put(&placer, (uint32_t)p % placer.groups);
             continue;
         }
-        int32_t *replicas = choose_replicas(command, replication);
+        int32_t *replicas = choose_replicas(command, replication, placer.groups);
         if (replicas == NULL) {
             return STATUS_LIMIT;
         }

@@ -107,6 +107,13 @@ int16_t partition_epoch_error(const struct partition *partition, int32_t epoch)
     return epoch < current ? KAFKA_FENCED_LEADER_EPOCH : KAFKA_UNKNOWN_LEADER_EPOCH;
 }
 
+int16_t partition_read_error(const struct partition *partition, int32_t epoch, bool allows_follower)
+{
+    int16_t error = partition_follower_error(partition);
+    error = error == KAFKA_NONE ? partition_epoch_error(partition, epoch) : error;
+    return error == KAFKA_NONE && !allows_follower ? partition_error(partition) : error;
+}
+
 /* The log knows epochs by their records; in Kafka a leader also notes where its own one begins. So
  * one that is newer than all records and past ended where this leader found the log's end, which is
  * there still, as the leader has written nothing. Clients take "unknown" for a truncated log. */

@@ -121,6 +121,11 @@ bool partition_lags(const struct partition *partition);
  * none, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH. */
 int16_t partition_epoch_error(const struct partition *partition, int32_t epoch);
 
+/* The error for a reader that knows this leader epoch. As in Kafka, a follower reports a wrong
+ * epoch rather than that it does not lead. */
+int16_t partition_read_error(const struct partition *partition, int32_t epoch,
+                             bool allows_follower);
+
 /* A committed payload of this partition. */
 MUST_USE enum status partition_apply(struct partition *partition, enum payload_kind kind,
                                      struct slice body, int64_t now_ms);

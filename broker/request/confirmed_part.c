@@ -36,12 +36,13 @@ void confirmed_part_run(struct shard *shard, struct part *base)
     struct confirmed_part *part = container_of(base, struct confirmed_part, part);
     struct partition *partition = part_partition(shard, base);
     if (partition != NULL) {
-        base->error = partition_error(partition);
+        base->error = partition_read_error(partition, part->leader_epoch, part->allows_follower);
     }
-    if (base->error == KAFKA_NONE) {
-        base->error = partition_epoch_error(partition, part->leader_epoch);
+    bool is_follower = base->error == KAFKA_NONE && partition_error(partition) != KAFKA_NONE;
+    if (is_follower) {
+        part->look_up(part, partition);
     }
-    if (base->error != KAFKA_NONE) {
+    if (base->error != KAFKA_NONE || is_follower) {
         part_done(shard, base);
         return;
     }

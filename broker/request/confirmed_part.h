@@ -17,6 +17,7 @@ struct confirmed_part {
     struct confirm confirm;
     struct shard *shard;         /* of the partition, once it is asked */
     int32_t leader_epoch;        /* that the client knows; -1: it says none (KIP-320) */
+    bool allows_follower;        /* a follower responds too, with what it has applied */
     void (*look_up)(struct confirmed_part *part, struct partition *partition);
 };
 

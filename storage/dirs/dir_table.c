@@ -13,6 +13,7 @@
 #include "base/memory.h"
 #include "io/file.h"
 #include "io/file_whole.h"
+#include "storage/dirs/dir_hints.h"
 #include "storage/verify/sealed_text.h"
 
 #define FIRST_LINE "version 1"
@@ -32,6 +33,7 @@ struct dir_table {
     pthread_mutex_t save_lock; /* taken before `lock` */
     pthread_mutex_t lock;
     struct row *rows;
+    struct dir_hints hints;
     uint64_t version;
     uint64_t saved_version;
     int dir_count;
@@ -127,6 +129,7 @@ enum status dir_table_read(const char *directory, struct dir_table **table)
     struct buffer bytes = {0};
     pthread_mutex_init(&made->save_lock, NULL);
     pthread_mutex_init(&made->lock, NULL);
+    dir_hints_init(&made->hints);
     int length = snprintf(made->path, sizeof made->path, "%s/" DIR_TABLE_NAME, directory);
     assert(length > 0 && length < FILE_PATH_MAX);
     enum status status = sealed_text_read_checked(made->path, MAX_FILE_BYTES, &bytes);
@@ -163,9 +166,15 @@ void dir_table_free(struct dir_table *table)
         remove_row(table, table->rows);
     }
     free_dirs(table);
+    dir_hints_free(&table->hints);
     pthread_mutex_destroy(&table->lock);
     pthread_mutex_destroy(&table->save_lock);
     free(table);
+}
+
+struct dir_hints *dir_table_hints(struct dir_table *table)
+{
+    return &table->hints;
 }
 
 const struct dir_name *dir_table_dirs(const struct dir_table *table, int *count)

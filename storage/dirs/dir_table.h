@@ -17,6 +17,7 @@
 
 enum { DIR_TABLE_MAX_DIRS = 128, DIR_NONE = -1 };
 
+struct dir_hints;
 struct dir_table;
 
 struct dir_name {
@@ -35,6 +36,9 @@ MUST_USE enum status dir_table_read(const char *directory, struct dir_table **ta
 
 /* Null is allowed. */
 void dir_table_free(struct dir_table *table);
+
+/* The preferred directories of future replicas, which live as long as the table. */
+struct dir_hints *dir_table_hints(struct dir_table *table);
 
 /* The directories that the entries refer to. Valid until dir_table_bind. */
 const struct dir_name *dir_table_dirs(const struct dir_table *table, int *count);

@@ -49,8 +49,9 @@ def alter(broker, topic, targets):
         for partition, path in targets.items()
     ]
     with Client(broker.port) as client:
-        results = client.call("AlterReplicaLogDirs", 2, dirs=dirs)["results"]
-    return [result["partitions"][0]["errorCode"] for result in results]
+        (result,) = client.call("AlterReplicaLogDirs", 2, dirs=dirs)["results"]
+    errors = {one["partitionIndex"]: one["errorCode"] for one in result["partitions"]}
+    return [errors[partition] for partition in targets]
 
 
 def wait_places(broker, topic, targets):

@@ -10,9 +10,12 @@
 #include "broker/api/handlers.h"
 #include "broker/config/cordon.h"
 #include "broker/config/describe.h"
+#include "broker/config/listeners.h"
 #include "broker/config/value.h"
 #include "broker/controller/topic_change.h"
+#include "broker/metadata/cluster_image.h"
 #include "broker/node.h"
+#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "messages/errors.h"
 
@@ -28,6 +31,13 @@ static struct view fault_or_other(struct view why)
     return why.data != NULL
                ? why
                : VIEW_LITERAL("Nothing was changed: another resource of the request is refused");
+}
+
+/* Kafka's brokers and controllers have different codes for an invalid value of a broker. */
+static int16_t fault_code(const struct request *request)
+{
+    bool is_direct = request->connection != NULL && request->connection->listener->is_controller;
+    return is_direct ? KAFKA_INVALID_CONFIG : KAFKA_INVALID_REQUEST;
 }
 
 /* What is wrong with a value for that broker, as far as this node can tell; the null view when
@@ -51,6 +61,11 @@ static struct view fault_of(struct request *request, int8_t type, struct view re
     enum status status = cordon_check(broker->config, value, &request->arena, &why);
     assert(status == STATUS_OK || why.data != NULL);
     if (status != STATUS_OK && id != broker->node_id) {
+        struct view current = cluster_image_setting(request->home->replicas->cluster, resource,
+                                                    CONFIG_CORDONED_LOG_DIRS);
+        if (current.data != NULL && cordon_is_subset(value, current)) {
+            return VIEW_NULL; /* the broker checked these, and may be down now */
+        }
         return arena_format(&request->arena, "%.*s: only broker %lld knows its directories. Ask "
                                              "it, or set * for all of them",
                             VIEW_PRINT(value), (long long)id);
@@ -140,7 +155,7 @@ bool alter_configs_check(struct request *request)
         is_good = is_good && whys[i].data == NULL;
     }
     if (!is_good) {
-        answer_plain(request, KAFKA_INVALID_REQUEST, whys);
+        answer_plain(request, fault_code(request), whys);
     }
     return is_good;
 }
@@ -206,7 +221,7 @@ bool incremental_alter_configs_check(struct request *request)
         is_good = is_good && whys[i].data == NULL;
     }
     if (!is_good) {
-        answer_incremental(request, KAFKA_INVALID_REQUEST, whys);
+        answer_incremental(request, fault_code(request), whys);
     }
     return is_good;
 }

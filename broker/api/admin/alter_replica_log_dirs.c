@@ -1,6 +1,6 @@
 /* AlterReplicaLogDirs (KIP-113): records the target directory of each replica, and responds when
  * that is durable. The moves follow in the background. A replica that is not here yet is not
- * available, and tools ask for it again. */
+ * available, and tools ask for it again; it will be created in that directory. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -15,6 +15,7 @@
 #include "broker/request/fan_out.h"
 #include "messages/alter_replica_log_dirs.h"
 #include "messages/errors.h"
+#include "storage/dirs/dir_hints.h"
 #include "storage/dirs/dir_table.h"
 
 #define DIR alter_replica_log_dirs_request_alter_replica_log_dir
@@ -67,6 +68,9 @@ static struct TOPIC_RESULT add_topic(struct request *request, const struct TOPIC
                 .part.group_id = topic_image_group(topic, from->partitions[i])->id,
                 .result = &out.partitions[i],
                 .dir = dir};
+        } else if (error_of_all == KAFKA_NONE && state->parts != NULL) {
+            dir_hints_put(dir_table_hints(request->home->broker->dir_table), from->name,
+                          from->partitions[i], dir);
         }
     }
     return out;
@@ -83,6 +87,35 @@ static void request_move(struct shard *shard, struct part *base)
     part_done(shard, base);
 }
 
+static int by_name(const void *a, const void *b)
+{
+    return view_compare(((const struct TOPIC_RESULT *)a)->topic_name,
+                        ((const struct TOPIC_RESULT *)b)->topic_name);
+}
+
+/* A request names a topic under each directory, but the response has it once. */
+static void merge_topics(struct request *request, struct alter_replica_log_dirs_response *response)
+{
+    struct TOPIC_RESULT *topics = response->results;
+    int32_t count = response->results_count;
+    qsort(topics, (size_t)count, sizeof *topics, by_name);
+    response->results_count = 0;
+    for (int32_t first = 0, end = 0; first < count; first = end) {
+        struct TOPIC_RESULT merged = {.topic_name = topics[first].topic_name};
+        size_t partitions = 0;
+        for (; end < count && by_name(&topics[first], &topics[end]) == 0; end++) {
+            partitions += (size_t)topics[end].partitions_count;
+        }
+        merged.partitions = request_take(request, partitions + 1, sizeof *merged.partitions);
+        for (int32_t t = first; t < end; t++) {
+            for (int32_t p = 0; p < topics[t].partitions_count; p++) {
+                merged.partitions[merged.partitions_count++] = topics[t].partitions[p];
+            }
+        }
+        topics[response->results_count++] = merged;
+    }
+}
+
 static void respond(void *context, enum status status)
 {
     struct request *request = context;
@@ -90,6 +123,7 @@ static void respond(void *context, enum status status)
     for (size_t i = 0; i < state->count && status != STATUS_OK; i++) {
         state->parts[i].result->error_code = KAFKA_KAFKA_STORAGE_ERROR;
     }
+    merge_topics(request, &state->response);
     request_answer(request, request->home, &state->response);
 }
 

@@ -118,7 +118,7 @@ static void answer_partitions(struct request *request, const struct group *group
     for (size_t i = 0; i < count; i++) {
         struct ANSWER *answer = &topic->partitions[i];
         answer->partition_index = asked->partitions[i].partition_index;
-        answer->error_message = VIEW_NULL;
+        answer->error_message = VIEW_EMPTY;
         answer->leader_id = -1;
         bool is_metadata =
             view_is(asked->topic_name, TOPIC_CLUSTER_METADATA) && answer->partition_index == 0;
@@ -138,6 +138,9 @@ static void add_nodes(struct request *request, const struct shard *shard,
     int voter_count;
     const struct quorum_voter *voters = cluster_voters(shard, &voter_count);
     size_t count = (size_t)voter_count;
+    uint32_t name_count;
+    const struct view *names =
+        config_list(shard->broker->config, CONFIG_CONTROLLER_LISTENER_NAMES, &name_count);
     response->nodes = request_elements(request, count, &describe_quorum_response_node_default,
                                        sizeof *response->nodes);
     response->nodes_count = (int32_t)count;
@@ -147,7 +150,7 @@ static void add_nodes(struct request *request, const struct shard *shard,
         node->listeners = request_take(request, 1, sizeof *node->listeners);
         node->listeners_count = 1;
         node->listeners[0] = (struct describe_quorum_response_listener){
-            .name = VIEW_LITERAL("CONTROLLER"),
+            .name = name_count > 0 ? names[0] : VIEW_LITERAL("CONTROLLER"),
             .host = voters[i].host,
             .port = voters[i].port};
     }
@@ -174,7 +177,7 @@ static void run(struct shard *shard, struct mail *mail)
     }
     struct describe_quorum_response response = describe_quorum_response_default;
     size_t count = message->topics_count < 0 ? 0 : (size_t)message->topics_count;
-    response.error_message = VIEW_NULL;
+    response.error_message = VIEW_EMPTY;
     response.topics = request_elements(request, count,
                                        &describe_quorum_response_topic_data_default,
                                        sizeof *response.topics);

@@ -165,10 +165,8 @@ static void read_now(struct shard *shard, struct fetch_leg *leg, struct fetch_pa
     part->log_start = -1;
     part->preferred_replica = -1;
     if (partition != NULL) {
-        base->error = fetch_replica_error(part->fetch, partition);
-    }
-    if (base->error == KAFKA_NONE) {
-        base->error = partition_epoch_error(partition, part->asked.current_leader_epoch);
+        base->error = partition_read_error(partition, part->asked.current_leader_epoch,
+                                           part->fetch->any_replica);
     }
     if (base->error == KAFKA_NONE && !try_read(leg, part, partition)) {
         leg->loading = part;

@@ -27,7 +27,7 @@ enum special_time {
     TIME_EARLIEST_PENDING_UPLOAD = -6,
 };
 
-enum { FIRST_EPOCH_VERSION = 4, OLD_STYLE_OFFSETS_MAX = 1000000 };
+enum { DEBUGGING_REPLICA_ID = -2, FIRST_EPOCH_VERSION = 4, OLD_STYLE_OFFSETS_MAX = 1000000 };
 
 struct list_part {
     struct confirmed_part confirmed;
@@ -172,7 +172,7 @@ static void search(struct shard *shard, struct part *base)
     struct partition *partition = part_partition(shard, base);
     assert(part->needs_search);
     if (partition != NULL) {
-        base->error = partition_error(partition);
+        base->error = partition_read_error(partition, -1, part->confirmed.allows_follower);
     }
     if (base->error != KAFKA_NONE || try_search(shard, part, partition)) {
         replica_reader_cancel(&part->reader);
@@ -282,10 +282,12 @@ static void limit_boundaries(struct request *request)
 
 static void begin_part(struct request *request, struct fan_out *fan, struct list_part *part)
 {
+    const struct list_offsets_request *message = request->message;
     struct topic_image *topic = replicas_topic(request->home->replicas, part->topic_name);
     int32_t partition = part->asked->partition_index;
     part->out->partition_index = partition;
     part->confirmed.leader_epoch = part->asked->current_leader_epoch;
+    part->confirmed.allows_follower = message->replica_id == DEBUGGING_REPLICA_ID;
     part->confirmed.look_up = request->api_version == 0 ? look_up_boundaries : look_up;
     if (part->confirmed.part.error != KAFKA_NONE) {
         return; /* denied */

@@ -13,6 +13,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/node_level.h"
+#include "storage/dirs/dir_hints.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 #include "storage/space/disk_space.h"
@@ -101,13 +102,31 @@ static bool may_have_data(const struct data_dir *dir, const struct topic_image *
     return found || status != STATUS_OK;
 }
 
+/* A preferred directory of any partition of the group wins, if it accepts new replicas. */
+static int choose_for(const struct replicas *replicas, const struct topic_image *topic,
+                      uint64_t group)
+{
+    struct dir_hints *hints = dir_table_hints(replicas->shard->broker->dir_table);
+    int32_t count = dir_hints_are_empty(hints) ? 0 : topic->partition_count;
+    int chosen = DIR_NONE;
+    for (int32_t i = 0; i < count; i++) {
+        int dir = DIR_NONE;
+        if (topic_image_group(topic, i)->id == group &&
+            dir_hints_take(hints, topic->name, i, &dir) &&
+            dir_assign_accepts(replicas, &replicas->dirs[dir])) {
+            chosen = dir;
+        }
+    }
+    return chosen != DIR_NONE ? chosen : dir_assign_choose(replicas)->data->index;
+}
+
 static bool assign(struct replicas *replicas, const struct topic_image *topic, uint64_t group)
 {
     const struct broker *broker = replicas->shard->broker;
     struct dir_entry entry;
     if (!dir_table_get(broker->dir_table, group, &entry) &&
         (replicas->has_image || !may_have_data(&broker->dirs[METADATA_DIR], topic, group))) {
-        entry.dir = dir_assign_choose(replicas)->data->index;
+        entry.dir = choose_for(replicas, topic, group);
     }
     dir_table_set(broker->dir_table, group, entry);
     return dir_table_is_durable(broker->dir_table, group);
