@@ -1,5 +1,6 @@
 /* The object store of a file: URL. An object is a file, which gets its name after it is synced. */
 #include <assert.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,11 +9,13 @@
 #include "base/memory.h"
 #include "io/file.h"
 #include "io/file_whole.h"
+#include "storage/remote/layout.h"
 #include "storage/remote/object_store.h"
 
 struct directory_store {
     struct object_store base;
     char *path;
+    atomic_bool has_written;
 };
 
 struct listing {
@@ -32,16 +35,31 @@ static enum status result(enum status status, struct store_error *error)
     return status == STATUS_OK ? status : store_fail(error, status, "%s", status_text(status));
 }
 
+/* A directory that has gone may be unmounted. Only a new marker may create it again. */
+static bool has_gone(struct directory_store *store, const char *name)
+{
+    bool exists = true;
+    return store->has_written && strstr(name, "/" LAYOUT_MARKER) == NULL &&
+           file_exists(store->path, &exists) == STATUS_OK && !exists;
+}
+
 static enum status put(struct object_store *store, const char *name, struct view bytes,
                        struct store_error *error)
 {
+    struct directory_store *directory = container_of(store, struct directory_store, base);
     char path[FILE_PATH_MAX];
+    if (has_gone(directory, name)) {
+        return store_fail(error, STATUS_IO, "the store's directory has gone");
+    }
     path_of(store, name, path);
     char *slash = strrchr(path, '/');
     assert(slash != NULL);
     *slash = '\0';
     enum status status = file_make_path(path);
     *slash = '/';
+    if (status == STATUS_OK) {
+        directory->has_written = true;
+    }
     return result(status == STATUS_OK ? file_replace(path, bytes, true) : status, error);
 }
 

@@ -226,6 +226,23 @@ static bool run_upload(struct sim_log *f, uint64_t call)
 static bool (*const operations[])(struct sim_log *f, uint64_t call) = {
     run_start, run_start_with_corruption, run_checkpoint, run_move, run_upload};
 
+START_TEST(only_a_marker_creates_a_store_that_has_gone)
+{
+    struct sim_log f;
+    struct store_error error;
+    set_up(&f, 0);
+    struct object_store *store = directory_store_new("/store");
+    OK(object_put(store, "a", VIEW_LITERAL("data"), &error));
+    OK(file_remove("/store/a"));
+    OK(file_remove("/store"));
+    ck_assert_int_eq(object_put(store, "b", VIEW_LITERAL("data"), &error), STATUS_IO);
+    OK(object_put(store, "v1/cluster.json", VIEW_LITERAL("{}"), &error));
+    OK(object_put(store, "b", VIEW_LITERAL("data"), &error));
+    store->close(store);
+    sim_log_close_shard(&f);
+}
+END_TEST
+
 START_TEST(each_call_fails_in_turn)
 {
     enum { POWER_CUT_SEEDS = 4 };
@@ -260,6 +277,7 @@ int main(void)
     Suite *suite = suite_create("io_errors");
     TCase *tests = tcase_create("io_errors");
     tcase_set_timeout(tests, 120);
+    tcase_add_test(tests, only_a_marker_creates_a_store_that_has_gone);
     tcase_add_loop_test(tests, each_call_fails_in_turn, 0,
                         (int)(sizeof operations / sizeof *operations));
     tcase_add_loop_test(tests, a_move_rejects_a_wrong_copy_without_any_failed_call, 0, 4);
