@@ -6,6 +6,7 @@
 #include "storage/journal/journal_state.h"
 
 enum {
+    START_FRAMES = 4, /* zeros would delay the syncs of a node's first start */
     STEP_BYTES = 256 * 1024,
     DISTANCE_BYTES = 256 * 1024,
     AHEAD_BYTES = 1024 * 1024,      /* and as much again as the file has frames */
@@ -74,7 +75,8 @@ static bool plan(struct journal *journal, struct journal_preallocation *step)
         step->file.number = journal_ring_next_number(ring);
         return true;
     }
-    if (journal->last_write_bytes >= LARGE_WRITE_BYTES || !journal->opened) {
+    if (journal->last_write_bytes >= LARGE_WRITE_BYTES || !journal->opened ||
+        journal->sequence <= START_FRAMES) {
         return false;
     }
     if (plan_zeros(step, current, ring->position + DISTANCE_BYTES,
