@@ -42,6 +42,11 @@ static struct arena_chunk *chunk_for(struct arena *arena, size_t bytes)
     return fresh;
 }
 
+void arena_reserve(struct arena *arena, size_t bytes)
+{
+    chunk_for(arena, bytes);
+}
+
 void *arena_take(struct arena *arena, size_t count, size_t size)
 {
     assert(size > 0);

@@ -18,6 +18,9 @@ struct arena {
 /* Starts an empty arena; nothing is allocated until the first take. */
 void arena_init(struct arena *arena, size_t limit_bytes);
 
+/* Allocates room for the next `bytes` in one piece. */
+void arena_reserve(struct arena *arena, size_t bytes);
+
 /* Zeroed memory for `count` elements of `size` bytes, aligned for any type, alive until
  * arena_free. Null when the arena's limit would be passed (the only failure). */
 void *arena_take(struct arena *arena, size_t count, size_t size);

@@ -17,6 +17,7 @@ enum { IS_ENABLED = 1 };
 /* Classes are 16 bytes apart up to 256, and then eight to each power of two. */
 enum { LINEAR_STEP = 16, LINEAR_CLASSES = 16, STEP_BITS = 3, CLASS_COUNT = 82 };
 enum { THREAD_PIECES = 64, REFILL_BYTES = 128 * 1024, LARGE_BYTES = 8 * 1024 };
+enum { PREFETCH_BYTES = 1024, LINE_BYTES = 64 };
 
 struct thread_class {
     size_t count;
@@ -149,6 +150,10 @@ void *memory_cache_take(size_t *size)
         return NULL;
     }
     own->bytes -= *size;
+    /* With thousands of requests in flight, the next piece has left the CPU's caches. */
+    for (size_t at = 0; class->count > 1 && at < *size && at < PREFETCH_BYTES; at += LINE_BYTES) {
+        __builtin_prefetch((char *)class->pieces[class->count - 2] + at, 1);
+    }
     return class->pieces[--class->count];
 }
 

@@ -17,6 +17,7 @@
 #include "messages/header.h"
 #include "protocol/api_table.h"
 
+enum { FIRST_ARENA_BYTES = 2016 }; /* spares a small Produce request a second chunk */
 enum {
     DECODED_FACTOR = 8,                    /* bytes of structs for each byte of the frame */
     DECODED_EXTRA = 64 * 1024,
@@ -34,6 +35,7 @@ static struct request *new_request(struct shard *home, struct block *frame, size
     request->started_ns = clock_monotonic_ns();
     size_t limit = length * DECODED_FACTOR + DECODED_EXTRA;
     arena_init(&request->arena, limit < DECODED_MOST ? limit : DECODED_MOST);
+    arena_reserve(&request->arena, FIRST_ARENA_BYTES);
     return request;
 }
 
