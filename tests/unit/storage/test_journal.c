@@ -351,8 +351,11 @@ START_TEST(next_file_is_filled_little_by_little)
     enum { FRAMES = 255, MAKING = 6 }; /* frames of a file; what making another one takes */
     struct fixture f;
     start_with(&f, (FRAMES + 1) * JOURNAL_PAGE);
-    changes_for_entry(&f); /* fills the first file */
-    for (unsigned i = 1; i < FRAMES; i++) {
+    for (unsigned i = 0; i < 4; i++) {
+        ck_assert_uint_eq(changes_for_entry(&f), 1); /* a first start writes no zeros */
+    }
+    ck_assert_uint_gt(changes_for_entry(&f), 1); /* fills the first file */
+    for (unsigned i = 5; i < FRAMES; i++) {
         ck_assert_uint_le(changes_for_entry(&f), i < FRAMES / 2 ? 1 : 1 + MAKING + 2);
     }
     for (unsigned i = 0; i < FRAMES / 2; i++) {
