@@ -12,6 +12,9 @@ JAVA_PASSWORD = "store-secret"
 JAVA_KEY_PASSWORD = "key-secret"
 LOOPBACK = "DNS:localhost,IP:127.0.0.1"
 EC_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
+EXPIRED = "-days -1"
+if ssl.OPENSSL_VERSION_INFO >= (3, 4):  # it rejects an end before the start
+    EXPIRED = "-not_before 20200101000000Z -not_after 20200102000000Z"
 
 
 def run(program, *words):
@@ -70,18 +73,20 @@ class Authority(Identity):
     def __init__(self, folder, name="ca", parent=None):
         super().__init__(folder, name)
         self.folder, self.parent = folder, parent
-        self.make(self, parent, "/CN=" + name, 2, "basicConstraints=critical,CA:TRUE")
+        usage = "keyUsage=critical,digitalSignature,keyCertSign,cRLSign"  # Python 3.13 requires it
+        self.make(self, parent, "/CN=" + name, 2, "basicConstraints=critical,CA:TRUE", usage)
 
     @staticmethod
-    def make(identity, issuer, subject, days, extension):
+    def make(identity, issuer, subject, days, *extensions):
         request = identity.stem + ".csr"
-        naming = ("-subj", subject, "-utf8", "-addext", extension)
+        naming = ("-subj", subject, "-utf8", *(f"-addext={one}" for one in extensions))
         run("openssl", "req", "-new", *EC_KEY, "-keyout", identity.key, "-out", request, *naming)
         signer = (
             ("-CA", issuer.certificate, "-CAkey", issuer.key) if issuer else ("-key", identity.key)
         )
         files = ("-in", request, "-out", identity.certificate, "-copy_extensions", "copy")
-        run("openssl", "x509", "-req", *files, *signer, "-days", str(days))
+        validity = EXPIRED.split() if days < 0 else ["-days", str(days)]
+        run("openssl", "x509", "-req", *files, *signer, *validity)
         chain = read(identity.certificate) + (read(issuer.chain) if issuer else "")
         for path, text in ((identity.chain, chain), (identity.pem, read(identity.key) + chain)):
             with open(path + ".new", "w") as file:

@@ -1,6 +1,7 @@
 """The broker's HTTP listener, for tests: requests, a strict reader of /metrics, and promtool."""
 
 import http.client
+import platform
 import re
 
 import toolchains
@@ -70,4 +71,6 @@ class Scrape:
 
 
 def promtool():
-    return toolchains.debian_program("prometheus", "usr/bin/promtool")
+    has_own_package = platform.freedesktop_os_release().get("VERSION_CODENAME") == "trixie"
+    package = "promtool" if has_own_package else "prometheus"
+    return toolchains.debian_program(package, "usr/bin/promtool")

@@ -16,6 +16,7 @@ from pathlib import Path
 
 import cases
 import kafka_peer
+from certificates import EXPIRED
 from leash import on_leash
 from ottla import TOP, Broker, BrokerError, free_port
 
@@ -112,6 +113,7 @@ class Workshop:
         self.openssl(f"req -new {source} {naming} -out {name}.csr")
         signer = f"-CA {by}.crt -CAkey {by}.key -CAcreateserial" if by else f"-key {name}.key"
         signer += f" -extfile {self.write('extensions', extensions)}" if extensions else ""
+        options = options.replace("-days -1", EXPIRED)
         self.openssl(f"x509 -req -in {name}.csr {signer} {options} -out {name}.crt")
         return name
 

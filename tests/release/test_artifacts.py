@@ -47,6 +47,7 @@ def emulator(*options):
 
 def released(broker, architecture, prefix):
     broker.binary, broker.prefix = f"{unpacked(architecture)}/bin/ottla", prefix
+    broker.start_timeout_s = 300  # an emulator that logs each instruction is slow
     return broker
 
 
@@ -71,7 +72,8 @@ def test_a_missing_library_names_its_package():
 def test_it_runs_on_the_oldest_processors_and_with_large_pages():
     for architecture, prefix in (
         ("amd64", ["qemu-x86_64-static", "-cpu", "qemu64"]),
-        ("arm64", emulator("-cpu", "cortex-a53", "-p", "65536")),
+        # With -p, qemu crashes every program on the old glibc, so this one gets Debian's.
+        ("arm64", emulator("-cpu", "cortex-a53", "-p", "65536", "-L", "/usr/aarch64-linux-gnu")),
     ):
         with released(Broker(), architecture, prefix) as broker:
             dist.round_trip(broker.bootstrap)

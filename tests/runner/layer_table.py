@@ -1,6 +1,7 @@
 """The tiers, and the layers with the fastest tier that runs each and the packages that it needs."""
 
 import os
+import platform
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -13,6 +14,8 @@ TIERS = ("quick", "default", "ci", "full", "nightly")
 
 KERBEROS = "krb5-kdc krb5-admin-server krb5-user python3-gssapi libsasl2-modules-gssapi-mit"
 CLIENTS = "librdkafka-dev libdlt2 libwrap0"
+if platform.freedesktop_os_release().get("VERSION_CODENAME") == "trixie":
+    CLIENTS += " libwebsockets19t64"  # for Mosquitto
 CLANG = "clang libclang-rt-dev"
 PODMAN = "podman buildah runc netavark aardvark-dns iptables debootstrap systemd dpkg-dev"
 
@@ -48,7 +51,7 @@ LAYERS = {
     "console": Layer("full", "chromium fonts-liberation", uses_java=False),
     "suites": Layer("full", f"{CLIENTS} g++ make rapidjson-dev"),
     "containers": Layer("full", f"{PODMAN} {KERBEROS}"),
-    "release": Layer("full", f"{PODMAN} qemu-user-static rpm", uses_java=False),
+    "release": Layer("full", f"{PODMAN} libc6-arm64-cross qemu-user-static rpm", uses_java=False),
     "oracle": Layer("nightly", CLIENTS),
     "planted": Layer("nightly", CLIENTS, uses_java=False),
     "search": Layer("nightly", f"{CLIENTS} {CLANG}"),
