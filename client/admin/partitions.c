@@ -18,7 +18,8 @@ void *admin_find_partition(const void *items, int32_t count, size_t size,
                            struct topic_partition key)
 {
     assert(size >= sizeof key && key.topic != NULL);
-    return count > 0 ? bsearch(&key, items, (size_t)count, size, admin_compare_partitions) : NULL;
+    /* The parentheses avoid the macro of glibc 2.43, whose result would be const. */
+    return count > 0 ? (bsearch)(&key, items, (size_t)count, size, admin_compare_partitions) : NULL;
 }
 
 struct topic_partitions admin_keys(struct arena *arena, const void *items, int32_t count,

@@ -51,7 +51,8 @@ int array_compare_names(const void *a, const void *b)
 void *array_find_name(const void *items, int32_t count, size_t size, const char *name)
 {
     assert(name != NULL);
-    return count > 0 ? bsearch(&name, items, (size_t)count, size, array_compare_names) : NULL;
+    /* The parentheses avoid the macro of glibc 2.43, whose result would be const. */
+    return count > 0 ? (bsearch)(&name, items, (size_t)count, size, array_compare_names) : NULL;
 }
 
 void strings_add(struct arena *arena, struct strings *strings, const char *text)
