@@ -36,11 +36,15 @@ static enum status result(enum status status, struct store_error *error)
 }
 
 /* A directory that has gone may be unmounted. Only a new marker may create it again. */
-static bool has_gone(struct directory_store *store, const char *name)
+static enum status check_directory(struct directory_store *store, const char *name,
+                                   struct store_error *error)
 {
     bool exists = true;
-    return store->has_written && strstr(name, "/" LAYOUT_MARKER) == NULL &&
-           file_exists(store->path, &exists) == STATUS_OK && !exists;
+    bool may_create = !store->has_written || strstr(name, "/" LAYOUT_MARKER) != NULL;
+    enum status status = may_create ? STATUS_OK : file_exists(store->path, &exists);
+    return status != STATUS_OK || exists
+               ? result(status, error)
+               : store_fail(error, STATUS_IO, "the store's directory has gone");
 }
 
 static enum status put(struct object_store *store, const char *name, struct view bytes,
@@ -48,14 +52,15 @@ static enum status put(struct object_store *store, const char *name, struct view
 {
     struct directory_store *directory = container_of(store, struct directory_store, base);
     char path[FILE_PATH_MAX];
-    if (has_gone(directory, name)) {
-        return store_fail(error, STATUS_IO, "the store's directory has gone");
+    enum status status = check_directory(directory, name, error);
+    if (status != STATUS_OK) {
+        return status;
     }
     path_of(store, name, path);
     char *slash = strrchr(path, '/');
     assert(slash != NULL);
     *slash = '\0';
-    enum status status = file_make_path(path);
+    status = file_make_path(path);
     *slash = '/';
     if (status == STATUS_OK) {
         directory->has_written = true;
