@@ -5,6 +5,7 @@
 #include "tests/sim/cluster/rollback/rollback.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/memory.h"
@@ -77,14 +78,25 @@ static struct sim_disk *copy_disk(const struct sim_disk *from)
     return copy;
 }
 
+static bool has_had_runs(const struct sim_disk *disk, int32_t partition)
+{
+    char marker[64];
+    bool is_found = false;
+    snprintf(marker, sizeof marker, "/" TOPIC "-%d/placed", partition);
+    for (size_t i = 0; i < disk->seen.count && !is_found; i++) {
+        is_found = strstr(disk->seen.names[i].path, marker) != NULL;
+    }
+    return is_found;
+}
+
 /* Below this offset the disk shows that the records are committed. A placed batch is synced before
- * its commit, so recovery may take it for an uncommitted entry until a checkpoint covers it. */
+ * its commit, so in a log that has had one, recovery trusts only what a checkpoint covers. */
 static int64_t committed_end(const struct sim_node *node, const struct partition *replica)
 {
     const struct group *group = replica->group;
     struct checkpoint checkpoint;
     int64_t end = 0;
-    if (!placing_exists(group, 0)) {
+    if (!placing_exists(group, 0) && !has_had_runs(node->disk, replica->number)) {
         return partition_log_synced(replica->log);
     }
     node_enter_place(node->id);
