@@ -38,6 +38,8 @@ EXAMPLES = (
     ("clients", "kcat:committed_read", "kcat:committed_read", "java:committed_write"),
     ("clients", "java_tls", "security:java_tls", "java:headers"),
     ("suites", "txn", "franz-go:TestTxnEtl", "franz-go:TestGroupETL"),
+    ("kafka", "kafka.tools", "TopicCommandTest", "FetchRequestTest"),
+    ("kafka", "FetchRequestTest:testZStd", "FetchRequestTest", "OffsetFetchRequestTest"),
     ("oracle", "transactions", "read_committed", "fetch"),
     ("upgrade", "one_node_killed", "data:one_node_killed_from_8ff5503", None),
     ("containers", "stacks:", None, None),

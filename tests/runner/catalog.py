@@ -17,6 +17,7 @@ from layer_table import BUILD, TESTS, UsageError
 # Programs that take their tests from tiers.includes(), and print them all with --list.
 RUNNERS = {
     **{name: TESTS / name / "run.py" for name in ("lint", "field", "clients", "suites", "oracle")},
+    "kafka": TESTS / "kafka" / "run.py",
     "field-san": TESTS / "field" / "run.py",
     "planted": TESTS / "sim" / "mutants" / "run.py",
 }
@@ -41,7 +42,8 @@ class Test:
 
     def matches(self, text):
         text = text.lower()
-        is_row = self.kind == "meson" and text.startswith(self.name.lower() + ":")
+        has_rows = self.kind == "meson" or self.layer == "kafka"  # that only a run can list
+        is_row = has_rows and text.startswith(self.name.lower() + ":")
         names = (self.name, *self.labels)
         return is_row or any(text in f"{self.layer} {name}".lower() for name in names)
 

@@ -50,6 +50,7 @@ LAYERS = {
     "testkit": Layer("full"),
     "console": Layer("full", "chromium fonts-liberation", uses_java=False),
     "suites": Layer("full", f"{CLIENTS} g++ make rapidjson-dev"),
+    "kafka": Layer("full", KERBEROS),
     "containers": Layer("full", f"{PODMAN} {KERBEROS}"),
     "release": Layer("full", f"{PODMAN} libc6-arm64-cross qemu-user-static rpm", uses_java=False),
     "oracle": Layer("nightly", CLIENTS),

@@ -13,7 +13,7 @@ from layer_table import BUILD, LAYERS, build_dir, is_within
 
 CORE = 3  # the slots of a task that keeps one core busy
 # These run several programs at once and measure time, or share one container store.
-ALONE = ("suites", "containers", "release", "search")
+ALONE = ("suites", "kafka", "containers", "release", "search")
 
 
 @dataclass
@@ -90,6 +90,8 @@ def python_task(tests, short, options):
     if "asan" in first.tags:
         given = os.environ.get("ASAN_OPTIONS", "")
         task.env["ASAN_OPTIONS"] = "detect_stack_use_after_return=1:" + given
+    if first.layer == "kafka":
+        task.env["OTTLA_METHOD"] = options.only.partition(":")[2]
     if first.kind == "script":
         task.argv += [*short, *(test.name.partition(":")[2] for test in tests)]
         task.env["OTTLA_CASE_COUNT"] = str(len(catalog.script_cases(first.source)))

@@ -30,7 +30,7 @@ def repeat_command(task, row, options):
     words.append(task.layer)
     if first.kind == "meson":
         words += ["--only", first.name + ":"]
-    elif any(test.name == row.test for test in task.tests):
+    elif any(test.name in (row.test, row.test.partition(":")[0]) for test in task.tests):
         words += ["--only", row.test]
     elif first.kind != "runner":
         words += ["--only", first.program + (":" if first.kind == "script" else "")]
