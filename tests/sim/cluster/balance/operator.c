@@ -103,6 +103,10 @@ static bool is_placed_well(const struct partition_group *group)
 {
     unsigned existing = 0;
     unsigned used = 0;
+    /* A restored topic keeps a raised replication factor, which may leave no spare broker. */
+    if (group->replica_count == cluster.count - cluster.controller_count) {
+        return !partition_group_moves(group);
+    }
     for (int n = 0; n < cluster.count; n++) {
         const struct sim_node *node = &cluster.nodes[n];
         if (node->is_away && partition_group_has(group, node->id)) {
