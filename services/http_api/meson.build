@@ -11,7 +11,6 @@ http_api_sources = [openapi_document] + files(
   'body.c',
   'cluster.c',
   'configs.c',
-  'delivery.c',
   'exchange.c',
   'export.c',
   'groups.c',
