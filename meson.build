@@ -65,12 +65,14 @@ subdir('broker/takeover')
 subdir('services/mirror')
 subdir('services/http_api')
 subdir('services/schema_registry')
+subdir('services/rest_proxy')
 subdir('cli')
 subdir('console')
 # Runs at every build, and rewrites its output only if the commit has changed.
 build_commit = vcs_tag(input: 'cli/build_commit.c.in', output: 'build_commit.c', fallback: '',
   command: ['sh', meson.project_source_root() / 'cli/build_commit.sh', meson.project_source_root()])
-executable('ottla', cli_sources, http_api_sources, console_sources, version_header, build_commit,
+executable('ottla', cli_sources, http_api_sources, rest_proxy_sources, console_sources,
+  version_header, build_commit,
   dependencies: [cli_dep, takeover_dep, mirror_dep, registry_dep, broker_dep],
   install: true)
 subdir('packaging')

@@ -16,6 +16,7 @@
 #include "cli/redpanda/rpk.h"
 #include "cli/registry/command.h"
 #include "cli/shortcuts/apply.h"
+#include "cli/rest_proxy/command.h"
 #include "cli/shortcuts/people.h"
 #include "cli/shortcuts/schema.h"
 #include "cli/tools/tools.h"
@@ -48,7 +49,7 @@ static const struct {
     {"produce", people_produce_main},       {"redpanda", rpk_redpanda_main},
     {"replay", people_replay_main},         {"rpk", rpk_main},
     {"backup", people_backup_main},         {"restore", people_restore_main},
-    {"scrub", people_scrub_main},
+    {"scrub", people_scrub_main},           {"rest-proxy", rest_proxy_command_main},
     {"topic", people_topic_main},           {"mirror", people_mirror_main},
     {"schema", people_schema_main},         {"schema-registry", registry_command_main},
 };

@@ -3,8 +3,9 @@
 #define OTTLA_CLI_SERVICES_H
 
 #include "services/http_api/api.h"
+#include "services/rest_proxy/proxy.h"
 #include "services/schema_registry/registry.h"
 
-static const struct http_services node_services = {{&json_api, &registry_api}};
+static const struct http_services node_services = {{&json_api, &registry_api, &rest_proxy_api}};
 
 #endif

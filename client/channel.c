@@ -56,6 +56,22 @@ static bool fail(struct channel *channel, int code, const char *reason)
                        channel->address.host, channel->address.port, reason);
 }
 
+bool channel_has_input(const struct channel *channel)
+{
+    return channel->input_taken < channel->input.length;
+}
+
+void channel_trim(struct channel *channel)
+{
+    if (channel_has_input(channel) || channel_unsent_bytes(channel) > 0) {
+        fail(channel, KAFKA_NETWORK_EXCEPTION, "its buffers were released");
+    }
+    buffer_free(&channel->output);
+    buffer_free(&channel->input);
+    channel->output_sent = 0;
+    channel->input_taken = 0;
+}
+
 int16_t channel_version(const struct channel *channel, const struct channel_request *request)
 {
     const struct api *api = api_find(request->api);
@@ -442,10 +458,15 @@ static bool act_as(struct channel *channel, uint64_t deadline)
                 "PeerActAs failed; the broker may be of an older release");
 }
 
+static bool is_in_broker(const struct client_proxy *proxy)
+{
+    return proxy != NULL && proxy->connect_local != NULL;
+}
+
 /* The position of the proxy's own broker among the addresses, or -1. */
 static int32_t find_self(const struct client_proxy *proxy, struct addresses addresses)
 {
-    for (int32_t i = 0; proxy != NULL && i < addresses.count; i++) {
+    for (int32_t i = 0; is_in_broker(proxy) && i < addresses.count; i++) {
         if (addresses.items[i].port == proxy->self.port &&
             strcmp(addresses.items[i].host, proxy->self.host) == 0) {
             return i;
@@ -491,6 +512,6 @@ bool channel_connect(struct channel *channel, struct addresses addresses, uint64
     /* PeerActAs goes as early as it can, because it lifts the limits on connections. */
     return (config->sasl == NULL ||
             (negotiate(channel, deadline) && login_run(channel, deadline))) &&
-           (config->proxy == NULL || act_as(channel, deadline)) &&
+           (!is_in_broker(config->proxy) || act_as(channel, deadline)) &&
            (config->sasl != NULL || negotiate(channel, deadline));
 }

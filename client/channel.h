@@ -59,6 +59,12 @@ MUST_USE bool channel_connect(struct channel *channel, struct addresses addresse
 /* Closes the connection and drops the requests in flight. */
 void channel_close(struct channel *channel);
 
+/* Whether bytes of a response have been read and not yet received. */
+bool channel_has_input(const struct channel *channel);
+
+/* Releases the buffers. If they hold a part of a request or a response, that closes the channel. */
+void channel_trim(struct channel *channel);
+
 /* Whether the channel is connected. */
 bool channel_is_open(const struct channel *channel);
 

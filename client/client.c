@@ -67,6 +67,16 @@ void client_reset(struct client *client)
     client->throttle_ms = 0;
 }
 
+size_t client_trim(struct client *client)
+{
+    size_t bytes = sizeof *client + client->cluster_arena.used_bytes;
+    for (struct client_channel *entry = client->channels; entry != NULL; entry = entry->next) {
+        channel_trim(&entry->channel);
+        bytes += sizeof *entry + entry->channel.arena.used_bytes;
+    }
+    return bytes;
+}
+
 int32_t client_throttle_ms(const struct client *client)
 {
     return client->throttle_ms;

@@ -54,6 +54,9 @@ void client_free(struct client *client);
  * broker has closed or whose login expires. */
 void client_reset(struct client *client);
 
+/* channel_trim for all channels. Returns the memory that the client still has. */
+size_t client_trim(struct client *client);
+
 /* The longest throttle time of a response to a call, since client_new or client_reset. */
 int32_t client_throttle_ms(const struct client *client);
 

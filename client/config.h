@@ -18,7 +18,8 @@ struct addresses {
 };
 
 /* A client inside a broker, which acts for a client of the HTTP API. It prints nothing, and borrows
- * `tls` and `sasl`, which are those of the node's own connections. */
+ * `tls` and `sasl`, which are those of the node's own connections. In a service outside a broker,
+ * only `admit_response` and `context` are set. */
 struct client_proxy {
     struct address self;                 /* this broker */
     int (*connect_local)(void *context); /* a socket to it that needs no login; or -1 */

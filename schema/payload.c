@@ -80,7 +80,7 @@ const struct doc *payload_decode(struct task *task, const struct schema *schema,
     }
     const struct proto_decl *message = read_path(
         task, schema->protobuf->root, payload.path.data != NULL ? &payload.path : &payload.data);
-    return proto_decode(task, message, payload.data);
+    return proto_decode(task, message, payload.data, payload.has_defaults);
 }
 
 static void write_path(struct sink *out, const struct proto_decl *scope, int count)

@@ -14,6 +14,7 @@ struct payload {
     struct view path; /* the rest of the header; null if the id was a prefix of the data */
     struct view data;
     bool is_avro_json; /* see avro_decode */
+    bool has_defaults; /* see proto_decode */
 };
 
 /* The names of the schema id headers of the key and the value. */

@@ -45,6 +45,7 @@ enum { GRACE_MIN_MS = 250, GRACE_IDLE_MS = 500, GRACE_READING_MS = 2000, GRACE_W
 struct http_connections {
     struct evhttp *http;
     struct evconnlistener *listener;
+    int port;
     struct list all; /* least recently used first */
     int count;
     int aside_count; /* a part of those */
@@ -534,6 +535,9 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
     (void)getrlimit(RLIMIT_NOFILE, &files);
     rlim_t spare = files.rlim_cur / ASIDE_FILES_PART;
     connections->aside_max = spare < HTTP_MAX_SET_ASIDE ? (int)spare : HTTP_MAX_SET_ASIDE;
+    struct sockaddr_in6 bound = {0}; /* an IPv4 address has its port in the same place */
+    (void)getsockname(fd, (struct sockaddr *)&bound, &(socklen_t){sizeof bound});
+    connections->port = ntohs(bound.sin6_port);
     connections->tls = tls;
     connections->handle = handle;
     connections->context = context;
@@ -560,6 +564,11 @@ uint64_t http_connections_blocked_ms(const struct http_connections *connections)
 {
     uint64_t since_ms = connections->blocked_since_ms;
     return since_ms != 0 ? clock_monotonic_ms() - since_ms : 0;
+}
+
+int http_connections_port(const struct http_connections *connections)
+{
+    return connections->port;
 }
 
 void http_connections_free(struct http_connections *connections)

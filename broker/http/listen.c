@@ -1,4 +1,4 @@
-/* The listening sockets of ottla.http.listener and of the Schema Registry. */
+/* The listening sockets of ottla.http.listener and of the services with ports of their own. */
 #include "broker/http/listen.h"
 
 #include <assert.h>
@@ -15,7 +15,7 @@
 #include "broker/config/config.h"
 #include "broker/config/endpoint.h"
 
-enum { DEFAULT_PORT = 9404, BACKLOG = 1024 };
+enum { DEFAULT_PORT = 9404, DEFAULT_PROXY_PORT = 8082, BACKLOG = 1024 };
 
 /* Returns an errno value. Accepted sockets inherit TCP_NODELAY. */
 static int bind_address(const struct addrinfo *address, int *fd)
@@ -116,7 +116,8 @@ enum status http_listen(const struct config *config, bool has_tls, int *fd)
     return is_optional ? STATUS_OK : STATUS_IO;
 }
 
-enum status http_listen_for_registry(const char *key, struct view address, bool has_tls, int *fd)
+enum status http_listen_for(enum http_service service, const char *key, struct view address,
+                            bool has_tls, int *fd)
 {
     struct view host = VIEW_EMPTY;
     uint16_t port = 0;
@@ -134,10 +135,18 @@ enum status http_listen_for_registry(const char *key, struct view address, bool 
     }
     int error = bind_host(host, port, fd);
     assert((error == 0) == (*fd >= 0));
+    if (error == EADDRINUSE && port == DEFAULT_PROXY_PORT &&
+        strcmp(key, http_service_infos[HTTP_SERVICE_PROXY].listener_key) == 0) {
+        log_warn("http", "Running without the REST Proxy: %s=%.*s is in use.", key,
+                 VIEW_PRINT(address));
+        return STATUS_OK;
+    }
     if (error != 0) {
         log_error("http", "Cannot bind %s=%.*s: %s.", key, VIEW_PRINT(address), strerror(error));
         return STATUS_IO;
     }
-    http_log_address(*fd, has_tls, "the Schema Registry");
+    char served[32];
+    snprintf(served, sizeof served, "the %s", http_service_infos[service].name);
+    http_log_address(*fd, has_tls, served);
     return STATUS_OK;
 }

@@ -1,4 +1,4 @@
-/* The listening sockets of ottla.http.listener and of the Schema Registry. */
+/* The listening sockets of ottla.http.listener and of the services with ports of their own. */
 #ifndef OTTLA_BROKER_HTTP_LISTEN_H
 #define OTTLA_BROKER_HTTP_LISTEN_H
 
@@ -6,6 +6,7 @@
 
 #include "base/status.h"
 #include "base/view.h"
+#include "broker/http/response.h"
 
 struct config;
 
@@ -14,9 +15,10 @@ struct config;
  * checks the syntax. */
 MUST_USE enum status http_listen(const struct config *config, bool has_tls, int *fd);
 
-/* The same for a HOST:PORT that the setting `key` gives the registry. Any failure is an error. */
-MUST_USE enum status http_listen_for_registry(const char *key, struct view address, bool has_tls,
-                                              int *fd);
+/* The same for a HOST:PORT that the setting `key` gives a service. Any failure is an error, except
+ * that port 8082 is taken for a broker's REST Proxy, which the image opens unasked. */
+MUST_USE enum status http_listen_for(enum http_service service, const char *key,
+                                     struct view address, bool has_tls, int *fd);
 
 /* Logs the URL of a listening socket, and what is served there. */
 void http_log_address(int fd, bool has_tls, const char *served);

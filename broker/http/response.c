@@ -37,14 +37,22 @@ void http_respond_text(struct evhttp_request *request, int code, const char *lin
     http_respond(request, code, "text/plain; charset=utf-8");
 }
 
-static const char *const prefixes[] = {HTTP_API_PREFIX, HTTP_REGISTRY_PREFIX};
+enum { PREFIX_MAX_BYTES = 16 };
+
+const struct http_service_info http_service_infos[] = {
+    [HTTP_SERVICE_API] = {"HTTP API", HTTP_API_PREFIX, "application/json", "ottla.http.listener"},
+    [HTTP_SERVICE_REGISTRY] = {"Schema Registry", HTTP_REGISTRY_PREFIX, HTTP_REGISTRY_TYPE,
+                               "ottla.schema.registry.listener"},
+    [HTTP_SERVICE_PROXY] = {"REST Proxy", "/rest-proxy", HTTP_PROXY_TYPE,
+                            "ottla.rest.proxy.listener"},
+};
 
 enum http_service http_service_of(struct evhttp_request *request)
 {
     const char *path = evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request));
     for (int service = 0; path != NULL && service < HTTP_SERVICE_NONE; service++) {
-        size_t length = strlen(prefixes[service]);
-        if (strncmp(path, prefixes[service], length) == 0 &&
+        size_t length = strlen(http_service_infos[service].prefix);
+        if (strncmp(path, http_service_infos[service].prefix, length) == 0 &&
             (path[length] == '/' || path[length] == 0)) {
             return service;
         }
@@ -56,7 +64,8 @@ const char *http_service_path(struct evhttp_request *request)
 {
     enum http_service service = http_service_of(request);
     assert(service != HTTP_SERVICE_NONE);
-    return evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request)) + strlen(prefixes[service]);
+    return evhttp_uri_get_path(evhttp_request_get_evhttp_uri(request)) +
+           strlen(http_service_infos[service].prefix);
 }
 
 bool http_is_for_api(struct evhttp_request *request)
@@ -64,22 +73,24 @@ bool http_is_for_api(struct evhttp_request *request)
     return http_service_of(request) != HTTP_SERVICE_NONE;
 }
 
-void http_direct_to_registry(struct evhttp_request *request)
+void http_direct_to(struct evhttp_request *request, enum http_service service)
 {
     /* libevent takes the first segment of "//a/b" for a host. */
     const char *target = evhttp_request_get_uri(request);
     const char *path = *target == '/' ? target : evhttp_uri_get_path(request->uri_elems);
-    char moved[HTTP_MAX_HEADER_BYTES + sizeof HTTP_REGISTRY_PREFIX];
+    char moved[HTTP_MAX_HEADER_BYTES + PREFIX_MAX_BYTES];
     path = path != NULL ? path + strspn(path, "/") : "";
-    snprintf(moved, sizeof moved, HTTP_REGISTRY_PREFIX "/%.*s", (int)strcspn(path, "?#"), path);
+    snprintf(moved, sizeof moved, "%s/%.*s", http_service_infos[service].prefix,
+             (int)strcspn(path, "?#"), path);
     evhttp_uri_set_flags(request->uri_elems, EVHTTP_URI_NONCONFORMANT);
     evhttp_uri_set_path(request->uri_elems, moved);
-    assert(http_service_of(request) == HTTP_SERVICE_REGISTRY);
+    assert(http_service_of(request) == service);
 }
 
 void http_respond_error(struct evhttp_request *request, int code, const char *message)
 {
-    if (!http_is_for_api(request)) {
+    enum http_service service = http_service_of(request);
+    if (service == HTTP_SERVICE_NONE) {
         http_respond_text(request, code, message);
         return;
     }
@@ -87,13 +98,13 @@ void http_respond_error(struct evhttp_request *request, int code, const char *me
                        : code == HTTP_FORBIDDEN   ? "FORBIDDEN"
                        : code == HTTP_SERVUNAVAIL ? "UNAVAILABLE"
                                                   : "INVALID_REQUEST";
-    bool is_registry = http_service_of(request) == HTTP_SERVICE_REGISTRY;
-    json_t *error = is_registry ? json_pack("{siss}", "error_code", code, "message", message)
-                                : json_pack("{s{ssss}}", "error", "code", name, "message", message);
+    json_t *error = service != HTTP_SERVICE_API
+                        ? json_pack("{siss}", "error_code", code, "message", message)
+                        : json_pack("{s{ssss}}", "error", "code", name, "message", message);
     char *text = json_dumps(error, JSON_COMPACT);
     assert(text != NULL);
     evbuffer_add_printf(evhttp_request_get_output_buffer(request), "%s\n", text);
     free(text);
     json_decref(error);
-    http_respond(request, code, is_registry ? HTTP_REGISTRY_TYPE : "application/json");
+    http_respond(request, code, http_service_infos[service].error_type);
 }

@@ -7,11 +7,26 @@
 #define HTTP_API_PREFIX "/api/v1"
 #define HTTP_REGISTRY_PREFIX "/registry"
 #define HTTP_REGISTRY_TYPE "application/vnd.schemaregistry.v1+json"
+#define HTTP_PROXY_TYPE "application/vnd.kafka.v2+json"
 
-enum { HTTP_REGISTRY_MAX_LISTENERS = 4 };
+enum { HTTP_SERVICE_MAX_LISTENERS = 4 };
 
 /* The services below a path prefix. Each has its own threads. */
-enum http_service { HTTP_SERVICE_API, HTTP_SERVICE_REGISTRY, HTTP_SERVICE_NONE };
+enum http_service {
+    HTTP_SERVICE_API,
+    HTTP_SERVICE_REGISTRY,
+    HTTP_SERVICE_PROXY,
+    HTTP_SERVICE_NONE
+};
+
+struct http_service_info {
+    const char *name;
+    const char *prefix; /* the REST Proxy's is internal: it is served only on ports of its own */
+    const char *error_type;
+    const char *listener_key; /* in a broker */
+};
+
+extern const struct http_service_info http_service_infos[HTTP_SERVICE_NONE];
 
 /* Status codes that libevent does not name. */
 enum {
@@ -44,7 +59,7 @@ enum http_service http_service_of(struct evhttp_request *request);
 /* Its path below that service's prefix. */
 const char *http_service_path(struct evhttp_request *request);
 
-/* Puts the registry's prefix before the path, for a port that serves nothing else. */
-void http_direct_to_registry(struct evhttp_request *request);
+/* Puts the service's prefix before the path, for a port that serves nothing else. */
+void http_direct_to(struct evhttp_request *request, enum http_service service);
 
 #endif

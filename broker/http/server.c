@@ -29,7 +29,7 @@
 #include "broker/node.h"
 #include "broker/security/node_security.h"
 
-enum { MAX_PORTS = 1 + HTTP_REGISTRY_MAX_LISTENERS };
+enum { MAX_PORTS = 1 + 2 * HTTP_SERVICE_MAX_LISTENERS };
 enum { BODY_PART = 32 }; /* of the memory budget, for requests as they arrive */
 
 struct http_server {
@@ -39,17 +39,18 @@ struct http_server {
     struct view address;
     struct http_server *next;
     void *registry; /* the last server of the list owns it */
+    void *proxy;    /* the last of its ports owns it; those are the first of the list */
     struct event_base *base;
     struct http_connections *connections;
     struct http_gate *gate;
     struct scraper *scraper;
-    struct http_gateway *gateways[HTTP_SERVICE_NONE];
+    struct http_gateway *gateways[HTTP_SERVICE_NONE]; /* null: not served here */
     char *api_obstacle; /* why the API and the console are off; null: they are on */
     struct event *stop_event;
     pthread_t thread;
     int stop_fd;
     bool has_thread;
-    bool is_registry_port;
+    enum http_service kind; /* the only service of this port; the API has all routes beside it */
 };
 
 /* A request on its way to a route. It is valid during the route's call. */
@@ -176,12 +177,15 @@ static void dispatch_to_route(struct http_server *server, struct evhttp_request 
 static void dispatch(void *context, struct evhttp_request *request)
 {
     struct http_server *server = context;
-    if (server->is_registry_port) {
-        http_direct_to_registry(request);
+    if (server->kind != HTTP_SERVICE_API) {
+        http_direct_to(request, server->kind);
     }
     const char *objection = objection_to(server, request);
     if (objection != NULL) {
         http_respond_error(request, HTTP_FORBIDDEN, objection);
+    } else if (http_is_for_api(request) && server->gateways[http_service_of(request)] == NULL) {
+        http_respond_error(request, HTTP_NOTFOUND,
+                           "The REST Proxy is on ottla.rest.proxy.listener.");
     } else if (http_is_for_api(request)) {
         http_gate_check(server->gate, request);
     } else if (!serve_console(server, request)) {
@@ -195,7 +199,9 @@ static void stop_requested(evutil_socket_t fd, short what, void *argument)
     (void)fd;
     (void)what;
     for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
-        http_gateway_stop(server->gateways[i]);
+        if (server->gateways[i] != NULL) {
+            http_gateway_stop(server->gateways[i]);
+        }
     }
     http_connections_drain(server->connections);
 }
@@ -221,10 +227,14 @@ static int start(struct http_server *server, int socket_fd)
         http_connections_new(server->base, socket_fd, http_gate_security(server->gate)->tls,
                              server->budget_bytes / BODY_PART, dispatch, server);
     server->scraper = scraper_new(server->broker, server->base, server->connections);
+    bool is_proxy = server->kind == HTTP_SERVICE_PROXY;
     for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
-        server->gateways[i] =
-            http_gateway_new(server->broker, server->base, server->connections,
-                             server->services->apis[i], server->registry, server->budget_bytes);
+        if (is_proxy != (i == HTTP_SERVICE_PROXY)) {
+            continue;
+        }
+        server->gateways[i] = http_gateway_new(
+            server->broker, server->base, server->connections, server->services->apis[i],
+            is_proxy ? server->proxy : server->registry, server->budget_bytes);
         if (server->gateways[i] == NULL) {
             return EMFILE;
         }
@@ -233,7 +243,9 @@ static int start(struct http_server *server, int socket_fd)
         !http_gate_start(server->gate, server->base, server->connections, admitted, server)) {
         return EMFILE;
     }
-    server->broker->schemas = http_gateway_directory(server->gateways[HTTP_SERVICE_REGISTRY]);
+    if (!is_proxy) {
+        server->broker->schemas = http_gateway_directory(server->gateways[HTTP_SERVICE_REGISTRY]);
+    }
     server->stop_event = event_new(server->base, server->stop_fd, EV_READ, stop_requested, server);
     event_add(server->stop_event, NULL);
     int error = pthread_create(&server->thread, NULL, thread_main, server);
@@ -249,12 +261,14 @@ static void note_obstacle(struct http_server *server)
     const char *obstacle =
         exposure_obstacle(server->broker, server->address, http_gate_security(server->gate));
     if (obstacle != NULL) {
-        server->api_obstacle =
-            view_copy_text(arena_format(&server->broker->arena, "%s off: %s.",
-                                        server->is_registry_port ? "The Schema Registry's port is"
+        server->api_obstacle = view_copy_text(
+            arena_format(&server->broker->arena, "%s off: %s.",
+                         server->kind == HTTP_SERVICE_PROXY      ? "The REST Proxy is"
+                         : server->kind == HTTP_SERVICE_REGISTRY ? "The Schema Registry's port is"
                                                                  : "The API and the console are",
-                                        obstacle));
-        log_at(server->is_registry_port ? LOG_WARN : LOG_INFO, "http", "%s", server->api_obstacle);
+                         obstacle));
+        log_at(server->kind != HTTP_SERVICE_API ? LOG_WARN : LOG_INFO, "http", "%s",
+               server->api_obstacle);
     }
 }
 
@@ -263,15 +277,13 @@ static void announce(const struct http_server *server, int socket_fd)
 {
     const struct listener_security *security = http_gate_security(server->gate);
     struct open_listener open = {
-        view_text(server->is_registry_port ? "ottla.schema.registry.listener"
-                                           : "ottla.http.listener"),
-        .tls = security->tls,
+        view_text(http_service_infos[server->kind].listener_key), .tls = security->tls,
         .has_login = security->sasl != NULL || security->requires_certificate};
     uint16_t port;
     bool is_valid = host_port_parse(server->address, &open.host, &port);
     assert(is_valid && server->api_obstacle == NULL);
     diagnostics_add_listener(server->broker->diagnostics, open);
-    if (!server->is_registry_port) {
+    if (server->kind == HTTP_SERVICE_API) {
         http_log_address(socket_fd, open.tls != NULL,
                          console_files != NULL ? "the web console and the HTTP API"
                                                : "the HTTP API");
@@ -287,15 +299,42 @@ static enum status open_port(struct http_server *plan, int *socket_fd)
         return status;
     }
     bool has_tls = http_gate_security(plan->gate)->tls != NULL;
-    return plan->is_registry_port ? http_listen_for_registry("ottla.schema.registry.listener",
-                                                             plan->address, has_tls, socket_fd)
-                                  : http_listen(plan->broker->config, has_tls, socket_fd);
+    return plan->kind != HTTP_SERVICE_API
+               ? http_listen_for(plan->kind, http_service_infos[plan->kind].listener_key,
+                                 plan->address, has_tls, socket_fd)
+               : http_listen(plan->broker->config, has_tls, socket_fd);
+}
+
+/* All ports share one registry and one proxy. False if the proxy's settings are invalid. */
+static bool open_services(struct http_server *plan)
+{
+    const struct config *config = plan->broker->config;
+    const struct http_api *const *apis = plan->services->apis;
+    struct service_settings settings = {
+        config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC),
+        config_text(config, CONFIG_CONFLUENT_SCHEMA_REGISTRY_URL),
+        config_text(config, CONFIG_CONFLUENT_BASIC_AUTH_USER_INFO),
+        config_text(config, CONFIG_CONFLUENT_BEARER_AUTH_TOKEN),
+        config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_CA_LOCATION),
+        config_text(config, CONFIG_OTTLA_REST_PROXY_PROPERTIES),
+        plan->budget_bytes};
+    plan->registry =
+        plan->next != NULL ? plan->next->registry : apis[HTTP_SERVICE_REGISTRY]->open(&settings);
+    plan->proxy = plan->next != NULL ? plan->next->proxy : NULL;
+    if (plan->kind != HTTP_SERVICE_PROXY || plan->proxy != NULL) {
+        return true;
+    }
+    settings.registry = plan->registry;
+    plan->proxy = apis[HTTP_SERVICE_PROXY]->open(&settings);
+    if (plan->proxy == NULL && plan->next == NULL) {
+        apis[HTTP_SERVICE_REGISTRY]->close(plan->registry);
+    }
+    return plan->proxy != NULL;
 }
 
 /* Puts a copy of `plan` at the head of the list, if its port can be bound. */
 static enum status add_server(struct http_server plan, struct http_server **list)
 {
-    const struct config *config = plan.broker->config;
     int socket_fd = -1;
     plan.next = *list;
     enum status status = open_port(&plan, &socket_fd);
@@ -304,14 +343,11 @@ static enum status add_server(struct http_server plan, struct http_server **list
         return status;
     }
     assert(status == STATUS_OK);
-    const struct schema_sources sources = {
-        config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC),
-        config_text(config, CONFIG_CONFLUENT_SCHEMA_REGISTRY_URL),
-        config_text(config, CONFIG_CONFLUENT_BASIC_AUTH_USER_INFO),
-        config_text(config, CONFIG_CONFLUENT_BEARER_AUTH_TOKEN),
-        config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_CA_LOCATION)};
-    plan.registry = plan.next != NULL ? plan.next->registry
-                                      : plan.services->apis[HTTP_SERVICE_REGISTRY]->open(&sources);
+    if (!open_services(&plan)) {
+        close(socket_fd);
+        http_gate_free(plan.gate);
+        return STATUS_INVALID;
+    }
     note_obstacle(&plan);
     if (plan.api_obstacle == NULL) {
         announce(&plan, socket_fd);
@@ -332,22 +368,27 @@ static enum status add_server(struct http_server plan, struct http_server **list
 static int plan_ports(struct http_server plan, struct http_server plans[MAX_PORTS])
 {
     const struct config *config = plan.broker->config;
-    uint32_t count;
-    const struct view *ports = config_list(config, CONFIG_OTTLA_SCHEMA_REGISTRY_LISTENER, &count);
-    if (count > HTTP_REGISTRY_MAX_LISTENERS) {
-        log_error("config", "ottla.schema.registry.listener takes at most %d addresses.",
-                  HTTP_REGISTRY_MAX_LISTENERS);
-        return -1;
-    }
     int planned = 0;
     plan.address = config_text(config, CONFIG_OTTLA_HTTP_LISTENER);
     if (plan.address.length > 0) {
         plans[planned++] = plan;
     }
-    plan.is_registry_port = true;
-    for (uint32_t i = 0; i < count; i++) {
-        plan.address = ports[i];
-        plans[planned++] = plan;
+    for (plan.kind = HTTP_SERVICE_REGISTRY; plan.kind <= HTTP_SERVICE_PROXY; plan.kind++) {
+        uint32_t count;
+        const struct view *ports =
+            config_list(config,
+                        plan.kind == HTTP_SERVICE_PROXY ? CONFIG_OTTLA_REST_PROXY_LISTENER
+                                                        : CONFIG_OTTLA_SCHEMA_REGISTRY_LISTENER,
+                        &count);
+        if (count > HTTP_SERVICE_MAX_LISTENERS) {
+            log_error("config", "%s takes at most %d addresses.",
+                      http_service_infos[plan.kind].listener_key, HTTP_SERVICE_MAX_LISTENERS);
+            return -1;
+        }
+        for (uint32_t i = 0; i < count; i++) {
+            plan.address = ports[i];
+            plans[planned++] = plan;
+        }
     }
     return planned;
 }
@@ -384,11 +425,8 @@ enum status http_server_check(struct broker *broker, bool binds_ports)
     return status;
 }
 
-void http_server_stop(struct http_server *server)
+static void stop_port(struct http_server *server)
 {
-    if (server == NULL) {
-        return;
-    }
     if (server->has_thread) {
         eventfd_write(server->stop_fd, 1);
         pthread_join(server->thread, NULL);
@@ -398,6 +436,26 @@ void http_server_stop(struct http_server *server)
     server->gate = NULL;
     http_connections_free(server->connections);
     server->connections = NULL;
+}
+
+void http_server_stop_proxy(struct http_server *server)
+{
+    for (; server != NULL && server->proxy != NULL; server = server->next) {
+        stop_port(server);
+        if (server->next == NULL || server->next->proxy == NULL) {
+            server->services->apis[HTTP_SERVICE_PROXY]->close(server->proxy);
+        }
+        server->proxy = NULL;
+    }
+}
+
+void http_server_stop(struct http_server *server)
+{
+    if (server == NULL) {
+        return;
+    }
+    http_server_stop_proxy(server);
+    stop_port(server);
     http_server_stop(server->next);
     if (server->next == NULL) {
         server->services->apis[HTTP_SERVICE_REGISTRY]->close(server->registry);

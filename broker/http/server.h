@@ -1,6 +1,6 @@
 /* The HTTP listener (ottla.http.listener), on a thread of its own: health checks, metrics, the JSON
- * API, the Schema Registry and the console. Each port of ottla.schema.registry.listener is a
- * further server of this kind. */
+ * API, the Schema Registry and the console. Each port of ottla.schema.registry.listener and of
+ * ottla.rest.proxy.listener is a further server of this kind. */
 #ifndef OTTLA_BROKER_HTTP_SERVER_H
 #define OTTLA_BROKER_HTTP_SERVER_H
 
@@ -18,6 +18,10 @@ struct http_server;
  * and is to fail the start. `budget_bytes` is the node's whole memory budget. */
 MUST_USE enum status http_server_start(struct broker *broker, const struct http_services *api,
                                        size_t budget_bytes, struct http_server **server);
+
+/* Stops the REST Proxy before the broker stops, so that its consumers can commit and leave their
+ * groups. Null is allowed. */
+void http_server_stop_proxy(struct http_server *server);
 
 /* Ends the thread and closes all sockets; before the broker is freed. Null is allowed. */
 void http_server_stop(struct http_server *server);

@@ -4,12 +4,13 @@
 #include <assert.h>
 #include <event2/event.h>
 #include <event2/http.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "broker/http/api/exposure.h"
 #include "broker/http/api/gateway.h"
 
-enum { BUDGET_BYTES = 512 * 1024 * 1024, BODY_BYTES = 16 * HTTP_MAX_BODY_BYTES };
+enum { BODY_BYTES = 16 * HTTP_MAX_BODY_BYTES };
 
 struct port {
     const struct http_standalone *settings;
@@ -31,16 +32,20 @@ static bool is_allowed_origin(const char *list, const char *origin)
 }
 
 /* False if it has rejected the request. */
-static bool admit(const struct http_standalone *settings, struct evhttp_request *request)
+static bool admit(const struct http_standalone *settings, struct evhttp_request *request,
+                  struct view *user)
 {
     const char *header =
         evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
     int status = settings->admit != NULL
-                     ? settings->admit(settings->login, http_service_path(request), header)
+                     ? settings->admit(settings->login, http_service_path(request), header, user)
                      : HTTP_OK;
     if (status == HTTP_UNAUTHORIZED) {
+        char challenge[64];
+        snprintf(challenge, sizeof challenge, "Basic realm=\"%s\"",
+                 http_service_infos[settings->kind].name);
         evhttp_add_header(evhttp_request_get_output_headers(request), "WWW-Authenticate",
-                          "Basic realm=\"Schema Registry\"");
+                          challenge);
         http_respond_error(request, status, "Unauthorized");
     } else if (status != HTTP_OK) {
         assert(status == HTTP_FORBIDDEN);
@@ -57,8 +62,9 @@ static void dispatch(void *context, struct evhttp_request *request)
     struct http_origin from = http_request_origin(port->connections, request);
     const char *origin = evhttp_find_header(input, "Origin");
     const char *objection = NULL;
+    struct principal principal = {VIEW_LITERAL("ANONYMOUS"), view_text(from.address)};
     assert(port->gateway != NULL);
-    http_direct_to_registry(request);
+    http_direct_to(request, port->settings->kind);
     if (is_allowed_origin(port->settings->origins, origin)) {
         evhttp_add_header(output, "Access-Control-Allow-Origin", origin);
         evhttp_add_header(output, "Access-Control-Allow-Methods", port->settings->methods);
@@ -71,11 +77,9 @@ static void dispatch(void *context, struct evhttp_request *request)
     } else if (objection != NULL) {
         http_respond_error(request, HTTP_FORBIDDEN, objection);
     } else if (evhttp_request_get_command(request) == EVHTTP_REQ_OPTIONS) {
-        http_respond(request, HTTP_OK, HTTP_REGISTRY_TYPE);
-    } else if (admit(port->settings, request)) {
-        http_gateway_request(
-            port->gateway, request,
-            &(struct principal){VIEW_LITERAL("ANONYMOUS"), view_text(from.address)});
+        http_respond(request, HTTP_OK, http_service_infos[port->settings->kind].error_type);
+    } else if (admit(port->settings, request, &principal.user)) {
+        http_gateway_request(port->gateway, request, &principal);
     }
 }
 
@@ -91,10 +95,10 @@ static void stop_requested(evutil_socket_t fd, short what, void *argument)
 
 bool http_standalone_run(const struct http_standalone *settings)
 {
-    struct port ports[HTTP_REGISTRY_MAX_LISTENERS] = {0};
+    struct port ports[HTTP_SERVICE_MAX_LISTENERS] = {0};
     struct event_base *base = event_base_new();
     bool is_ready = base != NULL;
-    assert(settings->listener_count > 0 && settings->listener_count <= HTTP_REGISTRY_MAX_LISTENERS);
+    assert(settings->listener_count > 0 && settings->listener_count <= HTTP_SERVICE_MAX_LISTENERS);
     for (int i = 0; is_ready && i < settings->listener_count; i++) {
         struct port *port = &ports[i];
         *port = (struct port){settings, settings->listeners[i].tls != NULL};
@@ -102,7 +106,7 @@ bool http_standalone_run(const struct http_standalone *settings)
             http_connections_new(base, settings->listeners[i].fd, settings->listeners[i].tls,
                                  BODY_BYTES, dispatch, port);
         port->gateway = http_gateway_new(NULL, base, port->connections, settings->api,
-                                         settings->service, BUDGET_BYTES);
+                                         settings->service, HTTP_STANDALONE_BUDGET_BYTES);
         is_ready = port->gateway != NULL;
     }
     if (is_ready) {

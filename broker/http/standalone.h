@@ -1,4 +1,4 @@
-/* The HTTP listeners of a process that runs only the Schema Registry. */
+/* The HTTP listeners of a process that runs only the Schema Registry or the REST Proxy. */
 #ifndef OTTLA_BROKER_HTTP_STANDALONE_H
 #define OTTLA_BROKER_HTTP_STANDALONE_H
 
@@ -7,19 +7,23 @@
 
 struct tls_context;
 
+enum { HTTP_STANDALONE_BUDGET_BYTES = 512 * 1024 * 1024 };
+
 struct http_standalone {
+    enum http_service kind;
     const struct http_api *api;
     void *service;
     struct {
         int fd;                  /* listening; it is taken over */
         struct tls_context *tls; /* null: plain HTTP */
-    } listeners[HTTP_REGISTRY_MAX_LISTENERS];
+    } listeners[HTTP_SERVICE_MAX_LISTENERS];
     int listener_count;
     const char *origins; /* the web pages that may call it: "*", or a list with commas */
     const char *methods; /* for those */
     const char *headers;
-    /* Status 200, 401 or 403 for a request with that header, which may be null. Null: no login. */
-    int (*admit)(const void *login, const char *path, const char *authorization);
+    /* Status 200, 401 or 403 for a request with that header, which may be null. It may set the
+     * user, to a name that the login owns. Null: no login. */
+    int (*admit)(const void *login, const char *path, const char *authorization, struct view *user);
     const void *login;
     int stop_fd;
 };

@@ -119,6 +119,7 @@ static int run_once(const struct config *config, const struct ready_listener *li
     if (status == STATUS_OK) {
         code = wait_for_stop(broker, signals, dir_retry_ms);
     }
+    http_server_stop_proxy(http);
     mirrors_stop(mirrors);
     broker_stop(broker);
     http_server_stop(http);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/zookeeper/brokers.h"
 #include "client/zookeeper/jaas_login.h"
 #include "client/zookeeper/relay.h"
 #include "io/clock.h"
@@ -63,26 +64,6 @@ static bool default_server_listens(void)
                                          clock_monotonic_ms() + RETRY_MS, -1, &chosen, &failure);
     client_socket_close(&socket);
     return listens;
-}
-
-/* The members' addresses with the client's security protocol, separated by commas. */
-static const char *addresses_of(struct command *command, const struct roster *roster)
-{
-    struct arena *arena = command->arena;
-    const char *protocol = props_take(&command->props, "security.protocol");
-    const char *prefix =
-        text_format(arena, "%s://",
-                    protocol != NULL ? text_upper(arena, text_trim(arena, protocol)) : "PLAINTEXT");
-    struct strings addresses = {0};
-    EACH(broker, roster->brokers) {
-        EACH(endpoint, broker->endpoints) {
-            if (broker->state == ROSTER_MEMBER && text_starts_with(*endpoint, prefix)) {
-                strings_add(arena, &addresses, roster_address(*endpoint));
-                break;
-            }
-        }
-    }
-    return addresses.count > 0 ? strings_join(arena, addresses, ",") : NULL;
 }
 
 /* Waits until the roster is of use. `has_fallback`: the image's default address is set. */
@@ -157,7 +138,9 @@ bool command_ask_zookeeper(struct command *command, const char **servers)
         return true;
     }
     zookeeper_close(&session);
-    *servers = is_found ? addresses_of(command, &roster) : NULL;
+    *servers = is_found ? zookeeper_roster_servers(command->arena, &roster,
+                                                   props_take(&command->props, "security.protocol"))
+                        : NULL;
     if (*servers == NULL && has_fallback) {
         return use_other(variable, VARIABLE, servers);
     }

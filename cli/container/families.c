@@ -6,8 +6,10 @@
 #include <assert.h>
 #include <ifaddrs.h>
 #include <net/if.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "cli/container/rest_proxy.h"
 #include "cli/container/variables.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -75,6 +77,7 @@ void families_take_variables(struct plan *plan)
     take_zookeeper(plan);
     take_all_in_one();
     take_kraft(plan);
+    rest_proxy_take_variables(plan);
 }
 
 /* Debezium's script takes the last interface, and ches/kafka's the container's only one. */
@@ -136,6 +139,10 @@ bool families_derive_confluent_local(struct plan *plan, const struct config *con
     }
     if (!plan_is_given(config, CONFIG_GROUP_INITIAL_REBALANCE_DELAY_MS)) {
         plan_set(plan, CONFIG_GROUP_INITIAL_REBALANCE_DELAY_MS, "0");
+    }
+    if (getenv("KAFKA_OTTLA_REST_PROXY_LISTENER") == NULL &&
+        config_origin(config, CONFIG_OTTLA_REST_PROXY_LISTENER) == CONFIG_ORIGIN_DEFAULT) {
+        plan_set(plan, CONFIG_OTTLA_REST_PROXY_LISTENER, ":8082");
     }
     return true;
 }

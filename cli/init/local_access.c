@@ -62,7 +62,7 @@ static const struct doc *call_registry(struct task *task, void *context, const c
     struct http_api_call *call = &access->call;
     size_t length = strcspn(path, "?");
     if (call->service == NULL) {
-        call->service = registry_api.open(&(struct schema_sources){
+        call->service = registry_api.open(&(struct service_settings){
             config_text(access->broker->config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC)});
     }
     call->method = method;

@@ -398,31 +398,53 @@ static void derive_admin(struct derivation *own)
 }
 
 /* A port stays off if it asks for TLS, or for a login that the broker does not have. */
-static void derive_registry(struct derivation *own)
+static void derive_service(struct derivation *own, const char *section, const char *name,
+                           const char *port, const char *key)
 {
+    const char *list = text_format(own->arena, "%s.%s_api", section, section);
     struct strings ports = {0};
     bool needs_tls = false;
     EACH(prop, *own->props) {
-        if (text_starts_with(prop->key, "schema_registry.schema_registry_api_tls")) {
+        if (text_starts_with(prop->key, text_format(own->arena, "%s_tls", list))) {
             needs_tls |=
                 strstr(prop->key, ".enabled") != NULL && strcasecmp(prop->value, "false") != 0;
-        } else if (text_starts_with(prop->key, "schema_registry.schema_registry_api")) {
+        } else if (text_starts_with(prop->key, list)) {
             prop->key = text_format(own->arena, "redpanda%s", strchr(prop->key, '.'));
         }
     }
-    struct addresses_of_key addresses = take_addresses(own, "schema_registry_api", "8081");
+    struct addresses_of_key addresses = take_addresses(own, strchr(list, '.') + 1, port);
     EACH(address, addresses) {
         if (needs_tls || (strcmp(address->login, "http_basic") == 0 && !own->result->has_login)) {
             log_warn("redpanda",
-                     "The schema registry's port %s is off: its TLS or login settings are not "
+                     "The %s's port %s is off: its TLS or login settings are not "
                      "supported.",
-                     address->port);
+                     name, address->port);
         } else {
             strings_add(own->arena, &ports, host_port(own, address));
         }
     }
     if (ports.count > 0) {
-        set(own, "ottla.schema.registry.listener", strings_join(own->arena, ports, ","));
+        set(own, key, strings_join(own->arena, ports, ","));
+    }
+}
+
+/* The proxy's links follow the Host header, so an advertised host only has to be allowed there. */
+static void derive_proxy(struct derivation *own)
+{
+    struct strings hosts = {0};
+    derive_service(own, "pandaproxy", "HTTP proxy", "8082", "ottla.rest.proxy.listener");
+    EACH(prop, *own->props) {
+        if (text_starts_with(prop->key, "pandaproxy.advertised_pandaproxy_api")) {
+            prop->key = text_format(own->arena, "redpanda%s", strchr(prop->key, '.'));
+        }
+    }
+    struct addresses_of_key addresses = take_addresses(own, "advertised_pandaproxy_api", "8082");
+    EACH(address, addresses) {
+        strings_add(own->arena, &hosts, address->host);
+    }
+    strings_sort_unique(&hosts);
+    if (hosts.count > 0 && getenv("KAFKA_OTTLA_HTTP_ALLOWED_HOSTS") == NULL) {
+        set(own, "ottla.http.allowed.hosts", strings_join(own->arena, hosts, ","));
     }
 }
 
@@ -439,7 +461,9 @@ const char *broker_keys_derive(struct arena *arena, struct props *props, const c
     derive_access(&own, has_sasl);
     error = error != NULL ? error : derive_quorum(&own);
     derive_admin(&own);
-    derive_registry(&own);
+    derive_service(&own, "schema_registry", "schema registry", "8081",
+                   "ottla.schema.registry.listener");
+    derive_proxy(&own);
     set(&own, "listeners", strings_join(arena, own.listeners, ","));
     set(&own, "advertised.listeners", strings_join(arena, own.advertised, ","));
     set(&own, "listener.security.protocol.map", strings_join(arena, own.protocols, ","));

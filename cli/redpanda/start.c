@@ -53,7 +53,6 @@ static const char *read_files(struct arena *arena, struct props *flags, struct p
 static void log_unused(struct arena *arena, struct props flags, struct props props)
 {
     struct strings names = {0};
-    bool wants_service = false;
     EACH(flag, flags) {
         if (!flag->is_used) {
             strings_add(arena, &names,
@@ -66,13 +65,8 @@ static void log_unused(struct arena *arena, struct props flags, struct props pro
             strings_add(arena, &names, prop->key);
         }
     }
-    EACH(name, names) {
-        wants_service |= strstr(*name, "pandaproxy") != NULL;
-    }
     if (names.count > 0) {
-        log_at(wants_service ? LOG_WARN : LOG_INFO, LOG,
-               "%sIgnoring these settings of Redpanda: %s",
-               wants_service ? "There is no HTTP proxy. " : "", strings_join(arena, names, ", "));
+        log_info(LOG, "Ignoring these settings of Redpanda: %s", strings_join(arena, names, ", "));
     }
 }
 

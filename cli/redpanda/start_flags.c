@@ -19,6 +19,9 @@ static const struct address_flag {
     {"advertise-rpc-addr", "REDPANDA_ADVERTISE_RPC_ADDRESS", "redpanda.advertised_rpc_api", ""},
     {"schema-registry-addr", "REDPANDA_SCHEMA_REGISTRY_ADDRESS",
      "schema_registry.schema_registry_api", ""},
+    {"pandaproxy-addr", "REDPANDA_PANDAPROXY_ADDRESS", "pandaproxy.pandaproxy_api", ""},
+    {"advertise-pandaproxy-addr", "REDPANDA_ADVERTISE_PANDAPROXY_ADDRESS",
+     "pandaproxy.advertised_pandaproxy_api", ""},
     {"seeds", "REDPANDA_SEEDS", "redpanda.seed_servers", ".host"},
 };
 

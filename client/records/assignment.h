@@ -12,7 +12,9 @@ struct assigned {
     int64_t reset_timestamp; /* as in consumer_settings */
     int64_t committed;       /* -1: none */
     int64_t end;             /* where reading stops; -1: not known yet; INT64_MAX: nowhere */
+    const char *metadata;    /* of the committed offset; may be null */
     uint64_t retry_ms;       /* it is not fetched before this time */
+    bool was_dropped; /* a response of its leader was, so it is fetched ahead of the others */
 };
 
 /* Sorted by topic and partition. */
@@ -20,6 +22,7 @@ struct assignment {
     struct arena arena;
     struct assigned *items;
     int32_t count;
+    bool keeps_metadata; /* of the committed offsets that are fetched into it */
 };
 
 /* Starts an empty assignment; arena_free releases it. */

@@ -59,10 +59,11 @@ static void send_to(const struct bulk *bulk, int32_t leader,
                     struct produce_request_topic_produce_data *topic,
                     struct partition_batches batches, uint64_t deadline)
 {
-    const struct produce_request request = {.acks = ACKS_ALL,
-                                            .timeout_ms = client_settings(bulk->client)->request_timeout_ms / 2,
-                                            .topic_data = topic,
-                                            .topic_data_count = 1};
+    const struct produce_request request = {
+        .acks = ACKS_ALL,
+        .timeout_ms = client_settings(bulk->client)->request_timeout_ms / 2,
+        .topic_data = topic,
+        .topic_data_count = 1};
     struct produce_response response;
     const struct call call = {TO_NODE(leader),
                               {API_PRODUCE, &request, 0, LAST_PRODUCE_WITH_NAMES},
@@ -89,8 +90,7 @@ static void send_to(const struct bulk *bulk, int32_t leader,
     }
 }
 
-static void send_round(const struct bulk *bulk, struct partition_batches batches,
-                       uint64_t deadline)
+static void send_round(const struct bulk *bulk, struct partition_batches batches, uint64_t deadline)
 {
     const struct topic_info *found = client_topic(bulk->client, bulk->topic, deadline);
     int32_t *leaders = ARRAY_NEW(bulk->arena, batches.count, int32_t);
@@ -109,8 +109,10 @@ static void send_round(const struct bulk *bulk, struct partition_batches batches
         struct produce_request_topic_produce_data topic = {.name = view_text(bulk->topic)};
         for (int32_t i = 0; i < batches.count; i++) {
             if (leaders[i] == *leader) {
-                *ARRAY_PUSH_TO(bulk->arena, topic.partition_data, topic.partition_data_count) = (struct produce_request_partition_produce_data){
-                    .index = batches.items[i].partition, .records.bytes = batches.items[i].bytes};
+                *ARRAY_PUSH_TO(bulk->arena, topic.partition_data, topic.partition_data_count) =
+                    (struct produce_request_partition_produce_data){
+                        .index = batches.items[i].partition,
+                        .records.bytes = batches.items[i].bytes};
             }
         }
         send_to(bulk, *leader, &topic, batches, deadline);
@@ -122,7 +124,8 @@ static bool has_unsettled(const struct bulk *bulk, struct partition_batches batc
 {
     EACH(batch, batches) {
         if (!batch->is_settled) {
-            return !client_check(bulk->client, batch->failure.code, view_text(batch->failure.message));
+            return !client_check(bulk->client, batch->failure.code,
+                                 view_text(batch->failure.message));
         }
     }
     return false;

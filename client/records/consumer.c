@@ -30,6 +30,7 @@ struct consumer {
     bool has_metadata;
     bool has_assignment;
     bool lacks_topic;
+    bool only_fetches; /* during consumer_fetch */
     uint64_t metadata_ms;
     uint64_t heartbeat_due;
     uint64_t commit_due;
@@ -41,14 +42,28 @@ struct consumer *consumer_new(struct client *client, const struct consumer_setti
 {
     assert(subscription->partition < 0 || settings->group_id == NULL);
     struct consumer *consumer = memory_new(sizeof *consumer);
-    *consumer = (struct consumer){client, *settings, *subscription};
-    client_settings(client)->auto_creates_topics = settings->auto_creates_topics;
+    *consumer = (struct consumer){client, *settings};
     array_arena_init(&consumer->metadata_arena);
     fetcher_init(&consumer->fetcher, client, &consumer->settings);
     if (settings->group_id != NULL) {
         membership_init(&consumer->membership, client, &consumer->settings);
     }
+    consumer_subscribe(consumer, subscription);
     return consumer;
+}
+
+void consumer_subscribe(struct consumer *consumer, const struct subscription *subscription)
+{
+    struct membership *membership = &consumer->membership;
+    bool is_manual = subscription->manual != NULL;
+    assert(!is_manual || membership->generation < 0);
+    membership->needs_join |= is_manual || membership->is_manual;
+    membership->is_manual = is_manual;
+    consumer->subscription = *subscription;
+    consumer->has_metadata = false;
+    /* A group's leader asks for a pattern's matches by name, which would revive a deleted one. */
+    client_settings(consumer->client)->auto_creates_topics =
+        consumer->settings.auto_creates_topics && subscription->pattern == NULL;
 }
 
 static bool has_group(const struct consumer *consumer)
@@ -142,7 +157,7 @@ static bool check_named_topic(struct consumer *consumer, const struct topic_info
                            "Topic %s has no partition %d: its partitions are 0 to %d.", topic->name,
                            partition, topic->partitions.count - 1);
     }
-    if (is_unknown && !consumer->has_metadata) {
+    if (is_unknown && !consumer->has_metadata && client_settings(consumer->client)->proxy == NULL) {
         fprintf(stderr, "WARN Topic %s does not exist yet. Waiting for it.\n", topic->name);
     }
     consumer->lacks_topic |= is_missing;
@@ -179,6 +194,26 @@ static bool is_same(struct strings a, struct strings b)
     return is_equal;
 }
 
+/* A pattern fetches all topics, so only the leaders of those that it matches are kept. */
+static void keep_topics(struct consumer *consumer, struct topic_infos topics, struct strings names)
+{
+    struct arena *arena = &consumer->metadata_arena;
+    arena_free(arena);
+    consumer->topics = (struct topic_infos){0};
+    consumer->subscribed = (struct strings){0};
+    EACH(name, names) {
+        const struct topic_info *topic = ARRAY_FIND(topics, *name);
+        struct topic_info *kept = ARRAY_PUSH(arena, consumer->topics);
+        kept->name = text_of(arena, view_text(*name));
+        kept->partitions.items = ARRAY_NEW(arena, topic->partitions.count, struct partition_info);
+        EACH(partition, topic->partitions) {
+            kept->partitions.items[kept->partitions.count++] =
+                (struct partition_info){partition->index, partition->leader};
+        }
+        strings_add(arena, &consumer->subscribed, kept->name);
+    }
+}
+
 static bool refresh_metadata(struct consumer *consumer, uint64_t deadline)
 {
     const struct subscription *subscription = &consumer->subscription;
@@ -193,11 +228,10 @@ static bool refresh_metadata(struct consumer *consumer, uint64_t deadline)
         arena_free(&arena);
         return false;
     }
-    consumer->membership.needs_join |= !is_same(subscribed, consumer->subscribed);
-    arena_free(&consumer->metadata_arena);
-    consumer->metadata_arena = arena;
-    consumer->topics = topics;
-    consumer->subscribed = subscribed;
+    consumer->membership.needs_join |=
+        has_group(consumer) && !is_same(subscribed, consumer->subscribed);
+    keep_topics(consumer, topics, subscribed);
+    arena_free(&arena);
     consumer->has_metadata = true;
     consumer->metadata_ms = clock_monotonic_ms();
     consumer->fetcher.is_metadata_stale = false;
@@ -234,22 +268,43 @@ static void keep_positions(const struct assignment *current, struct assignment *
     }
 }
 
+static bool assign_manually(struct consumer *consumer, uint64_t deadline, struct assignment *next)
+{
+    EACH(wanted, *consumer->subscription.manual) {
+        assignment_add(next, view_text(wanted->topic), wanted->partition);
+    }
+    consumer->membership.needs_join =
+        !membership_fetch_offsets(&consumer->membership, next, deadline);
+    return !consumer->membership.needs_join;
+}
+
+/* Offsets that cannot be committed must not block the consumer: those of a deleted topic, and those
+ * of a manual assignment while the group has members. */
+static bool commit(struct consumer *consumer, uint64_t deadline)
+{
+    return membership_commit(&consumer->membership, &consumer->fetcher.assignment, deadline) ||
+           client_failure(consumer->client).code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION ||
+           (consumer->membership.is_manual && membership_is_rebalancing(&consumer->membership));
+}
+
 /* Offsets that cannot be committed before a rebalance are read again by the next owner. */
 static bool rebalance(struct consumer *consumer, uint64_t deadline)
 {
     struct assignment next;
     uint64_t started = clock_monotonic_ms();
-    if (consumer->settings.commits &&
-        !membership_commit(&consumer->membership, &consumer->fetcher.assignment, deadline) &&
+    if (consumer->settings.commits && !commit(consumer, deadline) &&
         !membership_is_rebalancing(&consumer->membership)) {
         return false;
     }
     assignment_init(&next);
     bool is_classic = !consumer->settings.uses_consumer_protocol;
-    if (is_classic || consumer->membership.generation < 0) {
+    bool is_manual = consumer->membership.is_manual;
+    if (!is_manual && (is_classic || consumer->membership.generation < 0)) {
         install(consumer, next);
     }
-    bool is_joined = membership_join(&consumer->membership, consumer->subscribed, deadline, &next);
+    bool is_joined =
+        is_manual ? assign_manually(consumer, deadline, &next)
+                  : membership_join(&consumer->membership, consumer->subscribed, deadline, &next);
     /* The consumer protocol starts with no partitions while their owners still have them. */
     consumer->has_assignment = is_joined && (is_classic || next.count > 0);
     consumer->rebalance_ms += clock_monotonic_ms() - started;
@@ -262,33 +317,47 @@ static bool rebalance(struct consumer *consumer, uint64_t deadline)
     return true;
 }
 
+static bool is_stalled(const struct consumer *consumer)
+{
+    return consumer->only_fetches && consumer->membership.needs_join;
+}
+
 static bool serve_group(struct consumer *consumer, uint64_t deadline)
 {
     const struct consumer_settings *settings = &consumer->settings;
+    if (is_stalled(consumer)) {
+        return true;
+    }
     if (consumer->membership.needs_join && !rebalance(consumer, deadline)) {
         return false;
     }
     uint64_t now = clock_monotonic_ms();
     if (now >= consumer->heartbeat_due || consumer->membership.must_report) {
-        if (!membership_heartbeat(&consumer->membership, deadline)) {
+        if (!consumer->membership.is_manual &&
+            !membership_heartbeat(&consumer->membership, deadline)) {
             return false;
         }
         consumer->heartbeat_due = now + (uint64_t)consumer->membership.heartbeat_interval_ms;
     }
-    if (settings->commits && now >= consumer->commit_due) {
+    if (settings->commits && !consumer->only_fetches && now >= consumer->commit_due) {
         consumer->commit_due = now + (uint64_t)settings->commit_interval_ms;
-        return membership_commit(&consumer->membership, &consumer->fetcher.assignment, deadline);
+        return commit(consumer, deadline);
     }
     return true;
 }
 
-static bool step(struct consumer *consumer, uint64_t deadline)
+static bool prepare(struct consumer *consumer, uint64_t deadline)
 {
     uint64_t now = clock_monotonic_ms();
     uint64_t call_deadline = deadline > now + MIN_CALL_MS ? deadline : now + MIN_CALL_MS;
-    if ((now >= metadata_due(consumer) && !refresh_metadata(consumer, call_deadline)) ||
-        (has_group(consumer) && !serve_group(consumer, call_deadline)) ||
-        !fetcher_find_offsets(&consumer->fetcher, call_deadline)) {
+    return (now < metadata_due(consumer) || refresh_metadata(consumer, call_deadline)) &&
+           (!has_group(consumer) || serve_group(consumer, call_deadline)) &&
+           fetcher_find_offsets(&consumer->fetcher, call_deadline);
+}
+
+static bool step(struct consumer *consumer, uint64_t deadline)
+{
+    if (!prepare(consumer, deadline)) {
         return false;
     }
     uint64_t due = metadata_due(consumer);
@@ -309,19 +378,82 @@ static bool back_off(struct consumer *consumer, uint64_t deadline)
     return failure->code != FAILURE_INTERRUPTED;
 }
 
+/* After a failed attempt: whether another may follow. */
+static bool recover(struct consumer *consumer, uint64_t deadline)
+{
+    return (has_group(consumer) && membership_is_rebalancing(&consumer->membership)) ||
+           (pipeline_tolerates(&consumer->fetcher.pipeline) && back_off(consumer, deadline));
+}
+
 bool consumer_poll(struct consumer *consumer, uint64_t deadline)
 {
     do {
-        if (step(consumer, deadline) ||
-            (has_group(consumer) && membership_is_rebalancing(&consumer->membership))) {
-            continue;
-        }
-        if (!pipeline_tolerates(&consumer->fetcher.pipeline) || !back_off(consumer, deadline)) {
+        if (!step(consumer, deadline) && !recover(consumer, deadline)) {
             return false;
         }
     } while (!consumer->fetcher.has_response && !consumer_is_at_end(consumer) &&
-             clock_monotonic_ms() < deadline);
+             !is_stalled(consumer) && clock_monotonic_ms() < deadline);
     return true;
+}
+
+bool consumer_maintain(struct consumer *consumer, uint64_t deadline)
+{
+    do {
+        bool is_done = prepare(consumer, deadline);
+        if (is_done && !consumer->membership.needs_join) {
+            return true;
+        }
+        if (!is_done && !recover(consumer, deadline)) {
+            return false;
+        }
+    } while (clock_monotonic_ms() < deadline);
+    return client_check(consumer->client, KAFKA_REQUEST_TIMED_OUT,
+                        VIEW_LITERAL("The group is rebalancing, or a broker is unavailable."));
+}
+
+bool consumer_fetch(struct consumer *consumer, uint64_t deadline)
+{
+    consumer->only_fetches = true;
+    bool is_done = consumer_poll(consumer, deadline);
+    consumer->only_fetches = false;
+    return is_done;
+}
+
+void consumer_keep_alive(struct consumer *consumer, uint64_t deadline)
+{
+    struct membership *membership = &consumer->membership;
+    uint64_t now = clock_monotonic_ms();
+    if (membership->generation >= 0 && now >= consumer->heartbeat_due &&
+        membership_heartbeat(membership, deadline)) {
+        consumer->heartbeat_due = now + (uint64_t)membership->heartbeat_interval_ms;
+    }
+}
+
+struct strings consumer_topics(const struct consumer *consumer)
+{
+    return consumer->subscribed;
+}
+
+struct fetcher *consumer_fetcher(struct consumer *consumer)
+{
+    return &consumer->fetcher;
+}
+
+struct membership *consumer_membership(struct consumer *consumer)
+{
+    return &consumer->membership;
+}
+
+struct consumer_settings *consumer_settings_of(struct consumer *consumer)
+{
+    return &consumer->settings;
+}
+
+size_t consumer_memory_bytes(const struct consumer *consumer)
+{
+    return sizeof *consumer + consumer->metadata_arena.used_bytes +
+           consumer->membership.arena.used_bytes + consumer->fetcher.assignment.arena.used_bytes +
+           (size_t)consumer->fetcher.pipeline.node_count * sizeof(struct pipeline_node);
 }
 
 enum status consumer_next(struct consumer *consumer, struct consumed *consumed)
@@ -349,10 +481,11 @@ bool consumer_close(struct consumer *consumer, bool commits)
 {
     struct retry retry = {clock_monotonic_ms() + CLOSE_TIMEOUT_MS,
                           client_settings(consumer->client)->backoff_ms};
+    uint64_t end_ms = client_settings(consumer->client)->end_ms;
+    retry.deadline = end_ms != 0 && end_ms < retry.deadline ? end_ms : retry.deadline;
     bool is_committed = !commits || !consumer->settings.commits;
     while (!is_committed) {
-        is_committed =
-            membership_commit(&consumer->membership, &consumer->fetcher.assignment, retry.deadline);
+        is_committed = commit(consumer, retry.deadline);
         if (!is_committed && !client_backoff(consumer->client, &retry)) {
             break;
         }

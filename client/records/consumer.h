@@ -9,6 +9,7 @@
 #include "client/records/fetcher.h"
 
 struct consumer;
+struct membership;
 
 /* Its strings must outlive the consumer. */
 struct subscription {
@@ -20,6 +21,8 @@ struct subscription {
     /* In place of `offset`, one for each partition, or -1. May be null. */
     int64_t (*start_of)(const void *context, const char *topic, int32_t partition);
     const void *context;
+    /* Only these partitions of the topics. It uses the group's offsets, but does not join. */
+    const struct assignment *manual;
 };
 
 /* Connects on first use. */
@@ -32,6 +35,29 @@ MUST_USE bool consumer_poll(struct consumer *consumer, uint64_t deadline);
 
 /* As fetcher_next. The record is valid until the next call on the consumer. */
 MUST_USE enum status consumer_next(struct consumer *consumer, struct consumed *consumed);
+
+/* For a consumer that is read only now and then, these two replace consumer_poll. The first does
+ * what is due besides fetching, and retries until the deadline. The second neither commits nor
+ * rebalances, and returns at once while the membership has `needs_join`. */
+MUST_USE bool consumer_maintain(struct consumer *consumer, uint64_t deadline);
+MUST_USE bool consumer_fetch(struct consumer *consumer, uint64_t deadline);
+
+/* Only sends a heartbeat that is due. A rebalance waits, so positions can still be committed. */
+void consumer_keep_alive(struct consumer *consumer, uint64_t deadline);
+
+/* Replaces the subscription. A member of a group cannot change to a manual one. */
+void consumer_subscribe(struct consumer *consumer, const struct subscription *subscription);
+
+/* The names of the topics that the subscription covered at the last Metadata response. */
+struct strings consumer_topics(const struct consumer *consumer);
+
+/* Its parts, for seeks, explicit commits and the size of fetches. */
+struct fetcher *consumer_fetcher(struct consumer *consumer);
+struct membership *consumer_membership(struct consumer *consumer);
+struct consumer_settings *consumer_settings_of(struct consumer *consumer);
+
+/* Its memory, without the client and the records. */
+size_t consumer_memory_bytes(const struct consumer *consumer);
 
 /* With `stops_at_end`, whether all assigned partitions have been read. */
 bool consumer_is_at_end(const struct consumer *consumer);

@@ -43,6 +43,7 @@ static enum status open_batch(struct fetched *fetched, int64_t *position, int64_
     struct view batch;
     struct view records;
     struct batch_header header;
+    struct view unread = fetched->batches;
     enum status status = batch_next(&fetched->batches, &batch, &header);
     if (status != STATUS_OK) {
         return status == STATUS_TRUNCATED ? STATUS_NOT_FOUND : status;
@@ -62,6 +63,8 @@ static enum status open_batch(struct fetched *fetched, int64_t *position, int64_
     if (status == STATUS_OK) {
         fetched->iterator = record_iterator_start(&header, records);
         fetched->is_in_batch = true;
+    } else {
+        fetched->batches = unread;
     }
     return status;
 }

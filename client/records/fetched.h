@@ -24,7 +24,8 @@ void fetched_start(struct fetched *fetched, struct fetch_response_partition_data
                    bool reads_committed);
 
 /* The next record below `end`, valid until the next call. `*position` moves behind it and behind
- * all that was skipped. STATUS_NOT_FOUND when none is left; another status for an invalid batch. */
+ * all that was skipped. STATUS_NOT_FOUND when none is left; another status for an invalid batch.
+ * After STATUS_LIMIT the call may be repeated with a higher max_batch_bytes. */
 MUST_USE enum status fetched_next(struct fetched *fetched, int64_t *position, int64_t end,
                                   struct record *record);
 

@@ -26,14 +26,55 @@ static void drop_response(struct fetcher *fetcher)
     fetcher->current = NULL;
 }
 
-void fetcher_assign(struct fetcher *fetcher, struct assignment assignment)
+/* Ends the requests that have a response, or whose connection is closed. */
+static void drop_responses(struct fetcher *fetcher)
 {
     void *context;
-    pipeline_abandon(&fetcher->pipeline);
-    while (pipeline_receive(&fetcher->pipeline, &fetcher->arena, &fetcher->response, &context) !=
-           PIPELINE_NOTHING) {
+    do {
+        drop_response(fetcher);
+    } while (pipeline_receive(&fetcher->pipeline, &fetcher->arena, &fetcher->response, &context) !=
+             PIPELINE_NOTHING);
+    buffer_free(&fetcher->fetched.scratch);
+}
+
+void fetcher_drop_records(struct fetcher *fetcher)
+{
+    for (int32_t i = 0; i < fetcher->pipeline.node_count; i++) {
+        struct pipeline_node *node = fetcher->pipeline.nodes[i];
+        if (node->in_flight == 0 || !channel_has_input(node->channel)) {
+            continue;
+        }
+        EACH(assigned, fetcher->assignment) {
+            assigned->was_dropped |= assigned->leader == node->id;
+        }
+        fetcher->has_dropped = true;
+        if (!channel_is_ready(node->channel)) {
+            channel_close(node->channel);
+            node->retry_ms = 0;
+        }
     }
-    drop_response(fetcher);
+    drop_responses(fetcher);
+}
+
+void fetcher_restart(struct fetcher *fetcher)
+{
+    pipeline_abandon(&fetcher->pipeline);
+    drop_responses(fetcher);
+}
+
+void fetcher_disconnect(struct fetcher *fetcher)
+{
+    fetcher_restart(fetcher);
+    EACH_OF(node, fetcher->pipeline.nodes, fetcher->pipeline.node_count) {
+        if ((*node)->channel != NULL) {
+            channel_close((*node)->channel);
+        }
+    }
+}
+
+void fetcher_assign(struct fetcher *fetcher, struct assignment assignment)
+{
+    fetcher_restart(fetcher);
     arena_free(&fetcher->assignment.arena);
     fetcher->assignment = assignment;
     fetcher->rotation = 0;
@@ -172,6 +213,13 @@ static bool send_fetches(struct fetcher *fetcher, uint64_t *deadline)
 {
     uint64_t now = clock_monotonic_ms();
     uint64_t retry = now + (uint64_t)client_settings(fetcher->pipeline.client)->backoff_ms + 1;
+    if (fetcher->has_dropped) { /* or the fastest broker would starve the others */
+        EACH(assigned, fetcher->assignment) {
+            assigned->retry_ms = assigned->was_dropped ? 0 : retry;
+            assigned->was_dropped = false;
+        }
+        fetcher->has_dropped = false;
+    }
     EACH(assigned, fetcher->assignment) {
         if (assigned->end >= 0 && assigned->position >= assigned->end) {
             continue;
@@ -285,6 +333,5 @@ enum status fetcher_next(struct fetcher *fetcher, struct consumed *consumed)
 void fetcher_free(struct fetcher *fetcher)
 {
     fetcher_assign(fetcher, (struct assignment){0});
-    buffer_free(&fetcher->fetched.scratch);
     pipeline_free(&fetcher->pipeline);
 }

@@ -20,6 +20,7 @@ struct fetcher {
     const struct consumer_settings *settings;
     struct assignment assignment;
     bool is_metadata_stale;
+    bool has_dropped; /* some partition has `was_dropped` */
     int32_t rotation; /* the partition that comes first in the next request */
     struct arena arena;
     struct fetch_response response; /* being read while `has_response` */
@@ -36,6 +37,15 @@ void fetcher_init(struct fetcher *fetcher, struct client *client,
 
 /* Takes over another assignment. Requests in flight and unread records are dropped. */
 void fetcher_assign(struct fetcher *fetcher, struct assignment assignment);
+
+/* Drops the unread records, which are fetched again. Unanswered requests stay in flight. */
+void fetcher_drop_records(struct fetcher *fetcher);
+
+/* Also drops those. This must follow when a position has been set back. */
+void fetcher_restart(struct fetcher *fetcher);
+
+/* Also closes the connections. */
+void fetcher_disconnect(struct fetcher *fetcher);
 
 /* One attempt to find the missing positions and ends with ListOffsets. */
 MUST_USE bool fetcher_find_offsets(struct fetcher *fetcher, uint64_t deadline);

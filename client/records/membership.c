@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/bytes.h"
 #include "client/records/assignor.h"
@@ -17,6 +18,7 @@
 
 enum { LAST_CLASSIC_COMMIT = 8, COMMIT_WITH_EPOCH = 9 };
 enum { LAST_SINGLE_GROUP_OFFSET_FETCH = 7, FIRST_BATCHED_LEAVE = 3 };
+enum { TOPIC_MAX_BYTES = 249, SERVICE_MAX_PARTITIONS = 10000 };
 
 void membership_init(struct membership *membership, struct client *client,
                      const struct consumer_settings *settings)
@@ -54,7 +56,7 @@ static bool check(struct membership *membership, int code)
     if (client_check(membership->client, code, VIEW_NULL)) {
         return true;
     }
-    membership->needs_join |= membership_is_rebalancing(membership);
+    membership->needs_join |= membership_is_rebalancing(membership) && !membership->is_manual;
     if (code == KAFKA_UNKNOWN_MEMBER_ID && membership->heartbeat == NULL) {
         set_member_id(membership, VIEW_NULL);
     }
@@ -233,6 +235,21 @@ static bool assign(struct membership *membership, const struct join_group_respon
     return true;
 }
 
+/* Any member may be the leader, so a service does not trust an assignment's size. */
+static bool is_plausible(const struct membership *membership,
+                         const struct consumer_protocol_assignment *given)
+{
+    int64_t count = 0;
+    EACH_FIELD(topic, given->assigned_partitions) {
+        if (topic->topic.length > TOPIC_MAX_BYTES || topic->topic.length == 0 ||
+            memchr(topic->topic.data, 0, topic->topic.length) != NULL) {
+            return false;
+        }
+        count += topic->partitions_count;
+    }
+    return count <= SERVICE_MAX_PARTITIONS || client_settings(membership->client)->proxy == NULL;
+}
+
 static bool send_sync(struct membership *membership, const struct join_group_response *joined,
                       struct arena *arena, uint64_t deadline, struct assignment *assignment)
 {
@@ -253,9 +270,11 @@ static bool send_sync(struct membership *membership, const struct join_group_res
     }
     struct consumer_protocol_assignment given = {0};
     if (response.assignment.length > 0 &&
-        !decode(arena, &consumer_protocol_assignment_type, 0, response.assignment, &given)) {
-        return failure_set(client_last_failure(membership->client), FAILURE_PROTOCOL,
-                           "The group leader sent a malformed assignment.");
+        (!decode(arena, &consumer_protocol_assignment_type, 0, response.assignment, &given) ||
+         !is_plausible(membership, &given))) {
+        return failure_set(
+            client_last_failure(membership->client), FAILURE_PROTOCOL,
+            "The group leader sent a malformed assignment, or one that is too large.");
     }
     EACH_FIELD(topic, given.assigned_partitions) {
         EACH_FIELD(partition, topic->partitions) {
@@ -294,10 +313,23 @@ static bool fetch_offsets(struct membership *membership, struct arena *arena, ui
             if (assigned != NULL && result->committed_offset >= 0) {
                 assigned->committed = result->committed_offset;
                 assigned->position = result->committed_offset;
+                assigned->metadata = assignment->keeps_metadata
+                                         ? text_of(&assignment->arena, result->metadata)
+                                         : NULL;
             }
         }
     }
     return true;
+}
+
+bool membership_fetch_offsets(struct membership *membership, struct assignment *assignment,
+                              uint64_t deadline)
+{
+    struct arena arena;
+    array_arena_init(&arena);
+    bool is_done = fetch_offsets(membership, &arena, deadline, assignment);
+    arena_free(&arena);
+    return is_done;
 }
 
 bool membership_join(struct membership *membership, struct strings topics, uint64_t deadline,
@@ -324,7 +356,6 @@ bool membership_join(struct membership *membership, struct strings topics, uint6
 
 bool membership_heartbeat(struct membership *membership, uint64_t deadline)
 {
-    assert(!membership->needs_join);
     if (membership->heartbeat != NULL) {
         bool is_sent = group_heartbeat_send(membership, deadline);
         membership->must_report &= !is_sent;
@@ -366,6 +397,9 @@ static bool take_commit_results(struct membership *membership, struct assignment
         EACH_FIELD(result, topic->partitions) {
             struct assigned *assigned =
                 assignment_find(assignment, topic->name, result->partition_index);
+            if (!is_done && result->error_code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
+                continue; /* callers tolerate this one, so it must not hide another */
+            }
             if (!check(membership, result->error_code)) {
                 is_done = false;
             } else if (assigned != NULL) {
@@ -385,7 +419,7 @@ bool membership_commit(struct membership *membership, struct assignment *assignm
     array_arena_init(&arena);
     request.group_id = view_text(membership->settings->group_id);
     request.generation_id_or_member_epoch = membership->generation;
-    request.member_id = member_id_of(membership);
+    request.member_id = membership->is_manual ? VIEW_EMPTY : member_id_of(membership);
     request.group_instance_id = view_text(membership->settings->instance_id);
     EACH(assigned, *assignment) {
         if (assigned->position < 0 || assigned->position == assigned->committed) {
@@ -395,17 +429,19 @@ bool membership_commit(struct membership *membership, struct assignment *assignm
             REQUEST_TOPIC(&arena, request.topics, name, assigned->topic);
         *ARRAY_PUSH_TO(&arena, topic->partitions, topic->partitions_count) =
             (struct offset_commit_request_offset_commit_request_partition){
-                assigned->partition, assigned->position, -1, -1, VIEW_EMPTY};
+                assigned->partition, assigned->position, -1, -1,
+                assigned->metadata != NULL ? view_text(assigned->metadata) : VIEW_EMPTY};
     }
     /* Without a generation the commit could overwrite that of the partition's next owner. */
     const struct channel_request commit = {API_OFFSET_COMMIT, &request, 0,
                                            membership->heartbeat != NULL ? COMMIT_WITH_EPOCH
                                                                          : LAST_CLASSIC_COMMIT};
-    bool is_done =
-        request.topics_count == 0 ||
-        (check(membership, membership->generation < 0 ? KAFKA_ILLEGAL_GENERATION : KAFKA_NONE) &&
-         ask(membership, commit, &arena, &response, deadline) &&
-         take_commit_results(membership, assignment, &response));
+    bool is_done = request.topics_count == 0 ||
+                   (check(membership, membership->generation < 0 && !membership->is_manual
+                                          ? KAFKA_ILLEGAL_GENERATION
+                                          : KAFKA_NONE) &&
+                    ask(membership, commit, &arena, &response, deadline) &&
+                    take_commit_results(membership, assignment, &response));
     arena_free(&arena);
     return is_done;
 }

@@ -17,6 +17,7 @@ struct membership {
     const struct consumer_settings *settings;
     char *member_id;    /* null: none */
     int32_t generation; /* or the member epoch; -1: none */
+    bool is_manual;     /* it only fetches and commits offsets, and does not join */
     bool needs_join;
     bool must_report; /* the next heartbeat is due at once */
     int32_t heartbeat_interval_ms;
@@ -38,6 +39,10 @@ bool membership_is_rebalancing(const struct membership *membership);
  * assignment; a position is the committed offset. The caller must install it before it reads on. */
 MUST_USE bool membership_join(struct membership *membership, struct strings topics,
                               uint64_t deadline, struct assignment *assignment);
+
+/* Sets the position of each partition that has a committed offset. */
+MUST_USE bool membership_fetch_offsets(struct membership *membership, struct assignment *assignment,
+                                       uint64_t deadline);
 
 /* Sends a heartbeat. */
 MUST_USE bool membership_heartbeat(struct membership *membership, uint64_t deadline);

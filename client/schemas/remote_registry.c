@@ -117,6 +117,9 @@ const struct doc *remote_call(struct task *task, const struct remote_registry *r
 {
     struct security_failure failure = {"its URL is empty"};
     assert(*path == '/');
+    if (registry->intercept != NULL) {
+        return registry->intercept(task, registry->context, method, path, body);
+    }
     for (int i = 0; i < registry->urls.count && curl_load(&failure); i++) {
         struct transfer transfer = {method, body != NULL ? doc_print(task, body, 0) : NULL,
                                     timeout_of(registry, i)};

@@ -16,6 +16,10 @@ struct remote_registry {
     const char *token;   /* or null */
     const char *trusted; /* a PEM file; null: the system's certificates */
     uint64_t end_ms;     /* no request lasts beyond this monotonic time; 0: no bound */
+    /* Makes each request in place of remote_call. May be null. */
+    const struct doc *(*intercept)(struct task *task, void *context, const char *method,
+                                   const char *path, const struct doc *body);
+    void *context;
 };
 
 /* Takes schema.registry.url, unless `url` is given, and the properties of the login. */

@@ -2,6 +2,7 @@
 #include "client/util/props.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -71,6 +72,51 @@ bool props_parse_list(struct arena *arena, const char *list, struct props *props
         props_set(arena, props, text_trim(arena, item), text_trim(arena, item + value));
     } while (*at != '\0' && *++at != '\0');
     return true;
+}
+
+void props_set_variables(struct arena *arena, struct props *props, const char *prefix)
+{
+    for (char **at = environ; *at != NULL; at++) {
+        const char *name;
+        const char *value;
+        if (!text_starts_with(*at, prefix) ||
+            !text_cut(arena, *at + strlen(prefix), '=', &name, &value)) {
+            continue;
+        }
+        char *key = ARRAY_NEW(arena, (int32_t)strlen(name) + 1, char);
+        for (char *to = key; *name != 0; to++) {
+            size_t run = strspn(name, "_") < 3 ? strspn(name, "_") : 3;
+            *to = (char)(run > 0 ? "._-"[run - 1] : tolower((uint8_t)*name));
+            name += run > 0 ? run : 1;
+        }
+        props_set(arena, props, key, value);
+    }
+}
+
+struct props props_below(struct arena *arena, const struct props *props,
+                         const char *const *prefixes)
+{
+    struct props below = {0};
+    for (; *prefixes != NULL; prefixes++) {
+        EACH(prop, *props) {
+            if (text_starts_with(prop->key, *prefixes)) {
+                props_set(arena, &below, prop->key + strlen(*prefixes), prop->value);
+            }
+        }
+    }
+    return below;
+}
+
+void props_mark_below(struct arena *arena, struct props *props, const char *const *prefixes,
+                      struct props below)
+{
+    for (; *prefixes != NULL; prefixes++) {
+        EACH(prop, below) {
+            if (prop->is_used) {
+                props_take(props, text_format(arena, "%s%s", *prefixes, prop->key));
+            }
+        }
+    }
 }
 
 const char *props_take(struct props *props, const char *key)

@@ -28,6 +28,17 @@ void props_set_pairs(struct arena *arena, struct props *props, struct strings pa
  * dropped. False when an item is not one key and one value, or the brackets are unbalanced. */
 MUST_USE bool props_parse_list(struct arena *arena, const char *list, struct props *props);
 
+/* Sets the key x.y for each variable PREFIX + X_Y. Two underscores give one, and three a dash. */
+void props_set_variables(struct arena *arena, struct props *props, const char *prefix);
+
+/* The properties with one of the prefixes, without it. Null ends the list; a later one wins. */
+struct props props_below(struct arena *arena, const struct props *props,
+                         const char *const *prefixes);
+
+/* Marks the origins of those that have been used since. */
+void props_mark_below(struct arena *arena, struct props *props, const char *const *prefixes,
+                      struct props below);
+
 /* The value, or null. Marks the property as used. */
 const char *props_take(struct props *props, const char *key);
 

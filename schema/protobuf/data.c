@@ -19,6 +19,12 @@ static bool is_message(const struct proto_decl *field)
     return field->type == PROTO_MESSAGE || field->type == PROTO_GROUP;
 }
 
+static bool has_presence(const struct proto_decl *field)
+{
+    return field->label != PROTO_REPEATED && (field->label != PROTO_NO_LABEL || is_message(field) ||
+                                              field->oneof != NULL || field->file->edition != NULL);
+}
+
 static bool has_type(const struct proto_decl *field, const char *name)
 {
     return field->value.target != NULL && same_text(field->value.target->full, name);
@@ -31,11 +37,11 @@ static bool takes_null(const struct proto_decl *field)
 }
 
 static const struct doc *decode_item(struct task *task, const struct proto_decl *field,
-                                     struct proto_item item)
+                                     struct proto_item item, bool has_defaults)
 {
     enum proto_type type = field->type;
     if (is_message(field)) {
-        return proto_decode(task, field->value.target, item.bytes);
+        return proto_decode(task, field->value.target, item.bytes, has_defaults);
     }
     if (!proto_is_numeric(field)) {
         return type == PROTO_STRING ? doc_of_bytes(task, item.bytes)
@@ -87,17 +93,17 @@ static struct vector collect(struct task *task, const struct proto_decl *message
 }
 
 static const struct doc *decode_single(struct task *task, const struct proto_decl *field,
-                                       struct dict *by_field)
+                                       struct dict *by_field, bool has_defaults)
 {
     struct vector items = *items_of(task, by_field, field);
     struct proto_item item =
         items.count > 0 ? *(struct proto_item *)items.items[items.count - 1] : proto_item_of(field);
     item.bytes = is_message(field) ? proto_merge(task, items) : item.bytes;
-    return decode_item(task, field, item);
+    return decode_item(task, field, item, has_defaults);
 }
 
 static const struct doc *decode_repeated(struct task *task, const struct proto_decl *field,
-                                         struct vector items)
+                                         struct vector items, bool has_defaults)
 {
     const struct proto_decl *entry = field->value.target;
     bool is_map = proto_is_map(field) && !is_message(proto_by_number(entry, 1));
@@ -106,40 +112,47 @@ static const struct doc *decode_repeated(struct task *task, const struct proto_d
         if (is_map) {
             struct dict parts = {0};
             collect(task, entry, item->bytes, &parts);
-            const char *key = decode_single(task, proto_by_number(entry, 1), &parts)->text;
-            doc_set(task, doc, key, decode_single(task, proto_by_number(entry, 2), &parts));
+            const char *key =
+                decode_single(task, proto_by_number(entry, 1), &parts, has_defaults)->text;
+            doc_set(task, doc, key,
+                    decode_single(task, proto_by_number(entry, 2), &parts, has_defaults));
         } else {
-            doc_push(task, doc, decode_item(task, field, *item));
+            doc_push(task, doc, decode_item(task, field, *item, has_defaults));
         }
     }
     return doc;
 }
 
 static const struct doc *decode_field(struct task *task, const struct proto_decl *field,
-                                      struct dict *by_field)
+                                      struct dict *by_field, bool has_defaults)
 {
     return field->label == PROTO_REPEATED
-               ? decode_repeated(task, field, *items_of(task, by_field, field))
-               : decode_single(task, field, by_field);
+               ? decode_repeated(task, field, *items_of(task, by_field, field), has_defaults)
+               : decode_single(task, field, by_field, has_defaults);
 }
 
 const struct doc *proto_decode(struct task *task, const struct proto_decl *message,
-                               struct view data)
+                               struct view data, bool has_defaults)
 {
     struct doc *doc = doc_object(task);
     struct dict by_field = {0};
     task_enter(task);
-    EACH_IN(const struct proto_decl, field, collect(task, message, data, &by_field)) {
+    struct vector present = collect(task, message, data, &by_field);
+    bool fills = has_defaults &&
+                 !view_starts_with(view_text(message->full), VIEW_LITERAL("google.protobuf."));
+    EACH_IN(const struct proto_decl, field, fills ? message->by_number : present) {
         struct vector *items = items_of(task, &by_field, field);
-        if (items->count > 0) {
-            doc_set(task, doc, json_name_of(task, field), decode_field(task, field, &by_field));
+        if (items->count > 0 || (fills && !has_presence(field))) {
+            doc_set(task, doc, json_name_of(task, field),
+                    decode_field(task, field, &by_field, has_defaults));
             vector_truncate(items, 0);
         }
     }
     const struct proto_decl *sole = proto_sole_field(message);
-    const struct doc *result = sole == NULL           ? proto_fold(task, message, doc)
-                               : doc->items.count > 0 ? doc_get(task, doc, json_name_of(task, sole))
-                                                      : decode_field(task, sole, &by_field);
+    const struct doc *result = sole == NULL ? proto_fold(task, message, doc)
+                               : doc->items.count > 0
+                                   ? doc_get(task, doc, json_name_of(task, sole))
+                                   : decode_field(task, sole, &by_field, has_defaults);
     task_leave(task);
     assert(result != NULL);
     return result;

@@ -8,6 +8,8 @@
 
 #define DOC_NUL "\xc0\x80"
 
+struct scanner;
+
 enum doc_kind { DOC_NULL, DOC_BOOLEAN, DOC_NUMBER, DOC_STRING, DOC_ARRAY, DOC_OBJECT };
 
 struct doc {
@@ -31,6 +33,9 @@ enum doc_flag {
 
 /* Parses one value, after an optional BOM. The last of two equal keys counts. */
 struct doc *doc_parse(struct task *task, struct view text, int flags);
+
+/* Parses the next of several values. Null at the end of the text. */
+struct doc *doc_parse_next(struct scanner *in);
 
 /* The text, compact by default. Invalid UTF-8 becomes U+FFFD. */
 const char *doc_print(struct task *task, const struct doc *doc, int flags);

@@ -118,3 +118,8 @@ struct doc *doc_parse(struct task *task, struct view text, int flags)
     }
     return doc;
 }
+
+struct doc *doc_parse_next(struct scanner *in)
+{
+    return scanner_peek(in) != 0 ? read_value(in) : NULL;
+}

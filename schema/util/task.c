@@ -81,6 +81,10 @@ void task_charge(struct task *task, size_t bytes)
     if (meter == NULL) {
         return;
     }
+    if (bytes > meter->max_bytes - meter->bytes && bytes <= TASK_MAX_BYTES &&
+        meter->raise != NULL) {
+        meter->raise(task, meter->bytes + bytes);
+    }
     if (bytes > meter->max_bytes - meter->bytes) {
         meter->is_exceeded = true;
         task_fail(task, TASK_LIMIT, "The work needs more memory than it has reserved");

@@ -25,11 +25,15 @@ enum {
 /* The library's failure codes. Callers may fail a task with higher ones. */
 enum { TASK_INVALID = 1, TASK_LIMIT = 2 };
 
+struct task;
+
 /* A further limit on the memory of a task and its scopes together. */
 struct task_meter {
     size_t max_bytes;
     size_t bytes;
     bool is_exceeded; /* stays set, also if the failure is caught */
+    /* Raises max_bytes to at least that, or fails the task. May be null. */
+    void (*raise)(struct task *task, size_t bytes);
 };
 
 struct task {

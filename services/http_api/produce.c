@@ -58,7 +58,8 @@ json_t *api_produce_records(struct exchange *exchange)
     struct conversions conversions = conversions_for_writing(exchange);
     struct bulk_records records = {0};
     for (size_t i = 0; i < json_array_size(list) && json_array_size(list) <= RECORDS_MAX; i++) {
-        read_record(exchange, json_array_get(list, i), &ARRAY_PUSH(exchange->arena, records)->record);
+        read_record(exchange, json_array_get(list, i),
+                    &ARRAY_PUSH(exchange->arena, records)->record);
     }
     if (records.count == 0) {
         api_complain(exchange, "\"records\" must have 1 to %d records.", RECORDS_MAX);
@@ -67,6 +68,8 @@ json_t *api_produce_records(struct exchange *exchange)
         return NULL;
     }
     const struct topic_info *topic = api_topic(exchange);
-    return topic != NULL && bulk_write(exchange->client, exchange->arena, topic, COMPRESSION_NONE, records)
-        ? results_of(exchange, records) : NULL;
+    return topic != NULL &&
+                   bulk_write(exchange->client, exchange->arena, topic, COMPRESSION_NONE, records)
+               ? results_of(exchange, records)
+               : NULL;
 }

@@ -246,7 +246,6 @@ static bool scan(struct reading *reading, int32_t index, int64_t share,
             if (!double_batch_limit(reading)) {
                 return false;
             }
-            fetched_start(&reading->fetched, data, reading->reads_committed);
             status = STATUS_OK;
             continue;
         }

@@ -100,7 +100,8 @@ static bool reserve(struct http_api_call *call, size_t bytes)
 {
     uint64_t end_ns = call->arrival_ns + MEMORY_WAIT_S * UINT64_C(1000000000);
     while (!call->reserve(call, bytes)) {
-        if (atomic_load(&call->is_abandoned) || clock_monotonic_ns() >= end_ns) {
+        if (atomic_load(&(call->outer != NULL ? call->outer : call)->is_abandoned) ||
+            clock_monotonic_ns() >= end_ns) {
             return false;
         }
     }
@@ -324,6 +325,11 @@ const char *registry_topic(const struct registry *registry)
     return registry->store.settings.topic;
 }
 
+struct remote_registry registry_external(const struct registry *registry)
+{
+    return registry->store.settings.remote;
+}
+
 bool registry_has_external(const struct registry *registry)
 {
     return registry->store.settings.remote.urls.count > 0;
@@ -334,7 +340,7 @@ static const char *unless_empty(struct arena *arena, struct view text)
     return text.length > 0 ? text_of(arena, text) : NULL;
 }
 
-static void *open_in_broker(const struct schema_sources *sources)
+static void *open_in_broker(const struct service_settings *sources)
 {
     struct registry *registry = registry_new(&registry_defaults);
     struct registry_settings *settings = &registry->store.settings;

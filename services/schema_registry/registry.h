@@ -44,4 +44,7 @@ const char *registry_topic(const struct registry *registry);
 /* Whether the broker's settings name another registry. */
 bool registry_has_external(const struct registry *registry);
 
+/* That registry; it has no URLs if there is none. */
+struct remote_registry registry_external(const struct registry *registry);
+
 #endif

@@ -50,8 +50,8 @@ def test_flags_become_settings():
     assert settings("--seeds r-0 --advertise-rpc-addr r-2")["node.id"] == "2"
     with Stack() as stack:
         node = stack.add()
-        code, _, log = node.run("redpanda", "start", "--print-settings", "--pandaproxy-addr=a")
-        assert code == 0 and re.search("WARN.*no HTTP proxy.*--pandaproxy-addr", log), log
+        code, _, log = node.run("redpanda", "start", "--print-settings", "--smp=1")
+        assert code == 0 and re.search("Ignoring these settings.*--smp", log), log
         for flags, cause in (
             ("--seeds a", "needs --advertise-rpc-addr"),
             ("--seeds a:x --rpc-addr b", "the seed a:x must look like"),

@@ -53,6 +53,7 @@ LAYERS = (
     "services/mirror/",
     "services/schema_registry/",
     "services/http_api/",
+    "services/rest_proxy/",
     "cli/command/",
     "cli/records/",
     "cli/",

@@ -13,6 +13,7 @@
 #include "broker/security/acl.h"
 
 struct dial_security;
+struct http_gateway;
 
 /* A row of the node's key table. The texts are static. */
 struct setting_info {
@@ -28,6 +29,9 @@ struct http_api_call {
     struct view body;
     const char *body_type;     /* the Content-Type header, or empty */
     const char *accepted_type; /* the Accept header, or empty */
+    const char *origin;        /* "http://HOST:PORT", by the Host header */
+    int http_port;             /* on which it has arrived */
+    bool is_head;              /* the method is "GET", but the body will not be sent */
     uint64_t arrival_ns;
     struct principal principal;
     bool is_from_node; /* a lookup for schema validation, with no client behind it */
@@ -41,6 +45,13 @@ struct http_api_call {
     bool (*reserve)(struct http_api_call *call, size_t bytes);
     size_t max_memory_bytes;
 
+    /* Before a long wait: unless it has reserved memory, the request stops counting against the
+     * limit on threads. All that it reserves later is shared with the other requests. */
+    void (*step_aside)(struct http_api_call *call);
+
+    /* Whether a response of that size fits beside those that other clients have not read yet. */
+    bool (*has_room)(const struct http_api_call *call, size_t bytes);
+
     /* Whether this node's ACLs allow the operation; a denial is audited under `route`. The null
      * name stands for any resource of the type, or the cluster. A null route audits nothing. */
     bool (*authorize)(const struct http_api_call *call, const char *route,
@@ -49,6 +60,11 @@ struct http_api_call {
     /* Audits a change that is not a Kafka request of the principal. `response` may be null. */
     void (*audit)(const struct http_api_call *call, const char *route, const char *response,
                   int kafka_error);
+
+    /* A call to another service from this one's thread, with its principal and its reservation. The
+     * caller sets the service, the method, the path, the query and the body. */
+    struct http_api_call (*derive)(struct http_api_call *call);
+    struct http_api_call *outer; /* of such a call; else null */
 
     /* Looks up a key of a resource type, numbered as in DescribeConfigs. */
     struct setting_info (*describe_setting)(int resource_type, const char *key);
@@ -59,11 +75,14 @@ struct http_api_call {
     struct uuid incarnation; /* proves to other nodes that the caller is this one */
     /* A new non-blocking socket to this node, whose requests run as the principal; or -1. */
     int (*connect_local)(const struct http_api_call *call);
+    /* The same for any thread and principal, also after the call, until the service is closed. */
+    int (*connect_user)(struct http_gateway *gateway, const struct principal *principal);
+    struct http_gateway *gateway;
     const struct dial_security *dial; /* to other nodes, as this node; null: PLAINTEXT */
     int interrupt_fd;                 /* readable when the node stops */
     void *session; /* the connections of an earlier call by this user from this host, or null */
 
-    /* The Schema Registry's state, and a socket with the node's own rights for its topic. */
+    /* The service's state, and a socket with the node's own rights for the registry's topic. */
     void *service;
     int (*connect_as_service)(const struct http_api_call *call);
 
@@ -75,15 +94,22 @@ struct http_api_call {
     int64_t remaining; /* goes with that */
     struct buffer response;
     int32_t delay_ms; /* a quota's throttle time */
+    bool is_final;    /* this GET has had an effect, so its response is sent even without room */
 };
 
-/* Where a broker finds schemas. All but the topic may be null. */
-struct schema_sources {
+/* A broker's settings for its services. */
+struct service_settings {
+    /* Where it finds schemas. All but the topic may be null. */
     struct view topic;
     struct view urls; /* of another registry */
     struct view login;
     struct view token;
     struct view trusted;
+
+    /* For the REST Proxy. */
+    struct view proxy_properties; /* may be null */
+    size_t budget_bytes;
+    void *registry;
 };
 
 enum http_shortcut {
@@ -99,8 +125,9 @@ struct http_api {
     void (*free_session)(void *session);
     /* Handles a call that is cheap and needs no waiting, on the HTTP thread. May be null. */
     enum http_shortcut (*try_shortcut)(struct http_api_call *call);
-    /* Make and free the state that all calls share; null if there is none. Neither blocks. */
-    void *(*open)(const struct schema_sources *sources);
+    /* Make and free the state that all calls share; null if there is none. `open` does not
+     * block, and returns null after it has logged an invalid setting. */
+    void *(*open)(const struct service_settings *settings);
     void (*close)(void *service);
 };
 

@@ -39,7 +39,7 @@ enum { BLOCKED_MAX_MS = 1000, WATCH_US = 50000, PACER_MAX_MS = 50 };
 enum { REGISTRY_BLOCKED_MAX_MS = 10000 }; /* many serializers do not retry */
 
 struct http_gateway {
-    struct broker *broker; /* null in a process that runs only the registry */
+    struct broker *broker; /* null in a process that runs only one service */
     struct event_base *base;
     struct http_connections *connections;
     const struct http_api *api;
@@ -51,14 +51,15 @@ struct http_gateway {
     struct list waiting; /* struct job */
     struct list started;
     int running;
+    atomic_int aside;        /* a part of those, which does not count against THREADS_MAX */
     const struct job *pacer; /* the running job that others with SHORTCUT_LATER wait for */
     atomic_bool is_crowded;
     bool is_stopped;
     struct memory_pool memory;
-    size_t unsent_bytes; /* of responses */
+    atomic_size_t unsent_bytes; /* of responses */
     size_t unsent_max_bytes;
     struct event *watch; /* runs while there are jobs */
-    unsigned next_shard;
+    atomic_uint next_shard;
     int done_fd;
     int interrupt_fd;
     struct event *done_event;
@@ -71,10 +72,10 @@ struct job {
     struct list_link link;
     struct http_gateway *gateway;
     struct schema_lookup *lookup; /* null: it has an HTTP request */
-    struct shard *shard;
     struct arena arena;
     pthread_t thread;
     bool has_thread;
+    bool is_aside;
     bool waits_for_room; /* its response is not rejected because of other unsent ones */
     bool is_repeated;    /* its response found no room, so it runs again when there is some */
     enum http_shortcut shortcut;
@@ -85,20 +86,21 @@ struct job {
     struct memory_account memory;
 };
 
-static int connect_as(const struct http_api_call *call, const struct principal *principal)
+static int connect_as(struct http_gateway *gateway, const struct principal *principal)
 {
-    const struct job *job = (const struct job *)call;
-    return local_socket_open(job->shard, &job->gateway->listener, principal);
+    struct broker *broker = gateway->broker;
+    unsigned shard = atomic_fetch_add(&gateway->next_shard, 1) % (unsigned)broker->shard_count;
+    return local_socket_open(&broker->shards[shard], &gateway->listener, principal);
 }
 
 static int connect_local(const struct http_api_call *call)
 {
-    return connect_as(call, &call->principal);
+    return connect_as(call->gateway, &call->principal);
 }
 
 static int connect_as_service(const struct http_api_call *call)
 {
-    return connect_as(call, NULL);
+    return connect_as(call->gateway, NULL);
 }
 
 static bool is_stopping(const struct http_gateway *gateway)
@@ -127,20 +129,39 @@ static void audit(const struct http_api_call *call, const char *route, const cha
 
 static bool is_crowded(const struct http_api_call *call)
 {
-    const struct http_gateway *gateway = ((const struct job *)call)->gateway;
+    const struct http_gateway *gateway = call->gateway;
     return atomic_load(&gateway->is_crowded) || atomic_load(&gateway->memory.waiter_count) > 0;
 }
 
 static bool reserve(struct http_api_call *call, size_t bytes)
 {
+    struct job *job = (struct job *)(call->outer != NULL ? call->outer : call);
+    return memory_pool_reserve(&job->gateway->memory, &job->memory, bytes, &job->call.is_abandoned);
+}
+
+static void step_aside(struct http_api_call *call)
+{
     struct job *job = (struct job *)call;
-    return memory_pool_reserve(&job->gateway->memory, &job->memory, bytes, &call->is_abandoned);
+    struct http_gateway *gateway = job->gateway;
+    if (job->is_aside || job->memory.bytes > 0 ||
+        atomic_load(&gateway->aside) >= HTTP_MAX_SET_ASIDE) {
+        return;
+    }
+    job->is_aside = job->memory.is_extra = true;
+    atomic_fetch_add(&gateway->aside, 1);
+    eventfd_write(gateway->done_fd, 1);
+}
+
+static bool has_room_for(const struct http_api_call *call, size_t bytes)
+{
+    return bytes < SMALL_RESPONSE_BYTES ||
+           call->gateway->unsent_bytes < call->gateway->unsent_max_bytes;
 }
 
 static bool authorize(const struct http_api_call *call, const char *route,
                       enum acl_operation operation, enum acl_resource resource, struct view name)
 {
-    const struct broker *broker = ((const struct job *)call)->gateway->broker;
+    const struct broker *broker = call->gateway->broker;
     enum acl_policy policy = broker == NULL
                                  ? ACL_POLICY_UNRESTRICTED
                                  : authorizer_policy(broker->authorizer, call->principal.user);
@@ -324,7 +345,8 @@ static void start_waiting(struct http_gateway *gateway)
             reject(job, "The node is stopping. The request was not run.");
         } else if (!lacks_room && take_shortcut(job)) {
             respond(job);
-        } else if (!lacks_room && gateway->running < THREADS_MAX && start_thread(job)) {
+        } else if (!lacks_room && gateway->running - gateway->aside < THREADS_MAX &&
+                   start_thread(job)) {
             gateway->pacer = job->shortcut == SHORTCUT_LATER ? job : gateway->pacer;
             list_remove(at);
             list_push_back(&gateway->started, at);
@@ -362,6 +384,8 @@ static void join(struct job *job)
     pthread_join(job->thread, NULL);
     job->has_thread = false;
     job->gateway->running--;
+    job->gateway->aside -= job->is_aside;
+    job->is_aside = false;
     job->gateway->pacer = job->gateway->pacer != job ? job->gateway->pacer : NULL;
 }
 
@@ -389,8 +413,7 @@ static void finish(struct job *job)
     const struct http_api_call *call = &job->call;
     join(job);
     int32_t delay_ms = call->delay_ms < DELAY_MAX_MS ? call->delay_ms : DELAY_MAX_MS;
-    bool has_room = gateway->unsent_bytes < gateway->unsent_max_bytes ||
-                    call->response.length < SMALL_RESPONSE_BYTES ||
+    bool has_room = has_room_for(call, call->response.length) || call->is_final ||
                     strcmp(call->method, "GET") != 0;
     if (!has_room && job->waits_for_room && !is_stopping(gateway)) {
         repeat_later(job);
@@ -497,11 +520,45 @@ static const char *header_of(struct job *job, struct evhttp_request *request, co
     return (const char *)arena_format(&job->arena, "%s", value != NULL ? value : "").data;
 }
 
-static void attach_to_node(struct job *job, struct broker *broker)
+static struct http_api_call derive(struct http_api_call *outer);
+
+static struct http_api_call new_call(struct http_gateway *gateway)
 {
-    job->shard = &broker->shards[job->gateway->next_shard++ % (unsigned)broker->shard_count];
-    job->call.is_read_only = config_bool(broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY);
-    job->call.incarnation = broker->self.incarnation;
+    struct http_api_call call = {.arrival_ns = clock_monotonic_ns(),
+                                 .is_crowded = is_crowded,
+                                 .reserve = reserve,
+                                 .step_aside = step_aside,
+                                 .has_room = has_room_for,
+                                 .max_memory_bytes = gateway->memory.request_bytes,
+                                 .authorize = authorize,
+                                 .host = gateway->host,
+                                 .port = gateway->listener.advertised_port != 0
+                                             ? gateway->listener.advertised_port
+                                             : gateway->listener.port,
+                                 .audit = audit,
+                                 .derive = derive,
+                                 .describe_setting = describe_setting,
+                                 .service = gateway->service,
+                                 .connect_as_service = connect_as_service,
+                                 .connect_local = connect_local,
+                                 .connect_user = connect_as,
+                                 .gateway = gateway,
+                                 .dial = gateway->dial,
+                                 .interrupt_fd = gateway->interrupt_fd};
+    if (gateway->broker != NULL) {
+        call.is_read_only = config_bool(gateway->broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY);
+        call.incarnation = gateway->broker->self.incarnation;
+    }
+    return call;
+}
+
+static struct http_api_call derive(struct http_api_call *outer)
+{
+    struct http_api_call call = new_call(outer->gateway);
+    call.outer = outer;
+    call.principal = outer->principal;
+    call.body_type = call.accepted_type = "";
+    return call;
 }
 
 static struct job *add_job(struct http_gateway *gateway)
@@ -510,25 +567,7 @@ static struct job *add_job(struct http_gateway *gateway)
     job->gateway = gateway;
     job->arrival_ms = clock_monotonic_ms();
     job->blocked_max_ms = REGISTRY_BLOCKED_MAX_MS;
-    job->call = (struct http_api_call){.arrival_ns = clock_monotonic_ns(),
-                                       .is_crowded = is_crowded,
-                                       .reserve = reserve,
-                                       .max_memory_bytes = gateway->memory.request_bytes,
-                                       .authorize = authorize,
-                                       .host = gateway->host,
-                                       .port = gateway->listener.advertised_port != 0
-                                                   ? gateway->listener.advertised_port
-                                                   : gateway->listener.port,
-                                       .audit = audit,
-                                       .describe_setting = describe_setting,
-                                       .service = gateway->service,
-                                       .connect_as_service = connect_as_service,
-                                       .connect_local = connect_local,
-                                       .dial = gateway->dial,
-                                       .interrupt_fd = gateway->interrupt_fd};
-    if (gateway->broker != NULL) {
-        attach_to_node(job, gateway->broker);
-    }
+    job->call = new_call(gateway);
     arena_init(&job->arena, SIZE_MAX / 2);
     list_push_back(&gateway->waiting, &job->link);
     return job;
@@ -550,6 +589,12 @@ static void fill_call(struct job *job, struct evhttp_request *request,
     call->body = (struct view){body, length};
     call->body_type = header_of(job, request, "Content-Type");
     call->accepted_type = header_of(job, request, "Accept");
+    bool has_tls = http_request_origin(job->gateway->connections, request).tls != NULL;
+    call->origin = (const char *)arena_format(&job->arena, "%s://%s", has_tls ? "https" : "http",
+                                              header_of(job, request, "Host"))
+                       .data;
+    call->http_port = http_connections_port(job->gateway->connections);
+    call->is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
     call->principal = (struct principal){arena_copy(&job->arena, principal->user),
                                          arena_copy(&job->arena, principal->address)};
 }
@@ -606,10 +651,10 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
         return;
     }
     struct job *job = add_job(gateway);
-    bool is_for_registry = http_service_of(request) == HTTP_SERVICE_REGISTRY;
-    job->blocked_max_ms = is_for_registry ? REGISTRY_BLOCKED_MAX_MS : BLOCKED_MAX_MS;
-    job->waits_for_room = is_for_registry;
-    http_request_set_aside(gateway->connections, request, is_for_registry);
+    bool is_for_application = http_service_of(request) != HTTP_SERVICE_API;
+    job->blocked_max_ms = is_for_application ? REGISTRY_BLOCKED_MAX_MS : BLOCKED_MAX_MS;
+    job->waits_for_room = is_for_application;
+    http_request_set_aside(gateway->connections, request, is_for_application);
     fill_call(job, request, principal);
     http_request_park(gateway->connections, request, job);
     job->shortcut = gateway->api->try_shortcut != NULL ? SHORTCUT_LATER : SHORTCUT_NONE;

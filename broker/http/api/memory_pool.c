@@ -30,7 +30,8 @@ void memory_pool_destroy(struct memory_pool *pool)
 static bool try_reserve(struct memory_pool *pool, struct memory_account *account, size_t bytes)
 {
     size_t others = pool->used_bytes - account->shared_bytes;
-    size_t wanted = bytes > pool->own_bytes ? bytes - pool->own_bytes : 0;
+    size_t own_bytes = account->is_extra ? 0 : pool->own_bytes;
+    size_t wanted = bytes > own_bytes ? bytes - own_bytes : 0;
     if (pool->largest != account && others + wanted <= pool->shared_bytes) {
         account->shared_bytes = wanted;
     } else if (pool->largest == NULL || pool->largest == account) {

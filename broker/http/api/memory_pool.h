@@ -12,6 +12,7 @@
 struct memory_account {
     size_t bytes;
     size_t shared_bytes; /* the part that comes from the pool's shared bytes */
+    bool is_extra;       /* beyond the limit on threads, so it has no bytes of its own */
 };
 
 struct memory_pool {

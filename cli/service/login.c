@@ -1,6 +1,6 @@
 /* A line of the password file is "NAME: PASSWORD[,ROLE...]". Passwords are compared as digests, so
  * the time does not depend on their content. */
-#include "cli/registry/login.h"
+#include "cli/service/login.h"
 
 #include <assert.h>
 #include <event2/http.h>
@@ -18,7 +18,7 @@
 
 enum { MD5_BYTES = 16, MD5_DIGITS = 2 * MD5_BYTES };
 
-struct registry_user {
+struct service_user {
     const char *name;
     const char *digest; /* MD5 in upper-case hexadecimal */
     bool has_role;
@@ -70,23 +70,23 @@ static const char *read_password(struct arena *arena, const char *text)
 }
 
 static const char *read_users(struct arena *arena, const char *path, struct strings roles,
-                              struct registry_login *login)
+                              struct service_login *login)
 {
     struct props lines = {0};
     assert(login->count == 0);
     const char *error = props_load(arena, path, &lines);
     EACH(line, lines) {
         struct strings parts = text_split(arena, line->value, ',');
-        struct registry_user user = {line->key,
-                                     parts.count > 0 ? read_password(arena, parts.items[0]) : NULL,
-                                     strings_contain(roles, "**")};
+        struct service_user user = {line->key,
+                                    parts.count > 0 ? read_password(arena, parts.items[0]) : NULL,
+                                    strings_contain(roles, "**")};
         for (int i = 1; i < parts.count; i++) {
             user.has_role |= strings_contain(roles, parts.items[i]) || strings_contain(roles, "*");
         }
         if (user.digest != NULL) {
             *ARRAY_PUSH(arena, *login) = user;
         } else {
-            log_warn("registry",
+            log_warn("http",
                      "The user %s of %s cannot log in: the password must be plain, MD5: or OBF:.",
                      user.name, path);
         }
@@ -94,7 +94,8 @@ static const char *read_users(struct arena *arena, const char *path, struct stri
     return error == NULL && login->count == 0 ? text_format(arena, "%s has no users", path) : error;
 }
 
-static const char *find_password_file(struct arena *arena, const char *realm, const char **file)
+static const char *find_password_file(struct arena *arena, const char *realm, const char *variable,
+                                      const char **file)
 {
     const struct java_property *properties = java_options_read(environ, false, arena);
     const char *path = java_options_jaas_file(properties, arena);
@@ -102,8 +103,11 @@ static const char *find_password_file(struct arena *arena, const char *realm, co
     struct security_failure failure;
     const char *text = NULL;
     if (path == NULL || realm == NULL) {
-        return "authentication.method=BASIC needs authentication.realm, and -D" JAVA_JAAS_FILE
-               "=FILE in SCHEMA_REGISTRY_OPTS";
+        return text_format(
+            arena,
+            "authentication.method=BASIC needs authentication.realm, and -D" JAVA_JAAS_FILE
+            "=FILE in %s",
+            variable);
     }
     const char *error = props_read_text(arena, path, &text);
     if (error != NULL) {
@@ -123,8 +127,8 @@ static const char *find_password_file(struct arena *arena, const char *realm, co
                : NULL;
 }
 
-const char *registry_login_read(struct arena *arena, struct props *props,
-                                struct registry_login *login)
+const char *service_login_read(struct arena *arena, struct props *props,
+                               const char *options_variable, struct service_login *login)
 {
     const char *method = props_take(props, "authentication.method");
     const char *file = NULL;
@@ -136,16 +140,18 @@ const char *registry_login_read(struct arena *arena, struct props *props,
     }
     const char *roles = props_take(props, "authentication.roles");
     const char *paths = props_take(props, "authentication.skip.paths");
-    const char *error = find_password_file(arena, props_take(props, "authentication.realm"), &file);
+    const char *error = find_password_file(arena, props_take(props, "authentication.realm"),
+                                           options_variable, &file);
     login->open_paths = text_split(arena, paths != NULL ? paths : "", ',');
     return error != NULL ? error
                          : read_users(arena, file,
                                       text_split(arena, roles != NULL ? roles : "*", ','), login);
 }
 
-int registry_login_admit(const void *context, const char *path, const char *authorization)
+int service_login_admit(const void *context, const char *path, const char *authorization,
+                        struct view *name)
 {
-    const struct registry_login *login = context;
+    const struct service_login *login = context;
     struct http_credentials given;
     struct arena arena;
     int status = HTTP_UNAUTHORIZED;
@@ -163,6 +169,7 @@ int registry_login_admit(const void *context, const char *path, const char *auth
             if (digest != NULL && openssl.CRYPTO_memcmp(user->digest, digest, MD5_DIGITS) == 0 &&
                 strcmp(user->name, given.user) == 0) {
                 status = user->has_role ? HTTP_OK : HTTP_FORBIDDEN;
+                *name = view_text(user->name);
             }
         }
     }

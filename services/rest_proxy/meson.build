@@ -1,0 +1,20 @@
+# The REST Proxy.
+rest_proxy_sources = files(
+  'exchange.c',
+  'formats.c',
+  'json.c',
+  'lookups.c',
+  'produce.c',
+  'proxy.c',
+  'routes.c',
+  'session.c',
+  'settings.c',
+  'v2/consumers.c',
+  'v2/instances.c',
+  'v2/metadata.c',
+  'v2/offsets.c',
+  'v2/read.c',
+  'v3/configs.c',
+  'v3/resources.c',
+  'v3/topics.c',
+)

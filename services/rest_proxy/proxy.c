@@ -1,0 +1,171 @@
+/* The life of the proxy, and the course of a request. */
+#include "services/rest_proxy/proxy.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "io/clock.h"
+#include "services/rest_proxy/json.h"
+#include "services/rest_proxy/lookups.h"
+#include "services/rest_proxy/routes.h"
+#include "services/rest_proxy/v2/instances.h"
+#include "services/schema_registry/registry.h"
+
+#define PROPERTIES "ottla.rest.proxy.properties"
+
+enum { REQUEST_MAX_MS = 18000, MUTE_WAIT_MS = 1000, INSTANCES_PART = 8 };
+
+static void open_session(struct rest_exchange *exchange)
+{
+    struct http_api_call *call = exchange->call;
+    struct rest_session *session =
+        call->session != NULL ? call->session : rest_session_new(exchange);
+    call->session = session;
+    client_reset(session->client);
+    client_settings(session->client)->auto_creates_topics = false;
+    rest_session_attach(session, exchange);
+    uint64_t now_ms = clock_monotonic_ms();
+    if (session->muted_until_ms > now_ms + MUTE_WAIT_MS) {
+        task_fail(exchange->task, REST_TOO_MANY, "A quota is exceeded for another %d s.",
+                  (int)((session->muted_until_ms - now_ms) / 1000));
+    }
+}
+
+static void run(struct task *task, void *context)
+{
+    struct rest_exchange *exchange = context;
+    rest_handler *handler = rest_route(exchange);
+    (void)task;
+    if (exchange->parts[PART_GROUP] == NULL) { /* an instance has its own */
+        open_session(exchange);
+    }
+    handler(exchange);
+}
+
+static void put_error(struct rest_exchange *exchange)
+{
+    int code = exchange->task->code;
+    if (code == TASK_LIMIT) {
+        code = exchange->shortage != 0 ? exchange->shortage : REST_TOO_LARGE;
+    } else if (code == TASK_INVALID || (code == REST_UNPROCESSABLE && exchange->is_v3)) {
+        code = REST_BAD_REQUEST;
+    }
+    exchange->call->status = code >= 1000 ? code / 100 : code;
+    exchange->call->content_type = NULL;
+    buffer_free(&exchange->call->response);
+    rest_put(exchange, "{'error_code':%d,'message':%s}", code, exchange->task->message);
+}
+
+static const char *response_type(const struct rest_exchange *exchange)
+{
+    const char *accepted = exchange->call->accepted_type;
+    bool wants_plain = strcasestr(accepted, "application/json") != NULL &&
+                       strcasestr(accepted, "vnd.kafka") == NULL;
+    return exchange->is_v3 || wants_plain ? "application/json" : HTTP_PROXY_TYPE;
+}
+
+static void handle(struct http_api_call *call)
+{
+    struct task task;
+    struct task scratch;
+    struct arena arena;
+    struct rest_exchange exchange = {{.raise = rest_raise_meter},
+                                     call,
+                                     call->service,
+                                     &task,
+                                     &scratch,
+                                     &arena,
+                                     .end_ms = clock_monotonic_ms() + REQUEST_MAX_MS};
+    task_init(&task);
+    task_init(&scratch);
+    task.meter = scratch.meter = &exchange.meter;
+    array_arena_init(&arena);
+    call->status = REST_OK;
+    if (!task_try(&task, run, &exchange)) {
+        put_error(&exchange);
+    }
+    call->status = call->response.length > 0 ? call->status : REST_NO_CONTENT;
+    call->content_type = call->content_type != NULL ? call->content_type : response_type(&exchange);
+    rest_instance_release(&exchange);
+    struct rest_session *session = call->session;
+    if (session != NULL && session->exchange != NULL) {
+        rest_session_detach(session);
+        call->delay_ms = client_throttle_ms(session->client);
+        session->muted_until_ms = call->delay_ms > 0
+                                      ? clock_monotonic_ms() + (uint64_t)call->delay_ms
+                                      : session->muted_until_ms;
+    }
+    task_free(&scratch);
+    task_free(&task);
+    arena_free(&arena);
+}
+
+static void close_proxy(void *service)
+{
+    struct rest_proxy *proxy = service;
+    rest_instances_free(proxy->instances);
+    lookup_cache_free(proxy->lookups);
+    arena_free(&proxy->arena);
+    free(proxy);
+}
+
+static struct rest_proxy *new_unconfigured(size_t budget_bytes)
+{
+    struct rest_proxy *proxy = memory_new_zero(1, sizeof *proxy);
+    array_arena_init(&proxy->arena);
+    proxy->lookups = lookup_cache_new();
+    proxy->instances = rest_instances_new(&proxy->settings, budget_bytes / INSTANCES_PART);
+    return proxy;
+}
+
+struct rest_proxy *rest_proxy_new(struct props *props, const struct client_config *client,
+                                  size_t budget_bytes)
+{
+    struct rest_proxy *proxy = new_unconfigured(budget_bytes);
+    const char *error =
+        rest_settings_read(&proxy->arena, props, "http://localhost:8081", &proxy->settings);
+    proxy->client = client;
+    if (error != NULL) {
+        log_error("rest", "%s.", error);
+        close_proxy(proxy);
+        return NULL;
+    }
+    return proxy;
+}
+
+static void *open_in_broker(const struct service_settings *given)
+{
+    struct rest_proxy *proxy = new_unconfigured(given->budget_bytes);
+    struct arena *arena = &proxy->arena;
+    struct props props = {0};
+    const char *list = text_of(arena, given->proxy_properties);
+    const char *error =
+        *list == 0 || props_parse_list(arena, list, &props)
+            ? rest_settings_read(arena, &props, "", &proxy->settings)
+            : "Write KEY=VALUE,KEY=VALUE, with brackets around a value that has a comma";
+    if (error != NULL) {
+        log_error("config", PROPERTIES ": %s.", error);
+        close_proxy(proxy);
+        return NULL;
+    }
+    EACH(prop, props) {
+        if (rest_setting_restricts_access(prop)) {
+            log_error("config", PROPERTIES ": %s is not supported in a broker.", prop->key);
+            close_proxy(proxy);
+            return NULL;
+        }
+        if (!prop->is_used) {
+            log_warn("config", PROPERTIES ": %s has no effect in a broker.", prop->key);
+        }
+    }
+    proxy->registry = given->registry;
+    if (proxy->settings.registry.urls.count == 0) {
+        proxy->settings.registry = registry_external(proxy->registry);
+    }
+    return proxy;
+}
+
+const struct http_api rest_proxy_api = {handle, rest_session_free, .open = open_in_broker,
+                                        .close = close_proxy};
