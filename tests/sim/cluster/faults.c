@@ -9,6 +9,7 @@
 #include "broker/replica/group.h"
 #include "broker/replica/replicas.h"
 #include "broker/quorum/metadata_state.h"
+#include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/network.h"
@@ -339,7 +340,7 @@ static void lose_witness(void *context, uint64_t life)
         return;
     }
     world_say("node %d forgets what it did with node %d", forgetful->id, away->id);
-    node_kill(away, true);
+    node_kill(away, !caching_is_enabled); /* cached writes must survive on one of the two */
     node_kill(forgetful, true);
     node_lose_disk(forgetful);
     node_pause(sleeper, false);

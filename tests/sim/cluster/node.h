@@ -46,6 +46,7 @@ struct sim_node {
     bool lost_disk;              /* or a part of it, and has not caught up since */
     bool lost_tail;              /* caching/caching.h */
     bool has_flipped_bits;       /* corruption/bit_flips.h */
+    bool has_had_flips;
     bool is_away;                /* and no fault's end starts it */
     bool missed;                 /* something was due while it was paused */
     uint64_t gathers_ns;         /* it reads until then, and runs its loops once for all of it */

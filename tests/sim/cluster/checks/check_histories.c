@@ -2,6 +2,7 @@
 #include "broker/peer/histories.h"
 #include "broker/peer/liveness.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/corruption/bit_flips.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/rollback/scenario.h"
@@ -25,6 +26,7 @@ struct history_claim __wrap_histories_own_claim(struct histories *histories)
 
 void check_histories(const struct sim_node *node)
 {
+    bit_flips_check(node);
     if (rollback_has_happened) {
         return;
     }

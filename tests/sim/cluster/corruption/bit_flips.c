@@ -16,7 +16,7 @@
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_file.h"
 
-enum { PACE_MS = 1500, MAX_LATENT_MS = 3000, POLL_MS = 300, MIN_VOTERS = 3 };
+enum { PACE_MS = 1500, MAX_LATENT_MS = 3000, POLL_MS = 300, MIN_VOTERS = 3, EPOCH_POSITION = 12 };
 
 static struct sim_node *victim;
 
@@ -29,6 +29,18 @@ bool bit_flips_are_repaired(void)
     return are_repaired;
 }
 
+void bit_flips_check(const struct sim_node *node)
+{
+    for (int i = 0; i < node->broker->shard_count && !node->has_had_flips; i++) {
+        const struct replicas *replicas = node->broker->shards[i].replicas;
+        for (int k = 0; replicas != NULL && k < replicas->dir_count; k++) {
+            const struct log_shard *logs = replicas->dirs[k].logs;
+            world_require(logs == NULL || logs->stats.corruptions == 0,
+                          "node %d has corrupted a log itself", node->id);
+        }
+    }
+}
+
 static bool has_other_copies(const struct group *group)
 {
     int voters = 0;
@@ -39,24 +51,26 @@ static bool has_other_copies(const struct group *group)
 }
 
 /* No checksum covers a base offset, so it can move unnoticed within a gap (docs/internals/
- * storage.md, "Verification"). Only its last byte can move it by so little. */
-static bool may_move_within_gap(const char *path, uint64_t position)
+ * storage.md, "Verification"). Only its last byte can move it by so little. Nor does one cover a
+ * leader epoch, and recovery may believe that of the last batch: the replica then diverges. */
+static bool may_pass_as_valid(const char *path, uint64_t position, bool has_gaps)
 {
     struct buffer file = {0};
     struct view batch;
     struct batch_header header;
-    bool may_move = true;
+    bool may_pass = has_gaps;
     struct view rest =
         file_read_whole(path, INT32_MAX, &file) == STATUS_OK ? buffer_view(&file) : VIEW_EMPTY;
     while (batch_next(&rest, &batch, &header) == STATUS_OK) {
         uint64_t start = (uint64_t)(batch.data - file.data);
         if (position < start + batch.length) {
-            may_move = position == start + sizeof header.base_offset - 1;
+            may_pass = (has_gaps && position == start + sizeof header.base_offset - 1) ||
+                       (rest.length == 0 && (position - start) / 4 == EPOCH_POSITION / 4);
             break;
         }
     }
     buffer_free(&file);
-    return may_move;
+    return may_pass;
 }
 
 static void flip_in(const struct partition *partition)
@@ -76,14 +90,14 @@ static void flip_in(const struct partition *partition)
     uint64_t position = world_random(segment->synced_bytes);
     unsigned bit = (unsigned)world_random(8);
     log_content_path(log, segment->base_offset, LOG_FILE_LOG, path);
-    if ((log_may_have_gaps(log) && may_move_within_gap(path, position)) ||
+    if (may_pass_as_valid(path, position, log_may_have_gaps(log)) ||
         !sim_disk_flip(path, position, bit)) {
         return;
     }
     world_say("node %d: bit %u of byte %" PRIu64 " flips in %s", victim->id, bit, position, path);
     /* The simulated disk evicts no page. This is what a read does when it finds one missing. */
     segment_forget_verified(segment);
-    victim->has_flipped_bits = true;
+    victim->has_flipped_bits = victim->has_had_flips = true;
 }
 
 static bool is_serving(const struct sim_node *node)

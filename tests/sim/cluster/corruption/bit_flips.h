@@ -11,4 +11,9 @@ void bit_flips_start(void);
 /* Whether no node has a flipped bit, or is still recovering from one. */
 bool bit_flips_are_repaired(void);
 
+struct sim_node;
+
+/* A running node finds no corruption without a flip; a repair would hide its cause. */
+void bit_flips_check(const struct sim_node *node);
+
 #endif
