@@ -459,7 +459,7 @@ void schedule_step_free(struct schedule_step *step)
 }
 
 /* Pages after the last state are the remains of a step, after a power failure with
- * flush.policy=interval. No run may continue across them. */
+ * flush.policy=interval of release 0.3.0 or earlier. No run may continue across them. */
 static void close_runs(struct schedule_state *state, int64_t orphan_count)
 {
     assert(orphan_count > 0);

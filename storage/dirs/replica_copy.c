@@ -13,6 +13,7 @@
 #include "base/memory.h"
 #include "io/file_copy.h"
 #include "io/file_whole.h"
+#include "storage/cache/log_cache.h"
 #include "storage/log_content.h"
 
 #define STAGING_NAME "moving"
@@ -152,6 +153,14 @@ void replica_copy_add_log(struct replica_copy *copy, const struct log_identity *
         folder->active_segment = partition_log_segment_info(log, segment_count - 1).base_offset;
         folder->active_bytes = partition_log_position(log);
         folder->segments = memory_new_zero(segment_count, sizeof *folder->segments);
+    }
+    /* No flush writes held batches, so the file may have holes between the placed ones. */
+    int64_t held_from = log_cache_held_from(log);
+    if (held_from < partition_log_end(log)) {
+        const struct log_segment *held =
+            log->content->segments[log_segment_at(log->content, held_from)];
+        folder->active_segment = held->base_offset;
+        folder->active_bytes = held->written_bytes;
     }
     for (size_t i = 0; i < segment_count; i++) {
         struct log_segment *segment = log->content->segments[i];

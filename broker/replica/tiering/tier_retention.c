@@ -37,7 +37,7 @@ void tier_retention_trim(struct partition *partition, int64_t now_ms)
         claims_is_held(&partition->group->claims, CLAIM_CATCH_UP)) {
         return;
     }
-    /* Only synced records count: with flush.policy=interval, a power failure may undo a commit. */
+    /* Only synced records count, so that no local deletion precedes its record. */
     struct partition_log *records = tiers->records->log;
     int64_t synced = partition_log_synced(records);
     if (synced < partition_log_end(records)) {
