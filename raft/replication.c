@@ -316,7 +316,7 @@ void raft_handle_append_reply(struct raft *raft, const struct raft_message *mess
         return;
     }
     peer->active = true;
-    peer->gone = false;
+    raft_peer_back(raft, peer->id);
     peer->withdrawn = message->withdrawn;
     if (!message->accepted) {
         refused(raft, peer, message);
@@ -349,7 +349,7 @@ void raft_handle_heartbeat_reply(struct raft *raft, const struct raft_message *m
         return;
     }
     peer->active = true;
-    peer->gone = false;
+    raft_peer_back(raft, peer->id);
     peer->withdrawn = message->withdrawn;
     peer->tail_nonce = (uint32_t)message->commit;
     if (message->round > peer->round_acked) {
