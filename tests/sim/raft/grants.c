@@ -33,10 +33,20 @@ static bool lacks_a_voter(const struct node *node)
     return false;
 }
 
-static void decide(struct grants *grants, const struct node *node)
+/* The controller knows the replicas of a finished reassignment. */
+static bool is_removed(struct cluster *cluster, const struct node *node)
 {
+    const struct node *leader = cluster_leader(cluster);
+    struct raft_peer_info peer;
+    return leader != NULL && leader != node && !raft_peer_info(leader->raft, node->id, &peer) &&
+           raft_members_index(leader->raft) <= raft_commit_index(leader->raft);
+}
+
+static void decide(struct cluster *cluster, const struct node *node)
+{
+    struct grants *grants = &cluster->grants;
     struct grant_request *request = &grants->requests[node->id - 1];
-    if (request->term > grants->latest.term && !node->damaged &&
+    if (request->term > grants->latest.term && !node->damaged && !is_removed(cluster, node) &&
         raft_grant_may_pass(grants->latest, node->id, request->last_term)) {
         grants->latest = (struct raft_grant){node->id, (uint32_t)request->term};
         grants->count++;
@@ -51,7 +61,7 @@ void grants_step(struct cluster *cluster)
     for (uint32_t i = 0; grants->is_on && i < cluster->node_count; i++) {
         struct node *node = &cluster->nodes[i];
         if (cluster->healed || rng_chance(rng, grants->decide)) {
-            decide(grants, node);
+            decide(cluster, node);
         }
         if (!node->up || node->paused_until > cluster->now) {
             continue;
