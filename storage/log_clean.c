@@ -214,13 +214,16 @@ static bool is_surplus(const struct partition_log *log, const struct log_segment
 }
 
 /* The number of oldest segments that breach retention.ms or retention.bytes. The active segment
- * counts too, unless it is empty or must not roll. */
+ * counts too, unless it is empty or must not roll. Held batches stay. */
 static size_t count_deletable(const struct partition_log *log, int64_t now_ms)
 {
     const struct log_content *content = log->content;
     bool keeps_active =
         log_active(content)->size_bytes == 0 || log_places_are_planned(content->places);
     size_t candidates = content->segment_count - (keeps_active ? 1 : 0);
+    if (content->is_held) {
+        candidates = log_segment_at(content, content->held_from);
+    }
     uint64_t size = content->size_bytes;
     size_t gone = 0;
     while (gone < candidates

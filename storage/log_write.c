@@ -592,8 +592,7 @@ void partition_log_flush(struct partition_log *log,
 {
     assert(done != NULL);
     enum status status = partition_log_status(log);
-    int64_t held_from = log_cache_held_from(log);
-    int64_t target = held_from < log->next_offset ? held_from : log->next_offset;
+    int64_t target = log_cache_stable_end(log);
     if (status != STATUS_OK || partition_log_synced(log) >= target) {
         done(context, status, partition_log_synced(log));
         return;

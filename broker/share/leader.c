@@ -287,9 +287,9 @@ static void seek(struct share_leader *leader, struct partition *partition)
         }
     }
     leader->state = SHARE_LEADER_ACTIVE;
-    share_partition_start(&leader->machine, found.offset >= 0
-                                                ? found.offset
-                                                : replica_end(partition, READ_UNCOMMITTED));
+    int64_t end = replica_synced_end(partition, READ_UNCOMMITTED);
+    share_partition_start(&leader->machine,
+                          found.offset >= 0 && found.offset < end ? found.offset : end);
 }
 
 int64_t share_leader_end(const struct share_leader *leader, const struct partition *partition)

@@ -41,6 +41,12 @@ int64_t log_cache_held_from(const struct partition_log *log)
     return log->content != NULL && log->content->is_held ? log->content->held_from : INT64_MAX;
 }
 
+int64_t log_cache_stable_end(const struct partition_log *log)
+{
+    int64_t held_from = log_cache_held_from(log);
+    return held_from < log->next_offset ? held_from : log->next_offset;
+}
+
 static enum status write_back(struct log_job *log_job)
 {
     struct sync_job *job = container_of(log_job, struct sync_job, job);

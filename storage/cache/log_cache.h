@@ -17,6 +17,9 @@ void log_cache_release(struct partition_log *log, int64_t offset);
 /* The first offset that is held; INT64_MAX if there is none. */
 int64_t log_cache_held_from(const struct partition_log *log);
 
+/* The log end offset without the held batches. partition_log_flush ends there. */
+int64_t log_cache_stable_end(const struct partition_log *log);
+
 /* Syncs `bytes` of cached places from this location on. `done` runs later on the shard, also if the
  * log is closed by then. False if the file cannot be opened now. */
 MUST_USE bool log_cache_sync(struct partition_log *log, struct log_location from, size_t bytes,

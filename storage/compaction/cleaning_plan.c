@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "storage/cache/log_cache.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_content.h"
@@ -62,7 +63,8 @@ int64_t log_cleaner_clean_offset(const struct partition_log *log)
 static int64_t purgeable_below(const struct partition_log *log, int64_t offset)
 {
     int64_t purged = state_of(log)->checkpoint.purged_offset;
-    offset = offset < log->next_offset ? offset : log->next_offset - 1;
+    int64_t end = log_cache_stable_end(log);
+    offset = offset < end ? offset : end - 1;
     return offset > purged ? offset : purged;
 }
 

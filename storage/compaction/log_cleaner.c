@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "storage/cache/log_cache.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_rewrite.h"
 #include "storage/log_content.h"
@@ -337,7 +338,7 @@ static void prepare_rewrite(struct cleaning *cleaning, const struct cleaning_pla
         .end_offset = plan->end_offset - dirty < OFFSET_MAP_MAX_SPAN ? plan->end_offset
                                                                      : dirty + OFFSET_MAP_MAX_SPAN,
         .purge_below = plan->purge_below,
-        .newest_offset = cleaning->log->next_offset - 1,
+        .newest_offset = log_cache_stable_end(cleaning->log) - 1,
         .last_tombstone = -1};
     rewrite->output =
         (struct cleaned_segment){.directory = cleaning->directory,

@@ -25,6 +25,7 @@
 #include "messages/peer_install.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
+#include "storage/cache/log_cache.h"
 #include "storage/verify/log_repair.h"
 
 enum {
@@ -252,8 +253,13 @@ int16_t install_read(struct group *group, int32_t number, int64_t offset, size_t
     if (group->storage != STATUS_OK || partition->damaged || divergence_witness(group) >= 0) {
         return KAFKA_KAFKA_STORAGE_ERROR;
     }
+    int64_t held_from = log_cache_held_from(partition->log);
+    if (offset >= held_from) {
+        return KAFKA_OFFSET_NOT_AVAILABLE;
+    }
     struct log_read read;
-    enum status status = partition_log_read(partition->log, offset, max_bytes, true, &read);
+    enum status status =
+        partition_log_read_below(partition->log, offset, held_from, max_bytes, true, &read);
     if (status != STATUS_OK) {
         unread_log(group, status);
         return status == STATUS_OUT_OF_RANGE ? KAFKA_OFFSET_OUT_OF_RANGE
