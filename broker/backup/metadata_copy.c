@@ -7,6 +7,7 @@
 #include "broker/backup/lineage.h"
 #include "broker/config/describe.h"
 #include "broker/config/remote/remote_keys.h"
+#include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "broker/controller/topic_plan.h"
 #include "broker/metadata/record_table.h"
@@ -43,6 +44,7 @@ struct backup_metadata metadata_copy_cluster(const struct image *image, struct a
     struct backup_metadata metadata = {
         .next_producer_id = image_next_producer_id(image),
         .has_kafka_group_hash = image_has_kafka_group_hash(image),
+        .mqtt_rules_suffice = !image_mqtt_needs_acls(image),
         .records = arena_take(arena, records.count + 1, sizeof *metadata.records)};
     assert(metadata.records != NULL);
     for (size_t i = 0; i < records.count; i++) {
@@ -148,6 +150,21 @@ struct config *metadata_restored_config(const struct backup_metadata *metadata,
     return config_with(base, settings, count);
 }
 
+/* In the new cluster, auto would give MQTT clients more access than they had. */
+static void keep_mqtt_acls(struct command *command, const struct backup_metadata *metadata)
+{
+    const enum config_key key = CONFIG_OTTLA_MQTT_ACCESS_NEEDS_ACLS;
+    const struct config_record record = {CONFIG_RESOURCE_BROKER, VIEW_EMPTY,
+                                         view_text(config_keys[key].name), VIEW_LITERAL("true")};
+    bool is_auto = view_is(config_text(controller_config(command->controller), key), "auto");
+    for (int32_t i = 0; i < metadata->topics_count && is_auto && !metadata->mqtt_rules_suffice;
+         i++) {
+        if (view_is(metadata->topics[i].name, TOPIC_MQTT_STATE)) {
+            record_list_add(command->records, &config_record_type, 0, &record);
+        }
+    }
+}
+
 bool metadata_restore_cluster(struct command *command, const struct backup_metadata *metadata,
                               const char *cluster_id)
 {
@@ -157,6 +174,7 @@ bool metadata_restore_cluster(struct command *command, const struct backup_metad
         is_valid = restore_record(command, metadata->records[i].value);
     }
     if (is_valid) {
+        keep_mqtt_acls(command, metadata);
         record_list_add(
             command->records, &cluster_record_type, 0,
             &(struct cluster_record){view_text(cluster_id), metadata->has_kafka_group_hash});

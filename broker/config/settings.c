@@ -25,7 +25,8 @@ bool setting_is_for_one(enum config_key key)
     if (strncmp(config_keys[key].name, "ottla.balance.", strlen("ottla.balance.")) == 0) {
         return key == CONFIG_OTTLA_BALANCE_MAX_BYTES_PER_SECOND;
     }
-    return key != CONFIG_MIN_INSYNC_REPLICAS && key != CONFIG_OTTLA_TWO_REPLICAS_FAILOVER;
+    return key != CONFIG_MIN_INSYNC_REPLICAS && key != CONFIG_OTTLA_TWO_REPLICAS_FAILOVER &&
+           key != CONFIG_OTTLA_MQTT_ACCESS_RULES && key != CONFIG_OTTLA_MQTT_ACCESS_NEEDS_ACLS;
 }
 
 bool setting_is_for_all(enum config_key key)

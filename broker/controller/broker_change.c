@@ -11,8 +11,10 @@
 #include "broker/config/group_keys.h"
 #include "broker/config/settings.h"
 #include "broker/config/store_keys.h"
+#include "broker/config/syntax/mqtt_access.h"
 #include "broker/config/value.h"
 #include "broker/controller/store_change.h"
+#include "broker/metadata/format_level.h"
 
 /* What there will be of one broker's settings, by key. */
 struct wanted {
@@ -124,6 +126,12 @@ static enum status text_of(const struct command *command, struct view broker, en
                                 "from", info->name);
             return STATUS_INVALID;
         }
+        if (key == CONFIG_OTTLA_MQTT_ACCESS_RULES &&
+            value_before(command, broker, key).data == NULL) {
+            *why = VIEW_LITERAL("Set the whole list of ottla.mqtt.access.rules first: it replaces "
+                                "the rules in the brokers' files");
+            return STATUS_INVALID;
+        }
         return config_list_change(value_before(command, broker, key), wish->value, takes,
                                   command->arena, text);
     } else if (wish->operation != CONFIG_OPERATION_SET) {
@@ -131,6 +139,17 @@ static enum status text_of(const struct command *command, struct view broker, en
         return STATUS_INVALID;
     }
     return STATUS_OK;
+}
+
+/* Why the value is rejected, or the null view. An older node would ignore these keys. */
+static struct view check_mqtt(const struct command *command, enum config_key key, struct view text)
+{
+    bool is_rules = key == CONFIG_OTTLA_MQTT_ACCESS_RULES;
+    if ((is_rules || key == CONFIG_OTTLA_MQTT_ACCESS_NEEDS_ACLS) &&
+        image_format_level(command->controller->image) < FORMAT_LEVEL_MQTT_FLEETS) {
+        return VIEW_LITERAL("MQTT access can be changed at run time once all nodes are upgraded");
+    }
+    return is_rules ? mqtt_access_parse(text, command->arena, &(struct mqtt_access){0}) : VIEW_NULL;
 }
 
 static enum status take_wish(const struct command *command, struct view broker,
@@ -173,6 +192,10 @@ static enum status take_wish(const struct command *command, struct view broker,
     if (status == STATUS_OK && value.text.length > TOPIC_VALUE_LONGEST) {
         why = VIEW_LITERAL("A configuration may have no more than 32767 bytes");
         status = STATUS_INVALID;
+    }
+    if (status == STATUS_OK && text.data != NULL) {
+        why = check_mqtt(command, key, value.text);
+        status = why.data != NULL ? STATUS_INVALID : STATUS_OK;
     }
     if (status == STATUS_INVALID) {
         *refusal = refuse(KAFKA_INVALID_REQUEST, why); /* as Kafka does for brokers */

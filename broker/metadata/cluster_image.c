@@ -248,6 +248,7 @@ struct cluster_image *cluster_image_new(const struct image *metadata,
         set_settings(image, metadata, brokers);
         copy_voters(image, metadata);
         image->has_pair_failover = image_has_pair_failover(metadata);
+        image->mqtt_needs_acls = image_mqtt_needs_acls(metadata);
         image->next_producer_id = image_next_producer_id(metadata);
         image->security = security_image_share(image_security(metadata));
         image->group_configs = record_table_ref(image_group_configs(metadata));

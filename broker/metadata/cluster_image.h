@@ -77,6 +77,7 @@ struct cluster_image {
     int16_t format_level;        /* of the cluster (format_level.h) */
     bool has_kafka_group_hash;   /* image_has_kafka_group_hash */
     bool has_pair_failover;      /* image_has_pair_failover */
+    bool mqtt_needs_acls;        /* image_mqtt_needs_acls */
     struct security_image security;
     struct mirror_image mirrors;
     struct record_table *group_configs; /* read through group_config.h */

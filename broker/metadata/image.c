@@ -275,6 +275,13 @@ bool image_has_pair_failover(const struct image *image)
                : image->format_level >= FORMAT_LEVEL_GRANTS && view_is(value, "true");
 }
 
+bool image_mqtt_needs_acls(const struct image *image)
+{
+    struct view text = config_text(image_broker_config(image), CONFIG_OTTLA_MQTT_ACCESS_NEEDS_ACLS);
+    return view_is(text, "auto") ? image->first_format_level < FORMAT_LEVEL_MQTT_FLEETS
+                                 : view_is(text, "true");
+}
+
 bool image_has_kafka_group_hash(const struct image *image)
 {
     return image->has_kafka_group_hash;

@@ -153,6 +153,9 @@ bool image_has_kafka_group_hash(const struct image *image);
 /* Whether one of two replicas may continue alone: ottla.two.replicas.failover. */
 bool image_has_pair_failover(const struct image *image);
 
+/* Whether MQTT clients need ACLs in addition to a rule: ottla.mqtt.access.needs.acls. */
+bool image_mqtt_needs_acls(const struct image *image);
+
 /* Adds what leads from one image (null: from an empty one) to another that was read from records of
  * its own: topics that are gone come first, since their names may be taken again. */
 void image_difference(const struct image *before, const struct image *after,

@@ -27,7 +27,7 @@ struct host {
     uint64_t committed;
     uint64_t serial;
     struct list retains;    /* struct publication, oldest first */
-    struct list wills;      /* the same, of those that are not retained */
+    struct list others;     /* the same, of those that are not retained */
     struct list writing;    /* struct mqtt_call */
     struct list lookups;    /* the same */
     struct list committing; /* the same */
@@ -44,6 +44,7 @@ struct publication {
     struct mqtt_call *call; /* null: a will */
     int64_t id;             /* of the will, or the index of the operation */
     struct shard_task denial;
+    bool is_over_limit; /* it is published unretained, and outdates the stored message */
     uint8_t bytes[];
 };
 
@@ -134,6 +135,8 @@ static void conclude(struct host *host, struct publication *publication, enum mq
     host->reserved.retained_bytes -= publication->growth.retained_bytes;
     if (reason == MQTT_OK && message->retain && message->offset >= 0) {
         mqtt_machine_retain(host->machine, message);
+    } else if (reason == MQTT_OK && publication->is_over_limit) {
+        mqtt_machine_remove_retained(host->machine, message->topic);
     }
     if (publication->call != NULL) {
         publication->call->response.state.results[publication->id].reason = (int16_t)reason;
@@ -169,20 +172,34 @@ static struct publication *new_publication(struct host *host, struct view bytes,
         .write.done = written, .host = host, .serial = ++host->serial, .id = id};
     bytes.data = memcpy(publication->bytes, bytes.data, bytes.length);
     mqtt_data_decode(&mqtt_message_type, bytes, NULL, &publication->write.message);
-    list_push_back(publication->write.message.retain ? &host->retains : &host->wills,
+    list_push_back(publication->write.message.retain ? &host->retains : &host->others,
                    &publication->link);
     return publication;
 }
 
+/* At a limit, a message is rejected only if its publisher can be told. Returns whether to write
+ * it. */
 static bool reserve(struct host *host, struct publication *publication)
 {
-    const struct mqtt_message *message = &publication->write.message;
+    struct mqtt_message *message = &publication->write.message;
     struct mqtt_usage growth;
-    if (mqtt_record_max_bytes(message) > hosted_max_batch_bytes(host->hosted) / 2) {
-        return false;
+    if (!message->retain) {
+        return true;
     }
-    if (!mqtt_machine_may_retain(host->machine, message, &host->reserved, &growth)) {
-        return false;
+    bool is_large = mqtt_record_max_bytes(message) > hosted_max_batch_bytes(host->hosted) / 2;
+    if (is_large || !mqtt_machine_may_retain(host->machine, message, &host->reserved, &growth)) {
+        publication->is_over_limit = publication->call == NULL || message->qos == 0;
+        message->retain = false;
+        if (mqtt_may_log(host->shard)) {
+            log_warn(
+                "mqtt", "Cannot retain the MQTT message of topic \"%.*s\": %s. It is %s.",
+                VIEW_PRINT(message->topic),
+                is_large
+                    ? "it is too large"
+                    : "ottla.mqtt.max.retained.messages or 1/8 of ottla.memory.bytes is reached",
+                publication->is_over_limit ? "published unretained" : "rejected");
+        }
+        return publication->is_over_limit;
     }
     publication->growth = growth;
     host->reserved.retained += growth.retained;
@@ -202,7 +219,7 @@ static void publish_will(void *owner, int64_t id, struct view will)
     struct mqtt_message *message = &publication->write.message;
     message->timestamp_ms = clock_wall_ms();
     if (mqtt_topic_is_valid(message->topic) && mqtt_may_publish(host->shard, message, "MqttWill")) {
-        message->retain = message->retain && reserve(host, publication);
+        reserve(host, publication);
         mqtt_write(host->shard, &publication->write);
     } else {
         publication->denial.run = deny_will;
@@ -236,6 +253,11 @@ static void retain_all(struct host *host, struct mqtt_call *call)
 
 static int16_t disconnect(struct host *host, const struct disconnect_mqtt_request *request)
 {
+    if (request->retained_topic.data != NULL) {
+        return mqtt_machine_remove_retained(host->machine, request->retained_topic)
+                   ? KAFKA_NONE
+                   : KAFKA_RESOURCE_NOT_FOUND;
+    }
     const struct mqtt_session *session = mqtt_machine_session(host->machine, request->client_id);
     if (session == NULL || (session->lease == 0 && !request->ends_session)) {
         return KAFKA_RESOURCE_NOT_FOUND;
@@ -305,7 +327,7 @@ static void *create(struct hosted *hosted)
         .lease_ms = config_int(broker->config, CONFIG_OTTLA_MQTT_NODE_TIMEOUT_MS)};
     host->machine = mqtt_machine_new(&services);
     list_init(&host->retains);
-    list_init(&host->wills);
+    list_init(&host->others);
     list_init(&host->writing);
     list_init(&host->lookups);
     list_init(&host->committing);
@@ -326,8 +348,8 @@ static void report(struct host *host, struct mqtt_usage now)
 static void destroy(void *owner)
 {
     struct host *host = owner;
-    list_append_all(&host->wills, &host->retains);
-    LIST_EACH(struct publication, publication, &host->wills, link) {
+    list_append_all(&host->others, &host->retains);
+    LIST_EACH(struct publication, publication, &host->others, link) {
         publication->host = NULL;
     }
     list_append_all(&host->committing, &host->writing);

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/log.h"
 #include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/topic_name.h"
@@ -32,6 +33,11 @@ bool mqtt_may_log(const struct shard *shard)
     local->log_lines = second == local->log_second ? local->log_lines + 1 : 1;
     local->log_second = second;
     return local->log_lines <= LOG_LINES_PER_SECOND;
+}
+
+bool mqtt_is_upgraded(const struct shard *shard)
+{
+    return shard->replicas->cluster->format_level >= FORMAT_LEVEL_MQTT_FLEETS;
 }
 
 const struct topic_image *mqtt_state_topic(const struct shard *shard)
@@ -66,12 +72,33 @@ static struct view denied_topic(struct shard *shard, const struct mqtt_question 
     return denied;
 }
 
+static const struct mqtt_access *effective_rules(struct shard *shard)
+{
+    struct mqtt_local *local = mqtt_local(shard);
+    if (local->cluster != shard->replicas->cluster) {
+        bool was_set = local->access.is_set;
+        cluster_image_unref(local->cluster);
+        local->cluster = cluster_image_ref(shard->replicas->cluster);
+        arena_free(&local->access_arena);
+        arena_init(&local->access_arena, SIZE_MAX);
+        mqtt_access_parse(
+            cluster_image_setting(local->cluster, VIEW_EMPTY, CONFIG_OTTLA_MQTT_ACCESS_RULES),
+            &local->access_arena, &local->access);
+        if (was_set && !local->access.is_set && !shard->broker->mqtt->rules.access.is_set) {
+            log_warn("mqtt",
+                     "ottla.mqtt.access.rules was removed: only ACLs restrict MQTT clients now.");
+        }
+    }
+    return local->access.is_set ? &local->access : &shard->broker->mqtt->rules.access;
+}
+
 bool mqtt_may(struct shard *shard, const struct mqtt_question *question, struct view address,
               const char *action)
 {
     const struct broker *broker = shard->broker;
+    const struct mqtt_access *access = effective_rules(shard);
     assert(question->user.data != NULL && question->name.length > 0);
-    if (broker->authorizer == NULL && broker->mqtt->rules.access == NULL) {
+    if (broker->authorizer == NULL && !access->is_set) {
         return true;
     }
     const struct principal principal = {question->user, address};
@@ -82,10 +109,11 @@ bool mqtt_may(struct shard *shard, const struct mqtt_question *question, struct 
     if (broker->authorizer != NULL && acl.policy == ACL_POLICY_UNRESTRICTED) {
         return true;
     }
-    struct view denied = !mqtt_rules_allow(&broker->mqtt->rules, question) ? question->name
-                         : broker->authorizer != NULL
-                             ? denied_topic(shard, question, &acl, operation)
-                             : VIEW_NULL;
+    bool needs_acls = broker->authorizer != NULL &&
+                      (!access->is_set || shard->replicas->cluster->mqtt_needs_acls);
+    struct view denied = !mqtt_rules_allow(access, question) ? question->name
+                         : needs_acls ? denied_topic(shard, question, &acl, operation)
+                                      : VIEW_NULL;
     if (denied.data != NULL && action != NULL) {
         shard->counters.denials[ACL_TOPIC]++;
         audit_denial(&principal, action, operation, ACL_TOPIC, denied);
@@ -93,12 +121,29 @@ bool mqtt_may(struct shard *shard, const struct mqtt_question *question, struct 
     return denied.data == NULL;
 }
 
+/* A Mosquitto bridge reports its state in $SYS/broker/connection/CLIENT_ID/state. */
+static bool is_reserved(struct view topic, struct view client_id)
+{
+    const struct view parts[] = {VIEW_LITERAL("$SYS/broker/connection/"), client_id,
+                                 VIEW_LITERAL("/state")};
+    struct view rest = topic;
+    struct view first = mqtt_next_level(&rest);
+    if (!view_is(first, "$SYS")) {
+        return view_is(first, "$share");
+    }
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        if (!view_starts_with(topic, parts[i])) {
+            return true;
+        }
+        topic = view_slice(topic, parts[i].length, topic.length - parts[i].length);
+    }
+    return topic.length > 0;
+}
+
 bool mqtt_may_publish(struct shard *shard, const struct mqtt_message *message, const char *action)
 {
     const struct mqtt_question question = {message->user, message->client_id, MQTT_WRITE,
                                            message->topic};
-    struct view rest = message->topic;
-    struct view first = mqtt_next_level(&rest);
-    return !view_is(first, "$SYS") && !view_is(first, "$share") &&
+    return !is_reserved(message->topic, message->client_id) &&
            mqtt_may(shard, &question, message->address, action);
 }

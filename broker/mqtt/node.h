@@ -24,14 +24,21 @@ enum mqtt_metric {
     MQTT_METRIC_SESSIONS,
     MQTT_METRIC_RETAINED,
     MQTT_METRIC_STATE_BYTES,
+    MQTT_METRIC_INDEX_BYTES,
+    MQTT_METRIC_READ,
+    MQTT_METRIC_LOSSES,
     MQTT_METRICS,
 };
 
 /* One shard's part. Only that shard writes it. */
 struct mqtt_local {
     _Atomic int64_t metrics[MQTT_METRICS];
-    struct mqtt_writer *writer; /* null until it is used */
-    struct mqtt_hub *hub;       /* mqtt_listener/hub.h; likewise */
+    struct mqtt_writer *writer;    /* null until it is used */
+    struct mqtt_hub *hub;          /* mqtt_listener/hub.h; likewise */
+    struct mqtt_indexer *indexers; /* by partition */
+    struct cluster_image *cluster; /* a reference to the image that `access` was read from */
+    struct mqtt_access access;     /* the dynamic value */
+    struct arena access_arena;
     uint64_t log_second;
     unsigned log_lines;
     bool is_stopped;
@@ -43,6 +50,8 @@ struct mqtt_node {
     size_t memory_bytes; /* ottla.memory.bytes */
     struct mqtt_endpoint *endpoints;
     uint32_t endpoint_count;
+    atomic_size_t indexer_count;
+    uint64_t started_ms;
     /* Callbacks into higher layers. The first gives -1 until an id is available. */
     int64_t (*producer_id)(struct shard *shard);
     bool (*close_connection)(struct shard *shard, int64_t connection, enum mqtt_reason reason);
@@ -67,10 +76,13 @@ int64_t mqtt_total(const struct broker *broker, enum mqtt_metric metric);
 /* Whether the rate limit allows another log line. */
 bool mqtt_may_log(const struct shard *shard);
 
+/* Whether the cluster has FORMAT_LEVEL_MQTT_FLEETS. */
+bool mqtt_is_upgraded(const struct shard *shard);
+
 /* __mqtt_state; null before it exists, and below FORMAT_LEVEL_MQTT. */
 const struct topic_image *mqtt_state_topic(const struct shard *shard);
 
-/* Whether the access rules and the ACLs of the Kafka topics allow it. A denial is audited and
+/* Whether the access rules or the ACLs of the Kafka topics allow it. A denial is audited and
  * counted if `action` is not null. */
 bool mqtt_may(struct shard *shard, const struct mqtt_question *question, struct view address,
               const char *action);

@@ -14,18 +14,6 @@ struct topic_rule {
     int topic;
 };
 
-struct access_rule {
-    struct view user;
-    struct view filter;
-    unsigned rights;
-    bool allows;
-};
-
-static bool is_filter(struct view text)
-{
-    return mqtt_string_is_valid(text) && mqtt_filter_is_valid(text) && !mqtt_filter_is_shared(text);
-}
-
 /* Its index, or -1. */
 static int add_topic(struct mqtt_rules *rules, struct view name, struct arena *arena)
 {
@@ -53,59 +41,7 @@ static bool read_topic_rule(struct mqtt_rules *rules, struct view text, struct a
     size_t at = (size_t)(colon - text.data);
     rule->filter = view_slice(text, 0, at);
     rule->topic = add_topic(rules, view_slice(text, at + 1, text.length - at - 1), arena);
-    return is_filter(rule->filter) && rule->topic >= 0;
-}
-
-static struct view take_word(struct view *rest)
-{
-    struct view word = {rest->data, 0};
-    while (word.length < rest->length && rest->data[word.length] > ' ') {
-        word.length++;
-    }
-    size_t next = word.length;
-    while (next < rest->length && rest->data[next] <= ' ') {
-        next++;
-    }
-    *rest = view_slice(*rest, next, rest->length - next);
-    return word;
-}
-
-static bool read_access_rule(struct view text, struct access_rule *rule)
-{
-    struct view verdict = take_word(&text);
-    rule->user = take_word(&text);
-    struct view rights = take_word(&text);
-    if (view_starts_with(rule->user, VIEW_LITERAL("User:"))) {
-        rule->user = view_slice(rule->user, strlen("User:"), rule->user.length - strlen("User:"));
-    }
-    rule->filter = text;
-    rule->allows = view_is(verdict, "allow");
-    rule->rights = view_is(rights, "readwrite") ? MQTT_READ | MQTT_WRITE
-                   : view_is(rights, "read")    ? MQTT_READ
-                   : view_is(rights, "write")   ? MQTT_WRITE
-                                                : 0;
-    return (rule->allows || view_is(verdict, "deny")) && rule->rights != 0 && is_filter(text);
-}
-
-static bool read_access(const struct config *config, struct arena *arena, struct mqtt_rules *rules)
-{
-    if (!config_has(config, CONFIG_OTTLA_MQTT_ACCESS_RULES)) {
-        return true;
-    }
-    const struct view *items =
-        config_list(config, CONFIG_OTTLA_MQTT_ACCESS_RULES, &rules->access_count);
-    rules->access = arena_take(arena, rules->access_count + 1, sizeof *rules->access);
-    assert(rules->access != NULL);
-    for (uint32_t i = 0; i < rules->access_count; i++) {
-        if (!read_access_rule(items[i], &rules->access[i])) {
-            log_error("config",
-                      "ottla.mqtt.access.rules: \"%.*s\" is not of the form "
-                      "\"allow|deny USER read|write|readwrite FILTER\".",
-                      VIEW_PRINT(items[i]));
-            return false;
-        }
-    }
-    return true;
+    return mqtt_rule_is_filter(rule->filter) && rule->topic >= 0;
 }
 
 bool mqtt_rules_read(const struct config *config, struct arena *arena, struct mqtt_rules *rules)
@@ -132,7 +68,12 @@ bool mqtt_rules_read(const struct config *config, struct arena *arena, struct mq
             return false;
         }
     }
-    return read_access(config, arena, rules);
+    struct view why = mqtt_access_parse(config_text(config, CONFIG_OTTLA_MQTT_ACCESS_RULES), arena,
+                                        &rules->access);
+    if (why.data != NULL) {
+        log_error("config", "%s.", (const char *)why.data);
+    }
+    return why.data == NULL;
 }
 
 int mqtt_rules_topic(const struct mqtt_rules *rules, struct view topic)
@@ -179,14 +120,14 @@ static bool expand(struct view filter, const struct mqtt_question *question, str
     return true;
 }
 
-bool mqtt_rules_allow(const struct mqtt_rules *rules, const struct mqtt_question *question)
+bool mqtt_rules_allow(const struct mqtt_access *access, const struct mqtt_question *question)
 {
     assert(question->right == MQTT_READ || question->right == MQTT_WRITE);
     struct buffer filter = {0};
-    bool is_allowed = rules->access == NULL;
+    bool is_allowed = !access->is_set;
     bool is_denied = false;
-    for (uint32_t i = 0; rules->access != NULL && i < rules->access_count && !is_denied; i++) {
-        const struct access_rule *rule = &rules->access[i];
+    for (uint32_t i = 0; i < access->count && !is_denied; i++) {
+        const struct mqtt_access_rule *rule = &access->rules[i];
         if (!(rule->rights & question->right) ||
             !(view_is(rule->user, "*") || view_equal(rule->user, question->user))) {
             continue;

@@ -4,18 +4,16 @@
 
 #include "base/arena.h"
 #include "broker/config/config.h"
+#include "broker/config/syntax/mqtt_access.h"
 
 enum { MQTT_MAX_TOPICS = 64 }; /* so that a set of them is a bit mask */
-
-enum mqtt_right { MQTT_READ = 1, MQTT_WRITE = 2 };
 
 struct mqtt_rules {
     struct view *topics; /* the distinct Kafka topics; the default one is first */
     int topic_count;
     struct topic_rule *mapping;
     uint32_t mapping_count;
-    struct access_rule *access; /* null: the key is not set */
-    uint32_t access_count;
+    struct mqtt_access access; /* the static value */
 };
 
 struct mqtt_question {
@@ -36,6 +34,6 @@ int mqtt_rules_topic(const struct mqtt_rules *rules, struct view topic);
 uint64_t mqtt_rules_topics(const struct mqtt_rules *rules, struct view filter);
 
 /* Whether an allow rule covers the name, and no deny rule does. */
-bool mqtt_rules_allow(const struct mqtt_rules *rules, const struct mqtt_question *question);
+bool mqtt_rules_allow(const struct mqtt_access *access, const struct mqtt_question *question);
 
 #endif

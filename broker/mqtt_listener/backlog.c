@@ -2,57 +2,35 @@
  * gets a cursor at that offset, and reads on from there by itself until it reaches the head. */
 #include <assert.h>
 
-#include "base/memory.h"
-#include "broker/mqtt_listener/client.h"
+#include "base/log.h"
+#include "broker/mqtt/writer.h"
+#include "broker/mqtt_listener/cursor.h"
+#include "io/clock.h"
 
-enum { WORK_PER_TURN = 16 * 1024 }; /* comparisons of a topic with a filter */
-
-struct cursor {
-    struct list_link link;
-    struct mqtt_feed *feed;
-    struct uuid topic_id;
-    int64_t offset;
-    int64_t turn_end;    /* at this offset the next cursor gets its turn */
-    int64_t offline_end; /* the head when the session resumed */
-};
+enum { RECORDS_PER_TURN = 4096 };
 
 struct dispatch {
     const struct mqtt_message *message;
     struct mqtt_client *clients;
 };
 
-static bool is_current(const struct cursor *cursor)
+static void postpone(struct mqtt_client *client, struct mqtt_feed *feed, struct span span,
+                     bool has_qos)
 {
-    return uuid_equal(cursor->topic_id, cursor->feed->topic_id);
+    struct mqtt_cursor *cursor = mqtt_cursor_find(client, feed);
+    cursor = cursor != NULL ? cursor : mqtt_cursor_new(client, feed, span.from, 0);
+    mqtt_cursor_add(cursor, span);
+    cursor->queued_end = has_qos ? span.to : cursor->queued_end;
 }
 
-static struct cursor *find(const struct mqtt_client *client, const struct mqtt_feed *feed)
+/* The topics that the client reads by itself with QoS 1 or 2. */
+static uint64_t queued_topics(const struct mqtt_client *client)
 {
-    LIST_EACH(struct cursor, cursor, &client->out.cursors, link) {
-        if (cursor->feed == feed && is_current(cursor)) {
-            return cursor;
-        }
+    uint64_t topics = 0;
+    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+        topics |= at->share == NULL && (at->item.options & MQTT_QOS_MASK) ? at->topics : 0;
     }
-    return NULL;
-}
-
-static void add(struct mqtt_client *client, struct mqtt_feed *feed, int64_t offset,
-                int64_t offline_end)
-{
-    assert(offset >= 0);
-    struct cursor *cursor = memory_new(sizeof *cursor);
-    *cursor = (struct cursor){.feed = feed,
-                              .topic_id = feed->topic_id,
-                              .offset = offset,
-                              .turn_end = feed->head,
-                              .offline_end = offline_end};
-    list_push_back(&client->out.cursors, &cursor->link);
-}
-
-static void drop(struct cursor *cursor)
-{
-    list_remove(&cursor->link);
-    memory_free(cursor);
+    return topics;
 }
 
 static void collect(void *context, struct filter_entry *entry)
@@ -63,7 +41,7 @@ static void collect(void *context, struct filter_entry *entry)
     if (subscription->share != NULL) {
         mqtt_share_notify(subscription);
     } else if (client->session.is_resumed &&
-               mqtt_subscription_wants(subscription, dispatch->message)) {
+               mqtt_subscription_wants(&subscription->item, client->id, dispatch->message)) {
         if (client->matches == NULL) {
             client->next_matched = dispatch->clients;
             dispatch->clients = client;
@@ -83,17 +61,54 @@ void mqtt_dispatch(struct mqtt_feed *feed, const struct mqtt_message *message)
          client = client->next_matched) {
         bool is_live = list_is_empty(&client->out.cursors) && client->out.pending_scans == 0;
         mqtt_client_wake(client);
-        if (is_live ? !mqtt_deliver(client, message, client->matches, FROM_LOG)
-                    : find(client, feed) == NULL) {
-            add(client, feed, message->offset, 0);
+        if (!is_live || !mqtt_deliver(client, message, client->matches, FROM_LOG)) {
+            postpone(client, feed, (struct span){message->offset, message->offset + 1},
+                     mqtt_delivery_qos(message, client->matches, FROM_LOG) > 0);
         }
         client->matches = NULL;
     }
 }
 
+void mqtt_dispatch_missed(struct mqtt_feed *feed)
+{
+    const struct mqtt_hub *hub = container_of(feed->feeds, struct mqtt_hub, feeds);
+    for (struct mqtt_client *client = hub->clients; client != NULL; client = client->hh.next) {
+        if (client->session.is_resumed && (queued_topics(client) >> feed->topic & 1)) {
+            postpone(client, feed, (struct span){feed->head, feed->head + 1}, true);
+            mqtt_client_wake(client);
+        }
+    }
+}
+
+/* A record beyond the head is either new, or was lost with the log's tail, as in a power failure
+ * with write caching. A wrong guess only sends its retained message twice. */
+static bool may_be_truncated(const struct mqtt_hub *hub, const struct mqtt_message *message)
+{
+    int64_t uptime_ms = (int64_t)(clock_monotonic_ms() - hub->shard->broker->mqtt->started_ms);
+    int64_t max_age_ms = uptime_ms < MQTT_WRITE_TIMEOUT_MS ? uptime_ms : MQTT_WRITE_TIMEOUT_MS;
+    return message->timestamp_ms < clock_wall_ms() - max_age_ms;
+}
+
+bool mqtt_backlog_has(const struct mqtt_subscription *subscription,
+                      const struct mqtt_message *message)
+{
+    const struct mqtt_client *client = subscription->client;
+    const struct mqtt_feed *feed =
+        mqtt_feeds_find(&client->hub->feeds, message->topic_id, message->partition);
+    if (feed == NULL || feed->topic != mqtt_rules_topic(client->hub->rules, message->topic)) {
+        return false;
+    }
+    const struct mqtt_cursor *cursor = mqtt_cursor_find(client, feed);
+    bool is_dropped = cursor != NULL && message->offset < cursor->offline_end &&
+                      (message->qos == 0 || subscription->offline_qos == 0);
+    is_dropped |= message->offset >= feed->head && may_be_truncated(client->hub, message);
+    return !is_dropped && message->offset >= mqtt_backlog_position(client, feed) &&
+           mqtt_subscription_wants(&subscription->item, client->id, message);
+}
+
 int64_t mqtt_backlog_position(const struct mqtt_client *client, const struct mqtt_feed *feed)
 {
-    const struct cursor *cursor = find(client, feed);
+    const struct mqtt_cursor *cursor = mqtt_cursor_find(client, feed);
     return cursor != NULL ? cursor->offset : feed->head;
 }
 
@@ -101,6 +116,8 @@ void mqtt_backlog_restore(struct mqtt_client *client, const struct mqtt_progress
 {
     int32_t count = progress->positions_count;
     int32_t next = 0; /* both lists have the same order, unless the topics have changed */
+    int32_t found = 0;
+    uint64_t topics = queued_topics(client);
     assert(list_is_empty(&client->out.cursors));
     for (struct mqtt_feed *feed = NULL;
          (feed = mqtt_feeds_next(&client->hub->feeds, client->own_topics, feed)) != NULL;) {
@@ -111,13 +128,15 @@ void mqtt_backlog_restore(struct mqtt_client *client, const struct mqtt_progress
             if (position->partition == feed->partition &&
                 uuid_equal(position->topic_id, feed->topic_id)) {
                 offset = position->offset;
+                found += offset <= feed->head;
                 break;
             }
         }
-        if (offset >= 0 && offset < feed->head) {
-            add(client, feed, offset, feed->head);
+        if (offset >= 0 && offset < feed->head && (topics >> feed->topic & 1)) {
+            mqtt_cursor_new(client, feed, offset, feed->head);
         }
     }
+    client->session.has_lost = topics != 0 && found < count;
 }
 
 void mqtt_backlog_store(const struct mqtt_client *client, struct arena *arena,
@@ -139,22 +158,72 @@ void mqtt_backlog_store(const struct mqtt_client *client, struct arena *arena,
     }
 }
 
-/* Delivers from one chunk. False if the client has to wait. */
-static bool advance(struct mqtt_client *client, struct cursor *cursor, size_t *work)
+bool mqtt_backlog_skip_deleted(struct mqtt_client *client, bool *is_lost)
 {
-    int64_t head = cursor->feed->head;
+    bool is_known = true;
+    LIST_EACH(struct mqtt_cursor, cursor, &client->out.cursors, link) {
+        is_known &= !mqtt_cursor_settle(cursor, cursor->feed->log_start) ||
+                    mqtt_cursor_next(cursor, &(struct span){0});
+    }
+    LIST_EACH(struct mqtt_cursor, cursor, &client->out.cursors, link) {
+        const struct mqtt_feed *feed = cursor->feed;
+        if (is_known && mqtt_cursor_settle(cursor, feed->log_start)) {
+            cursor->offset = feed->log_start < feed->head ? feed->log_start : feed->head;
+            *is_lost = true;
+        }
+    }
+    return is_known;
+}
+
+void mqtt_backlog_report_loss(const struct mqtt_client *client, const char *how)
+{
+    mqtt_count(client->hub->shard, MQTT_METRIC_LOSSES, 1);
+    if (mqtt_may_log(client->hub->shard)) {
+        log_warn("mqtt",
+                 "MQTT client \"%.*s\" may have lost queued messages: records were deleted "
+                 "before it read them. %s. Check the retention of its Kafka topics.",
+                 VIEW_PRINT(client->id), how);
+    }
+}
+
+void mqtt_backlog_fence(struct mqtt_client *client)
+{
+    LIST_EACH(struct mqtt_cursor, cursor, &client->out.cursors, link) {
+        /* A scan that has begun stays ahead of the messages of this connection. */
+        int64_t fence = client->out.pending_scans == 0 ? cursor->feed->head : cursor->offline_end;
+        cursor->fence = fence > cursor->fence ? fence : cursor->fence;
+    }
+}
+
+static void close_for_loss(struct mqtt_client *client)
+{
+    mqtt_backlog_report_loss(client, "Its connection is closed");
+    mqtt_client_close(client, MQTT_QUOTA_EXCEEDED);
+}
+
+/* Delivers from one chunk, for a settled cursor. False if the client has to wait. */
+static bool advance(struct mqtt_client *client, struct mqtt_cursor *cursor, int64_t end,
+                    size_t *work)
+{
     struct mqtt_range range;
-    assert(cursor->offset < head);
-    if (!mqtt_feed_read(cursor->feed, cursor->offset, &client->out.waiter, &range)) {
+    struct span span;
+    assert(cursor->offset < end && end <= cursor->feed->head);
+    if (client->out.awaits_window || !mqtt_delivery_is_open(client) ||
+        !mqtt_cursor_next(cursor, &span) ||
+        !mqtt_feed_read(cursor->feed, span, &client->out.waiter, &range)) {
         return false;
     }
-    for (; range.at != range.end && range.at->offset < head; range.at++) {
+    if (cursor->offset < range.log_start && cursor->offset < cursor->queued_end) {
+        close_for_loss(client);
+        return false;
+    }
+    end = span.to < end ? span.to : end;
+    for (; range.at != range.end && range.at->offset < end; range.at++) {
         cursor->offset = range.at->offset;
-        if (*work >= WORK_PER_TURN) {
+        if (++*work > RECORDS_PER_TURN) {
             mqtt_client_yield(client);
             return false;
         }
-        *work += client->subscription_count;
         const struct mqtt_subscription *matches = mqtt_subscriptions_match(client, range.at);
         if (matches != NULL &&
             !mqtt_deliver(client, range.at, matches,
@@ -163,35 +232,55 @@ static bool advance(struct mqtt_client *client, struct cursor *cursor, size_t *w
             return false;
         }
     }
-    cursor->offset = range.to < head ? range.to : head;
+    cursor->offset = range.to < end ? range.to : end;
     return true;
 }
 
-void mqtt_backlog_run(struct mqtt_client *client)
+static bool reach_fences(struct mqtt_client *client)
 {
     size_t work = 0;
-    assert(client->out.pending_scans == 0);
+    LIST_EACH(struct mqtt_cursor, cursor, &client->out.cursors, link) {
+        while (mqtt_cursor_settle(cursor, cursor->fence)) {
+            if (!advance(client, cursor, cursor->fence, &work)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+bool mqtt_backlog_run(struct mqtt_client *client)
+{
+    size_t work = 0;
     /* A client that does not acknowledge must not load its chunk again and again. */
     client->out.awaits_window &= mqtt_delivery_credit(client) == 0;
-    while (!list_is_empty(&client->out.cursors) && !client->out.awaits_window &&
-           mqtt_delivery_is_open(client)) {
-        struct cursor *cursor = container_of(client->out.cursors.head.next, struct cursor, link);
-        if (!is_current(cursor) || cursor->offset >= cursor->feed->head) {
-            drop(cursor);
+    if (client->out.pending_scans > 0) {
+        return reach_fences(client);
+    }
+    while (!list_is_empty(&client->out.cursors)) {
+        struct mqtt_cursor *cursor =
+            container_of(client->out.cursors.head.next, struct mqtt_cursor, link);
+        if (!mqtt_cursor_settle(cursor, INT64_MAX)) {
+            if (cursor->offset < cursor->queued_end && client->state == CLIENT_ACTIVE) {
+                close_for_loss(client); /* its topic was deleted */
+            }
+            mqtt_cursor_free(cursor);
         } else if (cursor->offset >= cursor->turn_end) {
             cursor->turn_end = cursor->feed->head;
             list_push_back(&client->out.cursors, list_pop_front(&client->out.cursors));
-        } else if (!advance(client, cursor, &work)) {
-            return;
+        } else if (!advance(client, cursor, cursor->feed->head, &work)) {
+            return false;
         }
     }
+    mqtt_subscriptions_drop_starts(client);
+    return false;
 }
 
 void mqtt_backlog_prune(struct mqtt_client *client)
 {
-    LIST_EACH(struct cursor, cursor, &client->out.cursors, link) {
+    LIST_EACH(struct mqtt_cursor, cursor, &client->out.cursors, link) {
         if (!(client->own_topics >> cursor->feed->topic & 1)) {
-            drop(cursor);
+            mqtt_cursor_free(cursor);
         }
     }
 }

@@ -36,9 +36,4 @@ void mqtt_channel_add(struct mqtt_channel *channel, struct mqtt_operation *opera
 /* Sends a request even without operations. At shutdown it fails the operations instead. */
 void mqtt_channel_poll(struct mqtt_channel *channel);
 
-static inline bool mqtt_operation_is_pending(const struct mqtt_operation *operation)
-{
-    return list_contains(&operation->link);
-}
-
 #endif

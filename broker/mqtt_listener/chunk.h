@@ -8,6 +8,7 @@ struct mqtt_chunk {
     struct list_link in_feed;
     struct list_link in_cache;
     int64_t from;
+    int64_t log_start; /* the records below it were deleted */
     int64_t to;
     struct buffer messages; /* struct mqtt_message, by offset */
     struct arena arena;
@@ -18,6 +19,7 @@ struct mqtt_range {
     const struct mqtt_message *at;
     const struct mqtt_message *end;
     int64_t to;
+    int64_t log_start;
 };
 
 /* Decodes a bounded part of the response. `topic` is the index in the rules. */

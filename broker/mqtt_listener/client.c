@@ -12,7 +12,7 @@
 #include "io/clock.h"
 
 enum { MAX_LOGIN_PACKET_BYTES = 256 * 1024, POLL_MS = 5, EVICTION_MS = 500, LINGER_MS = 2000 };
-enum { STALL_MS = 1000, OVERDRAFT_MS = 10000, PARTIAL_PACKET_MS = 60000, ABANDONED_MS = 2000 };
+enum { STALL_MS = 10000, OVERDRAFT_MS = 10000, PARTIAL_PACKET_MS = 60000, ABANDONED_MS = 2000 };
 enum { NS_PER_PERCENT = 10 * 1000 * 1000 };
 
 void mqtt_client_wake(struct mqtt_client *client)
@@ -141,8 +141,11 @@ void mqtt_client_close(struct mqtt_client *client, enum mqtt_reason reason)
     }
     if (client->state != CLIENT_ACTIVE) {
         /* A retry of its attach must not take the session from a newer connection. */
-        client->session.operation.request.kind = MQTT_VERIFY;
+        if (client->session.call != NULL) {
+            client->session.call->operation.request.kind = MQTT_VERIFY;
+        }
         client->session.discards_will = true;
+        client->session.is_resumed = false; /* the next connection is told of a loss */
     }
     client->state = CLIENT_CLOSED;
     client->active_ms = clock_monotonic_ms();
@@ -312,7 +315,7 @@ static void free_client(struct mqtt_client *client)
     buffer_free(&client->out.deliveries);
     buffer_free(&client->socket.input);
     buffer_free(&client->socket.output);
-    arena_free(&client->session.arena);
+    assert(client->session.call == NULL);
     for (enum mqtt_pool pool = POOL_INPUT; pool < POOL_COUNT; pool++) {
         set_charge(client, pool, 0);
     }
@@ -340,8 +343,11 @@ static void run(struct shard_task *task)
         is_settled(client)) {
         mqtt_client_close(client, client->eviction);
     }
-    if (client->state == CLIENT_ACTIVE && mqtt_deliver_queued(client) && mqtt_scan_run(client)) {
-        mqtt_backlog_run(client);
+    if (client->state == CLIENT_ACTIVE && mqtt_deliver_queued(client)) {
+        mqtt_status_run(client);
+        if (mqtt_backlog_run(client)) {
+            mqtt_scan_run(client);
+        }
     }
     if (client->state != CLIENT_CLOSED) {
         mqtt_session_flush(client);
@@ -445,7 +451,6 @@ void mqtt_client_open(struct mqtt_hub *hub, const struct mqtt_endpoint *endpoint
     client->task.run = run;
     client->out.waiter.task = &client->task;
     client->session.save_ms = UINT64_MAX;
-    arena_init(&client->session.arena, SIZE_MAX);
     list_init(&client->in.writes);
     list_init(&client->out.cursors);
     list_init(&client->subscriptions);

@@ -39,22 +39,33 @@ struct mqtt_socket {
     bool is_broken; /* output is discarded */
 };
 
-struct mqtt_client_session {
+/* An attach, save or detach in flight. It lives in its own arena. */
+struct mqtt_session_call {
     struct mqtt_operation operation;
-    struct arena arena;   /* of that operation */
+    struct mqtt_client *client;
+    struct arena arena;
     size_t covered_bytes; /* the output that it releases */
-    uint64_t save_ms;     /* when the next save is due; UINT64_MAX: never */
+};
+
+struct mqtt_client_session {
+    struct mqtt_session_call *call; /* null: none */
+    uint64_t save_ms;               /* when the next save is due; UINT64_MAX: never */
     uint64_t saved_ms;
     uint32_t expiry_seconds;
-    bool must_save; /* before more output is released */
+    uint32_t generation; /* of the feeds, at the last save */
+    bool must_save;      /* before more output is released */
     bool holds_output;
     bool is_awaited; /* a packet waits for the saves to end, so no new one is caused */
     bool has_new_subscriptions;
-    bool has_shared; /* has had a shared subscription, so even a clean session is stored */
+    bool has_stale_marks; /* the stored subscriptions still need retained messages that were sent */
+    bool has_shared;      /* has had a shared subscription, so even a clean session is stored */
     bool is_attached;
     bool is_resumed;
     bool must_detach;
     bool discards_will;
+    bool awaits_will;  /* that of an earlier connection is not published yet */
+    bool has_progress; /* the coordinator has an MqttProgress of it */
+    bool has_lost;     /* the log of one of its positions is gone or shorter */
 };
 
 /* Messages from the client. */
@@ -66,7 +77,9 @@ struct mqtt_inbound {
     struct buffer received;  /* unreleased QoS 2 packet ids */
     struct mqtt_progress_intent intent;
     char **aliases;
-    uint8_t path; /* of the writes */
+    uint16_t unretained; /* messages since the last retained one, up to a limit */
+    bool may_have_reset; /* as in MqttProgress */
+    uint8_t path;        /* of the writes */
 };
 
 /* Messages to the client. */
@@ -78,11 +91,17 @@ struct mqtt_outbound {
     uint16_t last_packet_id;
     uint16_t max_aliases;
     bool awaits_window;
+    bool has_status; /* has subscribed to $SYS */
+    bool is_status_due;
+    bool is_looking_up;
+    bool was_denied;
     char **aliases;
     struct list cursors; /* of the feeds whose head it has not reached */
     struct mqtt_waiter waiter;
     struct retained_scan *scan;
-    uint32_t pending_scans; /* subscriptions that still need their retained messages */
+    struct mqtt_subscription *scanning; /* the first that needs its retained messages */
+    uint32_t used_lookups;              /* of the last batch */
+    uint32_t pending_scans;             /* subscriptions that still need their retained messages */
 };
 
 struct mqtt_subscription {
@@ -94,6 +113,9 @@ struct mqtt_subscription {
     struct view pattern;
     uint64_t topics;
     struct mqtt_share *share; /* null: not shared */
+    int8_t offline_qos;       /* as it was stored */
+    uint8_t status_left;      /* the $SYS topics that it has yet to look at */
+    bool is_status_new;
     uint8_t filter[];
 };
 
@@ -105,6 +127,8 @@ struct mqtt_client {
     enum mqtt_client_state state;
     enum mqtt_reason eviction; /* it closes with this after the input that has arrived */
     uint8_t version;
+    bool is_bridge;
+    bool has_starts; /* some subscription that is not shared */
     bool is_blocked; /* a whole packet waits */
     uint16_t keep_alive_s;
     unsigned callbacks; /* outstanding ones, beside writes and the session's operation */
@@ -127,6 +151,7 @@ struct mqtt_client {
 
     struct list subscriptions;
     uint32_t subscription_count, share_count, last_serial;
+    uint32_t stored_bytes; /* an upper bound for its MqttSubscriptions */
     size_t subscription_bytes;
     uint64_t held_topics;
     uint64_t own_topics; /* of the subscriptions that are not shared */
@@ -193,11 +218,18 @@ void mqtt_login_cancel(struct mqtt_client *client);
 void mqtt_session_changed(struct mqtt_client *client);
 void mqtt_session_save_within(struct mqtt_client *client, uint64_t wait_ms);
 
+/* These create the session's call, and free it. The second returns its client. */
+struct mqtt_session_call *mqtt_session_call_new(struct mqtt_client *client);
+struct mqtt_client *mqtt_session_call_free(struct mqtt_operation *operation);
+
 /* Whether output waits for a save. */
 bool mqtt_session_holds_output(const struct mqtt_client *client);
 
 /* The opposite, for a packet that waits until it is true. */
 bool mqtt_session_await(struct mqtt_client *client);
+
+/* Whether the wills of earlier connections are published. If not, the client will be woken. */
+bool mqtt_session_await_will(struct mqtt_client *client);
 
 /* Releases the output, or starts the save that it waits for. */
 void mqtt_session_flush(struct mqtt_client *client);
@@ -228,13 +260,8 @@ void mqtt_subscriptions_restore(struct mqtt_client *client, struct view stored);
 struct view mqtt_subscriptions_encode(struct mqtt_client *client, struct arena *arena);
 void mqtt_subscriptions_free(struct mqtt_client *client);
 
-/* The offset from which the subscription matches the records of the message's partition. */
-int64_t mqtt_subscription_start(const struct mqtt_subscription *subscription,
-                                const struct mqtt_message *message);
-
-/* Whether its start and No Local allow a message that its filter matches. */
-bool mqtt_subscription_wants(const struct mqtt_subscription *subscription,
-                             const struct mqtt_message *message);
+/* Frees the starts of the unshared ones, once the client has no backlog. */
+void mqtt_subscriptions_drop_starts(struct mqtt_client *client);
 
 /* The client's subscriptions that match and are not shared, linked by next_match. */
 struct mqtt_subscription *mqtt_subscriptions_match(struct mqtt_client *client,
@@ -255,6 +282,10 @@ uint32_t mqtt_delivery_credit(const struct mqtt_client *client);
 
 enum mqtt_origin { FROM_LOG, FROM_OFFLINE_LOG, FROM_RETAINED };
 
+/* The QoS at which the matching subscriptions get the message. */
+int8_t mqtt_delivery_qos(const struct mqtt_message *message,
+                         const struct mqtt_subscription *matches, enum mqtt_origin origin);
+
 /* Sends one copy for the matching subscriptions, or skips it. False if there is no room. */
 bool mqtt_deliver(struct mqtt_client *client, const struct mqtt_message *message,
                   const struct mqtt_subscription *matches, enum mqtt_origin origin);
@@ -262,11 +293,16 @@ bool mqtt_deliver(struct mqtt_client *client, const struct mqtt_message *message
 /* Sends the stored and the assigned deliveries. True if none is left. */
 bool mqtt_deliver_queued(struct mqtt_client *client);
 
+/* Before the CONNACK: drops the stored deliveries whose records are gone. True if there were
+ * any. */
+bool mqtt_deliveries_drop_lost(struct mqtt_client *client);
+
 /* The handler of PUBACK, PUBREC and PUBCOMP. */
 void mqtt_handle_ack(struct mqtt_client *client, const struct mqtt_packet *packet);
 
-/* backlog.c. The callback of the feeds. */
+/* backlog.c. The callbacks of the feeds. */
 void mqtt_dispatch(struct mqtt_feed *feed, const struct mqtt_message *message);
+void mqtt_dispatch_missed(struct mqtt_feed *feed);
 
 /* The offset of the next record that the client has to look at. */
 int64_t mqtt_backlog_position(const struct mqtt_client *client, const struct mqtt_feed *feed);
@@ -276,14 +312,28 @@ void mqtt_backlog_restore(struct mqtt_client *client, const struct mqtt_progress
 void mqtt_backlog_store(const struct mqtt_client *client, struct arena *arena,
                         struct mqtt_progress *progress);
 
-/* Delivers from the cursors. */
-void mqtt_backlog_run(struct mqtt_client *client);
+/* Whether the subscription will get this message of its filter from the log. */
+bool mqtt_backlog_has(const struct mqtt_subscription *subscription,
+                      const struct mqtt_message *message);
+
+/* Before the CONNACK: moves the cursors past deleted records, and sets `is_lost` if a queued
+ * message may be among them. False until that is known; the client will be woken. */
+bool mqtt_backlog_skip_deleted(struct mqtt_client *client, bool *is_lost);
+
+/* Counts and logs such a loss, and its consequence. */
+void mqtt_backlog_report_loss(const struct mqtt_client *client, const char *how);
+
+/* Makes the present backlog precede the retained messages of the next subscriptions. */
+void mqtt_backlog_fence(struct mqtt_client *client);
+
+/* Delivers from the cursors. True if retained messages are next. */
+bool mqtt_backlog_run(struct mqtt_client *client);
 
 /* Drops the cursors that no subscription needs. */
 void mqtt_backlog_prune(struct mqtt_client *client);
 
-/* retained_scan.c. Delivers the retained messages of new subscriptions. True if none is left. */
-bool mqtt_scan_run(struct mqtt_client *client);
+/* retained_scan.c. Delivers the retained messages of new subscriptions. */
+void mqtt_scan_run(struct mqtt_client *client);
 
 /* The last topic that the scan has handled. Setting the null view ends the scan. */
 struct view mqtt_scan_position(const struct mqtt_client *client);
@@ -294,6 +344,16 @@ bool mqtt_scan_is_waiting(const struct mqtt_client *client);
 
 /* Sets whether the subscription needs its retained messages. */
 void mqtt_scan_mark(struct mqtt_subscription *subscription, bool is_needed);
+
+/* status.c: the $SYS topics. These make them due for a new subscription, and for all. */
+void mqtt_status_start(struct mqtt_subscription *subscription);
+void mqtt_status_renew(struct mqtt_client *client);
+
+/* Whether the subscription can match one. */
+bool mqtt_status_is_wanted(const struct mqtt_subscription *subscription);
+
+/* Sends those that are due. */
+void mqtt_status_run(struct mqtt_client *client);
 
 /* share.c: a member of a shared subscription. */
 struct mqtt_share *mqtt_share_new(void);

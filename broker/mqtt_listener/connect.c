@@ -90,6 +90,7 @@ void mqtt_handle_connect(struct mqtt_client *client, struct view bytes)
     bytes.data = memcpy(handshake->bytes, bytes.data, bytes.length);
     enum mqtt_reason reason = mqtt_packet_decode(bytes, 0, connect);
     client->version = connect->version;
+    client->is_bridge = connect->is_bridge;
     bool may_assign =
         connect->version == MQTT_5 || (connect->version == MQTT_3_1_1 && connect->is_clean);
     if (reason == MQTT_OK && (connect->client_id.length > MAX_CLIENT_ID_BYTES ||
@@ -156,8 +157,7 @@ static void evict_owner(struct mqtt_client *client, const struct mqtt_state_resp
 static void attached(struct mqtt_operation *operation,
                      const struct mqtt_state_response_result *result)
 {
-    struct mqtt_client *client = container_of(operation, struct mqtt_client, session.operation);
-    arena_free(&client->session.arena);
+    struct mqtt_client *client = mqtt_session_call_free(operation);
     mqtt_client_wake(client);
     if (client->state == CLIENT_CLOSED) {
         return;
@@ -169,6 +169,7 @@ static void attached(struct mqtt_operation *operation,
     if (result->reason == MQTT_OK) {
         client->state = CLIENT_RESUMING;
         client->session.is_attached = true;
+        client->session.awaits_will = result->awaits_will;
         client->hub->attached++;
         mqtt_count(client->hub->shard, MQTT_METRIC_CLIENTS, 1);
         client->handshake->is_present = result->is_present;
@@ -226,26 +227,52 @@ static void attach(struct mqtt_client *client)
                                            connect->will_properties, MQTT_WILL_DELAY, 0),
                                        .version = (int8_t)client->version};
     bool forces = clock_monotonic_ms() >= client->handshake->force_ms;
-    client->session.operation.done = attached;
-    client->session.operation.request = (struct mqtt_state_request_operation){
+    struct mqtt_session_call *call = mqtt_session_call_new(client);
+    call->operation.done = attached;
+    call->operation.request = (struct mqtt_state_request_operation){
         .kind = MQTT_ATTACH,
         .flags = (int8_t)((connect->is_clean ? MQTT_CLEAN_START : 0) | (forces ? MQTT_FORCE : 0)),
         .connection = client->connection,
         .name = client->id,
-        .body = arena_copy(&client->session.arena,
-                           mqtt_data_encode(&mqtt_session_type, &state, &hub->scratch))};
+        .body =
+            arena_copy(&call->arena, mqtt_data_encode(&mqtt_session_type, &state, &hub->scratch))};
     client->session.must_detach = true;
-    mqtt_channel_add(&hub->sessions, &client->session.operation);
+    mqtt_channel_add(&hub->sessions, &call->operation);
     buffer_free(&will);
+}
+
+/* Session Present is MQTT's only way to report a loss. The
+ * subscriptions and the rest of the backlog stay, because dropping them would lose more. */
+static void report_loss(struct mqtt_client *client)
+{
+    mqtt_backlog_report_loss(client, "Its CONNACK reports no session");
+    client->handshake->is_present = false;
+    client->in.may_have_reset = true;
+    mqtt_session_changed(client);
+}
+
+static bool restore(struct mqtt_client *client)
+{
+    if (!mqtt_feeds_sync(&client->hub->feeds, client->held_topics, &client->barrier,
+                         &client->out.waiter)) {
+        return false;
+    }
+    if (!mqtt_session_restore(client, buffer_view(&client->handshake->progress))) {
+        mqtt_client_poll(client);
+    }
+    return client->session.is_resumed;
 }
 
 static void resume(struct mqtt_client *client)
 {
     struct mqtt_handshake *handshake = client->handshake;
+    bool is_lost = client->session.has_lost;
     assert(client->session.is_attached);
-    if (!mqtt_session_restore(client, buffer_view(&handshake->progress))) {
-        mqtt_client_poll(client);
+    if (!mqtt_backlog_skip_deleted(client, &is_lost)) {
         return;
+    }
+    if (mqtt_deliveries_drop_lost(client) || is_lost) {
+        report_loss(client);
     }
     size_t before = client->socket.output.length;
     mqtt_put_connack(&client->socket.output, client->version, handshake->is_present, MQTT_OK,
@@ -264,12 +291,10 @@ static void resume(struct mqtt_client *client)
 void mqtt_connect_continue(struct mqtt_client *client)
 {
     if (client->state == CLIENT_ATTACHING && client->callbacks == 0 &&
-        !list_contains(&client->polling) &&
-        !mqtt_operation_is_pending(&client->session.operation)) {
+        !list_contains(&client->polling) && client->session.call == NULL) {
         attach(client);
     } else if (client->state == CLIENT_RESUMING &&
-               mqtt_feeds_sync(&client->hub->feeds, client->held_topics, &client->barrier,
-                               &client->out.waiter)) {
+               (client->session.is_resumed || restore(client))) {
         resume(client);
     }
 }

@@ -3,11 +3,13 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/mqtt_listener/client.h"
 #include "io/clock.h"
 
 enum { MAX_BUFFERED_BYTES = 64 * 1024, MAX_ALIASED_BYTES = 256, ACK_SAVE_MS = 200 };
+enum { NEAR_RECORDS = 32 };
 
 static uint32_t count_of(const struct mqtt_outbound *out)
 {
@@ -38,6 +40,16 @@ static void remove_at(struct mqtt_outbound *out, uint32_t index)
     out->sent -= index < out->sent;
     if (out->deliveries.length == 0) {
         buffer_free(&out->deliveries);
+    }
+}
+
+static void give_up(struct mqtt_outbound *out, uint32_t index)
+{
+    struct mqtt_progress_delivery *delivery = delivery_at(out, index);
+    if (delivery->qos == 2 && delivery->state == MQTT_SENT) {
+        delivery->state = MQTT_RELEASED; /* the client may hold its packet id */
+    } else {
+        remove_at(out, index);
     }
 }
 
@@ -116,6 +128,16 @@ static void put_properties(struct buffer *out, const struct mqtt_message *messag
     }
 }
 
+static void skip(const struct mqtt_client *client, const struct mqtt_message *message,
+                 const char *cause)
+{
+    mqtt_count(client->hub->shard, MQTT_METRIC_SKIPPED, 1);
+    if (mqtt_may_log(client->hub->shard)) {
+        log_warn("mqtt", "MQTT client \"%.*s\" skips a message of topic \"%.*s\": %s.",
+                 VIEW_PRINT(client->id), VIEW_PRINT(message->topic), cause);
+    }
+}
+
 /* False if the message is skipped: it is expired, denied, or too large for the client. */
 static bool transmit(struct mqtt_client *client, const struct mqtt_message *message,
                      const struct mqtt_subscription *matches,
@@ -127,8 +149,16 @@ static bool transmit(struct mqtt_client *client, const struct mqtt_message *mess
     bool is_duplicate = delivery->state == MQTT_SENT;
     size_t before = output->length;
     assert(delivery->state != MQTT_RELEASED);
-    if ((!is_duplicate && seconds_left(message) == 0) ||
-        !mqtt_may_read(client, message->topic, false, NULL)) {
+    if (!is_duplicate && seconds_left(message) == 0) {
+        return false;
+    }
+    if (!mqtt_may_read(client, message->topic, false, NULL)) {
+        if (!client->out.was_denied) { /* a rule may hide busy topics on purpose */
+            skip(client, message, "it may not read it. Further ones are only counted");
+        } else {
+            mqtt_count(client->hub->shard, MQTT_METRIC_SKIPPED, 1);
+        }
+        client->out.was_denied = true;
         return false;
     }
     properties->length = 0;
@@ -156,6 +186,7 @@ static bool transmit(struct mqtt_client *client, const struct mqtt_message *mess
     mqtt_put_publish(output, &packet, is_duplicate);
     if (output->length - before > client->out.max_packet_bytes) {
         output->length = before;
+        skip(client, message, "it exceeds the client's Maximum Packet Size");
         return false;
     }
     if (alias != NULL && *alias == NULL) {
@@ -175,6 +206,17 @@ static bool has_room_for(struct mqtt_client *client, const struct mqtt_message *
                                               message->properties.length);
 }
 
+int8_t mqtt_delivery_qos(const struct mqtt_message *message,
+                         const struct mqtt_subscription *matches, enum mqtt_origin origin)
+{
+    int max = 0;
+    for (const struct mqtt_subscription *at = matches; at != NULL; at = at->next_match) {
+        int qos = origin == FROM_OFFLINE_LOG ? at->offline_qos : at->item.options & MQTT_QOS_MASK;
+        max = qos > max ? qos : max;
+    }
+    return (int8_t)(message->qos < max ? message->qos : max);
+}
+
 bool mqtt_deliver(struct mqtt_client *client, const struct mqtt_message *message,
                   const struct mqtt_subscription *matches, enum mqtt_origin origin)
 {
@@ -187,11 +229,9 @@ bool mqtt_deliver(struct mqtt_client *client, const struct mqtt_message *message
         .subscription = origin == FROM_RETAINED ? matches->item.serial : 0,
         .retain = origin == FROM_RETAINED};
     for (const struct mqtt_subscription *at = matches; at != NULL; at = at->next_match) {
-        int8_t qos = (int8_t)(at->item.options & MQTT_QOS_MASK);
-        delivery.qos = qos > delivery.qos ? qos : delivery.qos;
         delivery.retain |= message->retain && (at->item.options & MQTT_RETAIN_AS_PUBLISHED);
     }
-    delivery.qos = message->qos < delivery.qos ? message->qos : delivery.qos;
+    delivery.qos = mqtt_delivery_qos(message, matches, origin);
     if (delivery.qos == 0 && origin == FROM_OFFLINE_LOG) {
         return true; /* it may have been sent before a crash */
     }
@@ -237,17 +277,30 @@ static void send_queued(struct mqtt_client *client, const struct mqtt_message *m
                      delivery);
     } else if (own != NULL && own->share == NULL && !own->item.needs_retained) {
         mqtt_scan_mark(own, true); /* a retained message outlives its record */
+    } else if (delivery->subscription == 0) {
+        mqtt_backlog_report_loss(client, "An unacknowledged one is not sent again");
     }
     if (is_sent && delivery->qos > 0) {
         out->sent++;
         return;
     }
     mqtt_session_changed(client);
-    if (delivery->qos == 2 && delivery->state == MQTT_SENT) {
-        delivery->state = MQTT_RELEASED; /* the client may hold its packet id */
-    } else {
-        remove_at(out, out->sent);
+    give_up(out, out->sent);
+}
+
+/* The records of the next stored delivery, and of those close behind it. */
+static struct span next_span(const struct mqtt_outbound *out)
+{
+    const struct mqtt_progress_delivery *first = delivery_at(out, out->sent);
+    struct span span = {first->offset, first->offset + 1};
+    for (uint32_t i = out->sent + 1; i < count_of(out) && i < out->sent + NEAR_RECORDS; i++) {
+        const struct mqtt_progress_delivery *at = delivery_at(out, i);
+        if (at->partition == first->partition && at->offset >= span.to &&
+            at->offset - span.to < NEAR_RECORDS) {
+            span.to = at->offset + 1;
+        }
     }
+    return span;
 }
 
 bool mqtt_deliver_queued(struct mqtt_client *client)
@@ -266,7 +319,7 @@ bool mqtt_deliver_queued(struct mqtt_client *client)
             mqtt_feeds_find(&client->hub->feeds, delivery->topic_id, delivery->partition);
         struct mqtt_range range = {0};
         if (out->sent >= out->window ||
-            (feed != NULL && !mqtt_feed_read(feed, delivery->offset, &out->waiter, &range))) {
+            (feed != NULL && !mqtt_feed_read(feed, next_span(out), &out->waiter, &range))) {
             return false;
         }
         bool exists = range.at != range.end && range.at->offset == delivery->offset;
@@ -276,6 +329,24 @@ bool mqtt_deliver_queued(struct mqtt_client *client)
         send_queued(client, exists ? range.at : NULL);
     }
     return true;
+}
+
+bool mqtt_deliveries_drop_lost(struct mqtt_client *client)
+{
+    bool is_lost = false;
+    struct mqtt_outbound *out = &client->out;
+    assert(out->sent == 0);
+    for (uint32_t i = count_of(out); i-- > 0;) {
+        const struct mqtt_progress_delivery *delivery = delivery_at(out, i);
+        const struct mqtt_feed *feed =
+            mqtt_feeds_find(&client->hub->feeds, delivery->topic_id, delivery->partition);
+        if (delivery->state != MQTT_RELEASED && delivery->subscription == 0 &&
+            (feed == NULL || delivery->offset < feed->log_start)) {
+            give_up(out, i);
+            is_lost = true;
+        }
+    }
+    return is_lost;
 }
 
 void mqtt_handle_ack(struct mqtt_client *client, const struct mqtt_packet *packet)

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "broker/config/carried.h"
 #include "broker/config/endpoint.h"
 #include "broker/config/key_status.h"
 #include "broker/diagnostics/diagnostics.h"
@@ -142,6 +143,13 @@ bool mqtt_endpoints_read(struct broker *broker)
     if (count > MAX_ENDPOINTS) {
         log_error("config", "ottla.mqtt.listeners has more than %d addresses.", MAX_ENDPOINTS);
         return false;
+    }
+    if (node->rules.access.is_set && name.length == 0 &&
+        (!carried_acls_are_enforced(broker->config) ||
+         config_bool(broker->config, CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND))) {
+        log_warn("config", "ottla.mqtt.access.rules does not bind Kafka clients, and no authorizer "
+                           "denies them by default: a device can use all topics on a Kafka port. "
+                           "See docs/mqtt.md.");
     }
     bool is_valid = name.length == 0 || read_named(broker, name, &named);
     node->endpoints = arena_take(&node->arena, count, sizeof *node->endpoints);

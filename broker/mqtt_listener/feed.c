@@ -1,5 +1,5 @@
-/* A feed has up to three reads in flight: the tail, a probe of the log's end for a barrier, and a
- * load for readers that are behind. */
+/* A feed has up to four reads in flight: the tail, a probe of the log's end for a barrier, and a
+ * load and a seek for readers that are behind. */
 #include "broker/mqtt_listener/feed.h"
 
 #include <assert.h>
@@ -55,23 +55,56 @@ static void retry_later(struct mqtt_feeds *feeds)
 
 static void read_done(struct node_call *call, const void *message);
 
-static void start_read(struct mqtt_feed *feed, struct feed_read *read, int64_t offset)
+static void start_read(struct mqtt_feed *feed, struct feed_read *read,
+                       struct mqtt_read_request request)
 {
     struct shard *shard = feed->feeds->shard;
     const struct topic_image *image = replicas_topic_by_id(shard->replicas, feed->topic_id);
     assert(!read->is_pending);
+    request.topic_id = feed->topic_id;
+    request.partition = feed->partition;
     *read = (struct feed_read){
         .call = {.node = image != NULL ? node_call_leader(shard, image, feed->partition) : -1,
                  .api_key = API_MQTT_READ,
                  .timeout_ms = TIMEOUT_MS,
                  .done = read_done},
-        .request = {.topic_id = feed->topic_id,
-                    .partition = feed->partition,
-                    .offset = offset,
-                    .waits = read == &feed->tail},
+        .request = request,
         .feed = feed,
         .is_pending = true};
     node_call(shard, &read->call, &read->request);
+}
+
+static struct mqtt_seeker *first_seeker(const struct mqtt_feed *feed)
+{
+    struct list_link *link = list_first(&feed->seekers);
+    return link != NULL ? container_of(link, struct mqtt_seeker, link) : NULL;
+}
+
+static void start_seek(struct mqtt_feed *feed, struct mqtt_seeker *seeker)
+{
+    struct mqtt_read_request request = {0};
+    struct arena arena;
+    arena_init(&arena, SIZE_MAX);
+    seeker->ask(seeker, &arena, &request);
+    seeker->is_sent = true;
+    start_read(feed, &feed->seek, request);
+    arena_free(&arena);
+}
+
+/* Without a response the others go first, because their ranges may be readable. */
+static void end_seek(struct mqtt_feed *feed, const struct mqtt_read_response *response)
+{
+    struct mqtt_seeker *seeker = first_seeker(feed);
+    if (seeker == NULL || !seeker->is_sent) {
+        return;
+    }
+    seeker->is_sent = false;
+    list_remove(&seeker->link);
+    if (response != NULL) {
+        seeker->found(seeker, response);
+    } else {
+        list_push_back(&feed->seekers, &seeker->link);
+    }
 }
 
 static void pass_barrier(struct mqtt_feed *feed, struct feed_topic *topic)
@@ -97,8 +130,13 @@ static void run_feed(struct mqtt_feed *feed)
         return;
     }
     if (!feed->load.is_pending && !list_is_empty(&feed->waiters)) {
+        const struct mqtt_waiter *first =
+            container_of(feed->waiters.head.next, struct mqtt_waiter, link);
         start_read(feed, &feed->load,
-                   container_of(feed->waiters.head.next, struct mqtt_waiter, link)->offset);
+                   (struct mqtt_read_request){.offset = first->offset, .below = first->below});
+    }
+    if (!feed->seek.is_pending && first_seeker(feed) != NULL) {
+        start_seek(feed, first_seeker(feed));
     }
     if (topic->users == 0) {
         return;
@@ -109,10 +147,11 @@ static void run_feed(struct mqtt_feed *feed)
     if (!feed->probe.is_pending && feed->probed_end < 0 &&
         feed->passed_barrier < topic->wanted_barrier) {
         feed->probed_barrier = topic->wanted_barrier;
-        start_read(feed, &feed->probe, -1);
+        start_read(feed, &feed->probe, (struct mqtt_read_request){.offset = -1});
     }
     if (!feed->tail.is_pending && feed->head >= 0) {
-        start_read(feed, &feed->tail, feed->head);
+        start_read(feed, &feed->tail,
+                   (struct mqtt_read_request){.offset = feed->head, .waits = true});
     }
 }
 
@@ -128,6 +167,9 @@ static void take_chunk(struct mqtt_feed *feed, const struct feed_read *read,
     feeds->cache_bytes += mqtt_chunk_bytes(chunk);
     feeds->cache_used_ms = clock_monotonic_ms();
     if (read == &feed->tail && chunk->from == feed->head) {
+        if (chunk->log_start > feed->head) {
+            feeds->missed(feed);
+        }
         for (struct mqtt_range range = mqtt_chunk_range(chunk, feed->head); range.at != range.end;
              range.at++) {
             feeds->dispatch(feed, range.at);
@@ -147,6 +189,12 @@ static void read_done(struct node_call *call, const void *message)
     bool is_valid = response != NULL && response->error_code == KAFKA_NONE &&
                     uuid_equal(read->request.topic_id, feed->topic_id);
     bool has_advanced = is_valid && response->next_offset > read->request.offset;
+    if (is_valid && response->start_offset > 0) { /* the probes of release 0.3.0 give 0 */
+        feed->log_start = response->start_offset;
+    }
+    if (read == &feed->seek) {
+        end_seek(feed, has_advanced ? response : NULL);
+    }
     if (!is_valid || (!has_advanced && read != &feed->tail)) {
         feed->is_backing_off = true;
         retry_later(feed->feeds);
@@ -154,11 +202,13 @@ static void read_done(struct node_call *call, const void *message)
             !list_is_empty(&feed->waiters)) { /* another range may be readable */
             list_push_back(&feed->waiters, list_pop_front(&feed->waiters));
         }
-    } else if (read != &feed->probe && has_advanced) {
+    } else if (read != &feed->probe && read != &feed->seek && has_advanced) {
         take_chunk(feed, read, response);
     } else if (read == &feed->probe && feed->feeds->topics[feed->topic].users > 0) {
         feed->probed_end = response->next_offset;
-        feed->head = feed->head < 0 ? response->next_offset : feed->head;
+        if (feed->head < 0) {
+            feed->head = feed->checkpoint = response->next_offset - response->unsynced;
+        }
     }
     run_feed(feed);
 }
@@ -168,6 +218,7 @@ static void restart(struct mqtt_feed *feed, const struct feed_topic *topic)
 {
     feed->topic_id = topic->id;
     feed->head = topic->passed_barrier > 0 ? 0 : -1;
+    feed->checkpoint = 0;
     feed->probed_end = -1;
     feed->passed_barrier = 0;
 }
@@ -183,6 +234,7 @@ static void add_feed(struct mqtt_feeds *feeds, int index)
         feed->partition = topic->count;
         list_init(&feed->chunks);
         list_init(&feed->waiters);
+        list_init(&feed->seekers);
         topic->feeds =
             memory_resize(topic->feeds, (size_t)++topic->capacity, sizeof(struct mqtt_feed *));
         topic->feeds[topic->count] = feed;
@@ -198,10 +250,16 @@ static void follow_metadata(struct mqtt_feeds *feeds, int index)
     while (topic->count > 0 && (image == NULL || !uuid_equal(image->id, topic->id))) {
         struct mqtt_feed *feed = topic->feeds[--topic->count];
         feed->topic_id = (struct uuid){0};
+        feed->log_start = 0;
         LIST_EACH(struct mqtt_chunk, chunk, &feed->chunks, in_feed) {
             evict(feeds, chunk);
         }
         wake(feeds, &feed->waiters, 0, INT64_MAX);
+        LIST_EACH(struct mqtt_seeker, seeker, &feed->seekers, link) {
+            list_remove(&seeker->link);
+            seeker->found(seeker, NULL);
+        }
+        feeds->generation++;
     }
     while (image != NULL && topic->count < image->partition_count) {
         topic->id = image->id;
@@ -256,8 +314,25 @@ void mqtt_feeds_free(struct mqtt_feeds *feeds)
     }
 }
 
-void mqtt_feeds_tick(struct mqtt_feeds *feeds)
+static void renew_generation(struct mqtt_feeds *feeds, int64_t records)
 {
+    bool is_due = false;
+    struct mqtt_feed *feed = NULL;
+    while (!is_due && (feed = mqtt_feeds_next(feeds, UINT64_MAX, feed)) != NULL) {
+        if (feed->head > feed->checkpoint) {
+            records -= feed->head - feed->checkpoint;
+            is_due = records <= 0 || feed->log_start > feed->checkpoint;
+        }
+    }
+    feeds->generation += is_due;
+    for (feed = NULL; is_due && (feed = mqtt_feeds_next(feeds, UINT64_MAX, feed)) != NULL;) {
+        feed->checkpoint = feed->head;
+    }
+}
+
+void mqtt_feeds_tick(struct mqtt_feeds *feeds, int64_t generation_records)
+{
+    renew_generation(feeds, generation_records);
     if (clock_monotonic_ms() > feeds->cache_used_ms + CACHE_IDLE_MS) {
         trim_cache(feeds, 0);
     }
@@ -335,9 +410,10 @@ struct mqtt_feed *mqtt_feeds_find(struct mqtt_feeds *feeds, struct uuid topic_id
     return NULL;
 }
 
-bool mqtt_feed_read(struct mqtt_feed *feed, int64_t offset, struct mqtt_waiter *waiter,
+bool mqtt_feed_read(struct mqtt_feed *feed, struct span wanted, struct mqtt_waiter *waiter,
                     struct mqtt_range *range)
 {
+    int64_t offset = wanted.from;
     assert(offset >= 0 && waiter->task != NULL);
     for (struct list_link *at = feed->chunks.head.previous; at != &feed->chunks.head;
          at = at->previous) {
@@ -351,8 +427,17 @@ bool mqtt_feed_read(struct mqtt_feed *feed, int64_t offset, struct mqtt_waiter *
     }
     if (!list_contains(&waiter->link)) {
         waiter->offset = offset;
+        waiter->below = wanted.to;
         list_push_back(&feed->waiters, &waiter->link);
         run_feed(feed);
     }
     return false;
+}
+
+void mqtt_feed_seek(struct mqtt_feed *feed, struct mqtt_seeker *seeker)
+{
+    if (!list_contains(&seeker->link)) {
+        list_push_back(&feed->seekers, &seeker->link);
+        run_feed(feed);
+    }
 }

@@ -3,6 +3,7 @@
 #ifndef OTTLA_BROKER_MQTT_LISTENER_FEED_H
 #define OTTLA_BROKER_MQTT_LISTENER_FEED_H
 
+#include "broker/mqtt/spans.h"
 #include "broker/mqtt_listener/chunk.h"
 #include "broker/request/node_call.h"
 
@@ -11,6 +12,17 @@ struct mqtt_waiter {
     struct list_link link;
     struct shard_task *task;
     int64_t offset;
+    int64_t below;
+};
+
+/* A queued seek. list_remove cancels it. */
+struct mqtt_seeker {
+    struct list_link link;
+    bool is_sent;
+    /* Sets the offsets and the filters of each attempt. */
+    void (*ask)(struct mqtt_seeker *seeker, struct arena *arena, struct mqtt_read_request *request);
+    /* The response is null if the topic was deleted. It must not call into the feeds. */
+    void (*found)(struct mqtt_seeker *seeker, const struct mqtt_read_response *response);
 };
 
 struct feed_read {
@@ -27,13 +39,16 @@ struct mqtt_feed {
     int32_t partition;
     struct uuid topic_id;
     int64_t head; /* all messages below it were dispatched; -1: not known */
+    int64_t log_start;
 
     /* Private. */
     int64_t probed_end; /* -1: reached */
     uint64_t probed_barrier;
     uint64_t passed_barrier;
     bool is_backing_off;
-    struct feed_read tail, probe, load;
+    struct feed_read tail, probe, load, seek;
+    int64_t checkpoint; /* the head when the generation began */
+    struct list seekers;
     struct list chunks;
     struct list waiters;
 };
@@ -52,6 +67,9 @@ struct mqtt_feeds {
     struct shard *shard;
     /* Gets each new message. It must not call into the feeds. */
     void (*dispatch)(struct mqtt_feed *feed, const struct mqtt_message *message);
+    /* The same for records from the head on that were deleted before they were read. */
+    void (*missed)(struct mqtt_feed *feed);
+    uint32_t generation; /* positions that were stored in an earlier one should be renewed */
     struct feed_topic topics[MQTT_MAX_TOPICS];
     uint64_t barrier;
     struct list waiters; /* for a barrier */
@@ -64,12 +82,13 @@ struct mqtt_feeds {
     struct shard_timer timer;
 };
 
-/* The caller has set `shard`, `dispatch` and `cache_max_bytes`. */
+/* The caller has set `shard`, the callbacks and `cache_max_bytes`. */
 void mqtt_feeds_init(struct mqtt_feeds *feeds);
 void mqtt_feeds_free(struct mqtt_feeds *feeds);
 
-/* Notices changes of the topics, and drops an unused cache. */
-void mqtt_feeds_tick(struct mqtt_feeds *feeds);
+/* Notices changes of the topics, and drops an unused cache. Starts a generation when retention has
+ * passed the last one, or the heads have moved by so many records. */
+void mqtt_feeds_tick(struct mqtt_feeds *feeds, int64_t generation_records);
 
 /* Changes the set of topics that one user holds. */
 void mqtt_feeds_hold(struct mqtt_feeds *feeds, uint64_t *held, uint64_t topics);
@@ -88,8 +107,12 @@ struct mqtt_feed *mqtt_feeds_find(struct mqtt_feeds *feeds, struct uuid topic_id
                                   int32_t partition);
 
 /* The messages from a committed offset on, valid until the caller returns to the event loop. False
- * if they must be loaded, or if the waiter is still waiting for others. */
-bool mqtt_feed_read(struct mqtt_feed *feed, int64_t offset, struct mqtt_waiter *waiter,
+ * if they must be loaded, or if the waiter is still waiting for others. A load ends with the
+ * span. */
+bool mqtt_feed_read(struct mqtt_feed *feed, struct span wanted, struct mqtt_waiter *waiter,
                     struct mqtt_range *range);
+
+/* Queues the seek, unless it is queued. */
+void mqtt_feed_seek(struct mqtt_feed *feed, struct mqtt_seeker *seeker);
 
 #endif

@@ -10,7 +10,10 @@
 #include "io/random.h"
 
 enum { TICK_MS = 200, HEARTBEATS_PER_LEASE = 10, POOL_PART = 16, CACHE_PART = 32 };
-enum { RETAIN_ATTEMPT_MS = 10000 };
+enum { RETAIN_ATTEMPT_MS = 10000, STATUS_PERIOD_MS = 10000 };
+
+/* An idle session costs one save for so many records of others. */
+enum { RECORDS_PER_SAVE = 1000 };
 
 bool mqtt_hub_is_cut_off(const struct mqtt_hub *hub)
 {
@@ -26,6 +29,8 @@ static void tick(struct shard_timer *timer)
     /* Some client has lost its session without notice. A save shows which. */
     bool has_fenced =
         hub->sessions.attached < hub->attached && list_is_empty(&hub->sessions.operations);
+    bool has_status = now_ms >= hub->status_ms;
+    hub->status_ms = has_status ? now_ms + STATUS_PERIOD_MS : hub->status_ms;
     assert(hub->attached >= 0);
     for (struct mqtt_client *client = hub->clients; client != NULL; client = client->hh.next) {
         if (is_cut_off && client->state >= CLIENT_ATTACHING) {
@@ -33,13 +38,16 @@ static void tick(struct shard_timer *timer)
         } else if (has_fenced && client->session.is_attached) {
             mqtt_session_save_within(client, 0);
         }
+        if (has_status) {
+            mqtt_status_renew(client);
+        }
         mqtt_client_tick(client, now_ms);
     }
     if (hub->attached > 0 &&
         now_ms - hub->sessions.responded_ms >= hub->lease_ms / HEARTBEATS_PER_LEASE) {
         mqtt_channel_poll(&hub->sessions);
     }
-    mqtt_feeds_tick(&hub->feeds);
+    mqtt_feeds_tick(&hub->feeds, ((int64_t)hub->attached + 1) * RECORDS_PER_SAVE);
     if (hub->scratch.capacity > HUB_READ_BYTES) {
         buffer_free(&hub->scratch);
     }
@@ -71,6 +79,8 @@ static struct mqtt_hub *new_hub(struct shard *shard)
     mqtt_channel_init(&hub->retains, shard, RETAIN_ATTEMPT_MS);
     hub->feeds.shard = shard;
     hub->feeds.dispatch = mqtt_dispatch;
+    hub->feeds.missed = mqtt_dispatch_missed;
+    hub->status_ms = clock_monotonic_ms() + STATUS_PERIOD_MS;
     hub->feeds.cache_max_bytes = memory_bytes / CACHE_PART;
     mqtt_feeds_init(&hub->feeds);
     list_init(&hub->polling);

@@ -4,7 +4,7 @@
 
 #include "broker/mqtt_listener/channel.h"
 #include "broker/mqtt_listener/feed.h"
-#include "broker/mqtt_listener/filter_tree.h"
+#include "broker/mqtt/filter_tree.h"
 
 /* Each has an equal share of ottla.memory.bytes. */
 enum mqtt_pool { POOL_INPUT, POOL_WRITES, POOL_OUTPUT, POOL_SESSIONS, POOL_COUNT };
@@ -27,6 +27,8 @@ struct mqtt_hub {
     struct shard_timer tick_timer;
     size_t pools[POOL_COUNT];
     size_t pool_bytes;
+    size_t span_bytes;  /* of the cursors */
+    uint64_t status_ms; /* when the $SYS topics are due */
     size_t max_packet_bytes;
     uint64_t lease_ms;
     struct buffer scratch;

@@ -220,7 +220,7 @@ static void log_in_without_password(struct mqtt_client *client)
     assert(client->endpoint->security.sasl == NULL);
     client->deadline_ms = UINT64_MAX;
     if (tls == NULL || !tls_stream_peer_subject(tls, &subject)) {
-        admit(client, VIEW_LITERAL("ANONYMOUS"), VIEW_EMPTY);
+        admit(client, VIEW_LITERAL(MQTT_ANONYMOUS), VIEW_EMPTY);
     } else if (principal_rules_apply(client->endpoint->security.principal_rules,
                                      buffer_view(&subject), &name)) {
         audit(client, "SSL", buffer_view(&name), NULL);

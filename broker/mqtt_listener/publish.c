@@ -8,14 +8,14 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt_listener/client.h"
 #include "broker/mqtt/writer.h"
 #include "io/clock.h"
-#include "protocol/partitioner.h"
 
-enum { MAX_WRITES = 4096 };
+enum { MAX_WRITES = 4096, MAX_UNRETAINED = 4096 };
 
 /* Writes keep their order only on one path, so a change of path waits for the earlier ones. */
 enum path { PATH_LOG, PATH_RETAINED, PATH_INTENT };
@@ -86,6 +86,10 @@ static void acknowledge(struct mqtt_client *client, uint8_t qos, uint16_t id,
     if (reason != MQTT_OK) {
         mqtt_count(client->hub->shard, MQTT_METRIC_REJECTED, 1);
     }
+    if (reason != MQTT_OK && qos == 0 && mqtt_may_log(client->hub->shard)) {
+        log_warn("mqtt", "Dropping a QoS 0 message of MQTT client \"%.*s\": %s.",
+                 VIEW_PRINT(client->id), mqtt_reason_text(reason));
+    }
     if (reason == MQTT_UNAVAILABLE || (reason != MQTT_OK && qos > 0 && client->version != MQTT_5)) {
         mqtt_client_close(client, reason);
     } else if (qos > 0 && client->state == CLIENT_ACTIVE) {
@@ -145,9 +149,10 @@ static struct view keep(uint8_t **at, struct view bytes)
 static void start_write(struct mqtt_client *client, const struct mqtt_message *message, uint16_t id)
 {
     struct buffer encoded = {0};
-    size_t length = message->retain ? mqtt_data_encode(&mqtt_message_type, message, &encoded).length
-                                    : message->topic.length + message->payload.length +
-                                          message->properties.length;
+    bool is_indirect = message->retain || client->in.path == PATH_RETAINED;
+    size_t length =
+        is_indirect ? mqtt_data_encode(&mqtt_message_type, message, &encoded).length
+                    : message->topic.length + message->payload.length + message->properties.length;
     struct inbound_write *write = memory_new(sizeof *write + length);
     uint8_t *at = write->bytes;
     assert(client->in.write_count < MAX_WRITES);
@@ -157,7 +162,7 @@ static void start_write(struct mqtt_client *client, const struct mqtt_message *m
     client->in.write_count++;
     client->in.unacknowledged += write->qos > 0;
     client->hub->pools[POOL_WRITES] += write->size;
-    if (message->retain) {
+    if (is_indirect) {
         write->operation =
             (struct mqtt_operation){.request = {.kind = MQTT_RETAIN,
                                                 .name = VIEW_EMPTY,
@@ -195,7 +200,7 @@ static bool apply_intent(struct mqtt_client *client, uint16_t id, struct mqtt_me
         }
         intent->packet_id = id;
         intent->producer_epoch++;
-        intent->partition = partition_of_key(message->topic, topic->partition_count);
+        intent->partition = mqtt_partition(shard, topic, message->topic);
         mqtt_session_changed(client);
     }
     message->producer_id = intent->producer_id;
@@ -257,12 +262,33 @@ static bool may_write_now(struct mqtt_client *client, const struct mqtt_packet *
     return true;
 }
 
+/* Other messages follow retained ones that are in flight, so that a mixed stream does not stop. Not
+ * at QoS 2, because a failover of the coordinator can repeat them. */
+static enum path path_of(const struct mqtt_client *client, const struct mqtt_packet *packet)
+{
+    const struct mqtt_inbound *in = &client->in;
+    if (packet->qos == 2) {
+        return client->session.expiry_seconds > 0 || packet->retain ? PATH_INTENT : PATH_LOG;
+    }
+    bool follows = in->write_count > 0 && in->path == PATH_RETAINED &&
+                   in->unretained < MAX_UNRETAINED && mqtt_is_upgraded(client->hub->shard);
+    return packet->retain || follows ? PATH_RETAINED : PATH_LOG;
+}
+
 bool mqtt_handle_publish(struct mqtt_client *client, struct mqtt_packet *packet)
 {
     struct mqtt_inbound *in = &client->in;
+    /* A client that has kept its packet ids repeats their messages before it sends a new one. */
+    if (in->may_have_reset && packet->qos == 2 && !packet->is_duplicate) {
+        if (in->write_count > 0) {
+            return false;
+        }
+        buffer_free(&in->received);
+        in->inherited = in->intent.packet_id = 0;
+        in->may_have_reset = false;
+    }
     bool is_repeated = packet->qos == 2 && find_received(in, packet->id) != NULL;
-    bool needs_intent = packet->qos == 2 && (client->session.expiry_seconds > 0 || packet->retain);
-    enum path path = needs_intent ? PATH_INTENT : packet->retain ? PATH_RETAINED : PATH_LOG;
+    enum path path = path_of(client, packet);
     enum mqtt_reason error = resolve_alias(client, packet);
     if (error == MQTT_OK && !is_repeated) {
         error = check_limits(client, packet);
@@ -273,7 +299,7 @@ bool mqtt_handle_publish(struct mqtt_client *client, struct mqtt_packet *packet)
         }
         return false;
     }
-    if (!may_write_now(client, packet, path)) {
+    if (!mqtt_session_await_will(client) || !may_write_now(client, packet, path)) {
         return false;
     }
     struct mqtt_message message = mqtt_message_of(client, packet, packet->properties);
@@ -285,10 +311,11 @@ bool mqtt_handle_publish(struct mqtt_client *client, struct mqtt_packet *packet)
         }
         return in->write_count == 0;
     }
-    if (needs_intent && !apply_intent(client, packet->id, &message)) {
+    if (path == PATH_INTENT && !apply_intent(client, packet->id, &message)) {
         return false;
     }
     in->path = (uint8_t)path;
+    in->unretained = path == PATH_RETAINED && !packet->retain ? in->unretained + 1 : 0;
     start_write(client, &message, packet->id);
     return true;
 }

@@ -1,32 +1,44 @@
 /* Sends the retained messages of new subscriptions, one page at a time and in the order of the
- * subscriptions. Messages from the log wait meanwhile, so an old value never follows a new one. */
+ * subscriptions. The backlog goes first and later messages wait, so an old value never follows a
+ * new one. */
 #include <assert.h>
 
 #include "base/memory.h"
 #include "broker/mqtt_listener/client.h"
 #include "protocol/mqtt/topic.h"
 
+enum { MAX_LOOKUPS = 256 };
+
 struct retained_scan {
-    struct mqtt_operation lookup;
-    struct mqtt_client *client;
     struct buffer after;
     size_t needed_bytes; /* of the message that did not fit */
     bool awaits_window;
 };
 
-static struct mqtt_subscription *current(const struct mqtt_client *client)
+/* The lookups of consecutive subscriptions. Those after an unfinished one are repeated. */
+struct lookups {
+    struct mqtt_client *client;
+    uint32_t pending;
+    bool is_cut_short;
+    struct lookup {
+        struct mqtt_operation operation;
+        struct lookups *batch;
+    } items[];
+};
+
+/* There must be one. */
+static struct mqtt_subscription *next_pending(struct mqtt_subscription *at)
 {
-    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
-        if (at->item.needs_retained) {
-            return at;
-        }
-    }
-    return NULL;
+    do {
+        assert(at->link.next != &at->client->subscriptions.head);
+        at = container_of(at->link.next, struct mqtt_subscription, link);
+    } while (!at->item.needs_retained);
+    return at;
 }
 
 bool mqtt_scan_is_waiting(const struct mqtt_client *client)
 {
-    return client->out.scan != NULL && mqtt_operation_is_pending(&client->out.scan->lookup);
+    return client->out.is_looking_up;
 }
 
 struct view mqtt_scan_position(const struct mqtt_client *client)
@@ -37,10 +49,8 @@ struct view mqtt_scan_position(const struct mqtt_client *client)
 void mqtt_scan_set_position(struct mqtt_client *client, struct view topic)
 {
     struct retained_scan *scan = client->out.scan;
-    assert(!mqtt_scan_is_waiting(client));
     if (topic.data != NULL) {
         scan = scan != NULL ? scan : memory_new_zero(1, sizeof *scan);
-        scan->client = client;
         scan->after.length = 0;
         buffer_append(&scan->after, topic.data, topic.length);
     } else if (scan != NULL) {
@@ -57,14 +67,23 @@ void mqtt_scan_mark(struct mqtt_subscription *subscription, bool is_needed)
     if (subscription->item.needs_retained) {
         assert(client->out.pending_scans > 0);
         client->out.pending_scans--;
-        if (subscription == current(client)) {
+        if (subscription == client->out.scanning) {
+            client->out.scanning =
+                client->out.pending_scans > 0 ? next_pending(subscription) : NULL;
             mqtt_scan_set_position(client, VIEW_NULL);
         }
     }
     subscription->item.needs_retained = is_needed;
-    client->session.has_new_subscriptions = true;
+    /* A long list is not stored again for each window, so a crash repeats its retained messages. */
+    if (!is_needed && client->out.pending_scans > 0 && client->stored_bytes > HUB_SMALL_BYTES) {
+        client->session.has_stale_marks = true;
+    } else {
+        client->session.has_new_subscriptions = true;
+    }
     if (is_needed) {
-        client->out.pending_scans++;
+        if (client->out.pending_scans++ == 0) {
+            client->out.scanning = subscription;
+        }
         list_remove(&subscription->link);
         list_push_back(&client->subscriptions, &subscription->link);
     }
@@ -74,30 +93,21 @@ void mqtt_scan_mark(struct mqtt_subscription *subscription, bool is_needed)
 static bool is_due(struct mqtt_client *client, const struct mqtt_subscription *subscription,
                    const struct mqtt_message *message)
 {
-    const struct mqtt_feed *feed =
-        mqtt_feeds_find(&client->hub->feeds, message->topic_id, message->partition);
-    bool is_ahead = feed != NULL &&
-                    feed->topic == mqtt_rules_topic(client->hub->rules, message->topic) &&
-                    message->offset >= mqtt_backlog_position(client, feed) &&
-                    message->offset >= mqtt_subscription_start(subscription, message);
     bool is_local =
         (subscription->item.options & MQTT_NO_LOCAL) && view_equal(message->client_id, client->id);
-    return !is_ahead && !is_local && mqtt_may_publish(client->hub->shard, message, NULL);
+    return !mqtt_backlog_has(subscription, message) && !is_local &&
+           mqtt_may_publish(client->hub->shard, message, NULL);
 }
 
-static void looked_up(struct mqtt_operation *lookup,
-                      const struct mqtt_state_response_result *result)
+/* Returns whether the subscription has all its messages now. */
+static bool send_page(struct mqtt_client *client, const struct mqtt_state_response_result *result)
 {
-    struct retained_scan *scan = container_of(lookup, struct retained_scan, lookup);
-    struct mqtt_client *client = scan->client;
-    struct mqtt_subscription *subscription = current(client);
-    assert(subscription != NULL && client->callbacks > 0);
-    client->callbacks--;
-    mqtt_client_wake(client);
-    if (result->reason != MQTT_OK || client->state != CLIENT_ACTIVE) {
-        mqtt_client_close(client, MQTT_UNAVAILABLE);
-        return;
+    struct mqtt_subscription *subscription = client->out.scanning;
+    if (client->out.scan == NULL) {
+        mqtt_scan_set_position(client, VIEW_EMPTY);
     }
+    struct retained_scan *scan = client->out.scan;
+    assert(subscription != NULL && scan != NULL);
     subscription->next_match = NULL;
     for (int32_t i = 0; i < result->items_count; i++) {
         struct mqtt_message message;
@@ -106,7 +116,7 @@ static void looked_up(struct mqtt_operation *lookup,
             !mqtt_deliver(client, &message, subscription, FROM_RETAINED)) {
             scan->needed_bytes = result->items[i].value.length;
             scan->awaits_window = mqtt_delivery_credit(client) == 0;
-            return;
+            return false;
         }
         mqtt_scan_set_position(client, message.topic);
     }
@@ -114,35 +124,68 @@ static void looked_up(struct mqtt_operation *lookup,
         mqtt_scan_set_position(client, result->body);
     } else {
         mqtt_scan_mark(subscription, false);
-        mqtt_scan_run(client);
+    }
+    return result->body.data == NULL;
+}
+
+static void looked_up(struct mqtt_operation *operation,
+                      const struct mqtt_state_response_result *result)
+{
+    struct lookups *batch = container_of(operation, struct lookup, operation)->batch;
+    struct mqtt_client *client = batch->client;
+    assert(batch->pending > 0 && client->callbacks > 0);
+    mqtt_client_wake(client);
+    if (result->reason != MQTT_OK) {
+        mqtt_client_close(client, MQTT_UNAVAILABLE);
+    }
+    batch->is_cut_short =
+        batch->is_cut_short || client->state != CLIENT_ACTIVE || !send_page(client, result);
+    client->out.used_lookups += !batch->is_cut_short;
+    if (--batch->pending == 0) {
+        client->callbacks--;
+        client->out.is_looking_up = false;
+        if (!batch->is_cut_short) {
+            mqtt_scan_run(client);
+        }
+        memory_free(batch);
     }
 }
 
-bool mqtt_scan_run(struct mqtt_client *client)
+/* A batch is twice as large as the part of the last one that the client could take. */
+static void look_up(struct mqtt_client *client, uint32_t credit)
 {
-    if (client->out.pending_scans == 0) {
-        return true;
+    struct mqtt_outbound *out = &client->out;
+    uint32_t count = out->used_lookups < MAX_LOOKUPS / 2 ? 2 * out->used_lookups + 1 : MAX_LOOKUPS;
+    count = out->pending_scans < count ? out->pending_scans : count;
+    struct lookups *batch = memory_new(sizeof *batch + count * sizeof *batch->items);
+    struct mqtt_subscription *at = out->scanning;
+    assert(count > 0);
+    *batch = (struct lookups){.client = client, .pending = count};
+    for (uint32_t i = 0; i < count; i++) {
+        at = i > 0 ? next_pending(at) : at;
+        const struct mqtt_state_request_operation request = {
+            .kind = MQTT_LOOKUP,
+            .name = at->pattern,
+            .body = i > 0 ? VIEW_EMPTY : mqtt_scan_position(client),
+            .limit = at->item.options & MQTT_QOS_MASK ? (int32_t)credit + 2 : 0};
+        batch->items[i] = (struct lookup){{.request = request, .done = looked_up}, batch};
+        mqtt_channel_add(&client->hub->lookups, &batch->items[i].operation);
     }
-    if (client->out.scan == NULL) {
-        mqtt_scan_set_position(client, VIEW_EMPTY);
-    }
-    struct retained_scan *scan = client->out.scan;
-    uint32_t credit = mqtt_delivery_credit(client);
-    if (mqtt_scan_is_waiting(client) || (scan->awaits_window && credit == 0) ||
-        !mqtt_delivery_has_room(client, scan->needed_bytes)) {
-        return false;
-    }
-    const struct mqtt_subscription *subscription = current(client);
-    assert(subscription != NULL);
-    scan->lookup.request = (struct mqtt_state_request_operation){
-        .kind = MQTT_LOOKUP,
-        .name = subscription->pattern,
-        .body = buffer_view(&scan->after),
-        .limit = subscription->item.options & MQTT_QOS_MASK ? (int32_t)credit + 2 : 0};
-    scan->lookup.done = looked_up;
-    scan->needed_bytes = 0;
-    scan->awaits_window = false;
+    out->used_lookups = 0;
+    out->is_looking_up = true;
     client->callbacks++;
-    mqtt_channel_add(&client->hub->lookups, &scan->lookup);
-    return false;
+}
+
+void mqtt_scan_run(struct mqtt_client *client)
+{
+    struct retained_scan fresh = {0};
+    struct retained_scan *scan = client->out.scan != NULL ? client->out.scan : &fresh;
+    uint32_t credit = mqtt_delivery_credit(client);
+    if (client->out.pending_scans > 0 && !mqtt_scan_is_waiting(client) &&
+        (!scan->awaits_window || credit > 0) &&
+        mqtt_delivery_has_room(client, scan->needed_bytes)) {
+        scan->needed_bytes = 0;
+        scan->awaits_window = false;
+        look_up(client, credit);
+    }
 }

@@ -7,10 +7,13 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/api/records/producer_ids.h"
+#include "broker/metadata/cluster_image.h"
+#include "broker/mqtt/indexer.h"
 #include "broker/mqtt_listener/endpoint.h"
 #include "broker/mqtt_listener/hub.h"
 #include "broker/mqtt/writer.h"
 #include "broker/net/acceptor.h"
+#include "io/clock.h"
 
 static int64_t producer_id(struct shard *shard)
 {
@@ -25,6 +28,7 @@ enum status mqtt_configure(struct broker *broker, uint64_t memory_bytes)
     broker->mqtt = node;
     arena_init(&node->arena, SIZE_MAX);
     node->memory_bytes = memory_bytes;
+    node->started_ms = clock_monotonic_ms();
     node->producer_id = producer_id;
     node->close_connection = mqtt_hub_close_connection;
     return mqtt_rules_read(broker->config, &node->arena, &node->rules) &&
@@ -84,6 +88,7 @@ void mqtt_stop(struct shard *shard)
     mqtt_local(shard)->is_stopped = true;
     mqtt_drain(shard);
     mqtt_writer_stop(shard);
+    mqtt_indexers_stop(shard);
 }
 
 void mqtt_free(struct broker *broker)
@@ -93,6 +98,8 @@ void mqtt_free(struct broker *broker)
         for (int i = 0; i < broker->shard_count; i++) {
             mqtt_hub_free(node->locals[i].hub);
             mqtt_writer_free(node->locals[i].writer);
+            cluster_image_unref(node->locals[i].cluster);
+            arena_free(&node->locals[i].access_arena);
         }
         arena_free(&node->arena);
         free(node);

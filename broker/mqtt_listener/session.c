@@ -8,11 +8,36 @@
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 
-enum { CHECKPOINT_MS = 30000, SHARE_POLL_MS = 400 };
+enum { CHECKPOINT_MS = 30000, SHARE_POLL_MS = 400, BACKLOG_REPORT_MS = 2000 };
 
 static bool is_stored(const struct mqtt_client *client)
 {
     return client->session.expiry_seconds > 0 || client->session.has_shared;
+}
+
+static bool is_behind(const struct mqtt_client *client)
+{
+    return !list_is_empty(&client->out.cursors);
+}
+
+struct mqtt_session_call *mqtt_session_call_new(struct mqtt_client *client)
+{
+    struct arena arena;
+    assert(client->session.call == NULL);
+    arena_init(&arena, SIZE_MAX);
+    client->session.call = arena_take(&arena, 1, sizeof *client->session.call);
+    *client->session.call = (struct mqtt_session_call){.client = client, .arena = arena};
+    return client->session.call;
+}
+
+struct mqtt_client *mqtt_session_call_free(struct mqtt_operation *operation)
+{
+    struct mqtt_client *client =
+        container_of(operation, struct mqtt_session_call, operation)->client;
+    struct arena arena = client->session.call->arena;
+    client->session.call = NULL;
+    arena_free(&arena);
+    return client;
 }
 
 void mqtt_session_changed(struct mqtt_client *client)
@@ -38,6 +63,21 @@ bool mqtt_session_await(struct mqtt_client *client)
 {
     client->session.is_awaited = mqtt_session_holds_output(client);
     return !client->session.is_awaited;
+}
+
+/* Each save asks again, at growing intervals. */
+bool mqtt_session_await_will(struct mqtt_client *client)
+{
+    struct mqtt_client_session *session = &client->session;
+    if (session->awaits_will && session->call == NULL) {
+        uint64_t now_ms = clock_monotonic_ms();
+        if (now_ms - session->saved_ms > (now_ms - client->active_ms) / 4) {
+            session->save_ms = 0;
+        } else {
+            mqtt_client_poll(client);
+        }
+    }
+    return !session->awaits_will;
 }
 
 bool mqtt_session_restore(struct mqtt_client *client, struct view stored)
@@ -66,10 +106,13 @@ bool mqtt_session_restore(struct mqtt_client *client, struct view stored)
                       (size_t)client->in.inherited * 2);
         client->in.intent = progress.intent;
         client->out.last_packet_id = progress.last_packet_id;
+        client->in.may_have_reset = progress.may_have_reset;
         if (client->out.pending_scans > 0) {
             mqtt_scan_set_position(client, progress.retained_after);
         }
         client->session.is_resumed = true;
+        client->session.has_progress = stored.length > 0;
+        client->session.generation = client->hub->feeds.generation - is_behind(client);
         client->session.saved_ms = clock_monotonic_ms();
     }
     arena_free(&arena);
@@ -83,8 +126,9 @@ static struct view encode_progress(struct mqtt_client *client, struct arena *are
         .deliveries = (void *)client->out.deliveries.data,
         .deliveries_count = (int32_t)(client->out.deliveries.length / sizeof *progress.deliveries),
         .received = buffer_view(&client->in.received),
-        .retained_after = mqtt_scan_position(client),
+        .retained_after = client->session.has_stale_marks ? VIEW_EMPTY : mqtt_scan_position(client),
         .last_packet_id = client->out.last_packet_id,
+        .may_have_reset = client->in.may_have_reset,
         .intent = client->in.intent};
     mqtt_backlog_store(client, arena, &progress);
     return arena_copy(arena,
@@ -93,11 +137,13 @@ static struct view encode_progress(struct mqtt_client *client, struct arena *are
 
 static void saved(struct mqtt_operation *operation, const struct mqtt_state_response_result *result)
 {
-    struct mqtt_client *client = container_of(operation, struct mqtt_client, session.operation);
+    size_t covered_bytes =
+        container_of(operation, struct mqtt_session_call, operation)->covered_bytes;
+    bool is_detached = operation->request.kind == MQTT_DETACH;
+    struct mqtt_client *client = mqtt_session_call_free(operation);
     struct mqtt_client_session *session = &client->session;
-    arena_free(&session->arena);
     mqtt_client_wake(client);
-    if (operation->request.kind == MQTT_DETACH || result->reason == MQTT_TAKEN_OVER) {
+    if (is_detached || result->reason == MQTT_TAKEN_OVER) {
         client->hub->attached -= session->is_attached;
         mqtt_count(client->hub->shard, MQTT_METRIC_CLIENTS, -session->is_attached);
         session->is_attached = false;
@@ -110,8 +156,9 @@ static void saved(struct mqtt_operation *operation, const struct mqtt_state_resp
                                       : (uint8_t)result->reason | MQTT_ERROR);
     }
     if (client->state == CLIENT_ACTIVE) {
-        mqtt_socket_release(client, session->covered_bytes);
+        mqtt_socket_release(client, covered_bytes);
         session->holds_output = false;
+        session->awaits_will &= result->awaits_will;
         mqtt_shares_take(client, result);
         session->is_awaited = false;
     }
@@ -120,29 +167,37 @@ static void saved(struct mqtt_operation *operation, const struct mqtt_state_resp
 static void save(struct mqtt_client *client, enum mqtt_operation_kind kind)
 {
     struct mqtt_client_session *session = &client->session;
-    struct mqtt_state_request_operation *request = &session->operation.request;
-    assert(!mqtt_operation_is_pending(&session->operation));
+    struct mqtt_session_call *call = mqtt_session_call_new(client);
+    struct mqtt_state_request_operation *request = &call->operation.request;
     *request = (struct mqtt_state_request_operation){
         .kind = (int8_t)kind,
         .flags = session->discards_will ? MQTT_DISCARD_WILL : 0,
         .expiry_seconds = session->expiry_seconds,
         .connection = client->connection,
         .name = client->id};
+    session->has_new_subscriptions |= session->has_stale_marks && kind == MQTT_DETACH;
+    session->has_stale_marks &= !session->has_new_subscriptions;
     if (session->is_resumed && is_stored(client)) {
-        request->body = encode_progress(client, &session->arena);
-        mqtt_shares_offer(client, &session->arena, request);
+        request->body = encode_progress(client, &call->arena);
+        mqtt_shares_offer(client, &call->arena, request);
+    } else if (session->is_resumed && kind == MQTT_SAVE &&
+               (is_behind(client) || session->has_progress)) {
+        /* Only for DescribeMqtt. */
+        session->has_progress = is_behind(client);
+        request->body = is_behind(client) ? encode_progress(client, &call->arena) : VIEW_EMPTY;
     }
+    session->generation = client->hub->feeds.generation - is_behind(client);
     if (session->is_resumed && session->has_new_subscriptions &&
         (kind == MQTT_SAVE || is_stored(client))) {
-        request->subscriptions = mqtt_subscriptions_encode(client, &session->arena);
+        request->subscriptions = mqtt_subscriptions_encode(client, &call->arena);
     }
-    session->covered_bytes = client->socket.output.length;
+    call->covered_bytes = client->socket.output.length;
     session->holds_output = session->must_save;
     session->must_save = session->has_new_subscriptions = false;
     session->save_ms = UINT64_MAX;
     session->saved_ms = clock_monotonic_ms();
-    session->operation.done = saved;
-    mqtt_channel_add(&client->hub->sessions, &session->operation);
+    call->operation.done = saved;
+    mqtt_channel_add(&client->hub->sessions, &call->operation);
 }
 
 void mqtt_session_flush(struct mqtt_client *client)
@@ -151,23 +206,33 @@ void mqtt_session_flush(struct mqtt_client *client)
     if (!mqtt_session_holds_output(client)) {
         mqtt_socket_release(client, client->socket.output.length);
     }
-    if (client->state == CLIENT_ACTIVE && !mqtt_operation_is_pending(&session->operation) &&
+    if (client->state == CLIENT_ACTIVE && session->call == NULL &&
         (session->must_save || session->save_ms == 0 || mqtt_shares_are_due(client))) {
         save(client, MQTT_SAVE);
     }
 }
 
-/* An idle session saves its positions too, or it would scan a long backlog after a crash. Members
- * poll for the messages of a member that has left. */
+/* Members poll for the messages of a member that has left. An idle session's positions may grow
+ * old, because the index skips what others have published. */
+static bool is_save_due(const struct mqtt_client *client, uint64_t now_ms)
+{
+    const struct mqtt_client_session *session = &client->session;
+    if (client->share_count > 0 || session->has_new_subscriptions) {
+        return now_ms >= session->saved_ms + SHARE_POLL_MS;
+    }
+    if (!is_stored(client)) {
+        return (is_behind(client) || session->has_progress) &&
+               now_ms >= session->saved_ms + BACKLOG_REPORT_MS;
+    }
+    return session->generation != client->hub->feeds.generation && client->subscription_count > 0 &&
+           now_ms >= session->saved_ms + CHECKPOINT_MS;
+}
+
 void mqtt_session_tick(struct mqtt_client *client, uint64_t now_ms)
 {
     struct mqtt_client_session *session = &client->session;
     assert(client->state == CLIENT_ACTIVE);
-    uint64_t period_ms =
-        client->share_count > 0 || session->has_new_subscriptions ? SHARE_POLL_MS : CHECKPOINT_MS;
-    bool has_news =
-        session->has_new_subscriptions || (is_stored(client) && client->subscription_count > 0);
-    if (now_ms >= session->save_ms || (has_news && now_ms >= session->saved_ms + period_ms)) {
+    if (now_ms >= session->save_ms || is_save_due(client, now_ms)) {
         session->save_ms = 0;
         mqtt_client_wake(client);
     }
@@ -176,7 +241,7 @@ void mqtt_session_tick(struct mqtt_client *client, uint64_t now_ms)
 bool mqtt_session_detach(struct mqtt_client *client)
 {
     assert(client->state == CLIENT_CLOSED && client->in.write_count == 0);
-    if (client->session.must_detach && !mqtt_operation_is_pending(&client->session.operation)) {
+    if (client->session.must_detach && client->session.call == NULL) {
         save(client, MQTT_DETACH);
     }
     return !client->session.must_detach;

@@ -89,7 +89,8 @@ static void scan(struct mqtt_subscription *member, struct mqtt_feed *feed, struc
     struct mqtt_range range;
     assert(offer->from == offer->to && budget->offered <= MAX_OFFERED);
     while (offer->to < feed->head) {
-        if (!mqtt_feed_read(feed, offer->to, &member->client->out.waiter, &range)) {
+        if (!mqtt_feed_read(feed, (struct span){offer->to, INT64_MAX}, &member->client->out.waiter,
+                            &range)) {
             member->share->is_loading = true;
             return;
         }

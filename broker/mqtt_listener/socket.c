@@ -2,6 +2,8 @@
  * and grow with the bytes received, never with an announced length. */
 #include <assert.h>
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -21,6 +23,17 @@
 
 enum { MAX_UPGRADE_BYTES = 16 * 1024, MAX_ADDED_WHILE_STALLED = 64 * 1024, SHA1_BYTES = 20 };
 enum { PIECE_BYTES = 16000 }; /* with its header, an evbuffer chain of 16 KiB */
+
+/* On a slow link, a PINGRESP would otherwise wait behind megabytes in the kernel. */
+enum { MAX_KERNEL_UNSENT_BYTES = 16 * 1024 };
+
+/* A packet on a slow link can take longer than the Keep Alive, and no PINGREQ can interrupt it. */
+static void note_progress(struct mqtt_client *client)
+{
+    if (client->state == CLIENT_ACTIVE && !client->is_blocked) {
+        client->active_ms = clock_monotonic_ms();
+    }
+}
 
 static void drop_front(struct buffer *buffer, size_t bytes)
 {
@@ -113,6 +126,7 @@ void mqtt_socket_release(struct mqtt_client *client, size_t bytes)
 
 static void writable(void *owner)
 {
+    note_progress(owner);
     write_unsent(owner);
     mqtt_client_wake(owner);
 }
@@ -215,6 +229,9 @@ static void take_bytes(struct mqtt_client *client, size_t length)
         socket->has_ended = socket->websocket->close_code != 0;
         queue(socket, buffer_view(&pongs));
         buffer_free(&pongs);
+    }
+    if (socket->input.length > from) {
+        note_progress(client);
     }
     mqtt_client_account(client);
 }
@@ -343,6 +360,7 @@ void mqtt_socket_open(struct mqtt_client *client, int fd)
 {
     static const struct transport_callbacks callbacks = {readable, writable};
     struct transport *transport = transport_from_socket(fd);
+    setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){MAX_KERNEL_UNSENT_BYTES}, sizeof(int));
     if (client->endpoint->security.tls != NULL) {
         transport_use_tls(transport, client->endpoint->security.tls, NULL);
     }

@@ -4,11 +4,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/mqtt_listener/client.h"
 #include "protocol/mqtt/topic.h"
 
 enum { MAX_SHARES = 32, MAX_STORED_BYTES = 1024 * 1024 };
+enum { STORED_ITEM_BYTES = 16, STORED_START_BYTES = 29 };
+
+/* So many are searched directly: in the tree, thousands of clients may share their filters. */
+enum { FEW_SUBSCRIPTIONS = 16 };
+
+struct match {
+    const struct mqtt_client *client;
+    const struct mqtt_message *message;
+    struct mqtt_subscription *first;
+};
 
 bool mqtt_may_read(const struct mqtt_client *client, struct view name, bool is_shared,
                    const char *action)
@@ -21,6 +32,12 @@ static size_t size_of(const struct mqtt_subscriptions_item *item)
 {
     return sizeof(struct mqtt_subscription) + item->filter.length +
            (size_t)item->starts_count * sizeof *item->starts;
+}
+
+static uint32_t stored_size_of(const struct mqtt_subscriptions_item *item)
+{
+    return STORED_ITEM_BYTES + (uint32_t)item->filter.length +
+           (uint32_t)item->starts_count * STORED_START_BYTES;
 }
 
 static struct mqtt_subscription *add(struct mqtt_client *client,
@@ -40,12 +57,20 @@ static struct mqtt_subscription *add(struct mqtt_client *client,
         added->share = mqtt_share_new();
         client->share_count++;
         client->session.has_shared = true;
+    } else {
+        client->has_starts |= item->starts_count > 0;
+        added->offline_qos = (int8_t)(item->options & MQTT_QOS_MASK);
     }
     filter_tree_add(&client->hub->tree, added->pattern, &added->entry);
     list_push_back(&client->subscriptions, &added->link);
     client->subscription_count++;
     client->subscription_bytes += size_of(item);
+    client->stored_bytes += stored_size_of(item);
     client->out.pending_scans += item->needs_retained;
+    if (item->needs_retained && client->out.scanning == NULL) {
+        client->out.scanning = added;
+    }
+    client->out.has_status |= mqtt_status_is_wanted(added);
     client->last_serial = item->serial > client->last_serial ? item->serial : client->last_serial;
     mqtt_count(client->hub->shard, MQTT_METRIC_SUBSCRIPTIONS, 1);
     mqtt_client_account(client);
@@ -60,6 +85,7 @@ static void drop(struct mqtt_client *client, struct mqtt_subscription *subscript
     list_remove(&subscription->link);
     client->subscription_count--;
     client->subscription_bytes -= size_of(&subscription->item);
+    client->stored_bytes -= stored_size_of(&subscription->item);
     client->share_count -= subscription->share != NULL;
     mqtt_count(client->hub->shard, MQTT_METRIC_SUBSCRIPTIONS, -1);
     mqtt_share_free(subscription->share);
@@ -80,8 +106,24 @@ static void hold_topics(struct mqtt_client *client)
     mqtt_feeds_hold(&client->hub->feeds, &client->held_topics, topics);
 }
 
+static struct mqtt_subscription *find_in_tree(const struct mqtt_client *client, struct view filter)
+{
+    const struct list *entries = filter_tree_find(&client->hub->tree, mqtt_filter_pattern(filter));
+    if (entries != NULL) {
+        LIST_EACH(struct mqtt_subscription, at, entries, entry.link) {
+            if (at->client == client && view_equal(at->item.filter, filter)) {
+                return at;
+            }
+        }
+    }
+    return NULL;
+}
+
 static struct mqtt_subscription *find(const struct mqtt_client *client, struct view filter)
 {
+    if (client->subscription_count > FEW_SUBSCRIPTIONS) {
+        return find_in_tree(client, filter);
+    }
     /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): drop unlinks an item before it frees it */
     LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
         if (view_equal(at->item.filter, filter)) {
@@ -91,6 +133,25 @@ static struct mqtt_subscription *find(const struct mqtt_client *client, struct v
     return NULL;
 }
 
+/* The limit that allows no further subscription, or null. */
+static const char *reached_limit(const struct mqtt_client *client, bool is_shared)
+{
+    const struct config *config = client->hub->shard->broker->config;
+    if (client->subscription_count >=
+        (uint32_t)config_int(config, CONFIG_OTTLA_MQTT_MAX_SUBSCRIPTIONS)) {
+        return "ottla.mqtt.max.subscriptions is reached";
+    }
+    if (client->stored_bytes >= MAX_STORED_BYTES) {
+        return "its subscriptions take 1 MiB";
+    }
+    if (is_shared && client->share_count >= MAX_SHARES) {
+        return "it has 32 shared subscriptions";
+    }
+    return mqtt_pool_is_full(client->hub, POOL_SESSIONS)
+               ? "subscriptions take 1/16 of ottla.memory.bytes"
+               : NULL;
+}
+
 /* Null at a limit. Starts are needed where the client is behind, and for a new group. */
 static struct mqtt_subscription *add_new(struct mqtt_client *client, struct view filter)
 {
@@ -98,10 +159,12 @@ static struct mqtt_subscription *add_new(struct mqtt_client *client, struct view
     bool is_shared = mqtt_filter_is_shared(filter);
     uint64_t topics = mqtt_rules_topics(hub->rules, mqtt_filter_pattern(filter));
     struct mqtt_subscriptions_item item = {.filter = filter, .serial = client->last_serial + 1};
-    if (client->subscription_count >=
-            (uint32_t)config_int(hub->shard->broker->config, CONFIG_OTTLA_MQTT_MAX_SUBSCRIPTIONS) ||
-        client->subscription_bytes >= MAX_STORED_BYTES ||
-        (is_shared && client->share_count >= MAX_SHARES) || mqtt_pool_is_full(hub, POOL_SESSIONS)) {
+    const char *limit = reached_limit(client, is_shared);
+    if (limit != NULL) {
+        if (mqtt_may_log(hub->shard)) {
+            log_warn("mqtt", "MQTT client \"%.*s\" cannot subscribe: %s. The filter is \"%.*s\".",
+                     VIEW_PRINT(client->id), limit, VIEW_PRINT(filter));
+        }
         return NULL;
     }
     hub->scratch.length = 0;
@@ -134,10 +197,14 @@ static uint8_t subscribe(struct mqtt_client *client, struct view filter, uint8_t
     if (subscription == NULL) {
         return MQTT_QUOTA_EXCEEDED;
     }
+    if (client->is_bridge && subscription->share == NULL) { /* or its messages would circle */
+        options |= MQTT_NO_LOCAL | MQTT_RETAIN_AS_PUBLISHED;
+    }
     subscription->item.options = (int8_t)options;
     subscription->item.identifier = identifier;
     if (gets_retained && subscription->share == NULL) {
         mqtt_scan_mark(subscription, true);
+        mqtt_status_start(subscription);
     }
     return options & MQTT_QOS_MASK;
 }
@@ -173,6 +240,7 @@ bool mqtt_handle_subscribe(struct mqtt_client *client, const struct mqtt_packet 
     if (!mqtt_feeds_sync(&hub->feeds, topics, &client->barrier, &client->out.waiter)) {
         return false;
     }
+    mqtt_backlog_fence(client);
     struct buffer reasons = {0};
     uint32_t identifier =
         (uint32_t)mqtt_property_number(packet->properties, MQTT_SUBSCRIPTION_ID, 0);
@@ -181,7 +249,9 @@ bool mqtt_handle_subscribe(struct mqtt_client *client, const struct mqtt_packet 
         *buffer_extend(&reasons, 1) = subscribe(client, filter, options, identifier);
     }
     respond(client, MQTT_SUBACK, packet->id, &reasons);
-    mqtt_scan_run(client); /* before the client's next packet can change a retained message */
+    if (client->out.pending_scans > 0 && mqtt_backlog_run(client)) {
+        mqtt_scan_run(client); /* before the client's next packet can change a retained message */
+    }
     return true;
 }
 
@@ -240,38 +310,46 @@ void mqtt_subscriptions_free(struct mqtt_client *client)
     assert(client->subscription_bytes == 0 && list_is_empty(&client->out.cursors));
 }
 
-int64_t mqtt_subscription_start(const struct mqtt_subscription *subscription,
-                                const struct mqtt_message *message)
+void mqtt_subscriptions_drop_starts(struct mqtt_client *client)
 {
-    for (int32_t i = 0; i < subscription->item.starts_count; i++) {
-        const struct mqtt_subscriptions_start *start = &subscription->item.starts[i];
-        if (start->partition == message->partition &&
-            uuid_equal(start->topic_id, message->topic_id)) {
-            return start->offset;
+    if (!client->has_starts) {
+        return;
+    }
+    client->has_starts = false;
+    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+        if (at->share == NULL) {
+            client->subscription_bytes -= (size_t)at->item.starts_count * sizeof *at->item.starts;
+            client->stored_bytes -= (uint32_t)at->item.starts_count * STORED_START_BYTES;
+            free(at->item.starts);
+            at->item.starts = NULL;
+            at->item.starts_count = 0;
         }
     }
-    return 0;
 }
 
-bool mqtt_subscription_wants(const struct mqtt_subscription *subscription,
-                             const struct mqtt_message *message)
+static void add_match(void *context, struct filter_entry *entry)
 {
-    assert(subscription->share == NULL);
-    return message->offset >= mqtt_subscription_start(subscription, message) &&
-           !((subscription->item.options & MQTT_NO_LOCAL) &&
-             view_equal(message->client_id, subscription->client->id));
+    struct match *match = context;
+    struct mqtt_subscription *at = container_of(entry, struct mqtt_subscription, entry);
+    if (at->client == match->client && at->share == NULL &&
+        mqtt_subscription_wants(&at->item, at->client->id, match->message)) {
+        at->next_match = match->first;
+        match->first = at;
+    }
 }
 
 struct mqtt_subscription *mqtt_subscriptions_match(struct mqtt_client *client,
                                                    const struct mqtt_message *message)
 {
-    struct mqtt_subscription *matches = NULL;
+    struct match match = {client, message};
+    if (client->subscription_count > FEW_SUBSCRIPTIONS) {
+        filter_tree_match(&client->hub->tree, message->topic, add_match, &match);
+        return match.first;
+    }
     LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
-        if (at->share == NULL && mqtt_filter_covers(at->pattern, message->topic) &&
-            mqtt_subscription_wants(at, message)) {
-            at->next_match = matches;
-            matches = at;
+        if (mqtt_filter_covers(at->pattern, message->topic)) {
+            add_match(&match, &at->entry);
         }
     }
-    return matches;
+    return match.first;
 }

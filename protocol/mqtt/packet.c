@@ -156,6 +156,8 @@ static void take_connect(struct cursor *in, uint32_t header_flags, struct mqtt_p
     enum { RESERVED = 1, CLEAN = 2, HAS_WILL = 4, RETAIN = 32, PASSWORD = 64, USER = 128 };
     struct view name = take_binary(in);
     uint8_t level = (uint8_t)take_number(in, 1);
+    packet->is_bridge = level == (0x80 | MQTT_3_1) || level == (0x80 | MQTT_3_1_1);
+    level = packet->is_bridge ? level & 0x7f : level;
     require(in, view_is(name, "MQTT") || view_is(name, "MQIsdp"), MQTT_PROTOCOL_ERROR);
     if (in->error != MQTT_OK) {
         return;
@@ -194,6 +196,7 @@ static void take_publish(struct cursor *in, uint32_t flags, struct mqtt_packet *
 {
     packet->qos = flags >> 1 & 3;
     packet->retain = flags & 1;
+    packet->is_duplicate = flags & 8;
     require(in, packet->qos < 3 && (packet->qos > 0 || !(flags & 8)), MQTT_MALFORMED);
     packet->topic = take_string(in);
     packet->id = packet->qos > 0 ? take_id(in) : 0;

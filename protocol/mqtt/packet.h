@@ -105,7 +105,9 @@ struct mqtt_packet {
     uint8_t reason;
     uint8_t qos; /* this, `retain`, `topic` and `payload` also describe the will of a CONNECT */
     bool retain;
+    bool is_duplicate;
     bool is_clean;
+    bool is_bridge; /* Mosquitto's mark: the top bit of the protocol level of MQTT 3 */
     uint16_t id;
     uint16_t keep_alive_s;
     struct view topic;

@@ -1,5 +1,5 @@
 /* Header names that start with "mqtt." are the broker's. A user property of such a name gets a
- * prefix, so that a device cannot forge its client id. */
+ * prefix, so that a device cannot forge its client id or user. */
 #include "protocol/mqtt/record.h"
 
 #include <assert.h>
@@ -9,15 +9,17 @@
 
 #include "protocol/mqtt/packet.h"
 #include "protocol/mqtt/topic.h"
+#include "protocol/partitioner.h"
 
 #define RESERVED "mqtt."
 #define ESCAPE "mqtt.user."
 #define QOS "mqtt.qos"
 #define RETAIN "mqtt.retain"
 #define CLIENT_ID "mqtt.client.id"
+#define USERNAME "mqtt.username"
 #define EXPIRY "mqtt.message.expiry"
 
-enum { FIXED_HEADERS = 4, FIXED_BYTES = 256, PROPERTY_OVERHEAD_BYTES = 16 };
+enum { FIXED_HEADERS = 5, FIXED_BYTES = 256, PROPERTY_OVERHEAD_BYTES = 16 };
 
 static const char *const names[MQTT_CORRELATION_DATA + 1] = {
     [MQTT_PAYLOAD_FORMAT] = "mqtt.payload.format",
@@ -67,7 +69,8 @@ static struct record_header header_of(const struct mqtt_property *property, stru
                                                                            : property->value};
 }
 
-void mqtt_record_add(struct batch_builder *builder, const struct mqtt_message *message)
+void mqtt_record_add(struct batch_builder *builder, const struct mqtt_message *message,
+                     bool names_user)
 {
     assert(message->topic.data != NULL && message->payload.data != NULL);
     struct record_header few[FIXED_HEADERS];
@@ -81,6 +84,9 @@ void mqtt_record_add(struct batch_builder *builder, const struct mqtt_message *m
     int32_t count = 0;
     headers[count++] = (struct record_header){VIEW_LITERAL(QOS), digit((uint32_t)message->qos)};
     headers[count++] = (struct record_header){VIEW_LITERAL(CLIENT_ID), message->client_id};
+    if (names_user && !view_is(message->user, MQTT_ANONYMOUS)) {
+        headers[count++] = (struct record_header){VIEW_LITERAL(USERNAME), message->user};
+    }
     if (message->retain) {
         headers[count++] = (struct record_header){VIEW_LITERAL(RETAIN), VIEW_LITERAL("true")};
     }
@@ -98,10 +104,30 @@ void mqtt_record_add(struct batch_builder *builder, const struct mqtt_message *m
     arena_free(&arena);
 }
 
+int32_t mqtt_record_partition(struct view topic, int32_t partition_count)
+{
+    enum { NAMESPACE, GROUP, TYPE, EDGE_NODE, LEVELS };
+    struct view levels[LEVELS] = {0};
+    struct view rest = view_starts_with(topic, VIEW_LITERAL("spBv1.0/")) ? topic : VIEW_NULL;
+    for (int i = NAMESPACE; i < LEVELS && rest.data != NULL; i++) {
+        levels[i] = mqtt_next_level(&rest);
+    }
+    if (levels[EDGE_NODE].data == NULL) {
+        return partition_of_key(topic, partition_count);
+    }
+    struct buffer birth = {0};
+    buffer_append(&birth, topic.data, (size_t)(levels[TYPE].data - topic.data));
+    buffer_append(&birth, "NBIRTH/", strlen("NBIRTH/"));
+    buffer_append(&birth, levels[EDGE_NODE].data, levels[EDGE_NODE].length);
+    int32_t partition = partition_of_key(buffer_view(&birth), partition_count);
+    buffer_free(&birth);
+    return partition;
+}
+
 size_t mqtt_record_max_bytes(const struct mqtt_message *message)
 {
     return FIXED_BYTES + message->topic.length + message->payload.length +
-           message->client_id.length + message->properties.length +
+           message->client_id.length + message->user.length + message->properties.length +
            count_properties(message->properties) * PROPERTY_OVERHEAD_BYTES;
 }
 
@@ -116,6 +142,20 @@ static int64_t number_of(struct view text, int64_t max, int64_t fallback)
         }
     }
     return text.length > 0 ? number : fallback;
+}
+
+int8_t mqtt_record_qos(const struct record *record)
+{
+    struct view rest = record->headers;
+    struct record_header header;
+    int8_t qos = 1;
+    for (int32_t i = 0; i < record->header_count && record_next_header(&rest, &header) == STATUS_OK;
+         i++) {
+        if (view_equal(header.key, VIEW_LITERAL(QOS))) {
+            qos = (int8_t)number_of(header.value, 2, 1);
+        }
+    }
+    return qos;
 }
 
 /* `seen` has a bit for each property that may occur only once. */
@@ -171,7 +211,7 @@ bool mqtt_record_read(const struct record *record, struct buffer *properties,
             message->retain = view_is(header.value, "true");
         } else if (view_is(header.key, EXPIRY)) {
             message->expiry_seconds = number_of(header.value, UINT32_MAX, -1);
-        } else {
+        } else if (!view_is(header.key, USERNAME)) {
             read_property(header, &seen, properties);
         }
     }
@@ -189,6 +229,19 @@ int64_t mqtt_message_seconds_left(const struct mqtt_message *message, int64_t no
     /* An interval of 0 still reaches the subscribers that are connected. */
     int64_t lifetime = message->expiry_seconds > 0 ? message->expiry_seconds : 1;
     return waited < lifetime ? lifetime - waited : 0;
+}
+
+bool mqtt_subscription_wants(const struct mqtt_subscriptions_item *subscription,
+                             struct view client_id, const struct mqtt_message *message)
+{
+    for (int32_t i = 0; i < subscription->starts_count; i++) {
+        const struct mqtt_subscriptions_start *start = &subscription->starts[i];
+        if (start->partition == message->partition && message->offset < start->offset &&
+            uuid_equal(start->topic_id, message->topic_id)) {
+            return false;
+        }
+    }
+    return !(subscription->options & MQTT_NO_LOCAL) || !view_equal(message->client_id, client_id);
 }
 
 struct view mqtt_data_encode(const struct message_type *type, const void *data, struct buffer *out)

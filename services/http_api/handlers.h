@@ -52,7 +52,8 @@ api_handler api_list_mirrors, api_get_mirror, api_create_mirror, api_alter_mirro
 
 /* mqtt.c */
 api_handler api_list_mqtt_clients, api_list_mqtt_sessions, api_list_mqtt_retained,
-    api_disconnect_mqtt_client, api_delete_mqtt_session;
+    api_disconnect_mqtt_client, api_delete_mqtt_session, api_get_mqtt_session,
+    api_get_mqtt_retained, api_delete_mqtt_retained;
 
 /* about.c: asks first, so that an optional figure leaves no denial in the audit log. */
 bool api_may_describe_cluster(struct exchange *exchange);

@@ -1,6 +1,6 @@
 # The handlers of the JSON API.
 openapi_document = custom_target('openapi_document', output: 'openapi_document.c',
-  input: 'openapi.py', depend_files: 'openapi_terms.py',
+  input: 'openapi.py', depend_files: ['openapi_mqtt.py', 'openapi_terms.py'],
   command: [python, '-B', '@INPUT@', meson.project_version(), '@OUTPUT@'])
 http_api_sources = [openapi_document] + files(
   'about.c',

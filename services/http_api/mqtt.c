@@ -4,9 +4,10 @@
 
 #include "messages/mqtt.h"
 #include "protocol/mqtt/packet.h"
+#include "protocol/mqtt/record.h"
 #include "services/http_api/handlers.h"
 
-enum list_kind { CLIENTS, SESSIONS, RETAINED }; /* as in DescribeMqtt */
+enum list_kind { CLIENTS, SESSIONS, RETAINED, ONE_SESSION, ONE_RETAINED }; /* as in DescribeMqtt */
 
 static json_t *unless_negative(int64_t number)
 {
@@ -36,6 +37,65 @@ static json_t *retained_json(const struct describe_mqtt_response_row *row)
                      unless_negative(row->expiry_seconds));
 }
 
+static bool check(struct exchange *exchange, int16_t error)
+{
+    if (error == KAFKA_UNSUPPORTED_VERSION) {
+        api_fail(exchange, error, "This needs format level 7. Upgrade all nodes.");
+        return false;
+    }
+    return client_check(exchange->client, error, VIEW_NULL);
+}
+
+static bool describe(struct exchange *exchange, const struct describe_mqtt_request *request,
+                     struct describe_mqtt_response *response)
+{
+    return api_ready(exchange) &&
+           client_request(exchange->client, TO_ANY, API_DESCRIBE_MQTT, request, exchange->arena,
+                          response) &&
+           check(exchange, response->error_code);
+}
+
+static json_t *not_found(struct exchange *exchange, enum list_kind kind)
+{
+    return api_fail(exchange, KAFKA_RESOURCE_NOT_FOUND, "MQTT %s %s has no %s.",
+                    kind == RETAINED ? "topic" : "client", exchange->name,
+                    kind == RETAINED   ? "retained message"
+                    : kind == SESSIONS ? "session"
+                                       : "connection");
+}
+
+static json_t *get(struct exchange *exchange, enum list_kind kind)
+{
+    const struct describe_mqtt_request request = {.kind =
+                                                      kind == RETAINED ? ONE_RETAINED : ONE_SESSION,
+                                                  .search = view_text(exchange->name),
+                                                  .after = VIEW_EMPTY,
+                                                  .limit = 1};
+    struct describe_mqtt_response response;
+    struct mqtt_message message;
+    if (!describe(exchange, &request, &response) ||
+        !api_hold(exchange, 4 * response.message.length)) {
+        return NULL;
+    }
+    if (response.rows_count != 1) {
+        return not_found(exchange, kind);
+    }
+    json_t *item = kind == RETAINED ? retained_json(response.rows) : session_json(response.rows);
+    if (kind == RETAINED) {
+        mqtt_data_decode(&mqtt_message_type, response.message, NULL, &message);
+        json_object_set_new(item, "client_id", json_of_text(message.client_id));
+        json_object_set_new(item, "payload_base64", json_of_bytes(message.payload));
+    } else {
+        json_object_set_new(
+            item, "backlog",
+            json_pack("{si si so sb sb}", "queued", response.queued, "in_flight",
+                      response.in_flight, "oldest_ms",
+                      unless_negative(response.queued > 0 ? response.oldest_ms : -1), "complete",
+                      !response.has_more, "may_have_lost", response.may_have_lost));
+    }
+    return item;
+}
+
 static json_t *list(struct exchange *exchange, enum list_kind kind)
 {
     struct page page = api_page(exchange);
@@ -46,10 +106,7 @@ static json_t *list(struct exchange *exchange, enum list_kind kind)
         .limit = (int32_t)page.limit};
     struct describe_mqtt_response response;
     assert(kind <= RETAINED);
-    if (!api_ready(exchange) ||
-        !client_request(exchange->client, TO_ANY, API_DESCRIBE_MQTT, &request, exchange->arena,
-                        &response) ||
-        !client_check(exchange->client, response.error_code, VIEW_NULL)) {
+    if (!describe(exchange, &request, &response)) {
         return NULL;
     }
     EACH_FIELD(row, response.rows) {
@@ -62,21 +119,22 @@ static json_t *list(struct exchange *exchange, enum list_kind kind)
     return page_finish(&page);
 }
 
-static json_t *disconnect(struct exchange *exchange, bool ends_session)
+static json_t *remove_one(struct exchange *exchange, enum list_kind kind)
 {
     assert(exchange->name != NULL);
-    const struct disconnect_mqtt_request request = {.client_id = view_text(exchange->name),
-                                                    .ends_session = ends_session};
+    const struct disconnect_mqtt_request request = {
+        .client_id = kind == RETAINED ? VIEW_EMPTY : view_text(exchange->name),
+        .ends_session = kind == SESSIONS,
+        .retained_topic = kind == RETAINED ? view_text(exchange->name) : VIEW_NULL};
     struct disconnect_mqtt_response response;
     if (!api_ready(exchange) || !client_request(exchange->client, TO_ANY, API_DISCONNECT_MQTT,
                                                 &request, exchange->arena, &response)) {
         return NULL;
     }
     if (response.error_code == KAFKA_RESOURCE_NOT_FOUND) {
-        return api_fail(exchange, response.error_code, "MQTT client %s has no %s.", exchange->name,
-                        ends_session ? "session" : "connection");
+        return not_found(exchange, kind);
     }
-    return client_check(exchange->client, response.error_code, VIEW_NULL) ? json_object() : NULL;
+    return check(exchange, response.error_code) ? json_object() : NULL;
 }
 
 json_t *api_list_mqtt_clients(struct exchange *exchange)
@@ -96,10 +154,25 @@ json_t *api_list_mqtt_retained(struct exchange *exchange)
 
 json_t *api_disconnect_mqtt_client(struct exchange *exchange)
 {
-    return disconnect(exchange, false);
+    return remove_one(exchange, CLIENTS);
 }
 
 json_t *api_delete_mqtt_session(struct exchange *exchange)
 {
-    return disconnect(exchange, true);
+    return remove_one(exchange, SESSIONS);
+}
+
+json_t *api_get_mqtt_session(struct exchange *exchange)
+{
+    return get(exchange, SESSIONS);
+}
+
+json_t *api_get_mqtt_retained(struct exchange *exchange)
+{
+    return get(exchange, RETAINED);
+}
+
+json_t *api_delete_mqtt_retained(struct exchange *exchange)
+{
+    return remove_one(exchange, RETAINED);
 }

@@ -5,6 +5,7 @@ import pathlib
 import re
 import sys
 
+from openapi_mqtt import mqtt_paths
 from openapi_terms import (
     FLAG,
     INT,
@@ -551,37 +552,6 @@ def transaction_paths() -> Json:
         "/transactions/{transaction}": {"get": operation("A transactional id.", whole)},
         "/transactions/{transaction}/abort": {
             "post": operation("Fences the producer, which aborts its open transaction.")
-        },
-    }
-
-
-def mqtt_paths() -> Json:
-    """MQTT clients, sessions and retained messages."""
-    expiry = about(nullable(INT), "Counted from the disconnect or the publication; null: never.")
-    session = members(
-        client_id=TEXT,
-        user=TEXT,
-        address=TEXT,
-        node=about(nullable(INT), "The broker of its connection; null while it is offline."),
-        version=one_of("3.1 3.1.1 5"),
-        has_will=FLAG,
-        since_ms=about(INT, "When it connected or disconnected."),
-        expiry_seconds=expiry,
-        subscription_count=INT,
-        subscriptions=about(array(TEXT), "The first 20 filters."),
-    )
-    retained = members(
-        topic=TEXT, user=TEXT, qos=INT, size_bytes=INT, timestamp_ms=INT, expiry_seconds=expiry
-    )
-    return {
-        "/mqtt/clients": {"get": operation("The MQTT clients.", page(session), query=PAGING)},
-        "/mqtt/clients/{client}": {"delete": operation("Starts to disconnect an MQTT client.")},
-        "/mqtt/sessions": {
-            "get": operation("The persistent MQTT sessions.", page(session), query=PAGING)
-        },
-        "/mqtt/sessions/{client}": {"delete": operation("Ends an MQTT session.")},
-        "/mqtt/retained": {
-            "get": operation("The retained MQTT messages.", page(retained), query=PAGING)
         },
     }
 

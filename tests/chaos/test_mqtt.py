@@ -131,6 +131,25 @@ def test_the_nodes_are_one_broker():
         assert sorted(one for member in members for one in member.payloads(3)) == list("012345678")
 
 
+@cases.tag("ci")
+def test_a_new_leader_finds_a_backlog_and_all_nodes_follow_the_rules():
+    with mqtt_cluster() as cluster:
+        subscriber(cluster[1], "cmd", "c", **STORED).disconnect()
+        writer = connect(cluster[1], version=4)
+        for index in range(3):
+            writer.publish("cmd", index)
+            writer.flood(3000, qos=1)
+        leader = cluster.wait_leader("mqtt")
+        cluster.kill(leader)
+        other = cluster[(set(cluster) - {leader, cluster.wait_leader("mqtt")}).pop()]
+        device = connect(other, "c", receive_maximum=1, **STORED)
+        first = device.expect(PUBLISH)
+        assert Api(other).get("/mqtt/sessions/c")["backlog"]["queued"] == 2
+        assert device.finish(first).payload == b"0" and device.payloads(2) == ["1", "2"]
+        cluster.alter_configs(4, "", mqtt.keys(access_rules="allow * read cmd"))
+        wait_for("the rule", lambda: device.subscribe("cmd", "other") == [1, mqtt.DENIED])
+
+
 @cases.tag("slow")
 def test_the_wills_of_a_dead_or_paused_node_are_published():
     with mqtt_cluster(node_timeout_ms=4000) as cluster:

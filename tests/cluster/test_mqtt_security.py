@@ -17,6 +17,7 @@ from certificates import Authority
 from client import Client, wait_for
 from http_api import Api
 from identity_providers import unsigned_token
+from kcat import kcat
 from metrics import Scrape
 from mqtt import AUTH, BAD_LOGIN, CONNACK, DENIED, DISCONNECT, STORED, connect, subscriber, will
 from ottla import Broker, free_port
@@ -211,6 +212,65 @@ def test_acls_of_the_kafka_topics_apply_at_once():
         assert (
             api.error("GET", "/mqtt/clients")[0] == api.error("DELETE", "/mqtt/clients/a")[0] == 403
         )
+
+
+def alter(kafka, key, value, operation=0, broker=""):
+    change = {"name": "ottla.mqtt.access." + key, "configOperation": operation, "value": value}
+    resource = {"resourceType": 4, "resourceName": broker, "configs": [change]}
+    response = kafka.call("IncrementalAlterConfigs", 1, resources=[resource], validateOnly=False)
+    return response["responses"][0]["errorMessage"]
+
+
+def test_a_rule_is_enough_and_opens_nothing_of_kafka():
+    with (
+        secured(acls.AUTHORIZER, access_rules="allow * readwrite %u") as broker,
+        Client(broker.port) as kafka,
+    ):
+        alice, forged = subscriber(broker, "alice", "a", login=ALICE), [("mqtt.username", "bob")]
+        alice.publish("alice", pairs=forged, retain=True)
+        assert alice.message().more == {"pairs": forged}
+        (headers,) = kcat(broker.bootstrap, "-C", "-t", "mqtt", "-e", "-q", "-f", r"%h\n")
+        assert headers.endswith("mqtt.username=alice,mqtt.retain=true,mqtt.user.mqtt.username=bob")
+        with sasl.session(broker.sasl_port, "alice") as device:
+            assert device.fetch("mqtt", 0, 0).error == 29
+        acls.grant(kafka, acls.acl("bob", acls.DESCRIBE, acls.CLUSTER, "kafka-cluster"))
+        api, path = Api(broker, *BOB), "/mqtt/retained/alice"
+        assert api.error("GET", path) == (403, "TOPIC_AUTHORIZATION_FAILED")
+        acls.grant(kafka, acls.acl("bob", acls.READ, acls.TOPIC, "mqtt"))
+        assert api.get(path)["user"] == "alice" and api.error("DELETE", path)[0] == 403
+        assert not alter(kafka, "needs.acls", "true")
+        alice.publish("alice", reason=DENIED)
+
+
+def test_rules_change_for_connected_clients():
+    delete, append = 1, 2
+    with secured(access_rules="allow * readwrite a/#") as broker, Client(broker.port) as kafka:
+        assert "does not bind Kafka clients" in broker.log_tail(100)
+        alice = subscriber(broker, "a/#", login=ALICE)
+        assert "is not of the form" in alter(kafka, "rules", "allow * all #")
+        assert "cannot be set for one broker" in alter(kafka, "rules", "", broker="1")
+        assert "whole list" in alter(kafka, "rules", "allow * read b", append)
+        assert not alter(kafka, "rules", "allow * readwrite a/#")
+        assert not alter(kafka, "rules", "deny alice read a/1,allow alice write b", append)
+        alice.publish_all([("b", "x"), ("a/1", "x"), ("a/2", "end")])
+        assert alice.until() == []
+        wait_for("the log", lambda: "it may not read" in broker.log_tail())
+        assert not alter(kafka, "rules", "")
+        alice.publish("a/2", reason=DENIED)
+        alice = connect(broker.restart(), login=ALICE)
+        alice.publish("a/2", reason=DENIED)
+        with Client(broker.port) as again:
+            assert not alter(again, "rules", None, delete)
+        alice.publish("a/2")
+
+
+def test_a_user_takes_over_a_session_from_before_the_logins():
+    with secured(listener_name="PLAINTEXT") as broker:
+        subscriber(broker, "a", "c", **STORED).disconnect()
+        connect(broker).publish("a", "queued")
+        del broker.overrides["ottla.mqtt.listener.name"]
+        assert connect(broker.restart(), "c", login=ALICE, **STORED).payloads(1) == ["queued"]
+        connect(broker, "c", login=BOB, reason=DENIED)
 
 
 @cases.tag("slow")

@@ -13,6 +13,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import metrics
 import mounts
+import mqtt
 import share
 import tiering
 import volumes
@@ -115,6 +116,27 @@ def test_a_share_group_gets_only_synced_records():
         with queue.member() as member:
             assert share.offsets_of(member.take()) == [0, 1, 2]
         assert survivors(cluster, "t") == [3]
+
+
+def test_mqtt_state_does_not_depend_on_cached_records():
+    def reboot():
+        broker.kill9()
+        lose_cache(broker)
+        return mqtt.connect(broker.start())
+
+    with mqtt.mqtt_broker(CACHING) as broker:
+        writer = mqtt.connect(broker)
+        writer.publish_all([("other", "x")] * 5)
+        writer.publish_all([("kept", "old"), ("replaced", "old")], retain=True)
+        writer = reboot()
+        writer.publish("replaced", "new", retain=True)
+        reader = mqtt.subscriber(broker, "#")
+        writer.publish("other", "end")
+        assert [got.payload for got in reader.until()] == [b"old", b"new"]
+        reboot().publish_all([("other", "x")] * 5)
+        mqtt.subscriber(broker, "cmd", "c", **mqtt.STORED).disconnect()
+        reboot().publish_all([("cmd", index) for index in range(9)])
+        assert mqtt.connect(broker, "c", **mqtt.STORED).payloads(1) == ["0"]
 
 
 def test_a_crash_loses_nothing_and_bytes_are_written_once():

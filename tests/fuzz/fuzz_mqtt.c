@@ -27,6 +27,7 @@ static void deliver(const struct batch_header *header, struct view records,
                                      .properties = message.properties};
         mqtt_put_publish(&bytes, &packet, false);
         assert(mqtt_packet_decode(buffer_view(&bytes), MQTT_5, &packet) == MQTT_OK);
+        assert(mqtt_record_qos(&record) == message.qos);
         assert(mqtt_message_seconds_left(&message, INT32_MAX) >= -1);
         assert(original == NULL || message_equal(&mqtt_message_type, 0, original, &message));
     }
@@ -49,7 +50,8 @@ static void publish(const struct mqtt_packet *packet, struct view all)
     message.retain = packet->retain;
     message.offset = 0;
     batch_builder_start(&builder);
-    mqtt_record_add(&builder, &message);
+    mqtt_record_add(&builder, &message, true);
+    assert(mqtt_record_partition(message.topic, 6) < 6);
     assert(builder.records.length <= mqtt_record_max_bytes(&message));
     deliver(&builder.header, buffer_view(&builder.records), &message);
     buffer_free(&builder.records);

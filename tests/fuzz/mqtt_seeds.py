@@ -10,6 +10,7 @@ import mqtt
 
 def mqtt_seeds():
     more = {"expiry": 9, "payload_format": 1, "response_topic": "r", "pairs": [("mqtt.qos", "é")]}
+    yield b"\0" + mqtt.connect_packet("bridge", 0x84, will=mqtt.will("spBv1.0/g/NDEATH/e"))
     for version in (3, 4, 5):
         yield b"\0" + mqtt.connect_packet(
             "c", version, will=mqtt.will("w", **more), login="up", method="PLAIN"

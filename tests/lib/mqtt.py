@@ -218,6 +218,20 @@ class Connection(Reader):
             acks = [self.expect(PUBACK) for _ in numbers]
             assert [got.number for got in acks if got.reason < 0x80] == numbers, acks
 
+    def flood(self, count, qos=0, retains=False):
+        """Thousands of readings of other devices. With `retains`, every second one is retained."""
+        block = b"".join(
+            publish_packet(
+                self.version, f"meter/{n}/power", "7" * 100, qos, n + 1, retain=retains and n % 2
+            )
+            for n in range(1000)
+        )
+        assert qos == 0 or (qos, self.version) == (1, 4), "PUBACKs must have four bytes"
+        for _ in range(count // 1000):
+            self.send(block)
+            self.take(4000 * qos)
+        self.publish("meter/end")
+
     def subscribe(self, *filters, options=1, **more):
         body = struct.pack(">H", self.next_number()) + properties(self.version, more)
         self.send(
@@ -309,7 +323,7 @@ def accepts(port):
 
 
 @contextlib.contextmanager
-def mosquitto(identity=None):
+def mosquitto(identity=None, settings=()):
     """Debian's broker, on all four transports if it has a certificate."""
     program = toolchains.debian_program("mosquitto", "usr/sbin/mosquitto")
     ports = {
@@ -322,6 +336,7 @@ def mosquitto(identity=None):
         lines += ["protocol websockets"] * scheme.startswith("ws")
         if scheme in ("tls", "wss"):
             lines += [f"certfile {identity.certificate}", f"keyfile {identity.key}"]
+    lines += settings
     with tempfile.TemporaryDirectory(prefix="ottla-mosquitto-") as folder:
         Path(folder, "conf").write_text("\n".join(lines) + "\n")
         with subprocess.Popen(

@@ -37,7 +37,12 @@ CORRECTED = {
         "ssl.secure.random.implementation",
     ),
 }
-WIDENED = {("segment.bytes", "valid", "[14,...]")}
+WIDENED = {
+    ("segment.bytes", "valid", "[14,...]"),
+    ("ottla.mqtt.access.rules", "update", "cluster-wide"),
+    ("ottla.mqtt.max.subscriptions", "default", "100000"),
+    ("ottla.mqtt.max.subscriptions", "valid", "[0,...,100000]"),
+}
 FLAG = re.compile(r"(?<![\w-])(?:--[a-z][\w.-]*\w|-[a-zA-Z](?=,))")
 PROSE = ("description", "summary", "title", "example", "examples", "tags")
 LIMITS = ("maximum", "maxLength", "maxItems", "minimum", "minLength", "minItems", "enum", "pattern")

@@ -1,12 +1,16 @@
-/* MqttRead: a read_committed read of one partition, on its leader. Fetch cannot serve it, because
- * its responses refer to file ranges that only a client's connection can send. */
+/* MqttRead: a read_committed read of one partition, on its leader, or a seek in its topic index.
+ * Fetch cannot serve it, because its responses refer to file ranges that only a client's connection
+ * can send. */
 #include <assert.h>
 
+#include "base/memory.h"
 #include "broker/api/mqtt/handlers.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/mqtt/indexer.h"
 #include "broker/replica/read/read.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/confirmed_part.h"
+#include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/mqtt.h"
 
@@ -23,19 +27,35 @@ struct reading {
     struct replica_reader reader;
     struct watch watch; /* for an append */
     struct shard_timer timer;
+    struct spans found;
+    uint64_t seek_end_ms;
     struct shard_task task;
     bool is_timed_out;
 };
 
-/* These two return false if the request waits. */
+static void search(struct reading *reading, const struct mqtt_indexer *indexer, struct span window)
+{
+    size_t count = (size_t)reading->request.filters_count;
+    struct view *filters = memory_new(count * sizeof *filters);
+    for (size_t i = 0; i < count; i++) {
+        filters[i] = reading->request.filters[i].text;
+    }
+    reading->response.next_offset =
+        mqtt_index_search(mqtt_indexer_index(indexer), filters, count, window, &reading->found);
+    memory_free(filters);
+}
+
+/* These three return false if the request waits. */
 static bool read_batches(struct reading *reading, struct partition *partition, int64_t from)
 {
     struct replica_reader *reader = &reading->reader;
+    int64_t end = replica_synced_end(partition, READ_COMMITTED);
+    int64_t below = reading->request.below;
     const struct read_request request = {.offset = from,
                                          .isolation = READ_COMMITTED,
                                          .max_bytes = MAX_BYTES,
                                          .whole_first = true,
-                                         .below = replica_synced_end(partition, READ_COMMITTED)};
+                                         .below = below > 0 && below < end ? below : end};
     enum read_outcome outcome = replica_read_copy(reader, partition, &request, &reading->copy);
     if (outcome != READ_PENDING || reader->error != KAFKA_NONE) {
         reading->base.part.error = reader->error;
@@ -52,6 +72,37 @@ static bool read_batches(struct reading *reading, struct partition *partition, i
     return false;
 }
 
+/* It first indexes the missing ranges, for a bounded time. Deleted records get a response of their
+ * own, which never waits, because a CONNACK depends on it. */
+static bool seek(struct reading *reading, struct mqtt_indexer *indexer, int64_t start, int64_t end)
+{
+    struct replica_reader *reader = &reading->reader;
+    int64_t from = reading->request.offset;
+    int64_t to = from < start ? start : end;
+    int64_t gap = mqtt_indexer_gap(indexer, from);
+    uint64_t now_ms = clock_monotonic_ms();
+    to = reading->request.below < to ? reading->request.below : to;
+    reading->seek_end_ms = reading->seek_end_ms != 0 ? reading->seek_end_ms : now_ms + SLOW_READ_MS;
+    if (from >= start && gap < to && now_ms < reading->seek_end_ms) {
+        enum read_outcome outcome = mqtt_indexer_read(indexer, reader, gap);
+        gap = mqtt_indexer_gap(indexer, from);
+        if (gap < to && reader->error == KAFKA_NONE) {
+            shard_timer_set(reading->base.shard, &reading->timer,
+                            outcome == READ_OK ? 0 : reading->seek_end_ms - now_ms);
+            return false;
+        }
+    }
+    reading->response.is_seek = true;
+    reading->response.next_offset = from;
+    if (from < gap && from < to) {
+        search(reading, indexer, (struct span){from, gap < to ? gap : to});
+    } else if (from < start && from < to) {
+        spans_add(&reading->found, (struct span){from, to}, UINT32_MAX);
+        reading->response.next_offset = to;
+    }
+    return true;
+}
+
 static bool serve(struct reading *reading, struct partition *partition)
 {
     int64_t start = partition_start_offset(partition);
@@ -59,6 +110,16 @@ static bool serve(struct reading *reading, struct partition *partition)
     int64_t end = replica_synced_end(partition, READ_COMMITTED);
     reading->response.start_offset = start;
     reading->response.next_offset = from;
+    struct part *part = &reading->base.part;
+    if (mqtt_local(reading->base.shard)->is_stopped) {
+        part->error = KAFKA_NOT_LEADER_OR_FOLLOWER;
+        return true;
+    }
+    struct mqtt_indexer *indexer =
+        mqtt_indexer(reading->base.shard, part->topic_id, part->group_id, part->partition);
+    if (reading->request.filters_count > 0) {
+        return seek(reading, indexer, start, end);
+    }
     if (reading->request.waits && reading->request.offset >= end) {
         reading->request.waits = false;
         shard_timer_set(reading->base.shard, &reading->timer, WAIT_MS);
@@ -122,8 +183,13 @@ static void run_part(struct shard *shard, struct part *part)
 
 static void look_up_end(struct confirmed_part *part, struct partition *partition)
 {
-    container_of(part, struct reading, base)->response.next_offset =
-        replica_end(partition, READ_COMMITTED);
+    struct mqtt_read_response *response = &container_of(part, struct reading, base)->response;
+    if (!mqtt_local(part->shard)->is_stopped) { /* a session may start at this end */
+        mqtt_indexer(part->shard, part->part.topic_id, part->part.group_id, part->part.partition);
+    }
+    response->start_offset = partition_start_offset(partition);
+    response->next_offset = replica_end(partition, READ_COMMITTED);
+    response->unsynced = response->next_offset - replica_synced_end(partition, READ_COMMITTED);
 }
 
 static void respond(struct request *request)
@@ -131,9 +197,18 @@ static void respond(struct request *request)
     struct reading *reading = request->state;
     struct buffer batches = reading->copy.batches;
     assert(!reading->timer.set);
-    reading->response.error_code = reading->base.part.error;
-    reading->response.batches = buffer_view(&batches);
-    request_answer(request, request->home, &reading->response);
+    struct mqtt_read_response response = reading->response;
+    response.error_code = reading->base.part.error;
+    response.batches = buffer_view(&batches);
+    struct mqtt_read_response_span spans[MQTT_INDEX_MAX_FOUND];
+    for (uint32_t i = 0; i < reading->found.count; i++) {
+        spans[i] = (struct mqtt_read_response_span){.from = reading->found.items[i].from,
+                                                    .to = reading->found.items[i].to};
+    }
+    response.spans = spans;
+    response.spans_count = (int32_t)reading->found.count;
+    spans_free(&reading->found);
+    request_answer(request, request->home, &response);
     buffer_free(&batches);
 }
 

@@ -4,10 +4,13 @@
 
 #include "broker/api/access.h"
 #include "broker/api/mqtt/handlers.h"
+#include "broker/coordinator/mqtt/machine.h"
 #include "broker/mqtt/host.h"
 #include "broker/mqtt/node.h"
+#include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "broker/request/node_call.h"
+#include "protocol/mqtt/record.h"
 
 enum { FORWARD_TIMEOUT_MS = 5000 };
 
@@ -47,12 +50,37 @@ static void run_part(struct shard *shard, struct part *part)
                       &container_of(part, struct coordinator_part, part)->call.call);
 }
 
+/* A payload is shown only to a client that could also fetch its record. */
+static void described(struct request *request, const struct describe_mqtt_response *response)
+{
+    struct mqtt_message message;
+    if (mqtt_data_decode(&mqtt_message_type, response->message, NULL, &message) &&
+        !request_may(request, request->home, ACL_READ, ACL_TOPIC, message.kafka_topic)) {
+        access_respond_with_error(request, KAFKA_TOPIC_AUTHORIZATION_FAILED);
+    } else if (response->progress.data != NULL || response->subscriptions.data != NULL) {
+        mqtt_backlog_respond(request, response);
+    } else {
+        request_answer(request, request->home, response);
+    }
+}
+
+/* A coordinator of release 0.3.0 would take these for other requests. */
+static bool needs_upgrade(const struct request *request)
+{
+    const struct describe_mqtt_request *describe = request->message;
+    const struct disconnect_mqtt_request *disconnect = request->message;
+    return request->api_key == API_DESCRIBE_MQTT ? describe->kind >= MQTT_ONE_SESSION
+                                                 : disconnect->retained_topic.data != NULL;
+}
+
 static void returned(struct node_call *call, const void *response)
 {
     struct request *request = container_of(call, struct forwarded, call)->request;
     assert(call->shard == request->home);
     if (response == NULL) {
         access_respond_with_error(request, KAFKA_COORDINATOR_NOT_AVAILABLE);
+    } else if (request->api_key == API_DESCRIBE_MQTT) {
+        described(request, response);
     } else {
         request_answer(request, request->home, response);
     }
@@ -61,7 +89,9 @@ static void returned(struct node_call *call, const void *response)
 static void forward(struct request *request, const struct topic_image *topic)
 {
     assert(request->api_key != API_MQTT_STATE);
-    if (topic != NULL) {
+    if (needs_upgrade(request) && !mqtt_is_upgraded(request->home)) {
+        access_respond_with_error(request, KAFKA_UNSUPPORTED_VERSION);
+    } else if (topic != NULL) {
         struct forwarded *forwarded = request_take(request, 1, sizeof *forwarded);
         forwarded->request = request;
         forwarded->call = (struct node_call){.node = node_call_leader(request->home, topic, 0),

@@ -30,7 +30,8 @@ static bool contains(struct view name, struct view part)
 
 static void consider(struct page *page, struct view name, const void *item)
 {
-    bool matches = contains(name, page->request->search);
+    bool matches = (page->request->kind >= MQTT_ONE_SESSION ? view_equal : contains)(
+        name, page->request->search);
     page->total += matches;
     assert(page->count <= page->limit + 1);
     if (view_compare(name, page->request->after) <= 0 || !matches) {
@@ -93,12 +94,14 @@ void mqtt_machine_describe(struct mqtt_machine *machine,
     struct page page = {.request = request,
                         .limit = request->limit > 0 && request->limit < MAX_ROWS ? request->limit
                                                                                  : MAX_ROWS};
-    bool is_retained = request->kind == MQTT_LIST_RETAINED;
+    bool is_retained = request->kind == MQTT_LIST_RETAINED || request->kind == MQTT_ONE_RETAINED;
     for (size_t i = 0; is_retained && i < machine->usage.retained; i++) {
         consider(&page, mqtt_retained_at(machine, i)->topic, mqtt_retained_at(machine, i));
     }
     for (struct session *at = machine->sessions; !is_retained && at != NULL; at = at->hh.next) {
-        if (request->kind == MQTT_LIST_CLIENTS ? at->lease != NULL : at->state.expiry_seconds > 0) {
+        if (request->kind == MQTT_ONE_SESSION ||
+            (request->kind == MQTT_LIST_CLIENTS ? at->lease != NULL
+                                                : at->state.expiry_seconds > 0)) {
             consider(&page, at->id, at);
         }
     }
@@ -114,4 +117,13 @@ void mqtt_machine_describe(struct mqtt_machine *machine,
         row->address = arena_copy(arena, row->address);
     }
     response->has_more = response->rows_count < page.count;
+    if (page.count > 0 && request->kind == MQTT_ONE_RETAINED) {
+        const struct retained *retained = page.rows[0].item;
+        response->message = arena_copy(arena, stored_view(retained->value));
+    } else if (page.count > 0 && request->kind == MQTT_ONE_SESSION) {
+        const struct session *session = page.rows[0].item;
+        response->subscriptions =
+            arena_copy(arena, stored_view(session->values[KEY_SUBSCRIPTIONS]));
+        response->progress = arena_copy(arena, stored_view(session->values[KEY_PROGRESS]));
+    }
 }

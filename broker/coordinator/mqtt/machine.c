@@ -15,6 +15,7 @@ enum { BATCH_BYTES = 256 * 1024, RESPONSE_BYTES = 1024 * 1024 };
 
 struct due_will {
     UT_hash_handle hh;
+    UT_hash_handle by_client;
     int64_t id;
     uint64_t batch_id;
     struct list_link link;
@@ -83,15 +84,28 @@ static void set_will(struct mqtt_machine *machine, int64_t id, struct view messa
         will->batch_id = mqtt_machine_barrier(machine);
         mqtt_store(&will->message, message, &machine->usage.session_bytes);
         HASH_ADD(hh, machine->wills, id, sizeof id, will);
+        struct mqtt_message decoded;
+        mqtt_data_decode(&mqtt_message_type, stored_view(will->message), NULL, &decoded);
+        HASH_ADD_KEYPTR(by_client, machine->wills_by_client, decoded.client_id.data,
+                        decoded.client_id.length, will);
         list_push_back(&machine->uncommitted_wills, &will->link);
     } else if (will != NULL && message.data == NULL) {
         if (list_contains(&will->link)) {
             list_remove(&will->link);
         }
         HASH_DEL(machine->wills, will);
+        assert(machine->wills_by_client != NULL);
+        HASH_DELETE(by_client, machine->wills_by_client, will);
         mqtt_store(&will->message, VIEW_NULL, &machine->usage.session_bytes);
         free(will);
     }
+}
+
+static bool has_due_will(const struct mqtt_machine *machine, struct view client_id)
+{
+    struct due_will *will;
+    HASH_FIND(by_client, machine->wills_by_client, client_id.data, client_id.length, will);
+    return will != NULL;
 }
 
 static void write_will(struct mqtt_machine *machine, int64_t id, struct view message)
@@ -197,9 +211,8 @@ void mqtt_machine_tick(struct mqtt_machine *machine, int64_t now_ms)
             mqtt_session_timeout(machine, container_of(timer, struct session, timer));
         } else {
             assert(timer->kind == TIMER_RETAINED);
-            struct view topic = container_of(timer, struct retained, timer)->topic;
-            mqtt_emit(machine, KEY_RETAINED, topic, VIEW_NULL);
-            mqtt_retained_set(machine, topic, VIEW_NULL);
+            mqtt_machine_remove_retained(machine,
+                                         container_of(timer, struct retained, timer)->topic);
         }
         mqtt_flush_if_large(machine);
     }
@@ -244,6 +257,7 @@ void mqtt_machine_request(struct mqtt_machine *machine, const struct mqtt_state_
             mqtt_retained_lookup(machine, operation, arena, result);
         } else {
             result->reason = (int16_t)mqtt_session_run(machine, lease, operation, arena, result);
+            result->awaits_will = has_due_will(machine, operation->name);
         }
         mqtt_flush_if_large(machine);
     }

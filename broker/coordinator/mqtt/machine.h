@@ -16,7 +16,7 @@ enum mqtt_operation_kind {
     MQTT_SAVE,   /* body: MqttProgress. Items of the result: an MqttGroup for each share */
     MQTT_DETACH, /* a last save */
     MQTT_LOOKUP, /* name: a filter; body: the topic to continue after. Items: retained messages */
-    MQTT_RETAIN, /* body: MqttMessage. The host writes its record, then calls mqtt_machine_retain */
+    MQTT_RETAIN, /* body: MqttMessage. The host writes its record, and retains it if it says so */
 };
 
 enum { MQTT_CLEAN_START = 1, MQTT_FORCE = 2, MQTT_DISCARD_WILL = 4 };
@@ -27,7 +27,13 @@ enum mqtt_delivery_state {
     MQTT_RELEASED, /* awaits PUBCOMP */
 };
 
-enum { MQTT_LIST_CLIENTS, MQTT_LIST_SESSIONS, MQTT_LIST_RETAINED };
+enum {
+    MQTT_LIST_CLIENTS,
+    MQTT_LIST_SESSIONS,
+    MQTT_LIST_RETAINED,
+    MQTT_ONE_SESSION,
+    MQTT_ONE_RETAINED
+};
 
 struct mqtt_machine;
 
@@ -77,6 +83,9 @@ bool mqtt_machine_may_retain(const struct mqtt_machine *machine, const struct mq
 
 /* Stores a message whose record has committed. An empty payload removes the stored one. */
 void mqtt_machine_retain(struct mqtt_machine *machine, const struct mqtt_message *message);
+
+/* Removes a retained message. False if there is none. */
+bool mqtt_machine_remove_retained(struct mqtt_machine *machine, struct view topic);
 
 /* Null if there is none. Valid until the next event. */
 const struct mqtt_session *mqtt_machine_session(struct mqtt_machine *machine, struct view id);

@@ -107,11 +107,12 @@ void mqtt_machine_retain(struct mqtt_machine *machine, const struct mqtt_message
     size_t index;
     struct mqtt_message old;
     const struct retained *retained = find(machine, message->topic, &index);
+    /* Only QoS 2 writes end out of order. For others, a lower offset means that the log was cut. */
     if (retained != NULL &&
         mqtt_data_decode(&mqtt_message_type, stored_view(retained->value), NULL, &old) &&
         uuid_equal(old.topic_id, message->topic_id) && old.partition == message->partition &&
-        old.offset > message->offset) {
-        return; /* the log's order decides */
+        old.offset > message->offset && (old.producer_id >= 0 || message->producer_id >= 0)) {
+        return;
     }
     struct view value = message->payload.length > 0
                             ? mqtt_data_encode(&mqtt_message_type, message, &machine->scratch)
@@ -119,6 +120,18 @@ void mqtt_machine_retain(struct mqtt_machine *machine, const struct mqtt_message
     mqtt_emit(machine, KEY_RETAINED, message->topic, value);
     mqtt_retained_set(machine, message->topic, value);
     mqtt_flush_if_large(machine);
+}
+
+bool mqtt_machine_remove_retained(struct mqtt_machine *machine, struct view topic)
+{
+    size_t index;
+    if (find(machine, topic, &index) == NULL) {
+        return false;
+    }
+    mqtt_emit(machine, KEY_RETAINED, topic, VIEW_NULL);
+    mqtt_retained_set(machine, topic, VIEW_NULL);
+    mqtt_flush_if_large(machine);
+    return true;
 }
 
 void mqtt_retained_lookup(struct mqtt_machine *machine,

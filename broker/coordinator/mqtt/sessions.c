@@ -162,7 +162,9 @@ static bool has_room(const struct mqtt_machine *machine, size_t old_bytes, size_
 static enum mqtt_reason admit(const struct mqtt_machine *machine, const struct session *session,
                               const struct mqtt_session *wanted)
 {
-    if (session != NULL && !view_equal(session->state.user, wanted->user)) {
+    /* Anyone could use an anonymous session, so a user may take it once logins are turned on. */
+    if (session != NULL && !view_equal(session->state.user, wanted->user) &&
+        !view_is(session->state.user, MQTT_ANONYMOUS)) {
         return MQTT_NOT_AUTHORIZED;
     }
     bool is_one_more =

@@ -58,6 +58,7 @@ struct mqtt_machine {
     struct shared_group *groups;
     struct list dirty_groups;
     struct due_will *wills;
+    struct due_will *wills_by_client; /* a client id may have several */
     struct list uncommitted_wills;
     struct buffer retained; /* struct retained *, sorted by topic */
     struct buffer records;  /* struct coordinator_record, of the next batch */

@@ -18,7 +18,7 @@ static const struct {
                               "MQTT messages that were denied or could not be written."},
     [MQTT_METRIC_SKIPPED] =
         {"ottla_mqtt_records_skipped_total",
-         "Records that were deleted unread or are no MQTT messages, for each read."},
+         "Records that were deleted unread, denied, too large or no MQTT messages, for each read."},
     [MQTT_METRIC_ERRORS] = {"ottla_mqtt_connection_errors_total",
                             "MQTT connections that the broker closed with an error."},
     [MQTT_METRIC_WILLS] = {"ottla_mqtt_wills_total", "Wills that the coordinator published."},
@@ -27,6 +27,11 @@ static const struct {
                               "Retained messages in the coordinator."},
     [MQTT_METRIC_STATE_BYTES] = {"ottla_mqtt_state_bytes",
                                  "The memory of the coordinator's sessions and retained messages."},
+    [MQTT_METRIC_INDEX_BYTES] = {"ottla_mqtt_index_bytes", "The memory of the topic indexes."},
+    [MQTT_METRIC_READ] = {"ottla_mqtt_records_read_total",
+                          "Records that were decoded for MQTT subscribers."},
+    [MQTT_METRIC_LOSSES] = {"ottla_mqtt_backlog_losses_total",
+                            "Times that a client may have lost queued messages."},
 };
 
 void render_mqtt(struct exposition *out, const struct broker *broker)

@@ -10,6 +10,7 @@ import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { formatDuration, formatRelative, UNKNOWN } from "../../lib/format";
 import { path } from "../../lib/query";
+import { BacklogButton } from "./Backlog";
 
 const POLL_MS = 3000;
 
@@ -70,7 +71,15 @@ function SessionList({ noun, columns, action, effect, hint }: SessionListProps) 
         { title: "Subscriptions", kind: "wide", cell: (row) => <Name text={filtersOf(row)} /> },
         ...columns,
         { title: "Since", cell: ({ since_ms }) => formatRelative(since_ms) },
-        { title: "Actions", kind: "actions", cell: button },
+        {
+          title: "Actions",
+          kind: "actions",
+          cell: (row) => (
+            <>
+              <BacklogButton clientId={row.client_id} /> {button(row)}
+            </>
+          ),
+        },
       ]}
       rowKey={({ client_id }) => client_id}
       empty={

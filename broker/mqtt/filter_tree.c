@@ -1,5 +1,5 @@
 /* One hash table holds all nodes, so that a node with one child stays small. */
-#include "broker/mqtt_listener/filter_tree.h"
+#include "broker/mqtt/filter_tree.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -75,6 +75,17 @@ void filter_tree_remove(struct filter_tree *tree, struct filter_entry *entry)
             node->children--;
         }
     }
+}
+
+const struct list *filter_tree_find(const struct filter_tree *tree, struct view filter)
+{
+    struct search search = {tree};
+    const struct filter_node *node = NULL;
+    do {
+        node = child(&search, node, mqtt_next_level(&filter));
+    } while (node != NULL && filter.data != NULL);
+    buffer_free(&search.key);
+    return node != NULL ? &node->entries : NULL;
 }
 
 static void visit_all(const struct search *search, const struct filter_node *node)
