@@ -206,6 +206,11 @@ enum status file_open(const char *path, unsigned flags, struct file **file)
     if (descriptor < 0 && errno == EINVAL && (flags & FILE_DIRECT) != 0) {
         return STATUS_UNSUPPORTED;
     }
+    /* Such a file is a second, faster handle, and its caller can use the first one. */
+    if (descriptor < 0 && status_of_errno(errno) == STATUS_NO_FILES
+        && flags == (FILE_WRITE | FILE_DIRECT)) {
+        return STATUS_NO_FILES;
+    }
     if (descriptor < 0) {
         bool is_cache_miss = (flags & FILE_CACHED_PATH) != 0 && errno == EAGAIN;
         return is_cache_miss || (flags & FILE_WRITE) != 0 ? failure("open", path)
