@@ -22,7 +22,8 @@ BINARY = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
 # Used only by tools or before the filter is installed, or libc makes another call of them.
 NOT_UNDER_THE_FILTER = set(
     """chown eventfd fchown fork kill memfd_create setgid setgroups setrlimit setsid setuid
-    sigaction signal signalfd sigprocmask recv send syscall readdir lchown link symlink""".split()
+    sigaction signal signalfd sigprocmask recv send syscall readdir lchown link symlink
+    waitpid""".split()
 )
 OTHER_USER = 54321
 FILE_CAPABILITIES, NET_BIND_SERVICE = 0b1110, 1 << 10
