@@ -171,6 +171,7 @@ static enum status write_adoption(struct remote_job *job)
 {
     const struct operation *operation = container_of(job, struct operation, job);
     struct history_token newest;
+    job->node->store->must_exist = false;
     enum status status = store_history_sync(job->node->store, job->node->folder.text,
                                             operation->token, &newest, &job->error);
     return status == STATUS_OK ? write_marker(job) : status;

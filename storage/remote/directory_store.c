@@ -1,6 +1,5 @@
 /* The object store of a file: URL. An object is a file, which gets its name after it is synced. */
 #include <assert.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,13 +8,11 @@
 #include "base/memory.h"
 #include "io/file.h"
 #include "io/file_whole.h"
-#include "storage/remote/layout.h"
 #include "storage/remote/object_store.h"
 
 struct directory_store {
     struct object_store base;
     char *path;
-    atomic_bool has_written;
 };
 
 struct listing {
@@ -35,13 +32,11 @@ static enum status result(enum status status, struct store_error *error)
     return status == STATUS_OK ? status : store_fail(error, status, "%s", status_text(status));
 }
 
-/* A directory that has gone may be unmounted. Only a new marker may create it again. */
-static enum status check_directory(struct directory_store *store, const char *name,
-                                   struct store_error *error)
+/* A directory that has gone may be unmounted. Only an adoption creates it again. */
+static enum status check_directory(struct directory_store *store, struct store_error *error)
 {
     bool exists = true;
-    bool may_create = !store->has_written || strstr(name, "/" LAYOUT_MARKER) != NULL;
-    enum status status = may_create ? STATUS_OK : file_exists(store->path, &exists);
+    enum status status = store->base.must_exist ? file_exists(store->path, &exists) : STATUS_OK;
     return status != STATUS_OK || exists
                ? result(status, error)
                : store_fail(error, STATUS_IO, "the store's directory has gone");
@@ -50,9 +45,8 @@ static enum status check_directory(struct directory_store *store, const char *na
 static enum status put(struct object_store *store, const char *name, struct view bytes,
                        struct store_error *error)
 {
-    struct directory_store *directory = container_of(store, struct directory_store, base);
     char path[FILE_PATH_MAX];
-    enum status status = check_directory(directory, name, error);
+    enum status status = check_directory(container_of(store, struct directory_store, base), error);
     if (status != STATUS_OK) {
         return status;
     }
@@ -63,7 +57,7 @@ static enum status put(struct object_store *store, const char *name, struct view
     status = file_make_path(path);
     *slash = '/';
     if (status == STATUS_OK) {
-        directory->has_written = true;
+        store->must_exist = true;
     }
     return result(status == STATUS_OK ? file_replace(path, bytes, true) : status, error);
 }

@@ -40,6 +40,7 @@ struct object_store {
     enum status (*remove)(struct object_store *store, const char *name, struct store_error *error);
     void (*close)(struct object_store *store);
     atomic_bool is_cancelled; /* running and later calls fail soon */
+    _Atomic bool must_exist;  /* set by a write to a directory: later ones do not create it */
 };
 
 /* Formats a name. One that does not fit becomes an invalid name. */

@@ -218,13 +218,15 @@ def test_nothing_is_deleted_while_the_store_is_another_one():
     with tiered() as (cluster, store):
         log = Log.create(cluster, "t", local_retention_bytes=-2).fill(50)
         until("the upload", lambda: log.offset(LATEST_TIERED) == 39)
+        until("the topic's description", lambda: list(store.path.glob("v1/*/topics/t-*/topic")))
         away = store.path.rename(store.path.with_name("unmounted"))
         wait_log(cluster[1], "This is not the cluster's store")
         log.alter(local_retention_bytes=1)
         log.fill(110)
         assert metric(cluster, "ottla_remote_backlog_bytes") == 12 * BATCH_BYTES
         assert metric(cluster, "ottla_remote_available") == 0
-        assert log.offset(EARLIEST_LOCAL) == 0 and not store.path.exists()
+        assert log.offset(EARLIEST_LOCAL) == 0
+        assert not store.path.exists(), list(store.path.rglob("*"))[-1:]
         away.rename(store.path)
         assert log.wait_remote(100).read() == numbered(0, 110)
         assert metric(cluster, "ottla_remote_backlog_bytes") == 0

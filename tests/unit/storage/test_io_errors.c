@@ -226,7 +226,7 @@ static bool run_upload(struct sim_log *f, uint64_t call)
 static bool (*const operations[])(struct sim_log *f, uint64_t call) = {
     run_start, run_start_with_corruption, run_checkpoint, run_move, run_upload};
 
-START_TEST(only_a_marker_creates_a_store_that_has_gone)
+START_TEST(a_write_does_not_create_a_store_that_has_gone)
 {
     struct sim_log f;
     struct store_error error;
@@ -236,7 +236,7 @@ START_TEST(only_a_marker_creates_a_store_that_has_gone)
     OK(file_remove("/store/a"));
     OK(file_remove("/store"));
     ck_assert_int_eq(object_put(store, "b", VIEW_LITERAL("data"), &error), STATUS_IO);
-    OK(object_put(store, "v1/cluster.json", VIEW_LITERAL("{}"), &error));
+    store->must_exist = false;
     OK(object_put(store, "b", VIEW_LITERAL("data"), &error));
     store->close(store);
     sim_log_close_shard(&f);
@@ -277,7 +277,7 @@ int main(void)
     Suite *suite = suite_create("io_errors");
     TCase *tests = tcase_create("io_errors");
     tcase_set_timeout(tests, 120);
-    tcase_add_test(tests, only_a_marker_creates_a_store_that_has_gone);
+    tcase_add_test(tests, a_write_does_not_create_a_store_that_has_gone);
     tcase_add_loop_test(tests, each_call_fails_in_turn, 0,
                         (int)(sizeof operations / sizeof *operations));
     tcase_add_loop_test(tests, a_move_rejects_a_wrong_copy_without_any_failed_call, 0, 4);
