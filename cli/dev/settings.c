@@ -127,7 +127,7 @@ bool dev_settings_read(struct dev_cluster *cluster, const struct command *comman
 
 /* Ports --------------------------------------------------------------------------------------- */
 
-/* The kernel gives nobody else a port that is bound. While this socket does not listen,
+/* The kernel gives a bound port to no other process. While this socket does not listen,
  * SO_REUSEADDR lets the node bind it too. Returns the socket, or -1. */
 static int reserve(int *port, const char *option)
 {
