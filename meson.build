@@ -48,6 +48,14 @@ isal = dependency('libisal')
 lz4 = dependency('liblz4')
 zstd = dependency('libzstd')
 snappy = dependency('snappy')
+# The shared Snappy loads the whole C++ library, which slows every start and takes a megabyte.
+if not meson.is_cross_build() and get_option('b_sanitize') == 'none'
+  static_snappy = declare_dependency(dependencies: snappy.partial_dependency(compile_args: true),
+    link_args: ['-l:libsnappy.a', '-l:libstdc++.a'])
+  if cc.has_function('snappy_compress', dependencies: static_snappy, args: ['-fPIE', '-pie'])
+    snappy = static_snappy
+  endif
+endif
 zlib = dependency('zlib')
 # Only the header is used, so the binary does not depend on the library.
 xxhash = dependency('libxxhash').partial_dependency(compile_args: true)
