@@ -122,15 +122,17 @@ static bool parse_identity(const char *text, struct log_dir_identity *identity)
     return good;
 }
 
-static enum status write_identity(const struct log_dir *dir)
+static enum status write_identity(const struct log_dir *dir, const char *first_line,
+    const char *last_line)
 {
     char path[FILE_PATH_MAX];
-    char text[512];
+    char text[1024];
     char directory_id[UUID_TEXT_LENGTH + 1];
     uuid_text(dir->identity.directory_id, directory_id);
     int length = snprintf(text, sizeof text,
-        "#\ncluster.id=%s\ndirectory.id=%s\nnode.id=%d\nversion=1\n", dir->identity.cluster_id,
-        directory_id, (int)dir->identity.node_id);
+        "%s#\ncluster.id=%s\ndirectory.id=%s\nnode.id=%d\nversion=1\n%s",
+        first_line != NULL ? first_line : "", dir->identity.cluster_id, directory_id,
+        (int)dir->identity.node_id, last_line != NULL ? last_line : "");
     assert(length > 0 && (size_t)length < sizeof text);
     inside(dir->path, "meta.properties", path);
     return sealed_text_write(path, view_text(text));
@@ -182,7 +184,8 @@ static enum status make_identity(struct log_dir *dir, const struct log_dir_setti
     inside(dir->path, INCOMPLETE_NAME, mark);
     enum status status =
         settings->has_peers ? file_replace(mark, VIEW_LITERAL(""), true) : STATUS_OK;
-    return status == STATUS_OK ? write_identity(dir) : status;
+    return status == STATUS_OK ? write_identity(dir, settings->first_line, settings->last_line)
+                               : status;
 }
 
 bool log_dir_check_version(const char *path, const char *text, int32_t max_version)
@@ -248,7 +251,7 @@ static enum status load_identity(struct log_dir *dir, const struct log_dir_setti
     status = status == STATUS_OK ? check_identity(&dir->identity, settings) : status;
     if (status == STATUS_OK && uuid_is_zero(dir->identity.directory_id)) {
         dir->identity.directory_id = random_uuid(); /* formatted before directories had ids */
-        status = write_identity(dir);
+        status = write_identity(dir, NULL, NULL);
     }
     return status;
 }
@@ -465,7 +468,7 @@ enum status log_dir_complete(struct log_dir *dir)
 enum status log_dir_change_cluster(struct log_dir *dir, const char *cluster_id)
 {
     assert(cluster_id[0] != '\0');
-    return set_cluster(dir, cluster_id) ? write_identity(dir) : STATUS_INVALID;
+    return set_cluster(dir, cluster_id) ? write_identity(dir, NULL, NULL) : STATUS_INVALID;
 }
 
 /* Partition directories --------------------------------------------------------------------- */

@@ -41,6 +41,9 @@ struct log_dir_settings {
     bool has_peers;         /* a new directory is incomplete until log_dir_complete */
     struct uuid directory_id; /* of a new directory; zero: any */
     bool is_secondary;      /* another directory of the node has the metadata log */
+    /* Lines before and after the keys of a new meta.properties; null: none. */
+    const char *first_line;
+    const char *last_line;
 };
 
 /* Makes or opens the directory, takes its lock, and reads or writes meta.properties. Says in the

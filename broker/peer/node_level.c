@@ -113,6 +113,18 @@ enum status node_level_write(const char *directory, int16_t level)
     return status;
 }
 
+enum status node_level_open_directory(const struct log_dir_settings *settings, struct log_dir **dir)
+{
+    struct log_dir_settings with_level = *settings;
+    char line[sizeof LEVEL_KEY "=32767\n"];
+    if (!settings->has_peers) {
+        snprintf(line, sizeof line, LEVEL_KEY "=%d\n", FORMAT_LEVEL_LATEST);
+        with_level.first_line = GUARD_LINE "\n";
+        with_level.last_line = line;
+    }
+    return log_dir_open(&with_level, dir);
+}
+
 void node_level_init(struct node_level *own)
 {
     *own = (struct node_level){.level = FORMAT_LEVEL_FIRST, .stored = FORMAT_LEVEL_FIRST};

@@ -16,6 +16,8 @@
 #include "base/status.h"
 
 struct broker;
+struct log_dir;
+struct log_dir_settings;
 
 struct node_level {
     pthread_mutex_t lock; /* held while the level rises */
@@ -30,6 +32,11 @@ MUST_USE enum status node_level_read(const char *directory, int16_t *level);
 
 /* Stores the level in a formatted data directory. Durable; blocks. */
 MUST_USE enum status node_level_write(const char *directory, int16_t level);
+
+/* Like log_dir_open. A single broker would raise the level at once, so its new directory starts at
+ * the latest one, which saves two syncs. */
+MUST_USE enum status node_level_open_directory(const struct log_dir_settings *settings,
+                                               struct log_dir **dir);
 
 /* Starts at the first level. */
 void node_level_init(struct node_level *own);

@@ -354,7 +354,7 @@ static enum status open_directory(struct broker *broker)
     };
     enum status status = cluster_id_find(broker, broker->data_path, &settings.cluster_id);
     if (status == STATUS_OK) {
-        status = log_dir_open(&settings, &broker->log_dir);
+        status = node_level_open_directory(&settings, &broker->log_dir);
     }
     if (status == STATUS_OK) {
         broker->cluster_id = log_dir_identity(broker->log_dir)->cluster_id;
