@@ -16,7 +16,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-from client import STORAGE_ERROR
+from client import STORAGE_ERROR, batch
 from ottla import Broker
 from s3_server import BUCKET, KEY, SECRET, s3_server, serving
 from tiering import (
@@ -55,6 +55,23 @@ def segments(s3, prefix):
         for name in list(s3.objects)
         if f"/{prefix}/" in name and name.endswith((".log", ".chunks"))
     ]
+
+
+def test_a_long_read_downloads_several_chunks_with_each_request():
+    s3, count = server(), 60
+    settings = {"ottla.remote.cache.bytes": 16 << 20, "ottla.shards": 1}
+    with new_cluster(1, s3.settings("spans") | settings) as cluster:
+        cluster.create_topic("t", remote_storage_enable="true", max_message_bytes=1 << 21)
+        log = Log(cluster, "t")
+        chunk = batch([bytes(1 << 20)])
+        for _ in range(count):
+            cluster.produce("t", 0, chunk)
+        log.alter(local_retention_ms=1)
+        log.wait_remote(count)
+        s3.requests.clear()
+        assert len(log.read()) == count
+        reads = [one for one in s3.requests if one[0] == "GET" and one[1].endswith(".log")]
+        assert 0 < len(reads) < count / 2, [one[3]["Range"] for one in reads]
 
 
 def test_tiers_and_backups_work_through_503_resets_and_short_bodies():

@@ -10,7 +10,7 @@
 #include "protocol/records.h"
 #include "storage/remote/local_tier.h"
 
-enum { PREFETCH_CHUNKS = 4 * CHUNK_CACHE_SPAN };
+enum { PREFETCH_CHUNKS = 2 * CHUNK_CACHE_SPAN };
 
 /* Null on a node without a store. */
 static struct chunk_cache *cache_of(const struct partition *partition)

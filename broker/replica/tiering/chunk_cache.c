@@ -181,6 +181,14 @@ static bool admits(const struct chunk_cache *cache, struct chunk_request request
            !cache->shard->broker->closing && remote_rate_admits(&node->rates[REMOTE_READ]);
 }
 
+/* Without this wait, each chunk that a reader releases would start a download of one chunk. */
+static bool has_room_for_span(const struct chunk_cache *cache, struct chunk_request request)
+{
+    size_t reserved = cache->used_bytes - cache->evictable_bytes;
+    return !request.is_prefetch || reserved <= cache->capacity_bytes / 4 ||
+           reserved + CHUNK_CACHE_SPAN * bytes_of(request) <= cache->capacity_bytes / 2;
+}
+
 static struct cache_key key_of(struct chunk_request request)
 {
     return (struct cache_key){request.segment->id,
@@ -254,7 +262,7 @@ enum status chunk_cache_get(struct chunk_cache *cache, struct chunk_request requ
     enum status status = entry != NULL && entry->retry_ms > 0 ? STATUS_IO : STATUS_BUSY;
     bool is_due =
         entry == NULL || (list_contains(&entry->link) && clock_monotonic_ms() >= entry->retry_ms);
-    if (is_due && admits(cache, request)) {
+    if (is_due && admits(cache, request) && has_room_for_span(cache, request)) {
         start_download(cache, entry, request);
     }
     return status;

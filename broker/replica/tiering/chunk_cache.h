@@ -9,7 +9,7 @@
 #include "broker/replica/partition.h"
 #include "storage/remote/chunk_index.h"
 
-enum { CHUNK_CACHE_SPAN = 4 }; /* chunks in one download */
+enum { CHUNK_CACHE_SPAN = 8 }; /* chunks in one download */
 
 struct chunk_cache {
     struct shard *shard;
