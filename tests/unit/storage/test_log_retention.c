@@ -5,6 +5,7 @@
 #include <utime.h>
 
 #include "io/clock.h"
+#include "storage/cache/log_cache.h"
 #include "tests/unit/runner.h"
 #include "tests/unit/storage/support.h"
 
@@ -168,6 +169,22 @@ START_TEST(restart_keeps_the_age_of_records_without_timestamps)
 }
 END_TEST
 
+/* A power failure may give the offsets of held batches to other records. */
+START_TEST(the_log_start_offset_does_not_pass_held_batches)
+{
+    f.settings.segment_ms = 1;
+    f.settings.retention_ms = 1;
+    append(100, 0);
+    append(200, 0);
+    log_cache_hold(f.log);
+    append(200, 0);
+    append(300, 0);
+    ck_assert_int_eq(partition_log_retention(f.log, DAY_MS), 1);
+    log_cache_release(f.log, 4);
+    ck_assert_int_eq(partition_log_retention(f.log, DAY_MS), 4);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("log_retention");
@@ -181,6 +198,7 @@ int main(void)
     tcase_add_loop_test(tests, one_retention_pass_deletes_all_that_is_due, 0,
                         sizeof retention_cases / sizeof retention_cases[0]);
     tcase_add_test(tests, restart_keeps_the_age_of_records_without_timestamps);
+    tcase_add_test(tests, the_log_start_offset_does_not_pass_held_batches);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
