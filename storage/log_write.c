@@ -19,6 +19,7 @@
 #include "storage/cache/log_cache.h"
 #include "storage/log_content.h"
 #include "storage/flush/log_write_job.h"
+#include "storage/flush/write_pacer.h"
 #include "storage/bypass/log_places.h"
 
 enum { TRIM_AT_ONCE = 64, JOB_BATCHES_MAX = 4096, JOB_BYTES_MAX = 8 * 1024 * 1024,
@@ -410,7 +411,8 @@ static bool needs_sync(const struct partition_log *log, const struct log_segment
         && log->shard->now_ms - content->unsynced_since_ms >= log->settings->flush_ms;
     return !list_is_empty(&content->waiters) || write->finishes || late || content->sync_wanted
         || end - segment->synced_bytes - segment->placed_unsynced
-            >= log->shard->settings.sync_after_bytes * patience(log)
+            >= write_pacer_sync_after_bytes(log_writer_pacer(log->shard->writer),
+                   log->shard->settings.sync_after_bytes * patience(log))
         || content->records_unsynced >= log->settings->flush_messages;
 }
 

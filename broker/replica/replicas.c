@@ -648,16 +648,6 @@ void replicas_checkpoint_all(struct replicas *replicas)
     }
 }
 
-void replicas_checkpoint(struct replicas *replicas, const uint64_t *groups, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        struct group *group = replicas_group(replicas, groups[i]);
-        if (group != NULL) {
-            group_make_room(group);
-        }
-    }
-}
-
 void replicas_fail(struct replicas *replicas, enum status status)
 {
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {

@@ -237,9 +237,6 @@ void replicas_log_invalid(struct replicas *replicas, const struct group *group,
 /* Checkpoints every group that has something to checkpoint. */
 void replicas_checkpoint_all(struct replicas *replicas);
 
-/* The journal's ring waits for these groups: has those of this shard make room. */
-void replicas_checkpoint(struct replicas *replicas, const uint64_t *groups, size_t count);
-
 /* The storage failed or works again, for every group of the shard. */
 void replicas_fail(struct replicas *replicas, enum status status);
 

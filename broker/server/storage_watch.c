@@ -92,6 +92,7 @@ static void tell_all(void *context, enum status status)
 
 struct pressure_mail {
     struct mail mail;
+    bool is_stalled;
     size_t count;
     uint64_t groups[];
 };
@@ -99,7 +100,13 @@ struct pressure_mail {
 static void shard_pressed(struct shard *shard, struct mail *mail)
 {
     struct pressure_mail *pressure = container_of(mail, struct pressure_mail, mail);
-    replicas_checkpoint(shard->replicas, pressure->groups, pressure->count);
+    for (size_t i = 0; i < pressure->count; i++) {
+        struct group *group = replicas_group(shard->replicas, pressure->groups[i]);
+        /* A running checkpoint usually frees the files, and the journal asks again if not. */
+        if (group != NULL && (pressure->is_stalled || !group->checkpointing)) {
+            group_make_room(group);
+        }
+    }
     free(pressure);
 }
 
@@ -113,6 +120,7 @@ static void journal_pressed(void *context, const uint64_t *groups, size_t count,
     for (int i = 0; i < broker->shard_count; i++) {
         struct pressure_mail *pressure =
             memory_new_zero(1, sizeof *pressure + count * sizeof groups[0]);
+        pressure->is_stalled = stalled;
         pressure->count = count;
         memcpy(pressure->groups, groups, count * sizeof groups[0]);
         pressure->mail.run = shard_pressed;

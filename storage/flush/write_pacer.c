@@ -22,6 +22,15 @@ void write_pacer_hurry(struct write_pacer *pacer)
     }
 }
 
+uint64_t write_pacer_sync_after_bytes(struct write_pacer *pacer, uint64_t min_bytes)
+{
+    /* A log's sync takes up to five flushes. */
+    enum { SYNC_TIMES = 64, MAX_BYTES = 64 * 1024 * 1024 };
+    uint64_t bytes = pacer != NULL ? atomic_load(&pacer->sync_bytes) * SYNC_TIMES : 0;
+    bytes = bytes < MAX_BYTES ? bytes : MAX_BYTES;
+    return bytes > min_bytes ? bytes : min_bytes;
+}
+
 bool write_pacer_is_pacing(struct write_pacer *pacer)
 {
     if (pacer == NULL || pacer->step_bytes == 0) {

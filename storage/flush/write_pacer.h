@@ -24,6 +24,7 @@ struct write_pacer {
     _Atomic uint64_t journal_until_ms;
     _Atomic uint64_t hurry_until_ms;
     atomic_size_t started_bytes; /* since the last wait */
+    _Atomic uint64_t sync_bytes; /* what a slow disk writes in the time of a sync */
 };
 
 enum {
@@ -38,6 +39,10 @@ void write_pacer_note_journal(struct write_pacer *pacer);
 /* Producers will soon have to wait for background writes: do not pace for WRITE_PACER_HURRY_MS. A
  * null pacer is allowed. */
 void write_pacer_hurry(struct write_pacer *pacer);
+
+/* After how many bytes a log is synced although nothing waits for that: `min_bytes`, or up to
+ * 64 MiB where slow syncs would hold up the journal. A null pacer is allowed. */
+uint64_t write_pacer_sync_after_bytes(struct write_pacer *pacer, uint64_t min_bytes);
 
 /* Whether background work should yield now. False for a null pacer. */
 bool write_pacer_is_pacing(struct write_pacer *pacer);

@@ -72,8 +72,9 @@ static void add_alone(struct journal_timing *timing, uint64_t took_ns, size_t by
         timing->sync_ns = smooth(timing->sync_ns, took_ns);
         return;
     }
+    /* The write may also have waited for the sync of another file. */
     timing->transfer_bytes += bytes;
-    timing->transfer_ns += took_ns - timing->sync_ns;
+    timing->transfer_ns += took_ns - min_of(took_ns, 2 * timing->sync_ns);
     if (timing->transfer_bytes > TRANSFER_WINDOW_BYTES) {
         timing->transfer_bytes /= 2;
         timing->transfer_ns /= 2;

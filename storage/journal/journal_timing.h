@@ -17,7 +17,7 @@ struct journal_timing {
     uint64_t sync_ns;  /* a small write; it falls fast and rises slowly, to ignore busy CPUs */
     uint64_t alone_ns; /* the mean of the writes that overlapped no earlier one */
     uint64_t transfer_bytes;
-    uint64_t transfer_ns; /* the time for those bytes, beyond `sync_ns` */
+    uint64_t transfer_ns; /* the time for those bytes, beyond their syncs */
 
     uint64_t started_ns;
     uint64_t serial_until_ns;

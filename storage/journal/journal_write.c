@@ -204,6 +204,9 @@ static void update_pacer(const struct journal *journal)
 {
     const struct journal_ring *ring = &journal->ring;
     write_pacer_note_journal(journal->settings.pacer);
+    if (journal->settings.pacer != NULL && journal->settings.threaded) {
+        atomic_store(&journal->settings.pacer->sync_bytes, journal->stats.sync_bytes);
+    }
     if ((ring->generation - ring->oldest) * ring->file_bytes * 2 >= ring->limit_bytes) {
         write_pacer_hurry(journal->settings.pacer); /* only checkpoints free the ring */
     }

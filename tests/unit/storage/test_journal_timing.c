@@ -74,13 +74,24 @@ START_TEST(a_sync_is_worth_its_time_in_bytes)
     struct journal_timing timing = {0};
     for (int i = 0; i < 100; i++) {
         journal_timing_add(&timing, &(struct journal_sample){0, MS_NS, 4096});
-        journal_timing_add(&timing, &(struct journal_sample){0, 9ULL * MS_NS, 1000000});
+        journal_timing_add(&timing, &(struct journal_sample){0, 10ULL * MS_NS, 1000000});
     }
     ck_assert_double_eq_tol((double)journal_timing_sync_bytes(&timing), 125000, 5000);
     journal_timing_add(&timing, &(struct journal_sample){0, MS_NS / 5, 4096});
     journal_timing_add(&timing, &(struct journal_sample){0, 1000ULL * MS_NS, 4096});
     ck_assert_uint_eq(journal_timing_sync_bytes(&timing), 0);
     ck_assert(!journal_timing_overlaps(&timing, 0));
+}
+END_TEST
+
+START_TEST(waiting_for_another_sync_is_not_taken_for_low_bandwidth)
+{
+    struct journal_timing timing = {0};
+    journal_timing_add(&timing, &(struct journal_sample){0, 4ULL * MS_NS, 4096});
+    for (int i = 0; i < 100; i++) {
+        journal_timing_add(&timing, &(struct journal_sample){0, 8ULL * MS_NS, 250000});
+    }
+    ck_assert_uint_ge(journal_timing_sync_bytes(&timing), 2000000);
 }
 END_TEST
 
@@ -92,6 +103,7 @@ int main(void)
     tcase_add_loop_test(tests, a_window_waits_for_one_sync, 0, 2);
     tcase_add_test(tests, a_steady_stream_is_not_held_up);
     tcase_add_test(tests, a_sync_is_worth_its_time_in_bytes);
+    tcase_add_test(tests, waiting_for_another_sync_is_not_taken_for_low_bandwidth);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
