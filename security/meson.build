@@ -46,6 +46,7 @@ security_lib = static_library('security',
   'x509/certificates.c',
   'x509/names.c',
   'x509/path.c',
+  'x509/validation.c',
   include_directories: root, dependencies: security_needs)
 security_dep = declare_dependency(link_with: security_lib, include_directories: root,
   dependencies: security_needs)

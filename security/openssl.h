@@ -91,7 +91,6 @@
     F(GENERAL_NAMES_free) \
     F(GENERAL_NAME_cmp) \
     F(HMAC) \
-    F(NAME_CONSTRAINTS_check) \
     F(NAME_CONSTRAINTS_check_CN) \
     F(NAME_CONSTRAINTS_free) \
     F(OBJ_nid2obj) \
@@ -104,7 +103,6 @@
     F(OPENSSL_sk_free) \
     F(OPENSSL_sk_new_null) \
     F(OPENSSL_sk_num) \
-    F(OPENSSL_sk_push) \
     F(OPENSSL_sk_value) \
     F(OSSL_PARAM_BLD_free) \
     F(OSSL_PARAM_BLD_new) \
@@ -198,13 +196,21 @@
     F(X509_SIG_get0) \
     F(X509_STORE_CTX_free) \
     F(X509_STORE_CTX_get0_cert) \
+    F(X509_STORE_CTX_get0_param) \
     F(X509_STORE_CTX_get0_untrusted) \
     F(X509_STORE_CTX_get1_certs) \
+    F(X509_STORE_CTX_get_error) \
+    F(X509_STORE_CTX_get_error_depth) \
     F(X509_STORE_CTX_get_ex_data) \
     F(X509_STORE_CTX_init) \
     F(X509_STORE_CTX_new) \
+    F(X509_STORE_CTX_set0_verified_chain) \
     F(X509_STORE_CTX_set_error) \
+    F(X509_STORE_CTX_set_ex_data) \
+    F(X509_STORE_CTX_set_flags) \
+    F(X509_STORE_CTX_set_verify_cb) \
     F(X509_STORE_add_cert) \
+    F(X509_VERIFY_PARAM_add0_policy) \
     F(X509_add_cert) \
     F(X509_check_private_key) \
     F(X509_cmp) \
@@ -225,14 +231,12 @@
     F(X509_get_extension_flags) \
     F(X509_get_issuer_name) \
     F(X509_get_key_usage) \
-    F(X509_get_pathlen) \
     F(X509_get_signature_info) \
     F(X509_get_subject_name) \
     F(X509_get_version) \
-    F(X509_policy_check) \
-    F(X509_policy_tree_free) \
     F(X509_subject_name_hash) \
     F(X509_verify) \
+    F(X509_verify_cert) \
     F(X509_verify_cert_error_string) \
     F(X509at_get_attr_by_OBJ) \
     F(d2i_AutoPrivateKey) \

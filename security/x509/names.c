@@ -154,21 +154,15 @@ static int check_common_name(X509 *certificate, NAME_CONSTRAINTS *constraints)
     return error;
 }
 
-int names_check_constraints(X509 *certificate, bool is_leaf, const X509 *authority)
+int names_check_common_name(X509 *leaf, const X509 *authority)
 {
     NAME_CONSTRAINTS *constraints =
         openssl.X509_get_ext_d2i(authority, NID_name_constraints, NULL, NULL);
     if (constraints == NULL) {
         return X509_V_OK;
     }
-    /* This call also decodes the alternative names, which the next check relies on. */
-    bool is_malformed = (openssl.X509_get_extension_flags(certificate) & EXFLAG_INVALID) != 0;
-    int error = is_malformed ? X509_V_ERR_INVALID_EXTENSION
-                             : openssl.NAME_CONSTRAINTS_check(certificate, constraints);
-    GENERAL_NAMES *names = alternative_names(certificate);
-    if (error == X509_V_OK && is_leaf && !has_dns_name(names)) {
-        error = check_common_name(certificate, constraints);
-    }
+    GENERAL_NAMES *names = alternative_names(leaf);
+    int error = has_dns_name(names) ? X509_V_OK : check_common_name(leaf, constraints);
     openssl.GENERAL_NAMES_free(names);
     openssl.NAME_CONSTRAINTS_free(constraints);
     return error;

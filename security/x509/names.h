@@ -11,8 +11,8 @@ int names_check_host(const X509 *certificate, const char *host);
 /* Whether a DNS name of a certificate, which may have wildcards, covers the host. */
 bool names_pattern_covers(struct view pattern, struct view host);
 
-/* X509_V_OK if the certificate obeys the name constraints of `authority`, else the error code. */
-int names_check_constraints(X509 *certificate, bool is_leaf, const X509 *authority);
+/* X509_V_OK if the leaf has a DNS name or its common name obeys the authority's constraints. */
+int names_check_common_name(X509 *leaf, const X509 *authority);
 
 /* Whether `next` has every subject alternative name of `previous`. */
 bool names_are_kept(const X509 *previous, const X509 *next);

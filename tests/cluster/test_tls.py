@@ -197,6 +197,32 @@ def test_clients_without_a_valid_certificate_are_rejected_with_the_reason():
                 assert anonymous.metadata() == {}
 
 
+def test_a_fault_is_an_error_in_an_intermediate_and_a_weakness_in_a_trusted_certificate():
+    with authority() as ca:
+        upper = certificates.Identity(ca.folder, "upper")
+        settings = {"ssl.keystore.location": ca.issue("broker").pem, "ssl.client.auth": "required"}
+        clients, anchors = {}, ""
+        for fault, days, *extensions in (
+            ("none", 2, AUTHORITY),
+            ("expired", -1, AUTHORITY),
+            ("length", 2, AUTHORITY + ",pathlen:0"),
+            ("names", 2, AUTHORITY, "nameConstraints=permitted;DNS:example.org"),
+        ):
+            ca.make(upper, ca, "/CN=" + fault, days, *extensions)
+            anchors += read(upper.certificate)
+            clients[fault] = ca.client_context(Authority(ca.folder, "lower", upper).issue("alice"))
+        uppers = write(ca.folder, "uppers", anchors.encode())
+        for trusted, allows_weak, expected in (
+            (ca.certificate, "true", ["none"]),
+            (uppers, "true", list(clients)),
+            (uppers, "false", ["none"]),
+        ):
+            settings["ssl.truststore.location"] = trusted
+            with secured(settings | {"ottla.ssl.allow.weak.certificates": allows_weak}) as broker:
+                served = [fault for fault in clients if is_served(broker, clients[fault])]
+                assert served == expected, (trusted, allows_weak, served)
+
+
 JAVA_SUBJECTS = """
 class Subjects {
     public static void main(String[] paths) throws Exception {

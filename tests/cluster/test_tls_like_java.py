@@ -16,6 +16,7 @@ REQUESTED = {"ssl.client.auth": "requested"}
 TLS_1_2 = {"ssl.enabled.protocols": "TLSv1.2"}
 NO_HOST_CHECK = {"ssl.endpoint.identification.algorithm": ""}
 LEAF = "basicConstraints=CA:FALSE"
+EXPLICIT_CURVE = "ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:explicit"
 LEGACY = "-provider legacy -provider default"
 MUTUAL = "CN=localhost to CN=localhost"
 ALICE = "CN=alice to CN=localhost"
@@ -363,6 +364,66 @@ def test_chains():
             shop.check(kind + " key entry, its holder", server, client | entry, ALICE)
             shop.check(kind + " key entry, a client", server | entry, client, REJECTED)
             shop.check(kind + " key entry, a server", leaf(shop, "ca"), entry, REJECTED)
+    return f"{shop.count} cases"
+
+
+def test_extensions_that_openssl_reads_differently():
+    with workshop() as shop:
+        prepare(shop)
+        anchors = shop.trusting("ca")
+        for extensions, is_accepted in (
+            ("crlDistributionPoints=critical,URI:file:///none", False),
+            ("nsCertType=critical,client,server", False),
+            ("noCheck=critical,ignored", False),
+            ("sbgp-ipAddrBlock=critical,IPv4:10.0.0.0/8", False),
+            ("sbgp-ipAddrBlock=IPv4:10.0.0.0/8\nsbgp-autonomousSysNum=AS:64512", True),
+            ("certificatePolicies=1.2.3,1.2.3", True),
+            ("basicConstraints=critical,DER:0500", False),
+            ("proxyCertInfo=critical,language:id-ppl-inheritAll", False),
+        ):
+            own = leaf(shop, "ca", extensions=extensions)
+            both_sides(shop, extensions, own, anchors, is_accepted)
+        own = leaf(shop, "ca", extensions="proxyCertInfo=language:id-ppl-inheritAll")
+        shop.check("a proxy certificate", own, anchors, ANONYMOUS, tool=REJECTED)
+        shop.issue("root", extensions="nsCertType=sslCA")
+        both_sides(shop, "a Netscape root", leaf(shop, "root"), shop.trusting("root"), False)
+        shop.issue("root", extensions=AUTHORITY, key=EXPLICIT_CURVE)
+        both_sides(shop, "an explicit curve", leaf(shop, "root"), shop.trusting("root"), False)
+    return f"{shop.count} cases"
+
+
+def test_only_the_anchor_is_exempt():
+    names = AUTHORITY + "\nnameConstraints=permitted;DNS:"
+    with workshop() as shop:
+        prepare(shop)
+        anchors = shop.trusting("ca")
+        for upper in ("localhost", "example.org"):
+            shop.issue("root", extensions=names + upper)
+            for lower in ("localhost", "example.org"):
+                shop.issue("middle", "root", extensions=names + lower)
+                own = leaf(shop, "middle", "middle", extensions="subjectAltName=DNS:localhost")
+                name = f"{lower} below {upper}"
+                both_sides(shop, name, own, shop.trusting("root"), lower == "localhost")
+        shop.issue("middle", "ca")
+        both_sides(shop, "a version 1 anchor", leaf(shop, "middle"), shop.trusting("middle"), True)
+        shop.issue("middle", "ca", subject="/CN=ca")
+        both_sides(shop, "version 1, self-issued", leaf(shop, "middle", "middle"), anchors, True)
+        shop.issue("lower", "middle", subject="/CN=ca")
+        own = leaf(shop, "lower", "lower", "middle")
+        both_sides(shop, "version 1, twice", own, anchors, False)
+        shop.issue("middle", "ca", extensions=AUTHORITY)
+        shop.pkcs12("ca", options="-name ca")
+        files = "-keystore ca.p12 -alias ca -infile middle.csr -outfile middle.crt -rfc"
+        shop.keytool(f"-gencert {files} -ext bc:c -startdate +1d")
+        own = leaf(shop, "middle", "middle")
+        both_sides(shop, "a future intermediate", own, anchors, False)
+        both_sides(shop, "a future anchor", own, shop.trusting("middle"), True)
+        same = {"subject": "/CN=localhost", "extensions": f"{AUTHORITY}\n{NO_IDS}"}
+        anchors = shop.trusting(shop.issue("root", **same))
+        for fault in ({"options": "-days -1"}, {"extensions": f"{LEAF}\n{NO_IDS}"}):
+            shop.issue("middle", "root", **same | fault)
+            own = leaf(shop, "middle", "middle", extensions=NO_IDS)
+            both_sides(shop, f"one subject, {fault}", own, anchors, False)
     return f"{shop.count} cases"
 
 

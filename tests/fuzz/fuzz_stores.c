@@ -23,7 +23,7 @@ static void verify(const STACK_OF(X509) * certificates)
     openssl.SSL_CTX_free(owner);
     names_check_host(leaf, "a.example");
     names_check_host(leaf, "::1");
-    names_check_constraints(leaf, true, anchor);
+    validation_run((X509 *[]){leaf, anchor}, 1, &rules);
     names_are_kept(leaf, anchor);
 }
 
