@@ -16,7 +16,6 @@ from ottla import new_broker
 COOPERATIVE = "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"
 # The client's own error for a commit between its JoinGroup and the SyncGroup response.
 UNSENT_COMMIT = "the consumer is undergoing a rebalance"
-OPTIONS = None
 
 
 def consumer(broker, name, protocol):

@@ -5,7 +5,6 @@ import re
 import shutil
 import subprocess
 import tempfile
-from pathlib import Path
 
 import harness  # isort: skip
 import test_streams as streams
@@ -305,7 +304,7 @@ def test_running_clients_carry_on():
             send(20000)
             kafka.kill9()
             with kafka.successor() as ottla:
-                assert "Took over" in Path(ottla.log_path).read_text()
+                assert "Took over" in ottla.log()
                 words.write(500)
                 send(40000)
                 producer.stdin.close()

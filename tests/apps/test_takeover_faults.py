@@ -21,10 +21,11 @@ import cases
 import mounts
 import wire
 from client import Client, wait_for
+from disk_files import flip
 from http_api import Api
-from kafka_releases import BINARY, CLUSTER_ID, Kafka, assert_same, fingerprint
+from kafka_releases import CLUSTER_ID, Kafka, assert_same, fingerprint
 from leash import on_leash
-from ottla import TOP, Broker, answers, free_port
+from ottla import BINARY, TOP, Broker, answers, free_port
 
 TAGS = {"*": "jvm"}
 
@@ -187,12 +188,6 @@ def append_metadata(kafka, *records):
 def topic_config(name, value):
     fields = {"resourceType": 2, "resourceName": "orders", "name": name, "value": value}
     return 4, "ConfigRecord", fields
-
-
-def flip(path, position):
-    data = bytearray(path.read_bytes())
-    data[position] ^= 0x40
-    path.write_bytes(data)
 
 
 @cases.tag("ci")

@@ -31,16 +31,10 @@ def kafka_node():
 
 
 def java(version):
-    pom, source = FOLDER / "pom.xml", FOLDER / "Legacy.java"
-    with toolchains.cached("java-clients-" + version, [pom, source]) as (folder, new):
-        jars = os.path.join(folder, "*")
-        if new:
-            maven = ["mvn", "-q", "-B", "-f", shutil.copy(pom, folder)]
-            options = ["-Dkafka.version=" + version, "-DoutputDirectory=" + folder]
-            toolchains.run([*maven, "dependency:copy-dependencies", *options])
-            toolchains.run(["javac", "-d", folder, "-cp", jars, str(source)])
+    option = "-Dkafka.version=" + version
+    classes = toolchains.maven_program("java-clients-" + version, FOLDER / "Legacy.java", option)
     small = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
-    return ["java", *small, "-cp", f"{folder}:{jars}", "Legacy"]
+    return ["java", *small, "-cp", classes, "Legacy"]
 
 
 def sarama(version):

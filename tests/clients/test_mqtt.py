@@ -4,7 +4,6 @@
 import contextlib
 import itertools
 import os
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -91,17 +90,9 @@ def test_paho():
 
 
 def test_hivemq():
-    sources = [f"{HERE}/mqtt/pom.xml", f"{HERE}/mqtt/HiveClient.java"]
-    with toolchains.cached("hivemq", sources) as (folder, new):
-        if new:
-            shutil.copy(sources[0], folder)
-            toolchains.run(
-                ["mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=."],
-                cwd=folder,
-            )
-            toolchains.run(["javac", "-d", folder, "-cp", folder + "/*", sources[1]])
+    classes = toolchains.maven_program("hivemq", f"{HERE}/mqtt/HiveClient.java")
     with both_brokers() as (authority, servers):
-        java = ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{folder}:{folder}/*"]
+        java = ["java", "-XX:TieredStopAtLevel=1", "-cp", classes]
         java.append("-Djavax.net.ssl.trustStore=" + authority.trust_store("JKS"))
         java.append("-Djavax.net.ssl.trustStorePassword=" + JAVA_PASSWORD)
         for server in servers:

@@ -9,7 +9,6 @@ import io
 import json
 import os
 import random
-import shutil
 import subprocess
 import sys
 import sysconfig
@@ -41,16 +40,8 @@ SITE = sysconfig.get_path("purelib")
 
 
 def ask_avro(lines):
-    sources = [os.path.join(PEERS, name) for name in ("pom.xml", "AvroOracle.java")]
-    with toolchains.cached("avro", sources) as (folder, new):
-        if new:
-            shutil.copy(sources[0], folder)
-            toolchains.run(
-                ["mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=."],
-                cwd=folder,
-            )
-            toolchains.run(["javac", "-d", folder, "-cp", folder + "/*", sources[1]])
-    words = ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{folder}:{folder}/*", "AvroOracle"]
+    classes = toolchains.maven_program("avro", os.path.join(PEERS, "AvroOracle.java"))
+    words = ["java", "-XX:TieredStopAtLevel=1", "-cp", classes, "AvroOracle"]
     output = subprocess.check_output(words, input="\n".join(lines), encoding="utf-8")
     return [line.split("\t") for line in output.split("\n")[:-1]]
 

@@ -3,14 +3,13 @@
 Topics, groups and transactional ids begin with a or b, so that a prefixed ACL covers one of two.
 """
 
-import struct
 from dataclasses import dataclass
 from pathlib import Path
 
 import acls
 import wire
 from acls import CLUSTER_DENIED, GROUP_DENIED, TOPIC_DENIED, TRANSACTION_DENIED
-from client import NONE, batch, crc32c, wait_for
+from client import NONE, batch, wait_for
 from message_sets import Message, message_set
 from transactional import TRANSACTIONAL, TransactionalProducer
 
@@ -41,8 +40,8 @@ def make_world(admin, doomed_pairs=1):
         wait_for("a leader", lambda name=name: admin.produce(name, 0, batch([b"x"]))[0] == NONE)
     offsets = {(name, 0): 1 for name in TOPICS}
     for group in ("a-group", "b-group"):
-        wait_for("a coordinator", lambda group=group: admin.find_coordinator(group) == NONE)
-        wait_for("a commit", lambda group=group: not any(admin.commit(group, offsets).values()))
+        admin.wait_coordinator(group)
+        admin.wait_commit(group, offsets)
     producer = TransactionalProducer(admin, "a-txn")
     for name in TOPICS:
         producer.send(name, 0, [b"open"])
@@ -51,9 +50,7 @@ def make_world(admin, doomed_pairs=1):
 
 
 def transactional_batch(producer):
-    data = batch([b"y"], producer, 1)
-    body = struct.pack(">h", TRANSACTIONAL) + data[23:]
-    return data[:17] + struct.pack(">I", crc32c(body)) + body
+    return batch([b"y"], producer, 1, flags=TRANSACTIONAL)
 
 
 def each_topic(key="name", world=None, **fields):
@@ -272,10 +269,7 @@ def requests(world):
 
 def served(client):
     """{API: its versions}"""
-    return {
-        NAMES[api["apiKey"]]: range(api["minVersion"], api["maxVersion"] + 1)
-        for api in client.call("ApiVersions", 0)["apiKeys"]
-    }
+    return {NAMES[key]: range(low, high + 1) for key, (low, high) in client.api_versions().items()}
 
 
 def first_of_kafka_4():

@@ -20,7 +20,7 @@ FULL, FENCED_INSTANCE, FENCED_EPOCH, UNRELEASED_INSTANCE, STALE_EPOCH = 81, 82, 
 
 def wait_coordinator(client):
     """Until this connection's broker has loaded the offsets partition."""
-    wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE)
+    client.wait_coordinator("g")
     wait_for("its load", lambda: client.sync("g", 1, "absent") not in COORDINATOR_BUSY)
 
 

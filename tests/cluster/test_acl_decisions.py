@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import kafka_peer
 from acls import ALL, ALLOW, ANY, DENY, LITERAL, PREFIXED, TOPIC, USER
-from ottla import TOP
+from ottla import BINARY
 
 USERS = ("alice", "al", "bob", "CN=a,O=b", "ANONYMOUS", "*a", "\u00e5sa")
 PRINCIPALS = (*("User:" + user for user in USERS), "User:*", "User:*", "Group:alice", "Us:")
@@ -85,7 +85,7 @@ def output_of(command, text):
 def test_decisions_equal_kafkas():
     lines = [line for _ in range(WORLDS) for line in world()]
     text = "".join("\t".join(map(str, line)) + "\n" for line in lines)
-    build = Path(os.environ.get("OTTLA_BIN") or Path(TOP, "build", "ottla")).parent
+    build = Path(BINARY).parent
     ours = output_of([build / "tests/unit/broker/acl_decide"], text)
     source = str(Path(__file__).with_name("AclDecisions.java"))
     kafkas = output_of(kafka_peer.java_command(source), text)

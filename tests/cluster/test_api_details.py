@@ -168,9 +168,8 @@ def test_a_replica_is_created_in_the_directory_that_was_named_for_it():
 
 def test_a_controller_uncordons_a_directory_but_cordons_none():
     def cordon(*paths):
-        configs = [{"name": "cordoned.log.dirs", "value": ",".join(paths)}]
-        resource = {"resourceType": BROKER, "resourceName": "2", "configs": configs}
-        return errors_of(controller.call("IncrementalAlterConfigs", 1, resources=[resource]))
+        configs = {"cordoned.log.dirs": ",".join(paths)}
+        return errors_of(controller.alter_configs(BROKER, "2", configs))
 
     cluster = Cluster(2, STEADY, voters=1)
     make_controller_only(cluster, 1)

@@ -174,7 +174,7 @@ def test_secrets_appear_nowhere():
         broker.restart()
         logins = [audit_lines(broker.log_path, event) for event in ("login", "login_failed")]
         assert [[line["user"] for line in lines] for lines in logins] == [["a"], ["a"]], logins
-        leaks = [line for line in Path(broker.log_path).read_text().split("\n") if SECRET in line]
+        leaks = [line for line in broker.log().split("\n") if SECRET in line]
     assert not leaks and SECRET not in repr(seen), leaks
 
 

@@ -15,12 +15,12 @@ import delayed
 import mqtt
 import share
 import wire
-from client import NOT_LEADER, batch
+from client import NOT_LEADER, batch, until, wait_log
 from cluster import Cluster
+from commands import run_ottla
 from http_api import Api
 from kcat import kcat
-from ottla import TOP
-from secured import BINARY
+from ottla import BINARY, TOP
 from tiering import (
     EARLIEST,
     SETTINGS,
@@ -33,8 +33,6 @@ from tiering import (
     share_queue,
     single,
     tiered,
-    until,
-    wait_log,
 )
 from transactional import TransactionalProducer
 
@@ -54,9 +52,7 @@ def restores(cluster):
 
 
 def tool(cluster, *words):
-    return subprocess.check_output(
-        [BINARY, *words, "--bootstrap-server", cluster.bootstrap], text=True
-    )
+    return run_ottla(*words, "--bootstrap-server", cluster.bootstrap).stdout
 
 
 def visible_state(cluster):
@@ -96,8 +92,7 @@ def populate(cluster, client):
     for partition, start in ((1, 13), (2, 30)):
         Log(cluster, "plain", partition).fill(30)
         client.delete_records("plain", partition, start)
-    client.find_coordinator("g")
-    until("a commit", lambda: not any(client.commit("g", {("plain", 1): 17}).values()))
+    client.wait_commit("g", {("plain", 1): 17})
     acls.grant(client, acls.acl("alice", acls.READ, acls.TOPIC, "plain"))
     for config in ("SCRAM-SHA-256=[password=x]", "producer_byte_rate=1000"):
         tool(cluster, "kafka-configs", "--alter", "--user", "alice", "--add-config", config)

@@ -12,8 +12,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import toolchains
+from client import until, wait_log
 from test_backup import restores, single
-from tiering import Log, directory, new_cluster, ottla, until, wait_log
+from tiering import Log, directory, new_cluster, ottla
 
 OUTPUTS = [("tiered", 0), ("tiered", 1), ("plain", 0), ("plain", 1)]
 WORKERS = 3
@@ -134,9 +135,5 @@ def test_every_backup_is_consistent():
 
 
 if __name__ == "__main__":
-    try:
-        if sys.prefix != toolchains.venv():
-            os.execv(toolchains.python(), [toolchains.python(), "-B", *sys.argv])
-    except toolchains.Unavailable as why:
-        cases.skip_all("cluster", str(why))
+    toolchains.enter_venv("cluster")
     cases.main("cluster", globals())

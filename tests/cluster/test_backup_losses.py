@@ -11,23 +11,23 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import delayed
+from client import until, wait_log
+from disk_files import flip
 from http_api import Api
 from test_backup import create, restores
-from tiering import Log, directory, metric, numbered, ottla, single, tiered, until, wait_log
+from tiering import Log, directory, metric, numbered, ottla, single, tiered
 from transactional import TransactionalProducer
 
 SMALL = {"ottla.remote.object.bytes": 1024}  # ten records
 
 
+def corrupt(path):
+    flip(path, -2, 0)
+
+
 def plain(cluster, topic, count):
     cluster.create_topic(topic)
     return Log(cluster, topic).fill(count)
-
-
-def flip(path, position=-2):
-    data = bytearray(path.read_bytes())
-    data[position] ^= 1
-    path.write_bytes(data)
 
 
 def missing(text):
@@ -51,7 +51,7 @@ def test_a_corrupt_batch_costs_only_its_offsets():
         cluster.stop(1)
         segment = Path(cluster[1].data_dir, "bad-0", f"{0:020}.log")
         position = segment.read_bytes().index(b"%060d" % 7)
-        flip(segment, position)
+        flip(segment, position, 0)
         cluster.start(1)
         assert missing(ottla(cluster, "backup", "create", status=1)) == set(range(5, 10))
         assert create(cluster, "--accept-loss")["state"] == "partial"
@@ -64,7 +64,7 @@ def test_a_corrupt_batch_costs_only_its_offsets():
         ottla(cluster, "restore", "bad", "--as", "rest", "--accept-loss")
         assert Log(cluster, "rest").read() == without(60, range(5, 10))
         cluster.stop(1)
-        flip(segment, position)
+        flip(segment, position, 0)
         cluster.start(1)
         assert create(cluster)["state"] == "complete"
         assert metric(cluster, "ottla_backup_partial") == 0
@@ -80,7 +80,7 @@ def test_a_restore_lacks_exactly_the_offsets_that_it_names():
             draw, copy = random.Random(seed), f"copy{seed}"
             objects = store.files("t-") + store.files("t-", ".chunks")
             for path in draw.sample(objects, 1 + 2 * seed):
-                draw.choice([flip, Path.unlink])(path)
+                draw.choice([corrupt, Path.unlink])(path)
             lost = missing(ottla(cluster, "restore", "t", "--as", copy, "--dry-run", status=1))
             done = ottla(cluster, "restore", "t", "--as", copy, "--accept-loss")
             assert lost and lost == missing(str(done["losses"]))
@@ -122,7 +122,7 @@ def test_a_corrupt_object_blocks_only_its_topic_until_the_loss_is_accepted():
             plain(old, "good", 10)
             plain(old, "bad", 30)
             create(old)
-            flip(store.files("bad-")[1])
+            corrupt(store.files("bad-")[1])
             error = ottla(old, "restore", "bad", "--as", "rest", status=1)
             assert missing(error) == set(range(10, 20)) and "--accept-loss" in error
             ottla(old, "restore", "bad", "--as", "rest", "--accept-loss")
@@ -146,8 +146,7 @@ def test_groups_work_again_once_the_loss_of_their_offsets_is_accepted():
 
     def commit(cluster, offset):
         with cluster.connect() as client:
-            client.find_coordinator("g")
-            until("a commit", lambda: not client.commit("g", {("t", 0): offset})["t", 0])
+            client.wait_commit("g", {("t", 0): offset})
 
     with directory() as store:
         with single(store.settings) as old:
@@ -173,7 +172,7 @@ def test_the_schedule_finds_a_corrupt_object_and_uploads_it_again():
         next(store.path.rglob(f"{name}.json")).with_name(f"1{name[1:]}.json").write_text("{")
         path = store.files()[1]
         saved = path.read_bytes()
-        flip(path)
+        corrupt(path)
         wait_log(cluster[1], "Uploaded the lost object")
         assert path.read_bytes() == saved
 
@@ -232,7 +231,7 @@ def test_a_first_backup_resumes_after_a_kill():
         cluster.kill(1)
         for path in store.path.glob("**/backups/*"):  # as if the kill had come before the manifest
             path.unlink()
-        flip(store.files("t-", ".chunks")[2])
+        corrupt(store.files("t-", ".chunks")[2])
         cluster.start(1)
         log.fill(100)
         made = create(cluster)

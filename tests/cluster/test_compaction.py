@@ -20,7 +20,7 @@ import kafka_peer
 import metrics
 import toolchains
 import wire
-from client import NONE, wait_for
+from client import NONE, until, wait_for
 from cluster import Cluster
 
 TOPIC_RESOURCE, BROKER_RESOURCE = 2, 4
@@ -56,10 +56,7 @@ def records_on(cluster, node):
     offset, end, found = 0, 1, []
     with cluster.connect(node) as client:
         while offset < end:
-            wanted = {"partition": 0, "fetchOffset": offset, "partitionMaxBytes": 1 << 20}
-            topics = [{"topic": "t", "partitions": [wanted]}]
-            response = client.call("Fetch", 11, replicaId=-1, maxWaitMs=0, topics=topics)
-            part = response["responses"][0]["partitions"][0]
+            part = client.fetch_partition("t", 0, offset, max_bytes=1 << 20)
             if part["errorCode"] != NONE:
                 return None
             end, batches = part["highWatermark"], wire.read_batches(part["records"])
@@ -112,17 +109,6 @@ class Table:
     def expected(self):
         live = [pair for pair in self.live.items() if pair[1] is not None or pair == self.newest]
         return sorted(live)
-
-
-def reassign(cluster, replicas):
-    def accepted():
-        topics = [{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": replicas}]}]
-        with cluster.connect() as client:
-            response = client.call("AlterPartitionReassignments", 0, timeoutMs=5000, topics=topics)
-        parts = [part for topic in response["responses"] for part in topic["partitions"]]
-        return response["errorCode"] == NONE and parts[0]["errorCode"] == NONE
-
-    wait_for("the controller accepts the reassignment", accepted)
 
 
 def run_clients(cluster, action):
@@ -233,12 +219,12 @@ def test_a_replica_that_missed_a_purge_is_copied_again():
         cluster.restart(3)  # leaves a checkpoint
         cluster.kill(3)
         cluster.wait_leader("t")
-        reassign(cluster, [1, 2])
+        until("the reassignment", lambda: cluster.reassign("t", [1, 2]) == NONE)
         table.write([(b"doomed", None)])
         table.churn(10)
         wait_records(cluster, (1, 2), table.expected())
         # One catch-up must bring both reassignments: after only the first, node 3 deletes its log.
-        reassign(cluster, [1, 2, 3])
+        until("the reassignment", lambda: cluster.reassign("t", [1, 2, 3]) == NONE)
         for node in (1, 2):
             cluster.restart(node)
         cluster.start(3)
@@ -254,7 +240,7 @@ def test_new_replicas_copy_a_compacted_log():
         table = Table(cluster)
         table.churn(60)
         wait_records(cluster, (1, 2, 3), table.expected())
-        reassign(cluster, [4, 2, 3])
+        until("the reassignment", lambda: cluster.reassign("t", [4, 2, 3]) == NONE)
         table.churn(20)
         wait_records(cluster, (4, 2, 3), table.expected())
         cluster.kill(2)
@@ -355,8 +341,8 @@ def test_consumer_offsets_stay_small_with_default_settings():
     with Cluster(1, {"offsets.topic.num.partitions": 1}) as cluster:
         cluster.create_topic("t", len(parts))
         with cluster.connect() as client:
-            wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE)
-            wait_for("it is loaded", lambda: client.commit("g", {parts[0]: 0})[parts[0]] == NONE)
+            client.wait_coordinator("g")
+            client.wait_commit("g", {parts[0]: 0})
             for offset in range(800):  # 7 MB
                 client.commit("g", dict.fromkeys(parts, offset))
         wait_for("a small log", lambda: 0 < size() < 2 << 20, 10)

@@ -4,7 +4,6 @@
 import json
 import os
 import random
-import subprocess
 import sys
 import time
 from contextlib import contextmanager
@@ -16,9 +15,11 @@ import cases
 import metrics
 import share
 from client import NONE, batch, wait_for
+from commands import run_ottla
 from http_api import Api
 from kcat import kcat
 from registry import three_nodes
+from tiering import metric
 from transactional import TransactionalProducer
 
 ARCHIVE = "__consumption_archive"
@@ -41,18 +42,8 @@ def fill(cluster):
     cluster.produce("t", 0, batch([b"x"] * 30))
 
 
-def commit(client, group, offset, topic="t"):
-    def is_committed():
-        client.find_coordinator(group)
-        return client.commit(group, {(topic, 0): offset}) == {(topic, 0): NONE}
-
-    wait_for("a commit", is_committed)
-
-
 def count(cluster, name):
-    return metrics.Scrape(*(cluster[n] for n in cluster.running())).total(
-        "ottla_consumption_events_" + name
-    )
+    return metric(cluster, "ottla_consumption_events_" + name)
 
 
 def settle(cluster):
@@ -61,9 +52,7 @@ def settle(cluster):
 
 def run(cluster, *words, code=0):
     broker = cluster[cluster.running()[0]]
-    words = [broker.command()[0], *map(str, words), "-b", broker.bootstrap]
-    done = subprocess.run(words, capture_output=True, text=True, timeout=60)
-    assert done.returncode == code, done
+    done = run_ottla(*words, "-b", broker.bootstrap, status=code)
     return done.stderr if code else done.stdout
 
 
@@ -77,7 +66,7 @@ def test_a_record_found_by_key_shows_its_consumers():
         api = Api(cluster[1])
         cluster.create_topic("orders", 3)
         api.post("/topics/orders/records", records=[{"key": f"o{i}"} for i in range(50)])
-        commit(client, "early", 1, "orders")
+        client.wait_commit("early", {("orders", 0): 1})
         (record,) = api.read_all("orders", key="o7")
         place = {"partition": record["partition"], "offset": record["offset"]}
         assert api.get("/topics/orders/trace", **place)["enabled"] is False
@@ -110,7 +99,7 @@ def test_generated_commits_give_one_event_for_each_move():
             group = source.choice("abc")
             old = offsets.get(group)
             new = offsets[group] = source.choice([old or 1, source.randrange(1, 31)])
-            commit(client, group, new)
+            client.wait_commit(group, {("t", 0): new})
             if new != old:
                 expected.append(
                     (group, "committed", old, new - 1)
@@ -130,7 +119,7 @@ def test_generated_commits_give_one_event_for_each_move():
 
 def test_only_committed_transactions_count():
     with one_node() as (cluster, client):
-        commit(client, "g", 0)
+        client.wait_commit("g", {("t", 0): 0})
         producer = TransactionalProducer(client, "p")
         ids = {
             "transactionalId": "p",
@@ -180,7 +169,7 @@ def test_clients_cannot_write_it_and_need_a_right_to_read_it():
         client,
     ):
         acls.grant(client, acls.acl("other", acls.READ, acls.TOPIC, ARCHIVE))
-        commit(client, "g", 1)
+        client.wait_commit("g", {("t", 0): 1})
         settle(cluster)
         assert ARCHIVE in run(cluster, "trace", "t", 0, 0, code=1)
         assert Api(cluster[1]).error("GET", "/topics/t/trace", partition=0, offset=0)[0] == 403
@@ -203,7 +192,7 @@ def test_consumers_go_on_while_the_archive_is_down():
         groups = [source.randbytes(150).hex() for _ in range(1500)]
         with cluster.connect(1) as client:
             for group in groups:
-                commit(client, group, 1)
+                client.wait_commit(group, {("t", 0): 1})
             kept = int(count(cluster, "pending"))
             assert 500 < kept == len(groups) - count(cluster, "dropped_total") < len(groups)
             assert "Dropping consumption events" in cluster[1].log_tail(99)
@@ -217,7 +206,7 @@ def test_consumers_go_on_while_the_archive_is_down():
                 == groups[len(page["items"])]
             )
             cluster.pause(3)
-            commit(client, "last", 1)
+            client.wait_commit("last", {("t", 0): 1})
         cluster.stop(1)
         cluster.kill(3)
 
@@ -230,12 +219,12 @@ def test_ranges_continue_under_a_new_coordinator():
             client.find_coordinator("g")
         first = cluster.wait_leader("__consumer_offsets")
         with cluster.connect(first) as client:
-            commit(client, "g", 10)
+            client.wait_commit("g", {("t", 0): 10})
         settle(cluster)
         assert len(cluster.partition(first, ARCHIVE, 15)["replicaNodes"]) == 3
         cluster.kill(first)
         with cluster.connect(cluster.wait_leader("__consumer_offsets", other_than=first)) as client:
-            commit(client, "g", 20)
+            client.wait_commit("g", {("t", 0): 20})
         settle(cluster)
         assert [trace(cluster, at, "first_offset") for at in (9, 10, 20)] == [
             [(None,)],

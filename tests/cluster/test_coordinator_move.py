@@ -31,7 +31,7 @@ def test_offset_fetch_is_forwarded_for_a_member_that_synced_here():
     with Cluster(3, settings) as cluster:
         cluster.create_topic("t")
         with cluster.connect() as client:
-            wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE)
+            client.wait_coordinator("g")
         old = cluster.wait_leader(OFFSETS)
         new = old % 3 + 1
         with cluster.connect(old) as member, cluster.connect(old) as other:
@@ -48,6 +48,5 @@ def test_offset_fetch_is_forwarded_for_a_member_that_synced_here():
                 assert fetch(other, version) == (NOT_COORDINATOR, None), version
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

@@ -17,7 +17,7 @@ import delayed
 import kcat
 import metrics
 import wire
-from client import NONE, wait_for
+from client import NONE, TRANSACTION_KEY, until, wait_for
 from cluster import Cluster
 from delayed import ENABLED, HOUR_MS, after, at, now_ms
 
@@ -96,20 +96,8 @@ def test_kcat_reads_each_record_once_across_a_failover():
 
 
 def reassign(cluster, replicas):
-    def accepted():
-        topics = [{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": replicas}]}]
-        with cluster.connect() as client:
-            response = client.call("AlterPartitionReassignments", 0, timeoutMs=5000, topics=topics)
-        parts = [part for topic in response["responses"] for part in topic["partitions"]]
-        return response["errorCode"] == NONE and parts[0]["errorCode"] == NONE
-
-    wait_for("the controller accepts the reassignment", accepted, 60)
-    for node in cluster:
-        wait_for(
-            "the reassignment ends",
-            lambda n=node: cluster.partition(n, "t", 0)["replicaNodes"] == replicas,
-            60,
-        )
+    until("the reassignment", lambda: cluster.reassign("t", replicas) == NONE)
+    cluster.wait_replicas("t", replicas)
 
 
 def test_waiting_records_and_producers_move_with_the_partition():
@@ -174,12 +162,8 @@ class TransactionalProducer:
 
 def test_open_transactions_hold_their_records_across_a_failover():
     with started() as cluster:
-
-        def has_coordinator():
-            with cluster.connect() as client:
-                return client.call("FindCoordinator", 1, key="k", keyType=1)["errorCode"] == NONE
-
-        wait_for("a coordinator", has_coordinator, 60)
+        with cluster.connect() as client:
+            client.wait_coordinator("k", TRANSACTION_KEY)
         committing = TransactionalProducer(cluster, "committing")
         aborting = TransactionalProducer(cluster, "aborting")
         delayed.Producer(cluster, "t").send([(b"before", after(300))])

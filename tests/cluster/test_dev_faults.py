@@ -128,10 +128,7 @@ def test_errors_selectors_and_counts_follow_a_model():
         client, faults = dev.connect(), []
         ids = {name: topic_id(client, name) for name in "ab"}
         state = {api: dict.fromkeys(everything, 0) for api in ("Produce", "OffsetCommit")}
-        client.find_coordinator("g")
-        wait_for(
-            "the coordinator", lambda: not any(client.commit("g", state["OffsetCommit"]).values())
-        )
+        client.wait_commit("g", state["OffsetCommit"])
         for _ in range(200):
             api, client.client_id = random.choice(list(state)), random.choice("xy")
             if random.random() < 0.4:

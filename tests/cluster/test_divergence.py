@@ -11,9 +11,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import tiering
-from client import batch, crc32c
+from client import batch, until, wait_log
+from disk_files import with_checksums
 from faulty import HeldClock
-from tiering import metric, until, wait_log
+from tiering import metric
 from volumes import (
     SETTINGS,
     copies,
@@ -79,13 +80,7 @@ def alter_value(cluster, node, value):
     """Gives a stopped replica another valid batch at the same offset, Raft index and term."""
     cluster.stop(node)
     (path,) = Path(cluster[node].data_dir).glob("t-0/*.log")
-    data = bytearray(path.read_bytes().replace(value, value.upper()))
-    start = 0
-    while start < len(data):
-        end = start + 12 + struct.unpack_from(">i", data, start + 8)[0]
-        struct.pack_into(">I", data, start + 17, crc32c(bytes(data[start + 21 : end])))
-        start = end
-    path.write_bytes(data)
+    path.write_bytes(with_checksums(path.read_bytes().replace(value, value.upper())))
 
 
 def test_equal_terms_with_other_content_and_the_limit_of_copies():

@@ -4,7 +4,6 @@
 import os
 import re
 import sys
-from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -18,7 +17,7 @@ MAX_LINES = 100
 
 
 def found(broker, pattern):
-    return re.findall(pattern, Path(broker.log_path).read_text(errors="replace"))
+    return re.findall(pattern, broker.log())
 
 
 def wait_line(broker, pattern):

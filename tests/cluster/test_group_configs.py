@@ -3,7 +3,6 @@
 
 import os
 import sys
-from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -19,10 +18,8 @@ TIMEOUT_S = 60
 
 
 def own_values(cluster, node, group):
-    resource = {"resourceType": GROUP, "resourceName": group, "configurationKeys": None}
     with cluster.connect(node) as client:
-        (result,) = client.call("DescribeConfigs", 4, resources=[resource])["results"]
-    rows = result["configs"]
+        rows = client.describe_configs(GROUP, group)["configs"]
     return {row["name"]: row["value"] for row in rows if row["configSource"] == GROUP_SOURCE}
 
 
@@ -68,7 +65,7 @@ def test_settings_that_kafka_rejects_are_warnings():
         "group.consumer.assignors": "com.example.Own,range",
     }
     with Broker(settings) as broker:
-        log = Path(broker.log_path).read_text()
+        log = broker.log()
     assert "must be at least 45000 (group.consumer.min.session.timeout.ms)" in log, log
     assert "must be greater than group.consumer.heartbeat.interval.ms" in log, log
     assert log.count("Ignoring the assignor") == log.count("assignor com.example.Own") == 1, log

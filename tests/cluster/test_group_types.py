@@ -56,9 +56,8 @@ def crash(broker, *members):
 
 
 def set_group(client, key, value):
-    resource = {"resourceType": 32, "resourceName": "g", "configs": [{"name": key, "value": value}]}
-    response = client.call("IncrementalAlterConfigs", 1, resources=[resource])
-    assert response["responses"][0]["errorCode"] == NONE, response
+    result = client.alter_configs(32, "g", {key: value})
+    assert result["errorCode"] == NONE, result
 
 
 def test_a_partition_moves_only_after_its_owner_has_revoked_it():
@@ -430,7 +429,7 @@ def test_groups_survive_the_loss_of_their_coordinator():
     with Cluster(3, groups.SETTINGS) as cluster:
         cluster.create_topic("t", 6)
         with cluster.connect() as client:
-            wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE)
+            client.wait_coordinator("g")
 
         def on_coordinator(step):
             """Leadership may still move to the preferred replica."""
@@ -459,6 +458,5 @@ def test_groups_survive_the_loss_of_their_coordinator():
         assert [(one.epoch, one.owned) for one in members] == before
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

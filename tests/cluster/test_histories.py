@@ -169,6 +169,5 @@ def test_a_stalled_write_of_the_mark_blocks_no_shard():
         wait_for("the new mark", lambda: os.path.exists(mark))
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

@@ -13,9 +13,9 @@ import cases
 import mounts
 from client import Client
 from identity_providers import Kdc
-from ottla import Broker, free_port
+from ottla import BINARY, Broker, free_port
 from sasl import sasl_broker
-from secured import BINARY, keytab_login
+from secured import keytab_login
 
 SCRATCH = tempfile.TemporaryDirectory(prefix="ottla-names-")
 

@@ -13,7 +13,7 @@ import cases
 import delayed
 import group_members as groups
 import metrics
-from client import NONE, batch, wait_for
+from client import NONE, batch, wait_equal, wait_for
 from cluster import Cluster
 from http_api import Api
 from ottla import Broker, free_port
@@ -44,19 +44,6 @@ def started(settings=None, has_login=False):
     with cluster:
         cluster.wait_brokers(3)
         yield cluster, Api(cluster[1], "admin" if has_login else None)
-
-
-def wait_equal(what, read, expected):
-    seen = []
-
-    def is_equal():
-        seen[:] = [read()]
-        return seen[0] == expected
-
-    try:
-        wait_for(what, is_equal, DEADLINE_S, 0.1)
-    finally:
-        print(what, seen)
 
 
 def loads(api):
@@ -138,7 +125,7 @@ def test_delayed_records_are_summed_over_leaders():
 @contextmanager
 def coordinator(cluster):
     with cluster.connect(1) as client:
-        wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE, DEADLINE_S)
+        client.wait_coordinator("g")
     cluster.wait_led(groups.OFFSETS, 1)
     cluster.give_lead(groups.OFFSETS, 0, 2)
     with cluster.connect(2) as client:
@@ -308,7 +295,7 @@ def test_a_broker_is_drained_and_filled_again():
     settings = {"offsets.topic.replication.factor": 2, "auto.leader.rebalance.enable": "false"}
     with started(settings) as (cluster, api):
         with cluster.connect(1) as client:
-            wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE, DEADLINE_S)
+            client.wait_coordinator("g")
         cluster.wait_led(groups.OFFSETS, 1)
         start_plan(api, [{"topic": groups.OFFSETS, "partition": 0, "replicas": [1, 2]}])
         wait_equal("its replicas", lambda: placement(cluster)[groups.OFFSETS, 0], [1, 2])

@@ -413,6 +413,5 @@ def test_read_only_rejects_every_documented_change():
         assert {api.error(*change) for change in changes} == {(403, "READ_ONLY")}
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

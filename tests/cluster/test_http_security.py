@@ -3,7 +3,6 @@
 
 import base64
 import hashlib
-import http.client
 import json
 import os
 import socket
@@ -21,6 +20,7 @@ import metrics
 from certificates import Authority
 from client import Client, wait_for
 from cluster import Cluster
+from http_api import Api
 from ottla import Broker
 from sasl import alter_users, password_of, plain_users, sasl_broker, upsertion
 
@@ -40,15 +40,9 @@ def trusting(authority, identity=None):
     return context
 
 
-def connect(broker, context=None):
-    if context is None:
-        return http.client.HTTPConnection(*metrics.address(broker), timeout=30)
-    return http.client.HTTPSConnection(*metrics.address(broker), timeout=30, context=context)
-
-
 def get(broker, authorization=None, context=None, path="/metrics"):
     """The response, with its body as `text`."""
-    with closing(connect(broker, context)) as connection:
+    with closing(Api(broker, context=context).connect()) as connection:
         headers = {"Connection": "close"}
         headers |= {"Authorization": authorization} if authorization else {}
         connection.request("GET", path, headers=headers)
@@ -96,7 +90,7 @@ def test_tls_carries_a_large_scrape_and_health_checks_may_be_plain():
             "a scrape", lambda: get(broker, context=context).text.split("t" * 200)[9000:]
         )
         assert text[-1].endswith("\n")
-        with closing(connect(broker, context)) as connection:
+        with closing(Api(broker, context=context).connect()) as connection:
             for _ in range(3):
                 connection.request("GET", "/metrics", body=b"x" * 60000)
                 assert len(connection.getresponse().read()) > 2_000_000
@@ -209,7 +203,7 @@ def test_abandoned_logins_and_handshakes_leave_nothing_behind():
         context, descriptors = trusting(broker.authority), f"/proc/{broker.pid}/fd"
         before = len(os.listdir(descriptors))
         for number in range(300):
-            connection = stack.enter_context(closing(connect(broker, context)))
+            connection = stack.enter_context(closing(Api(broker, context=context).connect()))
             if number % 3 == 0:
                 connection.sock = socket.create_connection(metrics.address(broker))
                 connection.sock.sendall(b"\x16" + hashlib.sha256(b"%d" % number).digest()[:number])
@@ -221,7 +215,7 @@ def test_abandoned_logins_and_handshakes_leave_nothing_behind():
         assert get(broker, basic("alice"), context).status == 200
         stack.close()
         wait_for("the descriptors", lambda: len(os.listdir(descriptors)) < before + 10)
-        last = stack.enter_context(closing(connect(broker, context)))
+        last = stack.enter_context(closing(Api(broker, context=context).connect()))
         last.request("GET", "/metrics", headers={"Authorization": basic("mallory")})
         broker.stop()
 
@@ -237,6 +231,5 @@ def test_a_wrong_setting_stops_the_start():
             assert done.returncode == 1 and text in done.stderr.decode(), done.stderr
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

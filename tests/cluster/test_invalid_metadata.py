@@ -11,9 +11,9 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-import wire
 from client import NONE, UNKNOWN_TOPIC, Client, batch
 from cluster import Cluster
+from disk_files import with_checksums
 from ottla import Broker
 
 LEADER_NOT_AVAILABLE = 5
@@ -29,14 +29,8 @@ def rewrite(broker, old, new):
     with open(path, "rb") as file:
         data = bytearray(file.read())
     assert data.count(old) == 1 and len(old) == len(new)
-    data = data.replace(old, new)
-    at = 0
-    while at < len(data):
-        end = at + 12 + struct.unpack_from(">i", data, at + 8)[0]
-        struct.pack_into(">I", data, at + 17, wire.crc32c(data[at + 21 : end]))
-        at = end
     with open(path, "wb") as file:
-        file.write(data)
+        file.write(with_checksums(data.replace(old, new)))
 
 
 def test_an_invalid_record_takes_its_topic_offline():
@@ -92,6 +86,5 @@ def test_partition_group_ids_go_on_beyond_22_and_32_bits():
                 assert [client.list_offset("new", p)[2] for p in range(8)] == [1] * 8
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

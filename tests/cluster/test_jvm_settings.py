@@ -10,7 +10,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 from certificates import Authority, read
-from client import LOST, NONE, Client, wait_for
+from client import LOST, NONE, Client, wait_log
 from ottla import Broker, free_port
 from sasl import FAILED, PLAIN_MODULE, SCRAM_MODULE, login_error, sasl_broker
 
@@ -34,10 +34,6 @@ def plain_broker(env, **settings):
 
 def file_of(user):
     return write(user, f'KafkaServer {{ {PLAIN_MODULE} user_{user}="{user}-secret"; }};')
-
-
-def is_logged(broker, text):
-    wait_for(f"'{text}' in the log", lambda: text in broker.log_tail(1000))
 
 
 def test_jaas_variables_as_compose_files_write_them():
@@ -67,8 +63,8 @@ def test_lists_are_unescaped_and_free_text_stays_literal():
     with Broker(env=env, port=port) as broker, Client(port) as client:
         (node,) = client.call("Metadata", 12, topics=[])["brokers"]
         assert (node["host"], node["port"], node["rack"]) == ("localhost", port, r"dc\\rack\1")
-        is_logged(broker, "properties file: num.partitions, advertised.listeners")
-        is_logged(broker, "unlike in Kafka's images: broker.rack")
+        wait_log(broker, "properties file: num.partitions, advertised.listeners")
+        wait_log(broker, "unlike in Kafka's images: broker.rack")
 
 
 def test_the_strongest_java_option_names_the_jaas_file():
@@ -94,7 +90,7 @@ def test_quotes_urls_argument_files_and_properties_in_the_jaas_file():
         with plain_broker(env) as broker:
             assert login_error(broker.sasl_port, "a") == NONE, env
             assert login_error(broker.sasl_port, "a", "${pw}-secret") == FAILED, env
-            is_logged(broker, "in a JAAS file: pw")
+            wait_log(broker, "in a JAAS file: pw")
 
 
 def test_users_come_from_every_plain_module_and_the_first_wins():
@@ -109,8 +105,8 @@ def test_users_come_from_every_plain_module_and_the_first_wins():
         assert [login_error(broker.sasl_port, user) for user in ("alice", "bob")] == [NONE, NONE]
         assert login_error(broker.sasl_port, "alice", "other") == FAILED
         assert login_error(broker.sasl_port, "eve") == FAILED
-        is_logged(broker, "user_eve has no effect")
-        is_logged(broker, "com.example.Ldap cannot be run")
+        wait_log(broker, "user_eve has no effect")
+        wait_log(broker, "com.example.Ldap cannot be run")
 
 
 def test_a_mechanism_without_its_module_starts_and_lets_nobody_in():
@@ -123,7 +119,7 @@ def test_a_mechanism_without_its_module_starts_and_lets_nobody_in():
             response = client.call("SaslHandshake", 1, mechanism="OAUTHBEARER")
             assert response["errorCode"] != NONE and response["mechanisms"] == ["PLAIN"], response
         for mechanism in mechanisms.split(","):
-            is_logged(broker, "No client can log in with " + mechanism)
+            wait_log(broker, "No client can log in with " + mechanism)
 
 
 def tls_broker(env):

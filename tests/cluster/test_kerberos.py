@@ -13,9 +13,9 @@ import cases
 from client import NONE, Client, wait_for
 from cluster import Cluster
 from identity_providers import REALM, Kdc
-from ottla import BrokerError
+from ottla import BINARY, BrokerError
 from sasl import FAILED, sasl_broker
-from secured import BINARY, keytab_login
+from secured import keytab_login
 
 SERVICE = "kafka/127.0.0.1"
 RULES = "sasl.kerberos.principal.to.local.rules"

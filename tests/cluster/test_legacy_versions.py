@@ -15,7 +15,7 @@ import acls
 import cases
 import message_sets
 import wire
-from client import LOST, Client, batch, wait_for
+from client import LOST, Client, batch, produce_one, wait_for
 from cluster import Cluster
 from message_sets import (
     CODECS,
@@ -30,7 +30,6 @@ from message_sets import (
     fetch,
     fetch_fields,
     message_set,
-    produce,
 )
 from ottla import TOP, Broker
 from transactional import TransactionalProducer
@@ -62,16 +61,11 @@ def connected(**settings):
 def create(client, topic, partitions=1, **configs):
     client.create_topic(topic, partitions, **configs)
     for partition in range(partitions):
-        wait_for("a leader", lambda p=partition: client.list_offset(topic, p)[0] == 0)
+        client.wait_leader(topic, partition)
 
 
 def put(client, topic, records, partition=0):
-    assert produce(client, 2, topic, records, partition)["errorCode"] == 0
-
-
-def ranges(client):
-    keys = client.call("ApiVersions", 0)["apiKeys"]
-    return {one["apiKey"]: (one["minVersion"], one["maxVersion"]) for one in keys}
+    assert produce_one(client, 2, topic, records, partition)["errorCode"] == 0
 
 
 def kafka_4_ranges():
@@ -85,9 +79,9 @@ def test_only_the_first_versions_differ_from_kafka_4():
     """Clients choose the highest common version, and guess the release from the keys and those."""
     kafka = kafka_4_ranges()
     with connected() as (_, client):
-        on = ranges(client)
+        on = client.api_versions()
     with connected(ottla_legacy_versions_enable="false") as (broker, client):
-        assert ranges(client) == {key: kafka[key][:2] for key in on}
+        assert client.api_versions() == {key: kafka[key][:2] for key in on}
         names = {m.api: n[:-7] for n, m in wire.MESSAGES.items() if n.endswith("Request")}
         removed = [(key, v) for key in on for v in range(on[key][0], kafka[key][2])]
         for key, version in removed:
@@ -108,7 +102,7 @@ def test_every_magic_and_codec_is_stored_as_magic_2_and_read_in_every_version():
         stored = []
         for version, magic in ((0, 0), (1, 0), (2, 1), (2, 0), (0, 1)):
             for codec in CODECS:
-                response = produce(client, version, "t", message_set(magic, SAMPLE, codec))
+                response = produce_one(client, version, "t", message_set(magic, SAMPLE, codec))
                 assert (response["errorCode"], response["baseOffset"]) == (0, len(stored))
                 for one in SAMPLE:
                     time_ms = one.timestamp if magic else -1
@@ -120,7 +114,7 @@ def test_every_magic_and_codec_is_stored_as_magic_2_and_read_in_every_version():
         assert client.list_offset("t", 0, NOW + 1) == (0, NOW + 7, 26)
         broker.restart()  # the reads below come from the files
         with Client(broker.port) as again:
-            wait_for("the leader", lambda: again.list_offset("t", 0)[0] == 0)
+            again.wait_leader("t", 0)
             for version in range(4):
                 wanted = [one if version > 1 else one._replace(timestamp=-1) for one in stored]
                 assert consume(again, version, "t") == wanted
@@ -133,7 +127,7 @@ def test_topic_settings_apply_to_message_sets():
     with connected() as (_, client):
         create(client, "stamped", message_timestamp_type="LogAppendTime")
         for codec in (NONE, GZIP):
-            response = produce(client, 2, "stamped", message_set(1, SAMPLE, codec))
+            response = produce_one(client, 2, "stamped", message_set(1, SAMPLE, codec))
             got = fetch(client, 2, "stamped", response["baseOffset"])["messages"]
             stamps = {(one.timestamp, one.is_append_time) for one in got}
             assert stamps == {(response["logAppendTimeMs"], True)}
@@ -141,10 +135,12 @@ def test_topic_settings_apply_to_message_sets():
         put(client, "lz4", message_set(1, SAMPLE * 3))  # it fits only when compressed
         assert [one.codec for one in consume(client, 0, "lz4")] == [LZ4] * 9
         create(client, "keyed", cleanup_policy="compact")
-        assert produce(client, 2, "keyed", message_set(1, SAMPLE))["errorCode"] == INVALID_RECORD
+        assert (
+            produce_one(client, 2, "keyed", message_set(1, SAMPLE))["errorCode"] == INVALID_RECORD
+        )
         create(client, "timely", message_timestamp_before_max_ms=3600000)
         late = message_set(1, [Message(0, None, b"v", 5)], GZIP)
-        assert produce(client, 2, "timely", late)["errorCode"] == INVALID_TIMESTAMP
+        assert produce_one(client, 2, "timely", late)["errorCode"] == INVALID_TIMESTAMP
         put(client, "timely", message_set(0, SAMPLE))
 
 
@@ -171,9 +167,9 @@ def test_invalid_message_sets_store_nothing():
         create(client, "t")
         for error, sets in rejected.items():
             for index, records in enumerate(sets):
-                assert produce(client, 2, "t", records)["errorCode"] == error, (error, index)
-        assert produce(client, 3, "t", plain)["errorCode"] == INVALID_RECORD
-        empty = produce(client, 0, "t", b"")
+                assert produce_one(client, 2, "t", records)["errorCode"] == error, (error, index)
+        assert produce_one(client, 3, "t", plain)["errorCode"] == INVALID_RECORD
+        empty = produce_one(client, 0, "t", b"")
         assert (empty["errorCode"], empty["baseOffset"]) == (0, -1)
         assert client.list_offset("t", 0)[2] == 0
         put(client, "t", wrapper(compress(LZ4, message_set(0, SAMPLE), magic=1), LZ4, magic=0))
@@ -267,7 +263,7 @@ def test_zstd_is_an_error_once_the_consumer_reaches_it():
             client.call("AlterConfigs", 0, resources=[resource])
             error = UNSUPPORTED_CODEC if value == "zstd" else 0
             wait_for("the setting", lambda e=error: fetch(client, 3, "t", 0)["errorCode"] == e)
-            assert produce(client, 2, "t", message_set(1, SAMPLE))["baseOffset"] == count
+            assert produce_one(client, 2, "t", message_set(1, SAMPLE))["baseOffset"] == count
         assert len(fetch(client, 3, "t", 0)["messages"]) == 3
         assert fetch(client, 3, "t", 3)["errorCode"] == UNSUPPORTED_CODEC
         assert len(fetch(client, 3, "t", 6)["messages"]) == 3

@@ -180,6 +180,5 @@ def test_open_metrics_beside_an_authorizer_get_a_warning():
             assert (warning in broker.log_tail(1000)) == warns, (host, settings)
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

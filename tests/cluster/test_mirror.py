@@ -234,8 +234,7 @@ def test_a_backlog_stays_within_the_memory_budget():
         for number in range(5000):
             source.client.produce("big", number % 20, data)
         Mirror(target).create(source).run("promote")
-        with open(f"/proc/{target.pid}/status") as status:
-            peak = int(status.read().split("VmHWM:")[1].split()[0]) * 1024
+        peak = target.memory_bytes()
         assert peak < budget, peak
         assert wait_equal(source, target, "big", 19)[1] == 250
         print(f"peak RSS {peak >> 20} MiB")

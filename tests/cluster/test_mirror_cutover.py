@@ -22,9 +22,10 @@ import share
 import wire
 from client import Client, batch, wait_for
 from cluster import Cluster
+from commands import run_ottla
 from http_api import Api
-from mirroring import BINARY, POLICY_VIOLATION, SMALL, Mirror, commit, committed, ottla, read_log
-from ottla import Broker
+from mirroring import POLICY_VIOLATION, SMALL, Mirror, commit, committed, ottla, read_log
+from ottla import BINARY, Broker
 from scripted_source import TOPIC, ScriptedSource
 
 TAGS = {"*leaders*": "ci", "*cancelled*": "ci", "*topic_id*": "ci", "*steady*": "ci"}
@@ -47,9 +48,7 @@ def pair(source_settings=None, target_settings=None, nodes=1):
 
 def output(cluster, *words, **more):
     """stdout and stderr of a command that succeeds."""
-    command = [BINARY, *words, "-b", cluster.bootstrap]
-    done = subprocess.run(command, capture_output=True, text=True, check=False, **more)
-    assert done.returncode == 0, done.stderr
+    done = run_ottla(*words, "-b", cluster.bootstrap, **more)
     return done.stdout + done.stderr
 
 
@@ -338,7 +337,7 @@ def test_the_way_back_takes_a_large_binary_record():
         value = b"\xff" * 900000
         subprocess.run([BINARY, "produce", "from", "-b", broker.bootstrap], input=value, check=True)
         line = ottla(broker, "consume", "from", "--from", "first", "-e", "--json")
-        output(broker, "produce", "to", "--json", input=line)
+        output(broker, "produce", "to", "--json", stdin=line)
         copied = ottla(broker, "consume", "to", "--from", "first", "-e", "--json")
         assert base64.b64encode(value).decode() in str(json.loads(copied))
 

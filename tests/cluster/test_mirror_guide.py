@@ -16,8 +16,8 @@ from client import Client, batch, wait_for
 from kafka_peer import KafkaBroker
 from kcat import kcat
 from mirroring import SMALL, Mirror, commit, committed, wait_equal
-from ottla import TOP, Broker
-from secured import BINARY, PASSWORD, secured
+from ottla import BINARY, TOP, Broker
+from secured import PASSWORD, secured
 
 
 def steps(heading, home, **addresses):

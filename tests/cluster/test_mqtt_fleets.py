@@ -12,7 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import mqtt
-from client import Client, read_batches, wait_for
+from client import Client, read_batches, wait_for, wait_log
 from http_api import Api, quoted
 from kcat import kcat
 from metrics import Scrape
@@ -21,10 +21,6 @@ from mqtt import DISCONNECT, PUBACK, PUBLISH, QUOTA, STORED, connect, mqtt_broke
 
 def metric(broker, name):
     return Scrape(broker).total("ottla_mqtt_" + name)
-
-
-def wait_log(broker, text):
-    wait_for(text, lambda: text in broker.log_tail(200))
 
 
 def end_of(broker, topic="mqtt"):

@@ -215,10 +215,8 @@ def test_acls_of_the_kafka_topics_apply_at_once():
 
 
 def alter(kafka, key, value, operation=0, broker=""):
-    change = {"name": "ottla.mqtt.access." + key, "configOperation": operation, "value": value}
-    resource = {"resourceType": 4, "resourceName": broker, "configs": [change]}
-    response = kafka.call("IncrementalAlterConfigs", 1, resources=[resource], validateOnly=False)
-    return response["responses"][0]["errorMessage"]
+    configs = {"ottla.mqtt.access." + key: value}
+    return kafka.alter_configs(4, broker, configs, operation)["errorMessage"]
 
 
 def test_a_rule_is_enough_and_opens_nothing_of_kafka():

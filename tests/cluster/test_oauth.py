@@ -65,10 +65,6 @@ def accepts(broker, token):
         return False
 
 
-def log_of(broker):
-    return broker.log_tail(100000)
-
-
 def test_signatures():
     keys = [key(name, name) for name in ("RS256", "ES256", "ES384", "ES512", "EdDSA")]
     rsa, weak = keys[0], key("weak", "RS256", 1024)
@@ -95,8 +91,8 @@ def test_signatures():
             (rsa.token("admin", aud=None), "audience is not one of"),
             ("opaque", "not a JWT"),
         ):
-            assert not accepts(broker, token) and reason in log_of(broker), reason
-        assert tokens[0].split(".")[2] not in log_of(broker)
+            assert not accepts(broker, token) and reason in broker.log(), reason
+        assert tokens[0].split(".")[2] not in broker.log()
 
 
 def test_user_claim_and_session():
@@ -109,11 +105,11 @@ def test_user_claim_and_session():
         response = send(client, key("a").token("1", email="a@b", exp=int(time.time()) + 100))
         assert 0 < response["sessionLifetimeMs"] <= 100000, response
         assert not accepts(broker, key("a").token("1"))
-        wait_for("the audit line", lambda: '"user":"a@b"' in log_of(broker))
-        assert "Ignored keys" not in log_of(broker)
+        wait_for("the audit line", lambda: '"user":"a@b"' in broker.log())
+        assert "Ignored keys" not in broker.log()
         with Client(broker.sasl_port, 10.0) as silent:
             send(silent, key("a").token("1", email="a@b", aud="x"))
-        wait_for("the reason, without an acknowledgement", lambda: "audience" in log_of(broker))
+        wait_for("the reason, without an acknowledgement", lambda: "audience" in broker.log())
 
 
 def test_an_unknown_key_id_causes_one_fetch():
@@ -133,7 +129,7 @@ def test_refresh_drops_keys_and_outlasts_failures():
     with broker_for(issuer.url + "/jwks", **quick) as broker:
         for reply, reason in (((503, ""), "HTTP status 503"), ((200, "{}"), "not a JWKS")):
             issuer.reply = reply
-            wait_for(reason, lambda text=reason: text in log_of(broker))
+            wait_for(reason, lambda text=reason: text in broker.log())
             assert accepts(broker, key("a").token("alice"))
         issuer.keys, issuer.reply = [key("b")], None
         wait_for("the key's removal", lambda: not accepts(broker, key("a").token("alice")))
@@ -184,7 +180,7 @@ def test_wrong_settings_stop_the_start():
 
 def test_unsigned_tokens_without_a_jwks():
     with broker_for("") as broker:
-        assert "accepts unsigned tokens" in log_of(broker)
+        assert "accepts unsigned tokens" in broker.log()
         assert accepts(broker, unsigned_token("alice"))
         assert not accepts(broker, unsigned_token("alice", exp=1))
         assert not accepts(broker, key("a").token("alice"))
@@ -203,8 +199,8 @@ def test_nodes_log_in_with_client_credentials():
     }
     with Cluster(3, settings) as cluster:
         cluster.create_topic("t", partitions=1, replication=3)
-        wait_for("a login", lambda: any('"user":"node"' in log_of(cluster[n]) for n in cluster))
-        assert not any(CLIENT_SECRET in log_of(cluster[node]) for node in cluster)
+        wait_for("a login", lambda: any('"user":"node"' in cluster[n].log() for n in cluster))
+        assert not any(CLIENT_SECRET in cluster[node].log() for node in cluster)
 
 
 if __name__ == "__main__":

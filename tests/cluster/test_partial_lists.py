@@ -3,18 +3,16 @@
 
 import json
 import os
-import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-from client import wait_for
+from client import TRANSACTION_KEY, wait_for
+from commands import run_ottla
 from deployment import ADMIN, GUEST, Deployment
 from http_api import Api
-from ottla import TOP
 
-BINARY = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
 SPREAD = {
     "offsets.topic.num.partitions": 3,
     "offsets.topic.replication.factor": 1,
@@ -26,8 +24,7 @@ LISTS = ("/groups", "/transactions", "/topics/t/groups", "/stats", "/delayed")
 
 
 def run(cluster, *words):
-    command = [BINARY, *words, "--bootstrap-server", cluster[1].bootstrap]
-    return subprocess.run(command, capture_output=True, text=True, timeout=120)
+    return run_ottla(*words, "--bootstrap-server", cluster[1].bootstrap, status=None)
 
 
 def fill(cluster, api):
@@ -35,8 +32,7 @@ def fill(cluster, api):
     for number in range(6):
         api.post(f"/groups/g{number}/reset", to="earliest", topics=["t"])
     with cluster.connect(1) as client:
-        key = {"key": "any", "keyType": 1}
-        wait_for("a coordinator", lambda: not client.call("FindCoordinator", 1, **key)["errorCode"])
+        client.wait_coordinator("any", TRANSACTION_KEY)
 
 
 def completeness(api, paths=LISTS):

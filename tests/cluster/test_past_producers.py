@@ -11,7 +11,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import delayed
 import tiering
-from client import NONE, batch, read_batches, wait_for
+from client import NONE, batch, read_batches, wait_for, wait_log
 from cluster import Cluster
 from faulty import HeldClock
 from past_producers import (
@@ -47,11 +47,9 @@ def move_to_node_2(cluster):
     """After a restart the Raft log is empty, so the new replica needs a catch-up."""
     cluster.restart(1)
     cluster.wait_leader("t")
-    with cluster.connect() as client:
-        topics = [{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": [2]}]}]
-        client.call("AlterPartitionReassignments", 0, timeoutMs=30000, topics=topics)
-    wait_for("the move", lambda: cluster.partition(2, "t", 0)["replicaNodes"] == [2], 60)
-    tiering.wait_log(cluster[2], "Finished the catch-up of t-0")
+    cluster.reassign("t", [2])
+    cluster.wait_replicas("t", [2], nodes=[2])
+    wait_log(cluster[2], "Finished the catch-up of t-0")
 
 
 def test_many_producers_on_one_replica():
@@ -145,7 +143,7 @@ def test_a_restored_cluster():
             delete_records(cluster)
             tiering.ottla(cluster, "backup", "create")
         with tiering.new_cluster(1, SETTINGS | {"ottla.restore.url": store.url}) as cluster:
-            tiering.wait_log(cluster[1], "The restore is complete")
+            wait_log(cluster[1], "The restore is complete")
             check(cluster, expired, new_producers(cluster, 2))
 
 

@@ -325,7 +325,7 @@ def test_a_start_creates_what_is_missing_before_the_first_client():
         broker.restart()
         assert "no" in Client(broker.port).metadata() and seeds_in(broker.bootstrap) == SEEDS
         assert "retention.ms: 777600000" in output("export", "-b", broker.bootstrap)
-        log = Path(broker.log_path).read_text()
+        log = broker.log()
         assert "retention.ms=259200000 instead of 777600000" in log and "has another schema" in log
         for api in (
             "AlterUserScramCredentials",

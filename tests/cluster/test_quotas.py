@@ -97,7 +97,7 @@ def start(overrides=None):
     with Broker(LONG_WINDOW | (overrides or {})) as broker:
         with connect(broker) as client:
             client.create_topic("t")
-            wait_for("the leader", lambda: client.list_offset("t", 0)[0] == 0)
+            client.wait_leader("t", 0)
         yield broker
 
 
@@ -362,6 +362,5 @@ def test_a_stock_client_with_a_certificate_is_slowed_and_loses_nothing():
             assert time.monotonic() - began > 1.5, words
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

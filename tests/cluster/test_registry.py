@@ -23,6 +23,7 @@ import group_members
 import metrics
 from certificates import LOOPBACK, PASSWORD, Authority
 from client import Client, wait_for
+from commands import run_ottla
 from http_api import Api
 from kafka_peer import KafkaBroker
 from kcat import kcat
@@ -169,9 +170,7 @@ def test_data_of_other_registries_opens_and_ours_has_their_format():
             "_schemas",
             "--alter",
         ]
-        subprocess.run(
-            [broker.command()[0], *configs, "--add-config", "cleanup.policy=compact"], check=True
-        )
+        run_ottla(*configs, "--add-config", "cleanup.policy=compact")
         assert api.register("new", '"float"') == 7
         key, value = version("new", 1, 7, '"float"')
         assert json.loads(dict(log_of(broker.bootstrap))[compact(key)]) == value | {

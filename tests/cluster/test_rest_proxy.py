@@ -23,9 +23,9 @@ import registry
 from client import Client, wait_for
 from cluster import Cluster
 from http_api import Api
-from image_nodes import BINARY, Stack
+from image_nodes import Stack
 from kcat import kcat
-from ottla import TOP, Broker, free_port
+from ottla import BINARY, TOP, Broker, free_port
 from rest_proxy import LISTENER, PROPERTIES, Instance, Proxy, Standalone, add_to, in_broker
 from sasl import password_of, plain_users
 

@@ -12,21 +12,12 @@ import acls
 import cases
 import delayed
 import share
+from client import until, wait_log
 from http_api import Api
 from test_backup import AUTHORIZER, create
 from test_backup_losses import missing, plain, states
 from test_divergence import DAY_MS, wall_clock
-from tiering import (
-    Log,
-    directory,
-    numbered,
-    ottla,
-    share_queue,
-    single,
-    tiered,
-    until,
-    wait_log,
-)
+from tiering import Log, directory, numbered, ottla, share_queue, single, tiered
 from transactional import TransactionalProducer
 
 GRACE = {"ottla.remote.delete.grace.ms": 86400000}
@@ -167,9 +158,8 @@ def test_a_restore_opens_no_access_in_silence():
 def test_a_topic_comes_back_with_the_offsets_of_its_groups():
     with tiered() as (cluster, _), cluster.connect() as client:
         plain(cluster, "t", 30)
-        client.find_coordinator("g")
         for group, offset in (("g", 3), ("g", 17), ("gone", 9)):
-            until("a commit", lambda g=group, o=offset: not client.commit(g, {("t", 0): o})["t", 0])
+            client.wait_commit(group, {("t", 0): offset})
         ottla(cluster, "group", "delete", "gone", "--yes")
         queue = share_queue(cluster, "t", share_auto_offset_reset="earliest")
         with queue.member() as member:
@@ -190,8 +180,7 @@ def test_a_topic_comes_back_with_the_offsets_of_its_groups():
 def test_only_committed_transactions_count_for_the_offsets():
     with tiered() as (cluster, _), cluster.connect() as client:
         plain(cluster, "t", 30)
-        client.find_coordinator("g")
-        until("a commit", lambda: not client.commit("g", {("t", 0): 1})["t", 0])
+        client.wait_commit("g", {("t", 0): 1})
         producer = TransactionalProducer(client, "p")
         ids = {"transactionalId": "p", "groupId": "g"}
         ids |= {"producerId": producer.id, "producerEpoch": producer.epoch}

@@ -94,6 +94,5 @@ def test_a_stranger_on_the_controller_listener_cannot_write_or_read_a_log():
         assert wait_for("the follower's log", values) == [[b"first"], [b"second"]]
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

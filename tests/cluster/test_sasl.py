@@ -15,7 +15,7 @@ import kcat
 import sasl
 import wire
 from certificates import Authority
-from client import LOST, NONE, Client, wait_for
+from client import LOST, NONE, Client, wait_log
 from cluster import Cluster, new_cluster_id
 from ottla import Broker, free_port
 from sasl import FAILED, ILLEGAL_STATE, alter_users, login_error, sasl_broker, session, upsertion
@@ -29,10 +29,6 @@ def is_served(client):
         return client.metadata([]) is not None
     except LOST:
         return False
-
-
-def wait_log(broker, text):
-    wait_for(f"'{text}' in the log", lambda: text in broker.log_tail(1000))
 
 
 def kcat_options(protocol, mechanism, user):

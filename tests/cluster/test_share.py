@@ -17,6 +17,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import wire
 from client import NONE, wait_for
+from disk_files import evict
 from share import (
     ACCEPT,
     DEADLINE_S,
@@ -62,12 +63,7 @@ def broker():
 
 
 def records_of(response):
-    return [
-        record
-        for partition in partitions_of(response)
-        for batch in wire.read_batches(partition["records"])
-        for record in batch["records"]
-    ]
+    return [one for part in partitions_of(response) for one in wire.records_in(part["records"])]
 
 
 def test_members_share_a_partition_and_acknowledge_single_records():
@@ -368,8 +364,7 @@ def dead_letters(cluster, topic, count):
 
     def read():
         with cluster.connect() as client:
-            batches = wire.read_batches(client.fetch_to_end(topic, 0)["records"])
-        records = [record for batch in batches for record in batch["records"]]
+            records = wire.records_in(client.fetch_to_end(topic, 0)["records"])
         return len(records) >= count and records
 
     records = wait_for("the dead letters", read, DEADLINE_S)
@@ -447,12 +442,10 @@ def test_a_declared_dead_letter_topic_is_created_from_its_declaration():
             assert len(cluster.connect().metadata()["dlq.t"][1]) == 4
 
 
-def evict(cluster, topic):
+def evict_topic(cluster, topic):
     """Drops the topic's files from the page cache."""
     for path in Path(cluster[1].data_dir).glob(f"{topic}-*/*.log"):
-        with path.open("rb") as file:
-            os.fsync(file.fileno())
-            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        evict(path)
 
 
 def test_records_and_dead_letters_come_from_a_cold_log():
@@ -469,11 +462,11 @@ def test_records_and_dead_letters_come_from_a_cold_log():
     with queue.member() as member:
         records = {}
         while len(records) < 600:
-            evict(broker(), "cold")
+            evict_topic(broker(), "cold")
             response = member.fetch(maxRecords=250, maxWaitMs=LONG_WAIT_MS)
             records |= {record["offset"]: record["value"] for record in records_of(response)}
         assert records == {offset: b"value %d" % (offset % 20) for offset in range(600)}
-        evict(broker(), "cold")
+        evict_topic(broker(), "cold")
         assert member.acknowledge((599, 599, REJECT)) == NONE
     assert dead_letters(broker(), "dlq.cold", 1)[0][2] == b"value 19"
 
@@ -516,6 +509,5 @@ def test_the_shared_broker_stops_cleanly_with_a_waiting_fetch():
         broker().restart(1)
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

@@ -17,8 +17,7 @@ import wire
 from client import LOST, NONE, wait_for
 from cluster import Cluster
 from leash import on_leash
-from ottla import TOP
-from secured import BINARY
+from ottla import BINARY, TOP
 from share import (
     ACCEPT,
     COORDINATOR_BUSY,
@@ -273,6 +272,5 @@ def test_the_worker_of_the_manual():
                 worker.kill()
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

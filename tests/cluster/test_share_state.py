@@ -117,6 +117,5 @@ def test_compaction_and_topic_deletion_bound_the_log():
         wait_for("the tombstone", lambda: None in (stored_values(cluster) or ()), DEADLINE_S)
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

@@ -8,7 +8,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-from client import batch
+from client import batch, until, wait_log
 from tiering import (
     EARLIEST_LOCAL,
     LATEST_TIERED,
@@ -20,8 +20,6 @@ from tiering import (
     ottla,
     single,
     tiered,
-    until,
-    wait_log,
 )
 
 GRACE = "ottla.remote.delete.grace.ms"

@@ -13,11 +13,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import share
 import wire
-from client import STORAGE_ERROR, Tail, batch, read_batches
+from client import STORAGE_ERROR, Tail, batch, read_batches, until, wait_log
 from http_api import Api
 from kcat import kcat
 from mirroring import Mirror
-from secured import BINARY
+from ottla import BINARY
 from tiering import (
     EARLIEST,
     EARLIEST_LOCAL,
@@ -32,8 +32,6 @@ from tiering import (
     numbered,
     share_queue,
     tiered,
-    until,
-    wait_log,
 )
 from transactional import TransactionalProducer
 

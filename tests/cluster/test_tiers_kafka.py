@@ -12,8 +12,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import kafka_peer
 import toolchains
-from client import Client, batch
-from tiering import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, Log, list_offset, ottla, tiered, until
+from client import Client, batch, until
+from tiering import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, Log, list_offset, ottla, tiered
 
 TAGS = {"*": "slow"}
 

@@ -16,21 +16,10 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-from client import STORAGE_ERROR, batch
+from client import STORAGE_ERROR, batch, until, wait_log
 from ottla import Broker
 from s3_server import BUCKET, KEY, SECRET, s3_server, serving
-from tiering import (
-    EARLIEST_LOCAL,
-    NO_AWS,
-    Log,
-    list_offset,
-    metric,
-    new_cluster,
-    numbered,
-    ottla,
-    until,
-    wait_log,
-)
+from tiering import EARLIEST_LOCAL, NO_AWS, Log, list_offset, metric, new_cluster, numbered, ottla
 
 TAGS = {"*": "slow"}
 
@@ -189,7 +178,7 @@ def test_a_listing_has_several_pages():
 def expect(text, settings, env=None):
     with Broker(settings | {"journal.file.bytes": 1 << 20}, NO_AWS | (env or {})) as broker:
         wait_log(broker, text)
-        log = Path(broker.log_path).read_text()
+        log = broker.log()
         assert SECRET not in log and KEY not in log and "Unknown keys" not in log, log
 
 

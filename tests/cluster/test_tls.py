@@ -18,8 +18,9 @@ import kafka_peer
 import kcat
 import wire
 from certificates import JAVA_KEY_PASSWORD, JAVA_PASSWORD, PASSWORD, Authority, read
-from client import NONE, Client, wait_for
+from client import NONE, Client, wait_for, wait_log
 from cluster import Cluster
+from commands import run_ottla
 from ottla import free_port
 from tls_workshop import AUTHORITY, secured, workshop
 
@@ -44,10 +45,6 @@ def is_served(broker, context):
         return False
 
 
-def wait_log(broker, text):
-    wait_for(f"'{text}' in the log", lambda: text in broker.log_tail(1000))
-
-
 def write(folder, name, data):
     path = os.path.join(folder, name)
     with open(path, "wb") as file:
@@ -60,10 +57,8 @@ def properties(ca, name, settings):
     return write(ca.folder, name, text.encode())
 
 
-def own_tool(broker, *words, lines=""):
-    done = subprocess.run(
-        [broker.command()[0], *words], input=lines, capture_output=True, text=True, timeout=60
-    )
+def own_tool(*words, lines=""):
+    done = run_ottla(*words, status=None, stdin=lines)
     return done.returncode, done.stdout, done.stderr
 
 
@@ -385,11 +380,8 @@ def test_pipelined_requests_of_any_size_arrive_whole():
                     client.receive_raw()
             broker.restart()
             with connect(broker, ca.client_context()) as client:
-                wanted = [{"partition": 0, "fetchOffset": 0, "partitionMaxBytes": 1 << 25}]
-                response = client.call(
-                    "Fetch", 11, replicaId=-1, topics=[{"topic": "t", "partitions": wanted}]
-                )
-    batches = wire.read_batches(response["responses"][0]["partitions"][0]["records"])
+                part = client.fetch_partition("t", 0, 0, max_bytes=1 << 25)
+    batches = wire.read_batches(part["records"])
     assert [batch["records"][0]["value"] for batch in batches] == values
 
 
@@ -421,11 +413,10 @@ def test_kcat_java_and_the_own_tools_exchange_records():
             common = ["--bootstrap-server", address, "--topic", "t", "--command-config"]
             file = properties(ca, "client.properties", java)
             large = "x" * 500000
-            assert own_tool(
-                broker, "kafka-console-producer", *common, file, lines=large + "\n"
-            ) == (0, "", "")
+            produced = own_tool("kafka-console-producer", *common, file, lines=large + "\n")
+            assert produced == (0, "", "")
             reading = [*common, file, "--from-beginning", "--max-messages", "2"]
-            assert own_tool(broker, "kafka-console-consumer", *reading)[:2] == (
+            assert own_tool("kafka-console-consumer", *reading)[:2] == (
                 0,
                 f"from kcat\n{large}\n",
             )
@@ -440,7 +431,7 @@ def test_kcat_java_and_the_own_tools_exchange_records():
             }
             listing = ["--bootstrap-server", address, "--list", "--command-config"]
             status, output, errors = own_tool(
-                broker, "kafka-topics", *listing, properties(ca, "p", stranger)
+                "kafka-topics", *listing, properties(ca, "p", stranger)
             )
             assert status == 1 and "self-signed certificate" in output + errors, (output, errors)
 

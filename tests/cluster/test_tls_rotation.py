@@ -12,8 +12,8 @@ import cases
 import kafka_peer
 import wire
 from certificates import LOOPBACK, PASSWORD, Authority, read
-from client import NONE, Client, wait_for
-from test_tls import authority, connect, is_served, own_tool, secured_cluster, wait_log, write
+from client import NONE, Client, wait_for, wait_log
+from test_tls import authority, connect, is_served, own_tool, secured_cluster, write
 from tls_workshop import AUTHORITY, REJECTED, secured, workshop
 
 BROKER, INVALID_REQUEST = 4, 42
@@ -24,22 +24,16 @@ KEY_STORE, TRUST_STORE = "ssl.keystore.location", "ssl.truststore.location"
 
 def alter(port, configs, broker="1", prefix=PREFIX, operation=SET, validate_only=False):
     """Returns the error's message, or None."""
-    items = [
-        {"name": prefix + key, "configOperation": operation, "value": value}
-        for key, value in configs.items()
-    ]
-    resource = {"resourceType": BROKER, "resourceName": broker, "configs": items}
+    items = {prefix + key: value for key, value in configs.items()}
     with Client(port) as client:
-        result = client.call(
-            "IncrementalAlterConfigs", 1, resources=[resource], validateOnly=validate_only
-        )["responses"][0]
+        result = client.alter_configs(BROKER, broker, items, operation, validateOnly=validate_only)
     assert result["errorCode"] in (NONE, INVALID_REQUEST), result
     return result["errorMessage"] if result["errorCode"] != NONE else None
 
 
 def configs_tool(broker, *words):
     entity = ("--bootstrap-server", broker.bootstrap, "--entity-type", "brokers", "--entity-name")
-    status, output, errors = own_tool(broker, "kafka-configs", *entity, "1", *words)
+    status, output, errors = own_tool("kafka-configs", *entity, "1", *words)
     assert status == 0, output + errors
     return output
 

@@ -9,7 +9,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import wire
-from client import NONE, wait_for
+from client import NONE, TRANSACTION_KEY, produce_one, wait_for
 from cluster import Cluster
 
 STATE = "__transaction_state"
@@ -25,15 +25,9 @@ NOT_AVAILABLE, INVALID_EPOCH, INVALID_MAPPING, CONCURRENT = 15, 47, 49, 51
 UNSTABLE, FENCED, NOT_FOUND = 88, 90, 105
 
 
-def ask(cluster, topic, partition, call, error_of=lambda response: response["errorCode"]):
-    """Asks the partition's leader until the error is not retriable; returns the response."""
-
-    def attempt():
-        with cluster.connect(cluster.wait_leader(topic, partition), 10.0) as client:
-            response = call(client)
-        return None if error_of(response) in RETRIABLE else [response]
-
-    return wait_for(f"a final response from the leader of {topic}-{partition}", attempt, 30.0)[0]
+def ask(cluster, topic, partition, call, error="errorCode"):
+    """Gives up before a transaction's timeout could end the wait."""
+    return cluster.ask_leader(topic, partition, call, RETRIABLE, error, timeout_s=30)
 
 
 class Producer:
@@ -63,7 +57,7 @@ class Producer:
             )
             return response["resultsByTopicV3AndBelow"][0]["resultsByPartition"][0]
 
-        found = ask(self.cluster, STATE, 0, call, lambda one: one["partitionErrorCode"])
+        found = ask(self.cluster, STATE, 0, call, "partitionErrorCode")
         assert found["partitionErrorCode"] == NONE, found
 
     def send(self, topic, partition, value):
@@ -73,18 +67,10 @@ class Producer:
         sequence = self.sequences.get((topic, partition), 0)
         producer = (*self.identity.values(), sequence)
         records = wire.seal(wire.record(0, value, None, 0, ()), [0], 1, producer, TRANSACTIONAL)
-        data = [{"name": topic, "partitionData": [{"index": partition, "records": records}]}]
+        fields = {"transactionalId": self.name, "timeoutMs": 5000}
 
         def call(client):
-            response = client.call(
-                "Produce",
-                10 + self.version,
-                transactionalId=self.name,
-                acks=-1,
-                timeoutMs=5000,
-                topicData=data,
-            )
-            return response["responses"][0]["partitionResponses"][0]
+            return produce_one(client, 10 + self.version, topic, records, partition, **fields)
 
         error = ask(self.cluster, topic, partition, call)["errorCode"]
         self.sequences[topic, partition] = sequence + (error == NONE)
@@ -117,13 +103,8 @@ class Producer:
 def started(count=3, **settings):
     with Cluster(count, {**SETTINGS, **settings}) as cluster:
         with cluster.connect() as client:
-            for kind in (0, 1):
-                wait_for(
-                    "a coordinator",
-                    lambda kind=kind: (
-                        client.call("FindCoordinator", 1, key="k", keyType=kind)["errorCode"] == 0
-                    ),
-                )
+            client.wait_coordinator("k")
+            client.wait_coordinator("k", TRANSACTION_KEY)
         yield cluster
 
 
@@ -237,16 +218,8 @@ def test_the_next_coordinator_times_a_transaction_out():
 
 
 def move(cluster, topic, replicas):
-    plan = [{"name": topic, "partitions": [{"partitionIndex": 0, "replicas": replicas}]}]
-    with cluster.connect() as client:
-        response = client.call("AlterPartitionReassignments", 0, timeoutMs=20000, topics=plan)
-    assert response["responses"][0]["partitions"][0]["errorCode"] == NONE, response
-    wait_for(
-        f"{topic} on {replicas}",
-        lambda: all(
-            cluster.partition(node, topic, 0)["replicaNodes"] == replicas for node in cluster
-        ),
-    )
+    assert cluster.reassign(topic, replicas) == NONE
+    cluster.wait_replicas(topic, replicas)
 
 
 def test_reassignment_carries_open_and_aborted_transactions():
@@ -302,6 +275,5 @@ def test_transactional_ids_are_bounded_and_expire():
         assert describe(cluster, "busy")["transactionState"] == "Ongoing"
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("cluster", globals())

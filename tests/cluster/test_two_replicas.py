@@ -9,10 +9,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import tiering
-from client import batch
+from client import batch, until
 from faulty import Faulty
 from kcat import kcat
-from tiering import until
 from volumes import SETTINGS, copies, new_cluster, restore, run, snapshot, wait_equal, write
 
 BROKER = 4

@@ -9,8 +9,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import tiering
+from client import until, wait_log
 from kcat import kcat
-from tiering import metric, ottla, until
+from tiering import metric, ottla
 from volumes import SETTINGS, copies, new_cluster, run, stored_values, wait_equal, write
 
 UNCLEAN = 1
@@ -76,13 +77,11 @@ def test_a_former_replica_that_was_reassigned_keeps_its_records_aside():
     with new_cluster({"min.insync.replicas": 2, "checkpoint.interval.ms": 600000}) as cluster:
         kept, lost = lose_the_majority(cluster)
         ottla(cluster, "cluster", "recover", "--accept-loss")
-        with cluster.connect(1) as client:
-            plan = [{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": [4, 1]}]}]
-            client.call("AlterPartitionReassignments", 0, topics=plan)
-        until("the reassignment", lambda: cluster.partition(1, "t", 0)["replicaNodes"] == [4, 1])
+        cluster.reassign("t", [4, 1], node=1)
+        cluster.wait_replicas("t", [4, 1], nodes=[1])
         wait_equal(cluster, kept + write(cluster, b"new", 1), (4, 1))
         for node in (2, 3):
-            tiering.wait_log(cluster.start(node), "t-0 was reassigned")
+            wait_log(cluster.start(node), "t-0 was reassigned")
         check_aside(cluster, lost)
 
 

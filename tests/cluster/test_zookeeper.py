@@ -103,7 +103,7 @@ def test_internal_topics_wait_for_slow_brokers():
         with Client(first.start().ready().port) as client:
             assert client.find_coordinator("g") == COORDINATOR_NOT_AVAILABLE
             one_cluster([first, second.start()], [3, 7])
-            wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE, WAIT_S)
+            client.wait_coordinator("g")
         words = ("--zookeeper", connect, "--describe", "--topic", "__consumer_offsets")
         assert "ReplicationFactor: 2" in first.output("kafka-topics", *words)
 

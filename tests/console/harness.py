@@ -38,12 +38,9 @@ def enter_venv():
         path = shutil.which("chromium")
         if path is None:
             raise toolchains.missing("chromium is not on PATH")
-        folder = toolchains.venv(os.path.join(HERE, "requirements.txt"))
     except toolchains.Unavailable as why:
         cases.skip_all(LAYER, str(why))
-    if os.path.realpath(sys.prefix) != os.path.realpath(folder):
-        python = os.path.join(folder, "bin", "python")
-        os.execv(python, [python, "-B", *sys.argv])
+    toolchains.enter_venv(LAYER, HERE)
     return path
 
 

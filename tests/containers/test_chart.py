@@ -141,7 +141,6 @@ def test_one_node_with_client_certificates():
         assert release.ottla("consume", "a.b", "-e") == "hello\n"
 
 
-OPTIONS = None
 if __name__ == "__main__":
     if engine.start(kubernetes.install):
         kubernetes.start()

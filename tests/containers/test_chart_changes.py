@@ -142,7 +142,6 @@ def test_a_new_cluster_is_restored_from_a_backup():
             assert records("-Xsecurity.protocol=sasl_plaintext", *ADMIN) == ["saved"]
 
 
-OPTIONS = None
 if __name__ == "__main__":
     if engine.start(kubernetes.install):
         kubernetes.start()

@@ -20,13 +20,8 @@ SETTINGS = {"TESTCONTAINERS_RYUK_DISABLED": "true", "TESTCONTAINERS_CHECKS_DISAB
 
 
 def java():
-    sources = [os.path.join(MODULES, name) for name in ("pom.xml", "Start.java")]
-    with toolchains.cached("testcontainers-java", sources) as (folder, new):
-        if new:
-            toolchains.run(["mvn", "-q", "-B", "-f", sources[0], "dependency:copy-dependencies",
-                            "-DoutputDirectory=" + folder])
-            toolchains.run(["javac", "-d", folder, "-cp", folder + "/*", sources[1]])
-    return ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{folder}:{folder}/*", "Start"]
+    classes = toolchains.maven_program("testcontainers-java", os.path.join(MODULES, "Start.java"))
+    return ["java", "-XX:TieredStopAtLevel=1", "-cp", classes, "Start"]
 
 
 def python():

@@ -8,7 +8,7 @@ import struct
 import delayed
 import metrics
 import wire
-from client import BATCH_HEADER, COORDINATOR_BUSY, LOST, NONE, batch, wait_for
+from client import BATCH_HEADER, COORDINATOR_BUSY, LOST, NONE, TRANSACTION_KEY, batch, wait_for
 from cluster import Cluster, log_bytes
 from journal_dump import FRAME, FRAME_MAGIC, PAGE
 from transactional import TransactionalProducer
@@ -31,14 +31,6 @@ READ_COMMITTED, MAX_TIMESTAMP, CONTROL, TRANSACTIONAL = 1, -3, 0x20, 0x10
 
 class Unanswered(Exception):
     """The broker returned an error code."""
-
-
-def flip(path, position, bit=6):
-    with open(path, "r+b") as file:
-        file.seek(position)
-        byte = file.read(1)[0]
-        file.seek(position)
-        file.write(bytes([byte ^ 1 << bit]))
 
 
 def batch_positions(path):
@@ -71,10 +63,7 @@ def checked(response):
 
 
 def fetch(client, topic, offset, isolation=0, max_bytes=100000):
-    wanted = {"partition": 0, "fetchOffset": offset, "partitionMaxBytes": max_bytes}
-    topics = [{"topic": topic, "partitions": [wanted]}]
-    response = client.call("Fetch", 11, replicaId=-1, isolationLevel=isolation, topics=topics)
-    return checked(response["responses"][0]["partitions"][0])
+    return checked(client.fetch_partition(topic, 0, offset, isolation, max_bytes))
 
 
 def first_batch(client, topic, offset):
@@ -136,9 +125,7 @@ def transaction_state(client):
 
 
 def retention(client):
-    resource = {"resourceType": 2, "resourceName": "plain", "configurationKeys": ["retention.ms"]}
-    response = client.call("DescribeConfigs", 4, resources=[resource])
-    return checked(response["results"][0])["configs"][0]["value"]
+    return checked(client.describe_configs(2, "plain", ["retention.ms"]))["configs"][0]["value"]
 
 
 def epoch_end(client, epoch):
@@ -196,11 +183,8 @@ class KnownData:
 
     def fill_coordinators(self):
         with self.cluster.connect(1) as client:
-            wait_for("the group coordinator", lambda: client.find_coordinator("group") == NONE)
-            wait_for(
-                "the transaction coordinator",
-                lambda: client.call("FindCoordinator", 1, key="x", keyType=1)["errorCode"] == NONE,
-            )
+            client.wait_coordinator("group")
+            client.wait_coordinator("x", TRANSACTION_KEY)
         for topic in (*INTERNAL, "txn"):
             self.cluster.give_lead(topic, 0, 1)
         with self.cluster.connect(1) as client:

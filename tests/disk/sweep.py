@@ -68,7 +68,7 @@ class Node(Broker):
         self.trace.unlink()
 
     def has_logged(self, *texts):
-        log = Path(self.log_path).read_text()
+        log = self.log()
         return any(text in log for text in texts)
 
     def shut_down(self):

@@ -15,7 +15,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 from account import log_says
 from client import BATCH_HEADER, wait_for
-from known_data import KnownData, batch_positions, flip, frames
+from disk_files import flip
+from known_data import KnownData, batch_positions, frames
 from ottla import answers
 
 IS_FULL = os.environ.get("OTTLA_TIER") == "full"
@@ -62,13 +63,11 @@ def seeds(default_count, full_count):
 
 
 def has_error(broker):
-    with open(broker.log_path, errors="replace") as log:
-        return " ERROR " in log.read()
+    return " ERROR " in broker.log()
 
 
 def cannot_serve(broker):
-    with open(broker.log_path, errors="replace") as log:
-        return re.search(" ERROR .*(cannot serve clients|read __cluster_metadata)", log.read())
+    return re.search(" ERROR .*(cannot serve clients|read __cluster_metadata)", broker.log())
 
 
 def test_one_node():

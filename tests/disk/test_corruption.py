@@ -12,8 +12,9 @@ import cases
 from account import log_says
 from client import NONE, batch, wait_for
 from cluster import Cluster, log_bytes
+from disk_files import evict, flip
 from journal_dump import FRAME
-from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, flip, frames
+from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, frames
 
 CORRUPT_MESSAGE = 2
 # Positions in a batch. The CRC covers only the last two.
@@ -45,12 +46,6 @@ def read(path):
 def good_copy(data, node, path):
     data_dir = data.cluster[node].data_dir
     return read(path.replace(data_dir, data_dir + ".good", 1))
-
-
-def evict(path):
-    with open(path, "rb") as file:
-        os.fsync(file.fileno())
-        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def unanswered_fetches(data):
@@ -217,10 +212,8 @@ def test_an_offline_replica_is_repaired_after_a_reassignment():
         cluster.produce("t", 0, batch([b"value"]))
         cluster.restart(1)  # writes its last checkpoint
         cluster.wait_brokers(4)
-        topics = [{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": [2, 1, 4]}]}]
-        with cluster.connect(2) as client:
-            client.call("AlterPartitionReassignments", 0, timeoutMs=30000, topics=topics)
-        wait_for("the move", lambda: cluster.partition(2, "t", 0)["replicaNodes"] == [2, 1, 4])
+        cluster.reassign("t", [2, 1, 4], node=2)
+        cluster.wait_replicas("t", [2, 1, 4], nodes=[2])
         wait_for("the removal", lambda: not os.path.exists(f"{cluster[3].data_dir}/t-0"))
         cluster.kill(1)
         (path,) = files(cluster[1], "t-0", ".log")
@@ -277,7 +270,6 @@ def test_a_corrupt_journal_is_given_up_for_the_other_replicas():
     assert log_bytes(broker.data_dir, "plain", 0) == data.whole_log
 
 
-OPTIONS = None
 if __name__ == "__main__":
     try:
         cases.main("disk", globals())

@@ -159,7 +159,6 @@ def test_a_full_cluster_elects_leaders_and_deletes_records():
         wait_for("space on all nodes", lambda: not any(is_full(cluster[node]) for node in cluster))
 
 
-OPTIONS = None
 if __name__ == "__main__":
     enter_namespace()
     cases.main("disk", globals())

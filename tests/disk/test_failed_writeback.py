@@ -95,7 +95,6 @@ def test_an_unknown_file_system_gets_a_sync_for_each_log():
         assert sum(text.count('"next_offset": 1,') for text in checkpoints(broker)) >= 200
 
 
-OPTIONS = None
 if __name__ == "__main__":
     enter_namespace()
     cases.main("disk", globals())

@@ -16,17 +16,12 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import kafka_files
 import log_dirs
-from client import LOST, NONE, STORAGE_ERROR, Client, batch, read_batches, wait_for
+from client import LOST, NONE, STORAGE_ERROR, Client, batch, read_batches, until
 from sweep import Fault, Node, sweep
 
 PARTITIONS = (0, 1)
 COUNT = 5
 PRODUCER = (0, 0)
-DEADLINE_S = 120
-
-
-def until(what, check):
-    return wait_for(what, check, DEADLINE_S)
 
 
 def values(count=COUNT):

@@ -86,6 +86,5 @@ def test_a_crash_leaves_no_old_records():
             assert end_offsets(client) == {0}
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("disk", globals())

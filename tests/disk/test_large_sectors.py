@@ -49,6 +49,5 @@ def test_only_a_write_shows_the_alignment():
     check_fallback("SECTORS untold")
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("disk", globals())

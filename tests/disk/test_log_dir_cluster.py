@@ -4,7 +4,6 @@
 import contextlib
 import os
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
@@ -16,12 +15,12 @@ import metrics
 from account import log_says
 from client import NONE, STORAGE_ERROR, batch, read_batches, wait_for
 from cluster import NO_PAIR_FAILOVER, Cluster
+from commands import run_ottla
+from disk_files import flip
 from faulty import Faulty
 from format_level import FORMAT_LEVEL, level_of
-from known_data import flip
 from log_dirs import configure, describe, move, places, spread, use, wait_no_copy, wait_places
 from mounts import Mounted, enter_namespace
-from secured import BINARY
 
 INVALID_REPLICATION_FACTOR = 38
 
@@ -76,7 +75,7 @@ def test_a_segment_that_is_repaired_during_its_move_arrives_repaired():
             "a copy of the corrupt byte",
             lambda: any(one.stat().st_size > 30 for one in target.glob(f"moving/*/{name}")),
         )
-        subprocess.run([BINARY, "scrub", "start", "-b", broker.bootstrap], check=True)
+        run_ottla("scrub", "start", "-b", broker.bootstrap)
         log_says(broker, "Repaired offsets")
         assert places(broker, "t", future=True) == {0: broker.data_dir}
         configure(broker, log_dirs.RATE, None)

@@ -9,7 +9,6 @@ import json
 import os
 import pathlib
 import signal
-import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -17,6 +16,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 from account import Account, log_says
 from client import LOST, NONE, Client, batch, wait_for
+from commands import run_ottla
 from faulty import Faulty
 from log_dirs import RATE, alter, configure, move, places, spread, wait_no_copy, wait_places
 from ottla import Broker
@@ -79,7 +79,7 @@ def test_a_throttled_move_is_cancelled_resumed_and_deleted():
             assert client.delete_records("kept", 0, 11) == (11, NONE)
             configure(broker, RATE, None)
             wait_places(broker, "kept", {0: second})
-            wait_for("a leader", lambda: client.list_offset("kept", 0)[0] == NONE)
+            client.wait_leader("kept", 0)
             assert client.list_offset("kept", 0, -2)[2] == 11
             assert account.kept[0, 11] in client.fetch("kept", 0, 11).records
             assert not os.path.exists(f"{second}/kept-0/{0:020}.log")
@@ -110,8 +110,7 @@ def test_the_tools_move_a_partition_group_as_a_whole():
     first, second = spread(broker)
 
     def tool(name, *words):
-        command = [broker.command()[0], name, "--bootstrap-server", broker.bootstrap, *words]
-        return subprocess.run(command, check=True, capture_output=True, text=True).stdout
+        return run_ottla(name, "--bootstrap-server", broker.bootstrap, *words).stdout
 
     with broker:
         account = Account(broker.port, partitions=2)

@@ -5,7 +5,6 @@ import collections
 import os
 import pathlib
 import shutil
-import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -15,6 +14,7 @@ import full_disk
 import metrics
 from account import Account, log_says
 from client import NONE, STORAGE_ERROR, Client, batch, wait_for
+from commands import run_ottla
 from faulty import Faulty
 from log_dirs import SMALL, alter, configure, describe, move, places, spread, use
 from mounts import Mounted, enter_namespace
@@ -92,7 +92,7 @@ def test_a_sole_replica_stays_offline_without_its_directory():
         assert os.listdir(second) == []
         broker.stop()
         words = ["format", "-g", "-t", "one", "--override", f"log.dirs={first},{second}"]
-        subprocess.run([broker.command()[0], *words], check=True, capture_output=True)
+        run_ottla(*words)
         broker.start()
         check_second_is_offline(broker)
         assert describe(broker)[second]["errorCode"] == NONE
@@ -179,13 +179,13 @@ def test_a_full_directory_rejects_only_its_producers_until_a_move():
             full_disk.create_topics(client)
             assert places(broker, "junk") == places(broker, "keep") == {0: broker.data_dir}
             move(broker, "junk", {0: disk.data})
-            wait_for("a leader", lambda: client.list_offset("junk", 0)[0] == NONE)
+            client.wait_leader("junk", 0)
             assert full_disk.fill(client, full_disk.LARGE) == STORAGE_ERROR
             disk.take_the_rest()
             assert client.produce("keep", 0, batch([b"taken"]))[0] == NONE
             end = client.list_offset("junk", 0)[2]
             move(broker, "junk", {0: broker.data_dir})
-            wait_for("a leader", lambda: client.list_offset("junk", 0)[0] == NONE)
+            client.wait_leader("junk", 0)
             assert client.produce("junk", 0, batch([b"taken"])) == (NONE, end)
 
 

@@ -80,6 +80,5 @@ def test_a_path_that_is_too_long():
         broker.close()
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("disk", globals())

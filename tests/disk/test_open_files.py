@@ -17,11 +17,6 @@ from ottla import Broker
 CHUNK = 2000
 
 
-def log_of(broker):
-    with open(broker.log_path, errors="replace") as log:
-        return log.read()
-
-
 def chunks():
     count = OPTIONS.partitions
     return [range(first, min(first + CHUNK, count)) for first in range(0, count, CHUNK)]
@@ -62,8 +57,8 @@ def test_more_partitions_than_descriptors():
         broker.restart()
         check_all(broker, 2)
         broker.stop()
-        errors = [line for line in log_of(broker).splitlines() if " ERROR " in line]
-        assert not errors and "Out of file descriptors" not in log_of(broker), errors[:3]
+        errors = [line for line in broker.log().splitlines() if " ERROR " in line]
+        assert not errors and "Out of file descriptors" not in broker.log(), errors[:3]
 
 
 @cases.tag("slow")
@@ -83,7 +78,7 @@ def test_a_slow_stop_leaves_queued_writes_to_the_journal():
         with Client(broker.port) as client:
             fetched = client.fetch_many([("t", partition, 0) for partition in range(300)])
             assert {part.high_watermark for part in fetched.values()} == {1}
-        assert " ERROR " not in log_of(broker), log_of(broker)
+        assert " ERROR " not in broker.log(), broker.log()
 
 
 def test_writes_wait_for_a_descriptor():
@@ -97,7 +92,7 @@ def test_writes_wait_for_a_descriptor():
         segment = broker.data_dir + "/t-0/00000000000000000000.log"
         size = 2 * len(batch([b"a"]))
         wait_for("the log", lambda: os.path.exists(segment) and os.path.getsize(segment) == size)
-        assert " ERROR " not in log_of(broker), log_of(broker)
+        assert " ERROR " not in broker.log(), broker.log()
 
 
 def test_a_log_that_finds_no_descriptor_is_opened_later():
@@ -112,7 +107,7 @@ def test_a_log_that_finds_no_descriptor_is_opened_later():
             assert client.fetch("t", 0, 0).error == STORAGE_ERROR
             broker.heal()
             wait_for("t-0 is online", lambda: client.fetch("t", 0, 0).high_watermark == 1)
-        assert "corrupt" not in log_of(broker), log_of(broker)
+        assert "corrupt" not in broker.log(), broker.log()
 
 
 OPTIONS = None

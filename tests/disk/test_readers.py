@@ -19,8 +19,9 @@ import cases
 import mqtt
 import share
 import tiering
-from client import NONE, batch, read_batches
-from tiering import Log, until
+from client import NONE, batch, read_batches, until, wait_log
+from disk_files import flip
+from tiering import Log
 from transactional import TransactionalProducer
 
 TOPIC, COUNT, BAD, CORRUPT_MESSAGE = "mqtt", 40, 9, 2
@@ -115,7 +116,7 @@ class DeadLetters:
         return [data for data in found if data]  # a compacted record's letter has no value
 
     def check_blocked(self):
-        tiering.wait_log(self.cluster[1], "the original cannot be read")
+        wait_log(self.cluster[1], "the original cannot be read")
         self.source.queue.wait_start(BAD)
         assert self.letters.offset() == self.offset
 
@@ -207,9 +208,7 @@ def flip_bit(log):
     log.cluster.stop(1)
     rest = value(BAD)[1:] + b"\0"
     (path,) = [one for one in segments(log) if rest in one.read_bytes()]
-    data = bytearray(path.read_bytes())
-    data[data.index(rest) - 1] ^= 1
-    path.write_bytes(data)
+    flip(path, path.read_bytes().index(rest) - 1, 0)
     log.cluster.start(1)
 
 

@@ -5,7 +5,6 @@ import functools
 import json
 import os
 import random
-import subprocess
 import sys
 import time
 from pathlib import Path
@@ -15,11 +14,12 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import delayed
 import tiering
-from client import batch
+from client import batch, until, wait_log
 from cluster import log_bytes
-from known_data import batch_positions, files, flip
-from secured import BINARY
-from tiering import metric, until, wait_log
+from commands import run_ottla
+from disk_files import flip
+from known_data import batch_positions, files
+from tiering import metric
 
 RATE, INTERVAL = "ottla.scrub.max.bytes.per.second", "ottla.scrub.interval.ms"
 FAST = {RATE: 1 << 30, "ottla.shards": 3}
@@ -33,9 +33,7 @@ def new_cluster(count, settings=None):
 
 
 def scrub(cluster, *words, status=0):
-    command = [BINARY, "scrub", *words, "--json", "-b", cluster.bootstrap]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode == status, done
+    done = run_ottla("scrub", *words, "--json", "-b", cluster.bootstrap, status=status)
     return json.loads(done.stdout)
 
 
@@ -172,7 +170,7 @@ def test_compaction_retention_and_deletion_are_no_findings():
             (cluster.kill if turn % 2 else cluster.stop)(1)
             cluster.start(1)
             tiering.ottla(cluster, "topic", "delete", *topics)
-        log = Path(cluster[1].log_path).read_text()
+        log = cluster[1].log()
         assert "Compacted compacted-0" in log
         assert "Cannot verify" not in log and "is corrupt" not in log
 

@@ -4,7 +4,6 @@
 import os
 import random
 import socket
-import subprocess
 import sys
 import time
 from pathlib import Path
@@ -15,6 +14,7 @@ import cases
 import kafka_files
 import message_sets
 import wire
+from commands import run_ottla
 from kcat import kcat
 from log_dirs import SMALL
 from mirroring import ottla
@@ -24,8 +24,7 @@ ORDERS = [[b"order %d" % i for i in range(10)], [b"other"]]
 
 
 def takeover(broker, action):
-    binary, _, *settings = broker.command()
-    subprocess.run([binary, "takeover", action, *settings], check=True)
+    run_ottla("takeover", action, *broker.command()[2:])
 
 
 def check_orders(broker, partitions):
@@ -64,10 +63,8 @@ def test_an_undo_restores_the_files_of_a_crashed_kafka():
 def rejection(broker, *words):
     """The output of a command that must fail and leave Kafka's files alone."""
     before = kafka_files.contents(broker.data_dir)
-    binary, _, *settings = broker.command()
-    command = [binary, *words, *settings]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
-    assert done.returncode == 1 and kafka_files.contents(broker.data_dir) == before, done
+    done = run_ottla(*words, *broker.command()[2:], status=1)
+    assert kafka_files.contents(broker.data_dir) == before, done
     return done.stdout + done.stderr
 
 

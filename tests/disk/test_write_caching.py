@@ -17,10 +17,9 @@ import mqtt
 import share
 import tiering
 import volumes
-from client import NONE, Client, batch, read_batches
+from client import NONE, Client, batch, read_batches, until
 from kcat import kcat
 from ottla import Broker
-from tiering import until
 from transactional import TransactionalProducer
 
 HOUR_MS, TOPIC_RESOURCE, BROKER_RESOURCE = 3600000, 2, 4
@@ -103,8 +102,7 @@ def test_transactions_and_offsets_are_synced():
         volumes.write(cluster, b"before", 2)
         with cluster.connect() as client:
             TransactionalProducer(client, "app").send("t", 0, [b"transactional"])
-            client.find_coordinator("g")
-            until("a commit", lambda: client.commit("g", {("t", 0): 2}) == {("t", 0): NONE})
+            client.wait_commit("g", {("t", 0): 2})
         volumes.write(cluster, b"after", 2)
         assert survivors(cluster, "t", "__consumer_offsets") == [3, 1]
 
@@ -233,7 +231,6 @@ def test_a_file_system_loses_its_page_cache():
         return f"{end} of {len(values)} batches were on the disk"
 
 
-OPTIONS = None
 if __name__ == "__main__":
     mounts.enter_namespace()
     cases.main("disk", globals())

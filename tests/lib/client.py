@@ -23,6 +23,8 @@ ILLEGAL_GENERATION, UNKNOWN_MEMBER, REBALANCE, DUPLICATE_SEQUENCE = 22, 25, 27, 
 # What a client tries again for: the broker starts, a group is being loaded, a disk is away.
 RETRIABLE = {-1, 3, 5, 6, 7, 8, 9, 14, 15, 16, 19, 20, 41, 56, 74, 75, 76, 100}
 CODECS = {"none": 0, "gzip": 1, "snappy": 2, "lz4": 3, "zstd": 4}
+GROUP_KEY, TRANSACTION_KEY, SHARE_KEY = 0, 1, 2  # key types of FindCoordinator
+DEADLINE_S = 120  # long enough for a busy machine
 BATCH_HEADER = struct.Struct(">qiibIhiqqqhii")
 
 
@@ -83,18 +85,19 @@ def record(delta, value, tail_bytes=0, key=None):
 
 
 def batch(values, producer=(-1, -1), sequence=-1, tail=None, timestamp_ms=None, codec="none",
-          records=None, key=None):
+          records=None, key=None, flags=0):
     """One record batch. tail: a Tail after the last value, whose final byte is 0.
 
     records: the records' bytes as they are (compressed), instead of encoding the values.
+    flags: attribute bits other than the codec.
     """
     now = int(time.time() * 1000) if timestamp_ms is None else timestamp_ms
     if records is None:
         last = len(values) - 1
         records = b"".join(record(i, v, len(tail.data) if tail and i == last else 0, key)
                            for i, v in enumerate(values))
-    body = struct.pack(">hiqqqhii", CODECS[codec], len(values) - 1, now, now, *producer, sequence,
-                       len(values)) + records
+    body = struct.pack(">hiqqqhii", CODECS[codec] | flags, len(values) - 1, now, now, *producer,
+                       sequence, len(values)) + records
     end = tail.data if tail else b""
     head = struct.pack(">qiibI", 0, len(body) + len(end) + 9, -1, 2, crc32c(body, tail))
     return b"".join((head, body, end))
@@ -193,6 +196,14 @@ def read_fetch(data):
     return found
 
 
+def produce_one(client, version, topic, records, partition=0, **fields):
+    """The partition's response to a Produce of any version."""
+    data = [{"name": topic, "partitionData": [{"index": partition, "records": records}]}]
+    fields = {"acks": -1, "timeoutMs": 30000, "topicData": data} | fields
+    (result,) = client.call("Produce", version, **fields)["responses"][0]["partitionResponses"]
+    return result
+
+
 def by_partition(topics, *names):
     """{(topic, partition): value(s)} of the usual array of topics."""
     return {(topic["name"], one["partitionIndex"]):
@@ -227,6 +238,25 @@ class Client(wire.Conn):
         assert got == correlation, "answer %d came, %d is due" % (got, correlation)
         return data[4:]
 
+    def api_versions(self):
+        """{API key: (lowest version, highest version)}"""
+        apis = self.call("ApiVersions", 0)["apiKeys"]
+        return {api["apiKey"]: (api["minVersion"], api["maxVersion"]) for api in apis}
+
+    # ---- configurations
+    def alter_configs(self, kind, name, configs, operation=0, version=1, **fields):
+        """The resource's response to IncrementalAlterConfigs."""
+        rows = [{"name": k, "configOperation": operation, "value": v} for k, v in configs.items()]
+        wanted = [{"resourceType": kind, "resourceName": name, "configs": rows}]
+        response = self.call("IncrementalAlterConfigs", version, resources=wanted, **fields)
+        return response["responses"][0]
+
+    def describe_configs(self, kind, name, keys=None):
+        """The resource's result; of all keys for None."""
+        wanted = [{"resourceType": kind, "resourceName": name, "configurationKeys": keys}]
+        (result,) = self.call("DescribeConfigs", 4, resources=wanted)["results"]
+        return result
+
     # ---- topics
     def metadata(self, topics=None):
         """{topic: (error, [(partition error, partition, leader)])}; all topics for None"""
@@ -254,6 +284,10 @@ class Client(wire.Conn):
         answer = self.call("DeleteTopics", 1, topicNames=list(names), timeoutMs=timeout_ms)
         return {topic["name"]: topic["errorCode"] for topic in answer["responses"]}
 
+    def wait_leader(self, topic, partition):
+        """Until this broker serves the partition as its leader."""
+        until(f"a leader of {topic}", lambda: self.list_offset(topic, partition)[0] == NONE)
+
     # ---- records
     def produce(self, topic, partition, data, acks=-1):
         """(error, base offset)"""
@@ -268,15 +302,19 @@ class Client(wire.Conn):
     def fetch(self, topic, partition, offset, **options):
         return self.fetch_many([(topic, partition, offset)], **options)[topic, partition]
 
+    def fetch_partition(self, topic, partition, offset, committed=False, max_bytes=1 << 24):
+        """The partition's response to one Fetch 11, which followers serve too."""
+        wanted = {"partition": partition, "fetchOffset": offset, "partitionMaxBytes": max_bytes}
+        response = self.call("Fetch", 11, replicaId=-1, isolationLevel=int(committed),
+                             topics=[{"topic": topic, "partitions": [wanted]}])
+        return response["responses"][0]["partitions"][0]
+
     def fetch_to_end(self, topic, partition, offset=0, committed=False):
         """A partition of a Fetch response, with the records and aborted transactions from the offset
         to the end. One Fetch may stop earlier, as at the end of a segment. Stops at an error."""
         records, aborted, deadline = b"", [], time.monotonic() + 60
         while True:
-            wanted = {"partition": partition, "fetchOffset": offset, "partitionMaxBytes": 1 << 24}
-            response = self.call("Fetch", 11, replicaId=-1, isolationLevel=int(committed),
-                                 topics=[{"topic": topic, "partitions": [wanted]}])
-            part = response["responses"][0]["partitions"][0]
+            part = self.fetch_partition(topic, partition, offset, committed)
             data, at = part["records"] or b"", 0
             for one in read_batches(data):
                 at += 12 + struct.unpack_from(">i", data, at + 8)[0]
@@ -306,9 +344,24 @@ class Client(wire.Conn):
         return answer["errorCode"], answer["producerId"], answer["producerEpoch"]
 
     # ---- groups
-    def find_coordinator(self, group):
-        """error; the first one makes __consumer_offsets"""
-        return self.call("FindCoordinator", 1, key=group, keyType=0)["errorCode"]
+    def find_coordinator(self, key, kind=GROUP_KEY):
+        """error; the first one makes __consumer_offsets, or the topic of that kind"""
+        if kind == SHARE_KEY:
+            response = self.call("FindCoordinator", 6, keyType=kind, coordinatorKeys=[key])
+            return response["coordinators"][0]["errorCode"]
+        return self.call("FindCoordinator", 1, key=key, keyType=kind)["errorCode"]
+
+    def wait_coordinator(self, key, kind=GROUP_KEY):
+        """Until the key has a coordinator, which may still be loading."""
+        until("a coordinator", lambda: self.find_coordinator(key, kind) == NONE)
+
+    def wait_commit(self, group, offsets):
+        """Repeats a commit until it succeeds. This broker must be the coordinator."""
+        def errors():
+            self.find_coordinator(group)
+            return self.commit(group, offsets)
+
+        wait_equal("a commit", errors, dict.fromkeys(offsets, NONE))
 
     def commit(self, group, offsets, generation=-1, member=""):
         """offsets: {(topic, partition): offset}; {(topic, partition): error}"""
@@ -353,3 +406,26 @@ def wait_for(what, check, timeout_s=20.0, every_s=0.02):
             last = error
         time.sleep(every_s)
     raise AssertionError("%s: not in %g s (last: %r)" % (what, timeout_s, last))
+
+
+def until(what, check):
+    return wait_for(what, check, DEADLINE_S)
+
+
+def wait_equal(what, read, expected):
+    """Until read() returns this value. A failure shows the last one."""
+    found = None
+
+    def is_equal():
+        nonlocal found
+        found = read()
+        return found == expected
+
+    try:
+        wait_for(what, is_equal, DEADLINE_S, 0.05)
+    except AssertionError as error:
+        raise AssertionError(f"{error}: found {found}, expected {expected}") from error
+
+
+def wait_log(broker, text):
+    until(f"{text!r} in the log", lambda: text in broker.log())

@@ -25,7 +25,7 @@ import signal
 import uuid
 from base64 import urlsafe_b64encode
 
-from client import LOST, Client, wait_for
+from client import DEADLINE_S, LOST, Client, until, wait_for
 from ottla import Broker, free_port
 
 NO_LEADER = -1
@@ -216,7 +216,29 @@ class Cluster:
                 {"topicName": "__cluster_metadata", "partitions": [{"partitionIndex": 0}]}])
         return answer["topics"][0]["partitions"][0]["leaderId"]
 
+    def ask_leader(self, topic, partition, call, retriable, error="errorCode",
+                   timeout_s=DEADLINE_S):
+        """Repeats call(client) at the leader while its error is retriable; returns the response."""
+        def attempt():
+            with self.connect(self.wait_leader(topic, partition, timeout_s=timeout_s)) as client:
+                response = call(client)
+            return response[error] not in retriable and response
+
+        return wait_for(f"a final response for {topic}-{partition}", attempt, timeout_s)
+
     # ---- changing and waiting
+    def reassign(self, topic, replicas, node=None):
+        """Starts a reassignment of partition 0; returns the error code."""
+        plan = [{"name": topic, "partitions": [{"partitionIndex": 0, "replicas": replicas}]}]
+        with self.connect(node) as client:
+            response = client.call("AlterPartitionReassignments", 0, topics=plan)
+        return response["errorCode"] or response["responses"][0]["partitions"][0]["errorCode"]
+
+    def wait_replicas(self, topic, replicas, nodes=None):
+        """Until all nodes, or these, list these replicas for partition 0."""
+        until(f"{topic} on {replicas}", lambda: all(
+            self.partition(node, topic, 0)["replicaNodes"] == replicas for node in nodes or self))
+
     def wait_brokers(self, count, nodes=None, timeout_s=30.0):
         """Until every node that runs (or these) tells of so many brokers."""
         nodes = nodes or self.running()

@@ -6,7 +6,7 @@ import time
 import format_level
 import metrics
 import wire
-from client import NONE, wait_for
+from client import NONE, produce_one, wait_for
 
 ENABLE = "ottla.delayed.delivery.enable"
 ENABLED = {ENABLE: "true"}
@@ -48,26 +48,13 @@ def wait_level(cluster):
 
 def ask(cluster, topic, call):
     """Asks the leader of partition 0 until the error is not retriable; returns the response."""
-
-    def attempt():
-        with cluster.connect(cluster.wait_leader(topic), 20.0) as client:
-            response = call(client)
-        return None if response["errorCode"] in RETRIABLE else [response]
-
-    return wait_for(f"a final response from the leader of {topic}", attempt, 60.0)[0]
+    return cluster.ask_leader(topic, 0, call, RETRIABLE)
 
 
 def produce(cluster, topic, records, version=11, **fields):
     """The partition's response."""
-    data = [{"name": topic, "partitionData": [{"index": 0, "records": records}]}]
-
-    def call(client):
-        response = client.call(
-            "Produce", version, acks=-1, timeoutMs=10000, topicData=data, **fields
-        )
-        return response["responses"][0]["partitionResponses"][0]
-
-    return ask(cluster, topic, call)
+    fields["timeoutMs"] = 10000
+    return ask(cluster, topic, lambda to: produce_one(to, version, topic, records, **fields))
 
 
 class Producer:
@@ -99,14 +86,7 @@ def read(cluster, topic, offset=0):
     """The records of partition 0 from this offset on, without markers."""
     records = []
     while True:
-        wanted = {"partition": 0, "fetchOffset": offset, "partitionMaxBytes": 1 << 24}
-
-        def call(client, wanted=wanted):
-            topics = [{"topic": topic, "partitions": [wanted]}]
-            response = client.call("Fetch", 11, replicaId=-1, topics=topics)
-            return response["responses"][0]["partitions"][0]
-
-        found = ask(cluster, topic, call)
+        found = ask(cluster, topic, lambda client, at=offset: client.fetch_partition(topic, 0, at))
         assert found["errorCode"] == NONE, found
         for one in wire.read_batches(found["records"]):
             assert one["crc_ok"] and one["count"] > 0, one

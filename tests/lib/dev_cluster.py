@@ -10,22 +10,14 @@ from pathlib import Path
 
 import wire
 from client import Client, wait_for
-from ottla import SANITIZER, TOP
+from commands import run_ottla
+from ottla import BINARY, SANITIZER
 
-BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"))
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def ottla(*words, stdin="", **env):
-    return subprocess.run(
-        [BINARY, *map(str, words)],
-        input=stdin,
-        capture_output=True,
-        text=True,
-        errors="replace",
-        env=os.environ | env,
-        timeout=120,
-    )
+    return run_ottla(*words, status=None, stdin=stdin, errors="replace", env=os.environ | env)
 
 
 def processes_with(tmpdir):
@@ -48,11 +40,7 @@ def wait_until_clean(tmpdir):
 def values(client, topic, partition=0):
     part = client.fetch_to_end(topic, partition)
     assert part["errorCode"] == 0, part
-    return [
-        record["value"]
-        for batch in wire.read_batches(part["records"])
-        for record in batch["records"]
-    ]
+    return [record["value"] for record in wire.records_in(part["records"])]
 
 
 class Dev:

@@ -33,8 +33,8 @@ def check_service(broker, client):
     assert client.produce("keep", 0, batch([b"rejected"]))[0] == STORAGE_ERROR
     assert b"kept" in client.fetch("keep", 0, 0).records
     assert metrics.get(broker, "/health/ready")[0] == 200
-    wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE)
-    wait_for("a commit", lambda: client.commit("g", {("keep", 0): 0}) == {("keep", 0): NONE})
+    client.wait_coordinator("g")
+    client.wait_commit("g", {("keep", 0): 0})
     for _ in range(50):
         assert client.commit("g", {("keep", 0): 1}) == {("keep", 0): NONE}
 
@@ -48,10 +48,8 @@ def delete_records(client):
 
 
 def lower_retention(client):
-    setting = {"name": "retention.ms", "configOperation": 0, "value": "1"}
-    resource = {"resourceType": 2, "resourceName": "junk", "configs": [setting]}
-    response = client.call("IncrementalAlterConfigs", 0, resources=[resource])
-    assert response["responses"][0]["errorCode"] == NONE, response
+    result = client.alter_configs(2, "junk", {"retention.ms": "1"}, version=0)
+    assert result["errorCode"] == NONE, result
 
 
 def get_out(broker, way_out):

@@ -6,10 +6,10 @@ import subprocess
 import tempfile
 
 from client import Client, wait_for
+from commands import run_ottla
 from leash import on_leash
-from ottla import SANITIZER, TOP, free_port
+from ottla import BINARY, SANITIZER, free_port
 
-BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"))
 WAIT_S = 60
 
 
@@ -77,9 +77,7 @@ class Container:
     def run(self, *words, stdin="", **env):
         """As `docker exec`: (exit code, stdout, stderr)."""
         env = {name: str(value) for name, value in {**self.env, **env}.items()}
-        done = subprocess.run(
-            [BINARY, *words], env=env, input=stdin, capture_output=True, text=True, timeout=120
-        )
+        done = run_ottla(*words, status=None, stdin=stdin, env=env)
         return done.returncode, done.stdout, done.stderr
 
     def output(self, *words, **options):

@@ -1,7 +1,6 @@
 """A single Apache Kafka broker of any release, and Ottla on the same properties and data."""
 
 import hashlib
-import os
 import subprocess
 from pathlib import Path
 
@@ -9,9 +8,8 @@ import cases
 import kafka_peer
 import toolchains
 from client import Client, wait_for
-from ottla import SANITIZER, TOP, Broker, free_port
+from ottla import BINARY, SANITIZER, Broker, free_port
 
-BINARY = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
 CLUSTER_ID = "kafka-before-ottla-00A"
 JAVA = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
 SMALL = {
@@ -95,7 +93,7 @@ class Kafka(Broker):
     def wait_ready(self, timeout_s=None):
         def has_started():
             assert self.alive(), self.log_tail()
-            log = Path(self.log_path).read_text(errors="replace")
+            log = self.log()
             line = "Kafka Server started" if "process.roles" in self.overrides else "] started"
             return log.count(line) > self.starts
 

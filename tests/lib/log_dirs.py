@@ -73,9 +73,7 @@ def wait_no_copy(path, log):
 
 def configure(broker, key, value):
     """Sets a dynamic key of the broker; None deletes it."""
-    setting = {"name": key, "configOperation": int(value is None), "value": value}
     node = str(broker.overrides.get("node.id", 1))
-    resource = {"resourceType": 4, "resourceName": node, "configs": [setting]}
     with Client(broker.port) as client:
-        response = client.call("IncrementalAlterConfigs", 0, resources=[resource])
-    assert response["responses"][0]["errorCode"] == NONE, response
+        result = client.alter_configs(4, node, {key: value}, int(value is None), version=0)
+    assert result["errorCode"] == NONE, result

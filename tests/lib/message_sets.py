@@ -117,13 +117,6 @@ def decode(magic, data):
     return found
 
 
-def produce(client, version, topic, records, partition=0):
-    """The response for the partition."""
-    data = [{"name": topic, "partitionData": [{"index": partition, "records": records}]}]
-    response = client.call("Produce", version, acks=-1, timeoutMs=30000, topicData=data)
-    return response["responses"][0]["partitionResponses"][0]
-
-
 def fetch_fields(topic, offsets, limit=1 << 20, **fields):
     """offsets: one for each partition, from partition 0 on."""
     partitions = [

@@ -2,10 +2,9 @@
 
 import json
 import struct
-import subprocess
 
 from client import Client, wait_for
-from secured import BINARY
+from commands import run_ottla
 
 PRODUCER_ID_BASE = 1 << 48
 POLICY_VIOLATION = 44
@@ -18,9 +17,7 @@ SMALL = {
 
 def ottla(cluster, *words, code=0):
     """The output of a command, which must end with this exit code."""
-    command = [BINARY, *map(str, words), "--bootstrap-server", cluster.bootstrap]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
-    assert done.returncode == code, (command, done.returncode, done.stdout, done.stderr)
+    done = run_ottla(*words, "--bootstrap-server", cluster.bootstrap, status=code)
     return done.stdout + (done.stderr if code else "")
 
 
@@ -79,7 +76,7 @@ def split(records, shift=0):
 def read_log(broker, topic, partition=0, shift=0):
     """(log start offset, log end offset, batches) at the partition's leader."""
     with Client(broker.port) as client:
-        wait_for("the leader", lambda: client.list_offset(topic, partition)[0] == 0)
+        client.wait_leader(topic, partition)
         start, end = (client.list_offset(topic, partition, at)[2] for at in (-2, -1))
         batches, offset = [], start
         while offset < end:
@@ -102,11 +99,7 @@ def wait_equal(source, target, topic, partition=0):
 
 
 def commit(client, group, topic, offset, partition=0):
-    def is_committed():
-        client.find_coordinator(group)
-        return client.commit(group, {(topic, partition): offset})[topic, partition] == 0
-
-    wait_for("the commit", is_committed, 60)
+    client.wait_commit(group, {(topic, partition): offset})
 
 
 def committed(client, group, topic, partition=0):

@@ -3,19 +3,17 @@
 import itertools
 import json
 import random
-import subprocess
 import time
 from base64 import urlsafe_b64encode
 from contextlib import ExitStack
 from copy import deepcopy
-from pathlib import Path
 
 import delayed
-from client import batch
+from client import batch, until
+from commands import run_ottla
 from mirroring import Mirror, commit
 from operator_model import Backup, Model, Topic, check_records
-from secured import BINARY
-from tiering import DEADLINE_S, LATEST_TIERED, TIERED, Log, copy_disks, metric, single, until
+from tiering import LATEST_TIERED, TIERED, Log, copy_disks, metric, single
 
 DAY_MS = 86400000
 TOPICS = {
@@ -47,8 +45,7 @@ STEPS = {
 
 def run(cluster, *words):
     """(the JSON result, or None after a failure; the error output)"""
-    command = [BINARY, *words, "--json", "-b", cluster.bootstrap]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S, check=False)
+    done = run_ottla(*words, "--json", "-b", cluster.bootstrap, status=None)
     print(f"  ottla {' '.join(words)}: status {done.returncode} {done.stderr.strip()}")
     assert done.returncode in (0, 1), done
     return None if done.returncode else json.loads(done.stdout), done.stderr
@@ -58,10 +55,6 @@ def must(cluster, *words):
     result, report = run(cluster, *words)
     assert result is not None, report
     return result
-
-
-def log_of(cluster):
-    return Path(cluster[1].log_path).read_text()
 
 
 def retention_of(cluster, name):
@@ -282,18 +275,18 @@ class Operator(ExitStack):
 
         def outcome():
             texts = ("The restore is complete", "name one", "accept.loss", "accept-loss")
-            return next((text for text in texts if text in log_of(drill)[seen:]), None)
+            return next((text for text in texts if text in drill[1].log()[seen:]), None)
 
         for _ in range(3):
-            seen = len(log_of(drill)) if drill[1].process else 0
+            seen = len(drill[1].log()) if drill[1].process else 0
             drill[1].stop()
             drill.start(1, wait=False)
             text = until("the drill's restore", outcome)
             if text == "name one":
-                assert is_forked, log_of(drill)
+                assert is_forked, drill[1].log()
                 backup, settings["ottla.restore.backup"] = chosen, chosen.name
             elif text.startswith("accept") and "ottla.restore.accept.loss" not in settings:
-                self.model.check_losses(log_of(drill))
+                self.model.check_losses(drill[1].log())
                 settings["ottla.restore.accept.loss"] = "true"
             else:
                 break
@@ -309,10 +302,10 @@ class Operator(ExitStack):
         backup = self.start_drill(drill, self.draw.choice(self.model.backups))
         topics = deepcopy(backup.topics)
         for name, topic in topics.items():
-            topic.logs = check_topic(drill, name, topic, log_of(drill))
+            topic.logs = check_topic(drill, name, topic, drill[1].log())
             assert offset_of(drill, name) == topic.offset
             self.append(drill, name, topic)
-        if self.draw.random() < 0.7 and ": the delayed" not in log_of(drill):
+        if self.draw.random() < 0.7 and ": the delayed" not in drill[1].log():
             name = must(drill, "backup", "create")["name"]
             self.model.backups.append(Backup(name, next(self.serial), topics))
         drill.stop(1)

@@ -28,6 +28,7 @@ import time
 from leash import on_leash
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"))
 SANITIZER = re.compile(r"(ERROR: \w+Sanitizer|runtime error:|Assertion .* failed)")
 REFERENCE = os.environ.get("OTTLA_TEST_REFERENCE") == "kafka"
 # Of all test processes of this user, wherever their data is.
@@ -143,6 +144,11 @@ class Broker:
     def pid(self):
         return self.process.pid
 
+    def memory_bytes(self, field="VmHWM"):
+        """A field of /proc/PID/status; by default the peak resident size."""
+        with open(f"/proc/{self.pid}/status") as status:
+            return int(re.search(rf"{field}:\s*(\d+)", status.read())[1]) << 10
+
     # ---- life
     def command(self):
         binary = self.binary or os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
@@ -230,6 +236,10 @@ class Broker:
     # ---- failure
     def clean_statuses(self):
         return (0,)
+
+    def log(self):
+        with open(self.log_path, errors="replace") as log:
+            return log.read()
 
     def log_tail(self, lines=25):
         try:

@@ -18,7 +18,7 @@ SETTINGS = {
 def at_leader(cluster):
     """A client of the leader, once that serves."""
     client = cluster.connect(cluster.wait_leader("t"))
-    wait_for("the leader", lambda: client.list_offset("t", 0)[0] == NONE)
+    client.wait_leader("t", 0)
     return client
 
 

@@ -3,10 +3,8 @@
 import http.client
 import json
 import os
-import sys
 from contextlib import closing, contextmanager
 
-import cases
 import metrics
 import toolchains
 from client import wait_for
@@ -20,13 +18,7 @@ PEERS = os.path.join(toolchains.CLIENTS, "registry")
 
 def enter_venv():
     """Runs the script again with Confluent's serializers and protoc."""
-    try:
-        folder = toolchains.venv(os.path.join(PEERS, "requirements.txt"))
-    except toolchains.Unavailable as why:
-        cases.skip_all("clients", str(why))
-    if sys.prefix != folder:
-        python = os.path.join(folder, "bin", "python")
-        os.execv(python, [python, "-B", *sys.argv])
+    toolchains.enter_venv("clients", PEERS)
 
 
 def compact(value):
@@ -93,13 +85,7 @@ class Registry:
         return self.get("/schemas?deleted=true&subjectPrefix=:*:")
 
     def wait(self):
-        def responds():
-            try:
-                return self.send("GET", "/")[0] != 503
-            except ConnectionRefusedError:
-                return False
-
-        wait_for("the registry", responds)
+        wait_for("the registry", lambda: self.send("GET", "/")[0] != 503)
         return self
 
 

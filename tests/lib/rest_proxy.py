@@ -67,13 +67,7 @@ class Proxy:
         return "/v3/clusters/" + self.get("/v3/clusters")["data"][0]["cluster_id"]
 
     def wait(self):
-        def responds():
-            try:
-                return self.send("GET", "/")[0] != 503
-            except ConnectionRefusedError:
-                return False
-
-        wait_for("the REST Proxy", responds)
+        wait_for("the REST Proxy", lambda: self.send("GET", "/")[0] != 503)
         return self
 
 

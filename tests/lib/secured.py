@@ -8,16 +8,15 @@ import atexit
 import contextlib
 import functools
 import json
-import os
-import subprocess
 import tempfile
 
 import ottla
 from certificates import Authority
 from client import wait_for
+from commands import run_ottla
 from identity_providers import AUDIENCE, CLIENT_SECRET, ISSUER, REALM, Issuer, Kdc, SigningKey
+from ottla import BINARY  # noqa: F401
 
-BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(ottla.TOP, "build", "ottla"))
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI")
 PASSWORD = "alice-secret"
 SESSION_MS = 2000
@@ -116,10 +115,7 @@ class Secured:
         return f"localhost:{self.ports[listener]}"
 
     def admin(self, tool, *words):
-        command = [BINARY, tool, "--bootstrap-server", self.broker.bootstrap, *words]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
-        assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
-        return done.stdout
+        return run_ottla(tool, "--bootstrap-server", self.broker.bootstrap, *words).stdout
 
     def login(self, mechanism, is_wrong):
         if mechanism == "GSSAPI":

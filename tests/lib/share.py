@@ -5,7 +5,7 @@ import time
 import uuid
 
 import wire
-from client import LOST, NONE, wait_for
+from client import LOST, NONE, SHARE_KEY, wait_for
 from cluster import Cluster
 
 STATE = "__share_group_state"
@@ -22,21 +22,16 @@ UNKNOWN_PARTITION, NOT_LEADER, INVALID_REQUEST, FENCED_LEADER, UNKNOWN_ID = 3, 6
 INVALID_RECORD_STATE, NO_SESSION, INVALID_EPOCH, FENCED_STATE, NO_ROOM = 121, 122, 123, 124, 133
 COORDINATOR_BUSY = (14, 15, 16)
 DEADLINE_S = 60.0
+ANY_KEY = "g:AAAAAAAAAAAAAAAAAAAAAQ:0"  # of a share coordinator
 
 
 @contextlib.contextmanager
 def started(count=1, settings=None):
     """A cluster in which every node knows __share_group_state."""
     with Cluster(count, {**SETTINGS, **(settings or {})}) as cluster:
-        key = "g:AAAAAAAAAAAAAAAAAAAAAQ:0"
         for node in cluster:
             with cluster.connect(node) as client:
-
-                def found(client=client):
-                    response = client.call("FindCoordinator", 6, keyType=2, coordinatorKeys=[key])
-                    return response["coordinators"][0]["errorCode"] == NONE
-
-                wait_for("a share coordinator", found, DEADLINE_S)
+                client.wait_coordinator(ANY_KEY, SHARE_KEY)
         yield cluster
 
 
@@ -48,13 +43,11 @@ def configure(cluster, group, configs):
 
 
 def wait_configured(cluster, group, configs):
-    wanted = {"resourceType": GROUP_RESOURCE, "resourceName": group}
-    wanted["configurationKeys"] = list(configs)
     for node in cluster.running():
         with cluster.connect(node) as client:
 
             def arrived(client=client):
-                (result,) = client.call("DescribeConfigs", 4, resources=[wanted])["results"]
+                result = client.describe_configs(GROUP_RESOURCE, group, list(configs))
                 return {one["name"]: one["value"] for one in result["configs"]} == configs
 
             wait_for("the group configuration", arrived, DEADLINE_S)
@@ -82,13 +75,12 @@ class Queue:
         """The final result of one partition; __share_group_state must have one partition."""
         topics = [{"topicId": self.id, "partitions": [{"partition": partition, **fields}]}]
 
-        def attempt():
-            with self.cluster.connect(self.cluster.wait_leader(STATE)) as client:
-                response = client.call(api, version, groupId=self.group, topics=topics)
+        def call(client):
+            response = client.call(api, version, groupId=self.group, topics=topics)
             (result,) = response["results"][0]["partitions"]
-            return result["errorCode"] not in COORDINATOR_BUSY and result
+            return result
 
-        return wait_for(f"the result of {api}", attempt, DEADLINE_S)
+        return self.cluster.ask_leader(STATE, 0, call, COORDINATOR_BUSY)
 
     def initialize(self, start, epoch=1, partition=0):
         fields = {"stateEpoch": epoch, "startOffset": start}

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import metrics
 import share
-from client import RETRIABLE, batch, read_batches, wait_for
+from client import DEADLINE_S, RETRIABLE, SHARE_KEY, batch, read_batches, until, wait_for, wait_log
 from cluster import Cluster
-from secured import BINARY
+from commands import run_ottla
+from ottla import BINARY  # noqa: F401
 
-DEADLINE_S = 90
 EARLIEST, MAX_TIME, EARLIEST_LOCAL, LATEST_TIERED, PENDING_UPLOAD = -2, -3, -4, -5, -6
 TRANSACTIONAL, CONTROL = 0x10, 0x20
 SETTINGS = {
@@ -37,10 +37,6 @@ TIERED = {
 # A broker under test never sees the credentials or endpoints of whoever runs the tests.
 NO_AWS = {name: "" for name in os.environ if name.startswith("AWS_")}
 NO_AWS |= {"HOME": "/nonexistent", "AWS_EC2_METADATA_DISABLED": "true"}
-
-
-def until(what, check):
-    return wait_for(what, check, DEADLINE_S)
 
 
 class Directory:
@@ -99,15 +95,9 @@ def metric(cluster, name):
     return metrics.Scrape(*(cluster[node] for node in cluster.running())).total(name)
 
 
-def wait_log(broker, text):
-    until(f"{text!r} in the log", lambda: text in Path(broker.log_path).read_text())
-
-
 def ottla(cluster, *words, status=0):
     """The JSON of a command, or with a status its error output."""
-    command = [BINARY, *words, "--json", "-b", cluster.bootstrap]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
-    assert done.returncode == status, done
+    done = run_ottla(*words, "--json", "-b", cluster.bootstrap, status=status)
     return done.stderr if status else json.loads(done.stdout)
 
 
@@ -140,13 +130,9 @@ class Log:
         return self.cluster.wait_leader(self.topic, self.partition, timeout_s=DEADLINE_S)
 
     def ask(self, call):
-        def attempt():
-            with self.cluster.connect(self.leader()) as client:
-                response = call(client)
-            assert response["errorCode"] in RETRIABLE | {0}, response
-            return response["errorCode"] == 0 and response
-
-        return until(f"a response for {self.topic}-{self.partition}", attempt)
+        response = self.cluster.ask_leader(self.topic, self.partition, call, RETRIABLE)
+        assert response["errorCode"] == 0, response
+        return response
 
     def offset(self, timestamp=-1):
         return self.ask(lambda client: list_offset(client, self.topic, timestamp, self.partition))[
@@ -172,12 +158,7 @@ class Log:
         )
 
     def fetch(self, client, offset, committed=False, max_bytes=1 << 20):
-        part = {"partition": self.partition, "fetchOffset": offset, "partitionMaxBytes": max_bytes}
-        topics = [{"topic": self.topic, "partitions": [part]}]
-        response = client.call(
-            "Fetch", 11, replicaId=-1, isolationLevel=int(committed), topics=topics
-        )
-        return response["responses"][0]["partitions"][0]
+        return client.fetch_partition(self.topic, self.partition, offset, committed, max_bytes)
 
     def read(self, offset=None, committed=False, max_bytes=1 << 20):
         """[(offset, value)] up to the end."""
@@ -218,11 +199,7 @@ class Log:
 def share_queue(cluster, topic, **configs):
     """A share group that starts by share.auto.offset.reset."""
     with cluster.connect() as client:
-        key = {"keyType": 2, "coordinatorKeys": ["g:AAAAAAAAAAAAAAAAAAAAAQ:0"]}
-        until(
-            "a share coordinator",
-            lambda: client.call("FindCoordinator", 6, **key)["coordinators"][0]["errorCode"] == 0,
-        )
+        client.wait_coordinator(share.ANY_KEY, SHARE_KEY)
     queue = share.Queue(cluster, topic)
     share.configure(
         cluster, queue.group, {key.replace("_", "."): value for key, value in configs.items()}

@@ -18,7 +18,7 @@ import cases
 import kafka_peer
 from certificates import EXPIRED
 from leash import on_leash
-from ottla import TOP, Broker, BrokerError, free_port
+from ottla import BINARY, TOP, Broker, BrokerError, free_port
 
 REJECTED = "rejected"
 SECRET = "changeit"
@@ -184,9 +184,8 @@ class Workshop:
         port = self.ask("listen", "server.properties")
         if port == REJECTED:
             return REJECTED
-        binary = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
         words = ["kafka-topics", "--bootstrap-server", f"{host}:{port}", "--list"]
-        command = [*self.with_host(host), binary, *words, "--command-config", "client.properties"]
+        command = [*self.with_host(host), BINARY, *words, "--command-config", "client.properties"]
         with subprocess.Popen(command, cwd=self.folder, preexec_fn=on_leash()) as tool:
             self.send("result")
             while not select.select([self.java.stdout], [], [], 0.02)[0] and tool.poll() is None:

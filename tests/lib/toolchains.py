@@ -16,6 +16,7 @@ import subprocess
 import sys
 from contextlib import contextmanager
 
+import cases
 import kafka_peer
 from ottla import TOP
 from results import in_ci
@@ -88,6 +89,17 @@ def venv(wanted=os.path.join(CLIENTS, "requirements.txt")):
             run([os.path.join(folder, "bin", "pip"), "install", "--quiet",
                  "--disable-pip-version-check", "--no-deps", "-r", wanted])
     return folder
+
+
+def enter_venv(layer, folder=CLIENTS):
+    """Runs the script again with the folder's requirements.txt, or skips all its cases."""
+    try:
+        home = venv(os.path.join(folder, "requirements.txt"))
+    except Unavailable as why:
+        cases.skip_all(layer, str(why))
+    if os.path.realpath(sys.prefix) != os.path.realpath(home):
+        program = os.path.join(home, "bin", "python")
+        os.execv(program, [program, "-B", *sys.argv])
 
 
 def runtimes():
@@ -192,6 +204,17 @@ def java_classes():
         if new:
             run(["javac", "-d", folder, "-cp", jars, *sources])
     return folder
+
+
+def maven_program(kind, source, *options):
+    """The class path of a Java file, with the dependencies of the pom.xml beside it."""
+    pom = os.path.join(os.path.dirname(source), "pom.xml")
+    with cached(kind, [pom, str(source)]) as (folder, new):
+        if new:
+            run(["mvn", "-q", "-B", "-f", shutil.copy(pom, folder), "dependency:copy-dependencies",
+                 "-DoutputDirectory=" + folder, *options])
+            run(["javac", "-d", folder, "-cp", folder + "/*", source])
+    return f"{folder}:{folder}/*"
 
 
 def c_program():

@@ -1,7 +1,6 @@
 """A transactional producer of the KIP-98 protocol over client.Client, one request at a time."""
-import struct
 
-from client import NONE, batch, crc32c, wait_for
+from client import NONE, batch, produce_one, wait_for
 
 TRANSACTIONAL = 0x10
 
@@ -33,14 +32,9 @@ class TransactionalProducer:
         """Produces without adding the partition; returns the base offset."""
         sequence = self.sequences.get((topic, partition), 0)
         self.sequences[topic, partition] = sequence + len(values)
-        data = batch(values, (self.id, self.epoch), sequence, key=key)
-        body = struct.pack(">h", TRANSACTIONAL) + data[23:]
-        records = data[:17] + struct.pack(">I", crc32c(body)) + body
-        response = self.client.call(
-            "Produce", 9, transactionalId=self.name, acks=-1, timeoutMs=30000,
-            topicData=[{"name": topic,
-                        "partitionData": [{"index": partition, "records": records}]}])
-        (result,) = response["responses"][0]["partitionResponses"]
+        data = batch(values, (self.id, self.epoch), sequence, key=key, flags=TRANSACTIONAL)
+        fields = {"transactionalId": self.name}
+        result = produce_one(self.client, 9, topic, data, partition, **fields)
         assert result["errorCode"] == NONE, result
         return result["baseOffset"]
 

@@ -2,14 +2,12 @@
 
 import json
 import shutil
-import subprocess
 from pathlib import Path
 
 import tiering
-from client import batch, read_batches
+from client import batch, read_batches, until
 from cluster import log_bytes
-from secured import BINARY
-from tiering import until
+from commands import run_ottla
 
 SETTINGS = {
     "remote.log.storage.system.enable": "false",
@@ -91,5 +89,4 @@ def copies(cluster, node):
 
 def run(cluster, *words):
     """The JSON of a command, whatever its exit status."""
-    command = [BINARY, *words, "--json", "-b", cluster.bootstrap]
-    return json.loads(subprocess.run(command, capture_output=True, check=False).stdout)
+    return json.loads(run_ottla(*words, "--json", "-b", cluster.bootstrap, status=None).stdout)

@@ -421,3 +421,8 @@ def read_batches(data):
         out.append(found)
         at += 12 + size
     return out
+
+
+def records_in(data):
+    """The records of all whole batches, including transaction markers."""
+    return [record for one in read_batches(data) for record in one["records"]]

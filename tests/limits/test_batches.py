@@ -240,7 +240,7 @@ def test_every_admitted_batch_fits_a_follower_with_lower_limits():
 
 def sync_large_group(client, group, size):
     """The error of a SyncGroup that stores an assignment of `size` bytes."""
-    wait_for("the coordinator", lambda: client.find_coordinator(group) == NONE)
+    client.wait_coordinator(group)
     _, generation, member = wait_for("a member", lambda: joined(client, group))
     assignments = [{"memberId": member, "assignment": bytes(size)}]
     return client.call(
@@ -269,6 +269,5 @@ def test_group_metadata_follows_message_max_bytes():
             assert len(wait_for("the stored group", members)[0]["memberAssignment"]) == 12 * MIB
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("limits", globals())

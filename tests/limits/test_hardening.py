@@ -16,9 +16,8 @@ import cases
 from certificates import Authority
 from client import Client, batch, wait_for
 from cluster import Cluster
-from ottla import TOP, Broker, free_port
+from ottla import BINARY, TOP, Broker, free_port
 
-BINARY = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
 # Used only by tools or before the filter is installed, or libc makes another call of them.
 NOT_UNDER_THE_FILTER = set(
     """chown eventfd fchown fork kill memfd_create setgid setgroups setrlimit setsid setuid
@@ -167,6 +166,5 @@ def test_a_privileged_port_keeps_only_its_capability():
         broker.stop()
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("limits", globals())

@@ -11,7 +11,6 @@ import socket
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager
-from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -39,11 +38,6 @@ def one_node():
         yield broker, client, Api(broker)
 
 
-def peak_bytes(broker):
-    status = Path(f"/proc/{broker.pid}/status").read_text()
-    return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
-
-
 def at_once(count, function):
     with ThreadPoolExecutor(count) as pool:
         return list(pool.map(function, range(count)))
@@ -57,7 +51,7 @@ def send(stack, api, method, path, body=None):
 
 def test_bodies_stay_within_the_budget():
     with one_node() as (broker, _, api):
-        before = peak_bytes(broker)
+        before = broker.memory_bytes()
         huge = b'{"records":[{"value":' + OBJECTS + b"}]}"
         assert set(at_once(60, lambda _: api.send("POST", RECORDS, huge).status)) <= {413, 503}
         assert api.error("POST", RECORDS, huge)[0] == 413 and "ottla.memory.bytes" in api.message
@@ -67,7 +61,7 @@ def test_bodies_stay_within_the_budget():
         full = json.dumps({"records": [{"key": str(n), "value": value} for n in range(10000)]})
         statuses = at_once(8, lambda _: api.send("POST", RECORDS, full.replace(" ", "").encode()))
         assert 200 in {one.status for one in statuses} <= {200, 503}
-        assert peak_bytes(broker) - before < BUDGET
+        assert broker.memory_bytes() - before < BUDGET
 
 
 def test_unfinished_bodies_stay_within_the_budget_and_give_way():
@@ -75,7 +69,7 @@ def test_unfinished_bodies_stay_within_the_budget_and_give_way():
     sized = head + b"Content-Length: %d\r\n\r\n" % MIB + bytes(MIB - 1)
     chunked = head + b"Transfer-Encoding: chunked\r\n\r\n" + b"400\r\n%b\r\n" % bytes(1024) * 1000
     with one_node() as (broker, _, api), ExitStack() as stack:
-        before = peak_bytes(broker)
+        before = broker.memory_bytes()
 
         def stall(data):
             sock = stack.enter_context(socket.create_connection(api.address))
@@ -90,7 +84,7 @@ def test_unfinished_bodies_stay_within_the_budget_and_give_way():
             stall(data)
         for _ in range(300):  # each is a turn of the event loop, which reads 4 KiB of every body
             assert api.fetch("/health/live")[0] == 200
-        assert peak_bytes(broker) - before < BUDGET // 4
+        assert broker.memory_bytes() - before < BUDGET // 4
 
 
 def test_reads_stay_within_the_budget():
@@ -100,7 +94,7 @@ def test_reads_stay_within_the_budget():
         for size in (6, 30):
             packed = gzip.compress(b"".join(record(n, b"v" * MIB) for n in range(size)))
             assert client.produce("t", 0, batch([b""] * size, codec="gzip", records=packed))[0] == 0
-        before = peak_bytes(broker)
+        before = broker.memory_bytes()
         queries = (
             {"field": "b", "equals": "1", "until": "0:1"},
             {"field": "a", "equals": "[{}]", "until": "0:1"},
@@ -111,7 +105,7 @@ def test_reads_stay_within_the_budget():
         assert 200 in set(statuses) <= {200, 503}
         assert [len(api.read_all("t", **query)) for query in queries] == [1, 0, 10000, 6]
         assert api.error("GET", RECORDS, offset=10007) == (413, "MESSAGE_TOO_LARGE")
-        assert peak_bytes(broker) - before < BUDGET
+        assert broker.memory_bytes() - before < BUDGET
 
 
 def test_a_body_is_parsed_only_for_a_caller_with_the_right():

@@ -11,9 +11,9 @@ from contextlib import ExitStack
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-from client import Client, wait_for
+from client import Client, produce_one, wait_for
 from hostile import MIB, Watched
-from message_sets import GZIP, Message, encode, fetch, fetch_fields, message_set, produce
+from message_sets import GZIP, Message, encode, fetch, fetch_fields, message_set
 
 TOO_LARGE = 10
 
@@ -34,10 +34,10 @@ def bomb(mebibytes):
 def test_a_message_that_expands_to_200_mib():
     with Watched(memory_mib=100) as watched, Client(watched.port, 120) as client:
         client.create_topic("plain", compression_type="uncompressed")
-        assert produce(client, 0, "plain", bomb(200))["errorCode"] == TOO_LARGE
+        assert produce_one(client, 0, "plain", bomb(200))["errorCode"] == TOO_LARGE
         client.create_topic("t")
         rounds = watched.bystander.rounds
-        assert produce(client, 0, "t", bomb(200))["errorCode"] == 0
+        assert produce_one(client, 0, "t", bomb(200))["errorCode"] == 0
         assert watched.bystander.rounds > rounds + 1
         assert fetch(client, 3, "t", 0)["errorCode"] == TOO_LARGE
         assert [one.value for one in fetch(client, 3, "t", 1)["messages"]] == [b"small"]
@@ -48,7 +48,7 @@ def test_consumers_that_do_not_read_their_responses():
         client.create_topic("t")
         for _ in range(6):
             records = message_set(1, [Message(0, None, bytes(10000))] * 90)
-            assert produce(client, 2, "t", records)["errorCode"] == 0
+            assert produce_one(client, 2, "t", records)["errorCode"] == 0
         with ExitStack() as stack:
             for _ in range(100):  # 1.6 GB of responses without a limit
                 idle = stack.enter_context(Client(watched.port))
@@ -63,7 +63,7 @@ def test_consumers_that_do_not_read_their_responses():
 def test_clients_leave_and_the_broker_stops_during_conversions():
     with Watched() as watched, Client(watched.port, 120) as client:
         client.create_topic("t")
-        assert produce(client, 0, "t", bomb(40))["errorCode"] == 0
+        assert produce_one(client, 0, "t", bomb(40))["errorCode"] == 0
         for _ in range(20):
             with Client(watched.port) as leaving:
                 leaving.send("Fetch", 0, **fetch_fields("t", [0]))

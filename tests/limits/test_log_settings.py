@@ -45,8 +45,7 @@ def test_json_lines_stay_valid_with_any_bytes():
 
 
 def level_of(client, node):
-    resource = {"resourceType": LOGGER, "resourceName": str(node), "configurationKeys": None}
-    (row,) = client.call("DescribeConfigs", 4, resources=[resource])["results"][0]["configs"]
+    (row,) = client.describe_configs(LOGGER, str(node))["configs"]
     assert (row["name"], row["configSource"]) == ("root", 6), row
     return row["value"]
 

@@ -23,8 +23,7 @@ IN_FLIGHT = 5
 
 
 def memory_mib(broker, line):
-    with open("/proc/%d/status" % broker.pid) as status:
-        return next(int(row.split()[1]) // 1024 for row in status if row.startswith(line + ":"))
+    return broker.memory_bytes(line) // MIB
 
 
 def produce_from(producers, port_of, partitions):
@@ -64,11 +63,8 @@ def test_every_broker_of_a_cluster_stays_within_the_budget():
 
 
 def replica_records(broker, offset):
-    """Followers serve Fetch from version 11 on."""
-    wanted = {"partition": 0, "fetchOffset": offset, "partitionMaxBytes": MIB}
     with Client(broker.port) as client:
-        response = client.call("Fetch", 11, topics=[{"topic": "t", "partitions": [wanted]}])
-    return response["responses"][0]["partitions"][0]["records"]
+        return client.fetch_partition("t", 0, offset, max_bytes=MIB)["records"]
 
 
 def check_peak_with_a_slow_disk(is_leader):
@@ -156,6 +152,5 @@ def test_a_stalled_frame_gives_way_to_requests_that_wait_for_memory():
         watched.gone(stalled, "while others wait for memory")
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("limits", globals())

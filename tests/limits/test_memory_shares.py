@@ -37,10 +37,8 @@ def check_peak(broker):
 
 
 def has_offset(broker, topic, partition, offset):
-    wanted = {"partition": partition, "fetchOffset": offset, "partitionMaxBytes": 1}
     with Client(broker.port) as client:
-        response = client.call("Fetch", 11, topics=[{"topic": topic, "partitions": [wanted]}])
-    return response["responses"][0]["partitions"][0]["records"]
+        return client.fetch_partition(topic, partition, offset, max_bytes=1)["records"]
 
 
 @contextmanager
@@ -178,6 +176,5 @@ def test_concurrent_compatibility_checks_share_the_budget():
         return check_peak(broker)
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("limits", globals())

@@ -4,10 +4,8 @@
 import contextlib
 import os
 import random
-import re
 import sys
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -32,12 +30,6 @@ from ottla import all_descriptors
 
 OPTIONS = None
 BUDGET = {"ottla.memory.bytes": 64 << 20, "ottla.shards": 2}
-
-
-def peak_bytes(broker):
-    return (
-        int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{broker.pid}/status").read_text())[1]) << 10
-    )
 
 
 def test_a_first_packet_is_judged_by_its_header():
@@ -221,8 +213,8 @@ def test_large_packets_stay_within_the_memory_budget():
         assert reader.until() == []
         for index in range(12):
             reader.publish(f"r/{index}", bytes(1000000), retain=True, reason=QUOTA * (index >= 8))
-        assert peak_bytes(broker) < 1.5 * BUDGET["ottla.memory.bytes"], peak_bytes(broker)
-        return f"peak {peak_bytes(broker) >> 20} MiB"
+        assert broker.memory_bytes() < 1.5 * BUDGET["ottla.memory.bytes"], broker.memory_bytes()
+        return f"peak {broker.memory_bytes() >> 20} MiB"
 
 
 @cases.tag("slow")

@@ -15,9 +15,9 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-import wire
 from client import NONE, Client, wait_for
 from cluster import Cluster
+from disk_files import with_checksums
 from ottla import TOP, Broker, answers, free_port
 
 TOPIC, BROKER, GROUP, CLIENT_METRICS = 2, 4, 32, 16
@@ -34,7 +34,7 @@ def keys(scope, status):
 
 
 def lines(broker, text):
-    logged = Path(broker.log_path).read_text().splitlines()
+    logged = broker.log().splitlines()
     return [line for line in logged if text.lower() in line.lower()]
 
 
@@ -47,18 +47,14 @@ def start_error(settings, **options):
 
 
 def described(broker, *names):
-    resource = {"resourceType": BROKER, "resourceName": "1", "configurationKeys": list(names)}
     with Client(broker.port) as client:
-        (result,) = client.call("DescribeConfigs", 4, resources=[resource])["results"]
+        result = client.describe_configs(BROKER, "1", names)
     values = {row["name"]: row["value"] for row in result["configs"]}
     return [values[name] for name in names]
 
 
 def alter(client, kind, name, key, value):
-    config = {"name": key, "configOperation": 0, "value": value}
-    resource = {"resourceType": kind, "resourceName": name, "configs": [config]}
-    response = client.call("IncrementalAlterConfigs", 1, resources=[resource])
-    return response["responses"][0]["errorCode"]
+    return client.alter_configs(kind, name, {key: value})["errorCode"]
 
 
 PROTECTION = {
@@ -272,8 +268,7 @@ def rewrite_first_batch(path, old, new):
     end = 12 + struct.unpack_from(">i", data, 8)[0]
     at = data.index(old, 61, end)
     data[at : at + len(old)] = new
-    struct.pack_into(">I", data, 17, wire.crc32c(bytes(data[21:end])))
-    path.write_bytes(data)
+    path.write_bytes(with_checksums(data[:end]) + data[end:])
 
 
 def test_an_offset_of_a_newer_version_is_reported_and_kept():
@@ -285,8 +280,8 @@ def test_an_offset_of_a_newer_version_is_reported_and_kept():
     with Broker({"offsets.topic.num.partitions": 1}) as broker:
         with Client(broker.port) as client:
             client.create_topic("t")
-            wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE)
-            wait_for("a commit", lambda: client.commit("g", {("t", 0): 12345})["t", 0] == NONE)
+            client.wait_coordinator("g")
+            client.wait_commit("g", {("t", 0): 12345})
         broker.stop()
         (segment,) = Path(broker.data_dir, "__consumer_offsets-0").glob("*.log")
         rewrite_first_batch(segment, known, newer)
@@ -306,14 +301,14 @@ def test_a_coordinator_record_of_an_unknown_type_is_reported_and_kept():
     with Broker(settings) as broker:
         with Client(broker.port) as client:
             client.create_topic("t")
-            wait_for("a coordinator", lambda: client.find_coordinator("g") == NONE)
-            wait_for("a commit", lambda: client.commit("g", {("t", 0): 1})["t", 0] == NONE)
+            client.wait_coordinator("g")
+            client.wait_commit("g", {("t", 0): 1})
         broker.stop()
         (segment,) = Path(broker.data_dir, "__consumer_offsets-0").glob("*.log")
         rewrite_first_batch(segment, b"\0\1\0\1g", b"\0\x63\0\1g")
         broker.start()
         with Client(broker.port) as client:
-            wait_for("a commit", lambda: client.commit("g", {("t", 0): 2})["t", 0] == NONE)
+            client.wait_commit("g", {("t", 0): 2})
             for offset in range(100):  # enough to truncate the log several times
                 assert client.commit("g", {("t", 0): offset})["t", 0] == NONE
             assert client.list_offset("__consumer_offsets", 0, -2)[2] == 0

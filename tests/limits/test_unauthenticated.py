@@ -22,11 +22,6 @@ from ottla import free_port
 COUNT, BYTES_EACH = 10000, 16 * 1024
 
 
-def peak_bytes(broker):
-    with open(f"/proc/{broker.pid}/status") as status:
-        return 1024 * next(int(line.split()[1]) for line in status if line.startswith("VmHWM"))
-
-
 def has_read_everything(port):
     with open("/proc/net/tcp") as table:
         rows = [line.split() for line in table.readlines()[1:]]
@@ -63,14 +58,14 @@ def crowd_costs_little(uses_tls, first_bytes):
         raise cases.Skip(f"only {most} descriptors")
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     with crowded_broker() as (broker, stack):
-        before, port = peak_bytes(broker), broker.tls_port if uses_tls else broker.sasl_port
+        before, port = broker.memory_bytes(), broker.tls_port if uses_tls else broker.sasl_port
         for _ in range(COUNT):
             connection = stack.enter_context(socket.create_connection(("127.0.0.1", port), 30))
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             with contextlib.suppress(ConnectionError):
                 connection.sendall(first_bytes)
         wait_for("the broker to read it all", lambda: has_read_everything(port), 120)
-        each = (peak_bytes(broker) - before) // COUNT
+        each = (broker.memory_bytes() - before) // COUNT
         with Client(port) as client:
             if uses_tls:
                 trust = ssl.create_default_context(cafile=broker.trust)

@@ -27,8 +27,7 @@ Versions = dict[int, tuple[int, int]]
 
 def advertised(port: int) -> Versions:
     with Client(port) as client:
-        apis = client.call("ApiVersions", 0)["apiKeys"]
-    return {api["apiKey"]: (api["minVersion"], api["maxVersion"]) for api in apis}
+        return client.api_versions()
 
 
 def served() -> dict[str, Versions]:

@@ -18,9 +18,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 from client import Client, wait_for
-from ottla import TOP, Broker, free_port
+from ottla import BINARY, TOP, Broker, free_port
 
-BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"))
 ANONYMOUS = "/var/lib/docker/volumes/" + "0f" * 32 + "/_data"
 DATA = "/var/lib/kafka/data"
 VOTERS = "1@a:9093,2@b:9094,3@c:9093"
@@ -313,12 +312,8 @@ class Served(Broker):
         return [BINARY, "server", "--override", "listeners=PLAINTEXT://" + self.bootstrap +
                 self.env.get("MORE_LISTENERS", "")]
 
-    def text(self):
-        with open(self.log_path) as log:
-            return log.read()
-
     def wait_ready(self, timeout_s=None):
-        wait_for("the ready line", lambda: "Kafka Server started" in self.text())
+        wait_for("the ready line", lambda: "Kafka Server started" in self.log())
         return self
 
 
@@ -334,7 +329,7 @@ def test_topics_exist_when_the_broker_is_announced():
                     KAFKA_NUM_PARTITIONS="2") as broker:
             assert topics_of(broker) == {"a": 3, "b": 1, "c": 2}
             assert root.run("container-health")[0] == 0
-            log = broker.text()
+            log = broker.log()
             assert 'skipping "d:x:1"' in log and "cannot create topic e: " in log
         assert root.run("container-health")[0] == 1
         with Served(root, KAFKA_CREATE_TOPICS="a:1:1\nf:1:1:compact,delete\n",
@@ -342,7 +337,7 @@ def test_topics_exist_when_the_broker_is_announced():
             assert topics_of(broker) == {"a": 3, "b": 1, "c": 2, "f": 1}
             described = root.run("kafka-topics", "--bootstrap-server", broker.bootstrap,
                                  "--describe", "--topic", "f")[1]
-            assert "cleanup.policy=compact,delete" in described and "ERROR" not in broker.text()
+            assert "cleanup.policy=compact,delete" in described and "ERROR" not in broker.log()
 
 
 def test_declared_topics_are_not_auto_created_with_defaults():
@@ -376,7 +371,7 @@ def test_the_health_check_and_the_topics_outlast_a_restart_within_the_process():
             root, MORE_LISTENERS=f",CONTROLLER://127.0.0.1:{port}", KAFKA_NODE_ID="1",
             KAFKA_CONTROLLER_QUORUM_VOTERS=voters, KAFKA_CREATE_TOPICS="a:1:1") as first:
         with Broker(second):
-            wait_for("the restart", lambda: first.text().count("Kafka Server started") == 2)
+            wait_for("the restart", lambda: first.log().count("Kafka Server started") == 2)
             assert root.run("container-health")[0] == 0
             assert topics_of(first) == {"a": 1}
 
@@ -386,7 +381,7 @@ def test_a_dynamic_quorum_of_one_is_formatted():
     with Root() as root, Served(
             root, MORE_LISTENERS=f",CONTROLLER://127.0.0.2:{port}",
             KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=f"127.0.0.2:{port}") as broker:
-        assert "Formatting metadata directory" in broker.text() and topics_of(broker) == {}
+        assert "Formatting metadata directory" in broker.log() and topics_of(broker) == {}
 
 
 def test_format_with_a_new_random_id_at_every_start():

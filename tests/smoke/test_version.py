@@ -12,9 +12,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-from ottla import TOP
-
-BINARY = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
+from ottla import BINARY, TOP
 
 
 def output(*command, env=None):

@@ -30,9 +30,9 @@ import kafka_peer  # noqa: E402
 import tiers  # noqa: E402
 import toolchains  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from ottla import REFERENCE, free_port, new_broker  # noqa: E402
+from ottla import BINARY, REFERENCE, free_port, new_broker  # noqa: E402
 from results import add_row  # noqa: E402
-from secured import BINARY, MECHANISMS, jaas  # noqa: E402
+from secured import MECHANISMS, jaas  # noqa: E402
 
 LAYER = "suites"
 SETTINGS = {"num.partitions": 4, "auto.create.topics.enable": "true",

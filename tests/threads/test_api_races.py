@@ -31,6 +31,5 @@ def test_concurrent_requests_have_no_data_race():
         assert len(apis[0].read_all("t")) == 60
 
 
-OPTIONS = None
 if __name__ == "__main__":
     cases.main("threads", globals())

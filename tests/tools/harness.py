@@ -26,10 +26,10 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 import cases  # noqa: E402
 import kafka_peer  # noqa: E402
 import ottla  # noqa: E402
-from client import Client, wait_for  # noqa: E402
+from client import Client  # noqa: E402
 from leash import on_leash  # noqa: E402
+from ottla import BINARY
 
-BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(ottla.TOP, "build", "ottla"))
 TWIN = "TWIN"
 TIMEOUT_S = 90
 TOOLS = "org.apache.kafka.tools."
@@ -212,7 +212,7 @@ class WaitingClient(Client):
         """Kafka responds before it leads the partitions."""
         super().create_topic(name, partitions, **configs)
         for index in range(partitions):
-            wait_for("a leader", lambda index=index: self.list_offset(name, index, -1)[0] == 0)
+            self.wait_leader(name, index)
 
 
 def connect():

@@ -20,7 +20,7 @@ def topic_with(name, *partitions, configs=()):
     )  # fmt: skip
     with connect() as client:
         for index, values in enumerate(partitions):
-            wait_for("a leader", lambda i=index: client.list_offset(name, i)[0] == 0, TIMEOUT_S)
+            client.wait_leader(name, index)
             if values:
                 assert client.produce(name, index, wire.batch(values))[0] == 0
 
@@ -49,7 +49,7 @@ class Member:
     def __init__(self, api, group, name, **joining):
         self.api, self.group, self.name, self.epoch = api, group, name, 0
         with connect() as client:
-            wait_for("a coordinator", lambda: client.find_coordinator(group) == 0, TIMEOUT_S)
+            client.wait_coordinator(group)
         self.last = wait_for("the join", lambda: self.beat(**joining), TIMEOUT_S)
 
     def beat(self, **fields):

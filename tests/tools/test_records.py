@@ -5,7 +5,7 @@ import json
 
 from harness import connect, fails, file_with, main, same, server, sorted_lines, succeeds
 
-from client import batch, wait_for
+from client import batch
 
 TAGS = {"*": "jvm"}
 
@@ -16,7 +16,7 @@ def fill(topic, partitions):
     succeeds("kafka-topics", *server(), "--create", "--topic", topic, *settings)
     with connect() as client:
         for partition in range(partitions):
-            wait_for("a leader", lambda at=partition: client.list_offset(topic, at)[0] == 0)
+            client.wait_leader(topic, partition)
             for index in range(partition % 4):
                 data = batch([b"v"], timestamp_ms=1000 * (index + 1))
                 assert client.produce(topic, partition, data)[0] == 0

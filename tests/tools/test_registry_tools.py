@@ -3,12 +3,12 @@
 
 import json
 import os
-import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+from commands import run_ottla
 from ottla import free_port
 from registry import one_node, record
 
@@ -19,16 +19,8 @@ def runner(broker, url):
             "OTTLA_BOOTSTRAP_SERVER": broker.bootstrap,
             "OTTLA_SCHEMA_REGISTRY_URL": url,
         }
-        done = subprocess.run(
-            [broker.command()[0], *words.split(), *more],
-            input=stdin,
-            env=env,
-            cwd=broker.own_dir,
-            capture_output=True,
-            text=True,
-            timeout=60,
-        )
-        assert done.returncode == code, done
+        words = (*words.split(), *more)
+        done = run_ottla(*words, status=code, stdin=stdin, env=env, cwd=broker.own_dir)
         return done.stdout + (done.stderr if code else "")
 
     return run

@@ -8,9 +8,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import releases
-from client import NONE, wait_for
+from client import NONE, produce_one, wait_for
 from cluster import Cluster
-from message_sets import GZIP, Message, consume, message_set, produce
+from message_sets import GZIP, Message, consume, message_set
 
 TAGS = {"*_from_8ff5503": "slow"}
 
@@ -24,7 +24,7 @@ def beside_an_old_controller(release):
         assert client.call("CreateTopics", 0, topics=[topic])["topics"][0]["errorCode"] == NONE
         cluster.give_lead("t", 0, 2)
         records = message_set(0, [Message(0, b"k", b"v")], GZIP)
-        wait_for("an append", lambda: produce(client, 0, "t", records)["errorCode"] == NONE)
+        wait_for("an append", lambda: produce_one(client, 0, "t", records)["errorCode"] == NONE)
         assert consume(client, 0, "t")[0] == Message(0, b"k", b"v", codec=GZIP)
         deleted = client.call("DeleteTopics", 0, topicNames=["t"], timeoutMs=30000)
         assert deleted["responses"] == [{"name": "t", "errorCode": NONE}]

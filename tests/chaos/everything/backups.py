@@ -5,7 +5,7 @@ import itertools
 import random
 
 from client import NONE, UNKNOWN_TOPIC
-from known_data import flip
+from disk_files import flip
 
 from .nodes import CommandFailed, SecuredCluster
 from .services import Mqtt

@@ -11,7 +11,7 @@ from collections import Counter
 from pathlib import Path
 
 from client import wait_for
-from known_data import flip
+from disk_files import flip
 from mounts import Mounted
 from test_bit_flips import choose_file, choose_position
 

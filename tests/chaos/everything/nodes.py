@@ -16,9 +16,9 @@ import tiering
 from client import RETRIABLE, Client
 from cluster import Cluster
 from http_api import Api
-from ottla import SANITIZER, Broker
+from ottla import BINARY, SANITIZER, Broker
 from pipeline import read_committed
-from secured import BINARY, jaas
+from secured import jaas
 from worker import PATIENCE
 
 from .workload import PREFIX, require, until

@@ -3,7 +3,8 @@
 import time
 
 import wire
-from known_data import files, flip
+from disk_files import flip
+from known_data import files
 
 from .workload import Workload, require_equal
 

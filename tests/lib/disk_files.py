@@ -1,0 +1,31 @@
+"""Changes a broker's files on disk, or drops them from the page cache."""
+
+import os
+import struct
+
+from wire import crc32c
+
+
+def flip(path, position, bit=6):
+    """Flips one bit in place. A negative position counts from the end."""
+    with open(path, "r+b") as file:
+        position = file.seek(position, os.SEEK_END if position < 0 else os.SEEK_SET)
+        byte = file.read(1)[0]
+        file.seek(position)
+        file.write(bytes([byte ^ 1 << bit]))
+
+
+def evict(path):
+    with open(path, "rb") as file:
+        os.fsync(file.fileno())
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def with_checksums(batches):
+    """The bytes of edited record batches, each with a valid checksum again."""
+    data, start = bytearray(batches), 0
+    while start < len(data):
+        end = start + 12 + struct.unpack_from(">i", data, start + 8)[0]
+        struct.pack_into(">I", data, start + 17, crc32c(data[start + 21 : end]))
+        start = end
+    return bytes(data)
