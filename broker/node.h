@@ -62,6 +62,7 @@ struct broker {
 
     /* http/ */
     const struct schema_directory *schemas; /* null: the node serves no HTTP */
+    struct detail_counters *details;        /* one for each shard, or null */
 
     /* authorizer/ */
     const struct authorizer *authorizer; /* null: none */

@@ -127,6 +127,8 @@ static void add_option(struct reader *reader, const char *word)
     if (skip(&word, "-D")) {
         size_t length = strcspn(word, "=");
         add(reader, view_slice(view_text(word), 0, length), word + length + (word[length] == '='));
+    } else if (skip(&word, JAVA_AGENT)) {
+        add(reader, VIEW_LITERAL(JAVA_AGENT), word);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "base/arena.h"
 #include "base/view.h"
 
+#define JAVA_AGENT "-javaagent:" /* stands for each such option; the value is JAR[=ARGUMENT] */
 #define JAVA_JAAS_FILE "java.security.auth.login.config"
 #define JAVA_KERBEROS_FILE "java.security.krb5.conf"
 #define JAVA_TRUST_STORE "javax.net.ssl.trustStore"

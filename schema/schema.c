@@ -10,6 +10,45 @@
 
 const char *const schema_type_names[] = {"AVRO", "JSON", "PROTOBUF", NULL};
 
+struct guess {
+    const char *text;
+    enum schema_type type;
+};
+
+static void guess_from_json(struct task *task, void *context)
+{
+    static const char *const keywords[] = {
+        "$schema", "$id",   "$ref",  "$defs",   "definitions", "properties", "enum",
+        "oneOf",   "anyOf", "allOf", "pattern", "maxLength",   "minLength",  NULL};
+    static const char *const types[] = {"object", "integer", "number", NULL};
+    struct guess *guess = context;
+    const struct doc *doc = doc_parse(task, view_text(guess->text), DOC_COMMENTS);
+    bool is_json = doc->kind == DOC_BOOLEAN;
+    for (; doc_is(doc, DOC_OBJECT) && doc_get(task, doc, "name") == NULL;
+         doc = doc_get(task, doc, "items")) {
+        const char *type = doc_get_text(task, doc, "type");
+        is_json |= type == NULL || word_index(types, type) >= 0;
+        EACH_IN(const struct doc_member, member, doc->items) {
+            is_json |= word_index(keywords, member->name) >= 0;
+        }
+    }
+    guess->type =
+        is_json || same_text(doc_get_text(task, doc, "type"), "object") ? SCHEMA_JSON : SCHEMA_AVRO;
+}
+
+enum schema_type schema_guess_type(const char *text)
+{
+    struct guess guess = {text};
+    struct task task;
+    task_init(&task);
+    if (!task_try(&task, guess_from_json, &guess)) { /* broken JSON should get JSON's error */
+        guess.type =
+            strchr("{[\"", text[strspn(text, " \t\r\n")]) != NULL ? SCHEMA_AVRO : SCHEMA_PROTOBUF;
+    }
+    task_free(&task);
+    return guess.type;
+}
+
 const struct schema *schema_parse(struct task *task, enum schema_type type,
                                   const struct schema_source *source)
 {

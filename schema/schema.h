@@ -29,6 +29,9 @@ struct schema {
     };
 };
 
+/* The type that the text appears to have. Avro, if it could be either that or JSON Schema. */
+enum schema_type schema_guess_type(const char *text);
+
 /* Parses and validates. The result is immutable, and borrows the source's strings. */
 const struct schema *schema_parse(struct task *task, enum schema_type type,
                                   const struct schema_source *source);

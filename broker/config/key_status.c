@@ -102,7 +102,7 @@ static bool is_ignored(const struct config *config, enum config_key key)
 static bool is_used_property(const struct java_property *property)
 {
     static const char *const names[] = {JAVA_JAAS_FILE, JAVA_KERBEROS_FILE, JAVA_TRUST_STORE,
-                                        JAVA_TRUST_STORE_PASSWORD};
+                                        JAVA_TRUST_STORE_PASSWORD, JAVA_AGENT};
     bool found = false;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         found |= strcmp(property->name, names[i]) == 0;

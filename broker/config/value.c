@@ -349,9 +349,12 @@ static enum status explain(const struct config_key_info *info, struct view text,
     struct view shown = text.length > LONGEST_SHOWN ? view_slice(text, 0, LONGEST_SHOWN) : text;
     shown = info->type == CONFIG_TYPE_PASSWORD ? VIEW_LITERAL("[hidden]") : shown;
     const char *allowed = info->allowed;
-    *why = arena_format(arena, "Invalid value %.*s for configuration %s: must be %s%s%s",
+    bool is_quoted = text.length >= 2 && (text.data[0] == '"' || text.data[0] == '\'') &&
+                     text.data[text.length - 1] == text.data[0];
+    *why = arena_format(arena, "Invalid value %.*s for configuration %s: must be %s%s%s%s",
                         VIEW_PRINT(shown), info->name, type_words(info->type),
-                        allowed == NULL ? "" : ", ", allowed == NULL ? "" : allowed);
+                        allowed == NULL ? "" : ", ", allowed == NULL ? "" : allowed,
+                        is_quoted ? "; the quotes are part of the value, so remove them" : "");
     return why->data == NULL ? STATUS_LIMIT : STATUS_INVALID;
 }
 

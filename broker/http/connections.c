@@ -566,6 +566,11 @@ uint64_t http_connections_blocked_ms(const struct http_connections *connections)
     return since_ms != 0 ? clock_monotonic_ms() - since_ms : 0;
 }
 
+int http_connections_count(const struct http_connections *connections)
+{
+    return connections->count;
+}
+
 int http_connections_port(const struct http_connections *connections)
 {
     return connections->port;

@@ -45,6 +45,9 @@ void http_connections_drain(struct http_connections *connections);
 /* How long new connections have been waiting because all others are in use; 0 if they are not. */
 uint64_t http_connections_blocked_ms(const struct http_connections *connections);
 
+/* The open connections. */
+int http_connections_count(const struct http_connections *connections);
+
 /* The port of the listening socket. */
 int http_connections_port(const struct http_connections *connections);
 

@@ -43,7 +43,7 @@ static int bind_address(const struct addrinfo *address, int *fd)
 
 /* Binds one address: for an empty host the dual-stack wildcard, and for a name IPv4 if it has
  * both kinds. Falls back to the other family. Returns an errno value. */
-static int bind_host(struct view host, uint16_t port, int *fd)
+int http_bind(struct view host, uint16_t port, int *fd)
 {
     char name[NI_MAXHOST];
     char service[sizeof "65535"];
@@ -100,7 +100,7 @@ enum status http_listen(const struct config *config, bool has_tls, int *fd)
     if (fd == NULL) {
         return STATUS_OK;
     }
-    int error = bind_host(host, port, fd);
+    int error = http_bind(host, port, fd);
     if (error == 0) {
         http_log_address(*fd, has_tls, "/metrics, /health/live and /health/ready");
         return STATUS_OK;
@@ -133,7 +133,7 @@ enum status http_listen_for(enum http_service service, const char *key, struct v
     if (fd == NULL) {
         return STATUS_OK;
     }
-    int error = bind_host(host, port, fd);
+    int error = http_bind(host, port, fd);
     assert((error == 0) == (*fd >= 0));
     if (error == EADDRINUSE && port == DEFAULT_PROXY_PORT &&
         strcmp(key, http_service_infos[HTTP_SERVICE_PROXY].listener_key) == 0) {

@@ -20,6 +20,9 @@ MUST_USE enum status http_listen(const struct config *config, bool has_tls, int 
 MUST_USE enum status http_listen_for(enum http_service service, const char *key,
                                      struct view address, bool has_tls, int *fd);
 
+/* Sets *fd, which must be -1, and logs nothing. Returns an errno value. */
+MUST_USE int http_bind(struct view host, uint16_t port, int *fd);
+
 /* Logs the URL of a listening socket, and what is served there. */
 void http_log_address(int fd, bool has_tls, const char *served);
 

@@ -6,7 +6,9 @@
 #include <event2/buffer.h>
 #include <event2/event.h>
 #include <event2/http.h>
+#include <event2/http_struct.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -15,6 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/config/endpoint.h"
+#include "broker/config/process_settings.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/http/api/exposure.h"
 #include "broker/http/api/gateway.h"
@@ -23,13 +26,15 @@
 #include "broker/http/console_files.h"
 #include "broker/http/health.h"
 #include "broker/http/listen.h"
+#include "broker/http/metrics/jmx/agent.h"
 #include "broker/http/metrics/scraper.h"
 #include "broker/http/response.h"
 #include "broker/http/security/gate.h"
+#include "broker/net/detail_counters.h"
 #include "broker/node.h"
 #include "broker/security/node_security.h"
 
-enum { MAX_PORTS = 1 + 2 * HTTP_SERVICE_MAX_LISTENERS };
+enum { MAX_PORTS = 2 + 2 * HTTP_SERVICE_MAX_LISTENERS };
 enum { BODY_PART = 32 }; /* of the memory budget, for requests as they arrive */
 
 struct http_server {
@@ -51,6 +56,8 @@ struct http_server {
     int stop_fd;
     bool has_thread;
     enum http_service kind; /* the only service of this port; the API has all routes beside it */
+    struct jmx_agent agent; /* with the kind HTTP_SERVICE_NONE, the port is for it alone */
+    struct detail_counters *details; /* the broker's, if this port shows them */
 };
 
 /* A request on its way to a route. It is valid during the route's call. */
@@ -82,10 +89,30 @@ static void get_ready(const struct http_call *call)
                       reason == NULL ? "ready" : reason);
 }
 
-/* Redpanda's path, which the health checks of its stacks request. */
+/* Of the first listener that other hosts can use; 0 if there is none. */
+static unsigned client_port(const struct listeners *listeners)
+{
+    unsigned port = 0;
+    for (int i = listeners->count - 1; i >= 0; i--) {
+        const struct listener *listener = &listeners->items[i];
+        if (!listener->is_controller && listener->advertised_host.data != NULL &&
+            (port == 0 || !host_is_loopback(listener->advertised_host))) {
+            port = listener->port;
+        }
+    }
+    return port;
+}
+
+/* Redpanda's path, which the health checks of its stacks request. The header is for rpk. */
 static void get_status(const struct http_call *call)
 {
     bool is_ready = health_unready_reason(call->server->broker) == NULL;
+    if (is_ready) {
+        char port[sizeof "4294967295"];
+        snprintf(port, sizeof port, "%u", client_port(&call->server->broker->listeners));
+        evhttp_add_header(evhttp_request_get_output_headers(call->request), "Ottla-Kafka-Port",
+                          port);
+    }
     http_respond_text(call->request, is_ready ? HTTP_OK : HTTP_SERVUNAVAIL,
                       is_ready ? "{\"status\":\"ready\"}" : "{\"status\":\"booting\"}");
 }
@@ -174,11 +201,29 @@ static void dispatch_to_route(struct http_server *server, struct evhttp_request 
     }
 }
 
+/* The JMX exporter has its metrics at / too. A browser still gets the console there. */
+static bool asks_for_agents_root(const struct http_server *server, struct evhttp_request *request)
+{
+    const char *accept = evhttp_find_header(evhttp_request_get_input_headers(request), "Accept");
+    return server->agent.exporter != NULL && strcmp(evhttp_request_get_uri(request), "/") == 0 &&
+           (accept == NULL || strstr(accept, "text/html") == NULL);
+}
+
 static void dispatch(void *context, struct evhttp_request *request)
 {
     struct http_server *server = context;
+    if (server->kind == HTTP_SERVICE_NONE) {
+        evhttp_uri_set_path(request->uri_elems, jmx_is_health_path(evhttp_request_get_uri(request))
+                                                    ? "/health/live"
+                                                    : "/metrics");
+        dispatch_to_route(server, request);
+        return;
+    }
     if (server->kind != HTTP_SERVICE_API) {
         http_direct_to(request, server->kind);
+    }
+    if (asks_for_agents_root(server, request)) {
+        evhttp_uri_set_path(request->uri_elems, "/metrics");
     }
     const char *objection = objection_to(server, request);
     if (objection != NULL) {
@@ -226,10 +271,13 @@ static int start(struct http_server *server, int socket_fd)
     server->connections =
         http_connections_new(server->base, socket_fd, http_gate_security(server->gate)->tls,
                              server->budget_bytes / BODY_PART, dispatch, server);
-    server->scraper = scraper_new(server->broker, server->base, server->connections);
+    server->scraper = scraper_new(
+        server->broker, server->base, server->connections,
+        (struct scrape_sources){server->services->apis[HTTP_SERVICE_REGISTRY], server->registry,
+                                server->agent.exporter, server->kind == HTTP_SERVICE_NONE});
     bool is_proxy = server->kind == HTTP_SERVICE_PROXY;
     for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
-        if (is_proxy != (i == HTTP_SERVICE_PROXY)) {
+        if (server->kind == HTTP_SERVICE_NONE || is_proxy != (i == HTTP_SERVICE_PROXY)) {
             continue;
         }
         server->gateways[i] = http_gateway_new(
@@ -243,7 +291,7 @@ static int start(struct http_server *server, int socket_fd)
         !http_gate_start(server->gate, server->base, server->connections, admitted, server)) {
         return EMFILE;
     }
-    if (!is_proxy) {
+    if (server->gateways[HTTP_SERVICE_REGISTRY] != NULL) {
         server->broker->schemas = http_gateway_directory(server->gateways[HTTP_SERVICE_REGISTRY]);
     }
     server->stop_event = event_new(server->base, server->stop_fd, EV_READ, stop_requested, server);
@@ -290,15 +338,59 @@ static void announce(const struct http_server *server, int socket_fd)
     }
 }
 
+static bool is_loopback(struct view address)
+{
+    struct view host;
+    uint16_t port;
+    return host_port_parse(address, &host, &port) && host_is_loopback(host);
+}
+
+static enum status check_agent(struct http_server *plan)
+{
+    struct jmx_agent *agent = &plan->agent;
+    const struct listener_security *security = http_gate_metrics_security(plan->gate);
+    if (!jmx_agent_accepts(agent, security->sasl != NULL || security->requires_certificate,
+                           security->tls != NULL)) {
+        return agent->is_required ? STATUS_INVALID : STATUS_OK;
+    }
+    if (plan->kind == HTTP_SERVICE_API && is_loopback(plan->address) &&
+        !is_loopback(view_text(agent->address))) {
+        log_at(agent->is_required ? LOG_ERROR : LOG_WARN, "jmx",
+               "Other hosts cannot reach the JMX exporter's port %u, which ottla.http.listener "
+               "binds to loopback. Give that key another port or host.",
+               agent->port);
+        return agent->is_required ? STATUS_INVALID : STATUS_OK;
+    }
+    if (plan->kind == HTTP_SERVICE_API) {
+        log_info("jmx",
+                 "The JMX exporter's port is that of ottla.http.listener=%.*s, so /metrics there "
+                 "has its series too. Names may differ from Kafka's; see docs/jmx-exporter.md.",
+                 VIEW_PRINT(plan->address));
+    } else if (exposure_of_metrics(plan->broker, plan->address, security)) {
+        log_warn(
+            "jmx",
+            "The JMX exporter's port %u names all topics without a login. Set "
+            "ottla.http.listener.name to a listener with a login, or restrict access to the port.",
+            agent->port);
+    }
+    return STATUS_OK;
+}
+
 /* Opens the plan's gate and its socket. A null `socket_fd` only checks the address. */
 static enum status open_port(struct http_server *plan, int *socket_fd)
 {
     enum status status = http_gate_open(plan->broker, plan->address,
                                         plan->next != NULL ? plan->next->gate : NULL, &plan->gate);
+    if (status == STATUS_OK && plan->agent.exporter != NULL) {
+        status = check_agent(plan);
+    }
     if (status != STATUS_OK) {
         return status;
     }
     bool has_tls = http_gate_security(plan->gate)->tls != NULL;
+    if (plan->kind == HTTP_SERVICE_NONE) {
+        return socket_fd != NULL ? jmx_agent_listen(&plan->agent, has_tls, socket_fd) : STATUS_OK;
+    }
     return plan->kind != HTTP_SERVICE_API
                ? http_listen_for(plan->kind, http_service_infos[plan->kind].listener_key,
                                  plan->address, has_tls, socket_fd)
@@ -339,6 +431,7 @@ static enum status add_server(struct http_server plan, struct http_server **list
     plan.next = *list;
     enum status status = open_port(&plan, &socket_fd);
     if (socket_fd < 0) {
+        jmx_exporter_free(plan.agent.exporter);
         http_gate_free(plan.gate);
         return status;
     }
@@ -348,9 +441,15 @@ static enum status add_server(struct http_server plan, struct http_server **list
         http_gate_free(plan.gate);
         return STATUS_INVALID;
     }
-    note_obstacle(&plan);
-    if (plan.api_obstacle == NULL) {
-        announce(&plan, socket_fd);
+    if (plan.kind != HTTP_SERVICE_NONE) {
+        note_obstacle(&plan);
+        if (plan.api_obstacle == NULL) {
+            announce(&plan, socket_fd);
+        }
+    }
+    if (plan.agent.exporter != NULL) {
+        plan.details = memory_new_zero((size_t)plan.broker->shard_count, sizeof *plan.details);
+        plan.broker->details = plan.details;
     }
     *list = memory_new(sizeof plan);
     **list = plan;
@@ -362,6 +461,39 @@ static enum status add_server(struct http_server plan, struct http_server **list
                   strerror(error));
     }
     return error == 0 ? STATUS_OK : STATUS_IO;
+}
+
+/* Gives the JMX exporter to the HTTP listener if that has its port, and else a plan before those of
+ * the REST Proxy. Returns the new count, or -1. */
+static int plan_agent(struct http_server plan, struct http_server plans[MAX_PORTS], int planned)
+{
+    const struct config *config = plan.broker->config;
+    const struct java_property *properties = config_java_properties(config);
+    char *setting = view_copy_text(config_text(config, CONFIG_OTTLA_JMX_EXPORTER));
+    enum status status = jmx_agent_open(setting, properties, &plan.agent);
+    struct view host;
+    uint16_t port = 0;
+    free(setting);
+    if (!plan.agent.is_required) {
+        struct view remote = config_extra(config, "jmx.port");
+        jmx_log_remote_port(remote.length > 0 ? remote : view_text(getenv("JMX_PORT")), properties);
+    }
+    if (plan.agent.exporter == NULL) {
+        return status == STATUS_OK ? planned : -1;
+    }
+    if (planned > 0 && plans[0].kind == HTTP_SERVICE_API &&
+        host_port_parse(plans[0].address, &host, &port) && port != 0 && port == plan.agent.port) {
+        plans[0].agent = plan.agent;
+        return planned;
+    }
+    int at = planned;
+    for (; at > 0 && plans[at - 1].kind == HTTP_SERVICE_PROXY; at--) {
+        plans[at] = plans[at - 1];
+    }
+    plan.kind = HTTP_SERVICE_NONE;
+    plan.address = arena_format(&plan.broker->arena, "%s", plan.agent.address);
+    plans[at] = plan;
+    return planned + 1;
 }
 
 /* Fills a plan for each configured address. Returns their count, or -1. */
@@ -390,7 +522,7 @@ static int plan_ports(struct http_server plan, struct http_server plans[MAX_PORT
             plans[planned++] = plan;
         }
     }
-    return planned;
+    return plan_agent(plan, plans, planned);
 }
 
 enum status http_server_start(struct broker *broker, const struct http_services *api,
@@ -400,8 +532,12 @@ enum status http_server_start(struct broker *broker, const struct http_services 
     int count = plan_ports((struct http_server){broker, api, budget_bytes}, plans);
     enum status status = count >= 0 ? STATUS_OK : STATUS_INVALID;
     *server = NULL;
-    for (int i = 0; i < count && status == STATUS_OK; i++) {
-        status = add_server(plans[i], server);
+    for (int i = 0; i < count; i++) {
+        if (status == STATUS_OK) {
+            status = add_server(plans[i], server);
+        } else {
+            jmx_exporter_free(plans[i].agent.exporter);
+        }
     }
     return status;
 }
@@ -421,6 +557,7 @@ enum status http_server_check(struct broker *broker, bool binds_ports)
     }
     for (int i = 0; i < count; i++) {
         http_gate_free(plans[i].gate);
+        jmx_exporter_free(plans[i].agent.exporter);
     }
     return status;
 }
@@ -472,6 +609,8 @@ void http_server_free(struct http_server *server)
         event_free(server->stop_event);
     }
     scraper_free(server->scraper);
+    jmx_exporter_free(server->agent.exporter);
+    free(server->details);
     for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
         http_gateway_free(server->gateways[i]);
     }

@@ -9,6 +9,7 @@
 
 #include "broker/http/api/exposure.h"
 #include "broker/http/api/gateway.h"
+#include "broker/http/metrics/service_metrics.h"
 
 enum { BODY_BYTES = 16 * HTTP_MAX_BODY_BYTES };
 
@@ -78,9 +79,24 @@ static void dispatch(void *context, struct evhttp_request *request)
         http_respond_error(request, HTTP_FORBIDDEN, objection);
     } else if (evhttp_request_get_command(request) == EVHTTP_REQ_OPTIONS) {
         http_respond(request, HTTP_OK, http_service_infos[port->settings->kind].error_type);
-    } else if (admit(port->settings, request, &principal.user)) {
+    } else if (!admit(port->settings, request, &principal.user)) {
+        return;
+    } else if (evhttp_request_get_command(request) == EVHTTP_REQ_GET &&
+               strcmp(http_service_path(request), "/metrics") == 0) {
+        service_metrics_respond(port->settings, request);
+    } else {
         http_gateway_request(port->gateway, request, &principal);
     }
+}
+
+static void dispatch_scrape(void *context, struct evhttp_request *request)
+{
+    const struct port *ports = context;
+    int count = 0;
+    for (int i = 0; i < ports->settings->listener_count; i++) {
+        count += http_connections_count(ports[i].connections);
+    }
+    service_beans_respond(ports->settings, count, request);
 }
 
 static void stop_requested(evutil_socket_t fd, short what, void *argument)
@@ -110,8 +126,13 @@ bool http_standalone_run(const struct http_standalone *settings)
         is_ready = port->gateway != NULL;
     }
     if (is_ready) {
+        struct http_connections *scrapes =
+            settings->exporter_fd >= 0
+                ? http_connections_new(base, settings->exporter_fd, NULL, 0, dispatch_scrape, ports)
+                : NULL;
         event_base_once(base, settings->stop_fd, EV_READ, stop_requested, ports, NULL);
         event_base_dispatch(base);
+        http_connections_free(scrapes);
     }
     for (int i = 0; i < settings->listener_count; i++) {
         http_connections_free(ports[i].connections);

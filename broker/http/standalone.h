@@ -26,6 +26,9 @@ struct http_standalone {
     int (*admit)(const void *login, const char *path, const char *authorization, struct view *user);
     const void *login;
     int stop_fd;
+    int64_t started_wall_ms;
+    struct jmx_exporter *exporter;
+    int exporter_fd; /* listening, and taken over; -1: the exporter is not served */
 };
 
 /* Serves on the calling thread until stop_fd is readable. False if descriptors run out. */

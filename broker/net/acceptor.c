@@ -20,6 +20,7 @@
 #include "base/memory.h"
 #include "broker/net/connection.h"
 #include "broker/net/connection_quota.h"
+#include "broker/net/detail_counters.h"
 #include "broker/net/probation.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
@@ -382,6 +383,10 @@ static void hand_over(struct acceptor *acceptor, int fd, const struct sockaddr_s
 static void pause_accepting(struct acceptor *acceptor, uint32_t wait_ms)
 {
     assert(wait_ms > 0);
+    struct detail_counters *details = detail_counters_of(&acceptor->broker->shards[0]);
+    if (details != NULL) {
+        details->paused_ms[counted_listener(acceptor->broker, acceptor->listener)] += wait_ms;
+    }
     for (int i = 0; i < acceptor->fd_count; i++) {
         event_del(acceptor->events[i]);
     }

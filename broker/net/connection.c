@@ -17,8 +17,10 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/net/acceptor.h"
+#include "broker/net/detail_counters.h"
 #include "broker/net/file_range.h"
 #include "broker/net/probation.h"
+#include "broker/net/send_times.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
 #include "io/clock.h"
@@ -141,6 +143,7 @@ static void release(struct connection *connection)
         list_remove(&connection->flush.link);
     }
     free(connection->principal);
+    buffer_free(&connection->sends);
     free(connection);
 }
 
@@ -233,6 +236,15 @@ static void leave_shard(struct connection *connection)
     atomic_fetch_sub_explicit(&connections->count, 1, memory_order_relaxed);
 }
 
+static void count_change(const struct connection *connection)
+{
+    struct detail_counters *details = detail_counters_of(connection->shard);
+    if (details != NULL) {
+        int listener = counted_listener(connection->shard->broker, connection->listener);
+        (connection->closed ? details->closed : details->opened)[listener]++;
+    }
+}
+
 void connection_close(struct connection *connection, const char *reason)
 {
     if (connection->closed) {
@@ -249,6 +261,7 @@ struct transport *connection_take_transport(struct connection *connection)
     struct transport *transport = connection->transport;
     assert(!connection->closed);
     connection->closed = true;
+    count_change(connection);
     shard_timer_stop(&connection->mute);
     unauthenticated_remove(connection);
     leave_shard(connection);
@@ -346,6 +359,9 @@ static void write_out(struct connection *connection)
     }
     assert(!connection->closed);
     touch(connection);
+    if (connection->sends.length > 0) {
+        send_times_count(connection);
+    }
     if (evbuffer_get_length(connection->out) == 0 && connection->closing_after_answers &&
         connection->request_count == 0) {
         connection_close(connection, NULL);
@@ -711,6 +727,7 @@ struct connection *connection_open(struct shard *shard, struct transport *transp
     list_init(&connection->ranges);
     snprintf(connection->address, sizeof connection->address, "%s", address);
     enter_shard(connection, shard);
+    count_change(connection);
     if (listener != NULL && listener->security != NULL) {
         unauthenticated_add(connection);
     }

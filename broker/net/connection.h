@@ -88,6 +88,7 @@ struct connection {
     struct buffer rest;          /* read, but not begun: too many requests are under way */
     struct list ranges;          /* of files, in `out` (broker/net/file_range.h) */
     uint64_t sent_bytes;         /* since the connection was opened */
+    struct buffer sends;         /* broker/net/send_times.h */
     struct list requests;        /* struct request, oldest first */
     unsigned request_count;
     unsigned waiting_count;      /* of them, not begun (broker/request/request_order.h) */

@@ -224,6 +224,15 @@ void raft_outbox_free(struct raft_outbox *outbox)
     *outbox = (struct raft_outbox){0};
 }
 
+size_t raft_payload_bytes(const struct raft_message *message)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < message->entry_count; i++) {
+        bytes += message->entries[i].payload.length;
+    }
+    return bytes;
+}
+
 bool raft_sender_is_full(const struct peer_raft_request_message *wire)
 {
     return (wire->flags & FLAG_DISK_FULL) != 0;

@@ -65,4 +65,7 @@ void peer_frame_write(struct buffer *frame, struct evbuffer *out);
 /* Whether the sender's disk was full when it sent the message. */
 bool raft_sender_is_full(const struct peer_raft_request_message *wire);
 
+/* The size of the payloads of the message's entries. */
+size_t raft_payload_bytes(const struct raft_message *message);
+
 #endif

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/net/detail_counters.h"
 #include "broker/node.h"
 #include "broker/peer/data_link.h"
 #include "broker/peer/directory.h"
@@ -232,6 +233,9 @@ void peers_send(struct shard *shard, uint64_t group, const struct raft_message *
     if (link != NULL) {
         link_send_raft(group == METADATA_GROUP_ID ? link : data_link_of(link), group, message,
                        place);
+        if (detail_counters_of(shard) != NULL && group != METADATA_GROUP_ID) {
+            detail_counters_of(shard)->replication_bytes_out += raft_payload_bytes(message);
+        }
     }
 }
 

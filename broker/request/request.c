@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/net/detail_counters.h"
 #include "broker/request/request_header.h"
 #include "broker/request/request_quota.h"
 #include "io/clock.h"
@@ -230,6 +231,9 @@ static void arrive_home(struct shard *shard, struct mail *mail)
     if (connection == NULL) {
         request->came_home(request);
         return;
+    }
+    if (request->phase_ends_ns[REQUEST_QUEUED] != 0) {
+        request->phase_ends_ns[REQUEST_WAITING] = clock_monotonic_ns();
     }
     if (request->audit != NULL) {
         request->audit(request);

@@ -64,6 +64,7 @@ struct request {
     void (*came_home)(struct request *request);
     void *asker;                  /* came_home's */
     uint64_t started_ns;
+    uint64_t phase_ends_ns[3];    /* broker/request/request_phases.h; written only at home */
     struct buffer answer;         /* size, header and body */
     size_t answer_body;           /* where the body begins in it */
     struct message_gap *gaps;     /* where file ranges and slices go into the answer */

@@ -6,6 +6,7 @@
 
 #include "broker/request/request.h"
 #include "broker/net/connection.h"
+#include "broker/request/request_phases.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 
@@ -50,7 +51,7 @@ void requests_begin(struct connection *connection)
         }
         connection->waiting_count--;
         request->begun = true;
-        request_start(request);
+        (detail_counters_of(request->home) != NULL ? request_start_timed : request_start)(request);
     }
 }
 
@@ -129,6 +130,7 @@ void requests_write_responses(struct connection *connection)
             count_request(request);
             request_write_answer(request, connection->out);
             connection->closing_after_answers |= request->close_after;
+            request_count_phases(request);
         }
         connection_release_frame(connection, &request->charge);
         request_free(request);

@@ -98,11 +98,29 @@ static const char *find_properties(struct plan *plan)
     return NULL;
 }
 
+/* Strimzi's image works in /opt/kafka, so its stacks name their files relative to that. */
+static const char *resolve_relative(struct plan *plan, const char *path)
+{
+    if (path == NULL || *path == '/' || has_settings(plan, path)) {
+        return path;
+    }
+    const char *home = plan_text(plan, "%s/opt/kafka", plan->root);
+    const char *mounted = plan_text(plan, "%s/%s", home, path);
+    if (!has_settings(plan, mounted)) {
+        return path;
+    }
+    if (config_file_is_absent(path) && chdir(home) != 0) {
+        log_warn(PLAN_LOG, "Cannot change to %s, so relative paths in %s may fail.", home, path);
+    }
+    return mounted;
+}
+
 enum status container_prepare(struct container *container, struct config_sources *sources)
 {
     assert(container != NULL && container->sources == NULL);
     enum status status = variables_normalize(&container->plan);
     sources->environment = environ;
+    sources->file_path = resolve_relative(&container->plan, sources->file_path);
     if (sources->file_path == NULL || is_blank(&container->plan, sources->file_path)) {
         sources->file_path = find_properties(&container->plan);
     }

@@ -25,7 +25,7 @@ static enum line_result finish(struct line_splitter *splitter, struct view last_
     bool is_too_long = splitter->is_too_long || line->length > splitter->max_bytes;
     splitter->partial.length = 0;
     splitter->is_too_long = false;
-    if (++splitter->number > 1 || is_too_long) {
+    if (++splitter->number > 1 || is_too_long || splitter->ignores_breaks) {
         return is_too_long ? LINE_TOO_LONG : LINE_COMPLETE;
     }
     if (view_starts_with(*line, VIEW_LITERAL("\xff\xfe")) ||
@@ -50,7 +50,7 @@ enum line_result line_splitter_next(struct line_splitter *splitter, struct view 
         *input = view_slice(*input, skipped, input->length - skipped);
         splitter->follows_cr = false;
     }
-    size_t length = 0;
+    size_t length = splitter->ignores_breaks ? input->length : 0;
     while (length < input->length && input->data[length] != '\n' && input->data[length] != '\r') {
         length++;
     }

@@ -13,6 +13,7 @@ struct line_splitter {
     struct buffer partial;
     bool is_too_long;
     bool follows_cr;
+    bool ignores_breaks; /* set by the caller: the whole stream is one line, of any bytes */
 };
 
 enum line_result {

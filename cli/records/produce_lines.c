@@ -39,6 +39,9 @@ static void delivered(void *context, const struct delivery *delivery)
     struct session *session = context;
     if (delivery->failure.code == KAFKA_NONE) {
         session->run->acknowledged += delivery->record_count;
+        if (session->run->confirm != NULL) {
+            session->run->confirm(session->run->converter, delivery);
+        }
     } else {
         report(session, delivery->record_count, delivery->failure);
     }
@@ -127,6 +130,7 @@ int produce_lines_run(struct client *client, struct produce_lines *run)
     struct session session = {run, client,
                               .splitter.max_bytes = (size_t)run->settings.max_request_bytes};
     session.splitter.max_bytes *= run->parse != NULL ? JSON_BYTES_PER_BYTE : 1;
+    session.splitter.ignores_breaks = run->has_one_record;
     int interrupt = interrupt_open();
     client_settings(client)->interrupt_fd = interrupt;
     session.producer = producer_new(client, run->topic, &run->settings, delivered, &session);

@@ -18,6 +18,9 @@ struct produce_lines {
     bool is_synchronous;         /* each record is acknowledged before the next is sent */
     const char *prompt;          /* printed before each line if stdin and stdout are terminals */
     void (*progress)(const struct produce_lines *run); /* called after each read; may be null */
+    bool has_one_record;                               /* line breaks do not split the input */
+    /* Gets the converter and each acknowledged batch; may be null. */
+    void (*confirm)(void *converter, const struct delivery *delivery);
     int64_t acknowledged;
     int64_t failed;
 };

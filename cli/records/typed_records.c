@@ -28,9 +28,10 @@ void typed_records_free(struct typed_records *typed)
     typed->by_path = (struct dict){0};
 }
 
-static const char *find_id(struct task *task, const struct remote_registry *registry,
+static const char *find_id(struct task *task, const struct typed_records *typed,
                            const struct typed_source *source)
 {
+    const struct remote_registry *registry = &typed->registry;
     if (source->text == NULL) {
         return remote_member(task, remote_version(task, registry, source->subject, "latest"), "id");
     }
@@ -38,6 +39,8 @@ static const char *find_id(struct task *task, const struct remote_registry *regi
     const char *path = task_format(task, "/subjects/%s%s", remote_quote(task, source->subject),
                                    source->registers ? "/versions" : "");
     doc_set_text(task, body, "schema", source->text);
+    doc_set_text(task, body, "schemaType",
+                 typed->type != SCHEMA_AVRO ? schema_type_names[typed->type] : NULL);
     doc_set(task, body, "references",
             source->references != NULL ? doc_parse(task, view_text(source->references), 0) : NULL);
     return remote_member(task, remote_call(task, registry, "POST", path, body), "id");
@@ -52,8 +55,7 @@ static void prepare(struct task *task, void *context)
         if (source->subject == NULL) {
             continue;
         }
-        if (!text_to_int32(source->id != NULL ? source->id
-                                              : find_id(task, &typed->registry, source),
+        if (!text_to_int32(source->id != NULL ? source->id : find_id(task, typed, source),
                            &side->id) ||
             side->id < 0) {
             task_reject(task, "A schema id must be a number from 0");
@@ -123,6 +125,19 @@ static const struct schema *schema_of(struct task *task, struct conversion *conv
     return conversion->fetched->schema;
 }
 
+static const char *decoded_text(struct task *task, const struct typed_records *typed,
+                                const struct schema *schema, struct payload payload)
+{
+    payload.is_avro_json = typed->is_avro_json;
+    payload.has_defaults = typed->type == SCHEMA_PROTOBUF;
+    const char *text = doc_print(task, payload_decode(task, schema, payload), 0);
+    return typed->id_separator == NULL
+               ? text
+               : task_format(task, "%s%s%s", text, typed->id_separator,
+                             payload.has_guid ? guid_text(task, payload.guid)
+                                              : doc_integer(task, payload.id)->text);
+}
+
 static void decode(struct task *task, void *context)
 {
     struct conversion *conversion = context;
@@ -133,6 +148,7 @@ static void decode(struct task *task, void *context)
         struct payload payload;
         int64_t number;
         if (!typed->decodes[i] || data->data == NULL) {
+            *data = typed->decodes[i] ? view_text(typed->null_text) : *data;
             continue;
         }
         bool has_id = payload_split(
@@ -142,8 +158,7 @@ static void decode(struct task *task, void *context)
                                task_format(task, "%s-%s", conversion->consumed->topic, part))
                    : NULL;
         if (schema != NULL) {
-            payload.is_avro_json = typed->is_avro_json;
-            *data = view_text(doc_print(task, payload_decode(task, schema, payload), 0));
+            *data = view_text(decoded_text(task, typed, schema, payload));
         } else if (typed->requires_id) {
             task_reject(task, "The %s has no known schema id", part);
         } else if (payload_integer(*data, &number)) {

@@ -7,12 +7,13 @@
 #include "client/schemas/remote_registry.h"
 #include "client/records/consumer.h"
 #include "client/records/producer.h"
+#include "schema/schema.h"
 
 /* Where a producer's schema comes from: the id, else the text, else the subject's latest. */
 struct typed_source {
     const char *subject;
     const char *id;
-    const char *text;       /* Avro */
+    const char *text;
     const char *references; /* of that, as JSON */
     bool registers;         /* it; otherwise it is looked up */
     const char *message;    /* see payload_encode */
@@ -20,9 +21,12 @@ struct typed_source {
 
 struct typed_records {
     struct remote_registry registry;
-    bool is_avro_json; /* Avro's own JSON encoding; see schema/avro/data.h */
+    bool is_avro_json;     /* Avro's own JSON encoding; see schema/avro/data.h */
+    enum schema_type type; /* of the sources' texts */
     bool decodes[2];
-    bool requires_id; /* otherwise data without a known id stays as it is */
+    const char *id_separator; /* if not null, it and the schema id follow the decoded data */
+    const char *null_text;    /* replaces null data; may be null */
+    bool requires_id;         /* otherwise data without a known id stays as it is */
     struct typed_side {
         struct typed_source source;
         const struct schema *schema; /* null: not converted */

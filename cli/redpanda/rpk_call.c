@@ -8,10 +8,11 @@
 #include "cli/command/command.h"
 #include "cli/redpanda/start.h"
 #include "cli/redpanda/start_flags.h"
+#include "cli/shortcuts/report.h"
 
-enum { COLUMNS_MAX = 8, MIN_WIDTH = 6, PADDING = 2 };
+enum { COLUMNS_MAX = 9, MIN_WIDTH = 6, PADDING = 2 };
 
-static bool is_named(const char *name, const char *names)
+bool rpk_is_named(const char *name, const char *names)
 {
     size_t length = strlen(name);
     for (const char *at = names; at != NULL;
@@ -23,17 +24,14 @@ static bool is_named(const char *name, const char *names)
     return false;
 }
 
-/* The short flags c, p and r have a value only in `topic create` and `user create`. */
-static bool takes_value(const char *name, struct strings arguments)
+static bool takes_value(const char *name, const char *valued)
 {
-    return is_named(name,
-                    "X|brokers|api-urls|user|password|pass|sasl-mechanism|tls-truststore|tls-cert|"
-                    "tls-key|config|partitions|replicas|topic-config|set|s|delete|mechanism|key|k|"
-                    "new-username|new-password|format|f|profile") ||
-           (is_named(name, "c|p|r") && strings_contain(arguments, "create"));
+    return rpk_is_named(name, valued) ||
+           rpk_is_named(name, "X|brokers|api-urls|user|password|pass|sasl-mechanism|tls-truststore|"
+                              "tls-cert|tls-key|config|profile");
 }
 
-const char *rpk_parse(struct strings arguments, struct rpk_call *call)
+const char *rpk_parse(struct strings arguments, const char *valued, struct rpk_call *call)
 {
     struct arena *arena = call->arena;
     for (int32_t i = 0; i < arguments.count; i++) {
@@ -44,10 +42,10 @@ const char *rpk_parse(struct strings arguments, struct rpk_call *call)
         }
         struct prop flag = {word + strspn(word, "-"), NULL};
         const char *letter = text_format(arena, "%c", word[1]);
-        if (word[1] != '-' && word[2] != '\0' && takes_value(letter, arguments)) {
+        if (word[1] != '-' && word[2] != '\0' && takes_value(letter, valued)) {
             flag = (struct prop){letter, word + 2 + (word[2] == '=')};
         } else if (!text_cut(arena, flag.key, '=', &flag.key, &flag.value)) {
-            bool has_value = takes_value(flag.key, arguments);
+            bool has_value = takes_value(flag.key, valued);
             if (has_value && i + 1 == arguments.count) {
                 return text_format(arena, "flag needs an argument: %s", word);
             }
@@ -66,7 +64,7 @@ struct strings rpk_values(struct rpk_call *call, const char *names)
 {
     struct strings values = {0};
     EACH(flag, call->flags) {
-        if (is_named(flag->key, names)) {
+        if (rpk_is_named(flag->key, names)) {
             strings_add(call->arena, &values, flag->value);
             flag->is_used = true;
         }
@@ -78,6 +76,13 @@ const char *rpk_value(struct rpk_call *call, const char *names, const char *othe
 {
     struct strings values = rpk_values(call, names);
     return values.count > 0 ? values.items[values.count - 1] : otherwise;
+}
+
+struct strings rpk_list(struct rpk_call *call, const char *names)
+{
+    struct strings values = rpk_values(call, names);
+    return values.count > 0 ? text_split(call->arena, strings_join(call->arena, values, ","), ',')
+                            : values;
 }
 
 bool rpk_switch(struct rpk_call *call, const char *names)
@@ -114,6 +119,7 @@ static bool take_login(struct rpk_call *call)
     if (user == NULL) {
         return false;
     }
+    call->login = text_format(arena, "%s:%s", user, password != NULL ? password : "");
     props_set(arena, &call->settings, "sasl.mechanism",
               mechanism != NULL ? text_upper(arena, mechanism) : "SCRAM-SHA-256");
     props_set(arena, &call->settings, "sasl.jaas.config",
@@ -161,12 +167,15 @@ bool rpk_prepare(struct rpk_call *call)
     bool has_login = take_login(call);
     const char *error = take_tls(call, &has_tls);
     call->has_brokers = has_login || has_tls || (local != NULL ? is_open : brokers != NULL);
+    if (brokers == NULL && local == NULL && call->is_for_admin_port && error == NULL) {
+        error = rpk_find_broker(call, &brokers);
+    }
     brokers = brokers != NULL ? brokers : local != NULL ? local : "127.0.0.1";
     props_set(arena, &call->settings, "bootstrap.servers", with_ports(arena, brokers));
     props_set(arena, &call->settings, "security.protocol",
               has_login ? (has_tls ? "SASL_SSL" : "SASL_PLAINTEXT")
                         : (has_tls ? "SSL" : "PLAINTEXT"));
-    rpk_values(call, "v|verbose|api-urls|admin.hosts|no-confirm");
+    rpk_values(call, "v|verbose|api-urls|admin.hosts|registry.hosts|no-confirm");
     EACH(flag, call->flags) {
         if (!flag->is_used && error == NULL) {
             error = text_format(arena, "the flag %s is not supported by Ottla's rpk", flag->key);
@@ -185,6 +194,38 @@ bool rpk_connect(struct rpk_call *call)
     const char *error = client_config_read(call->arena, &call->settings, "rpk", &config);
     call->client = error == NULL ? client_new(&config) : NULL;
     return error == NULL || command_error("%s", error) == 0;
+}
+
+bool rpk_expect_words(const struct rpk_call *call, bool takes_many)
+{
+    if (call->words.count == 1 || (takes_many && call->words.count > 1)) {
+        return true;
+    }
+    command_error("%s 1 arg(s), received %d", takes_many ? "requires at least" : "accepts",
+                  call->words.count);
+    return false;
+}
+
+bool rpk_confirm(struct rpk_call *call, const char *question)
+{
+    char answer[8] = "";
+    if (rpk_switch(call, "no-confirm")) {
+        return true;
+    }
+    printf("%s (y/N) ", question);
+    fflush(stdout);
+    if (fgets(answer, sizeof answer, stdin) != NULL && (*answer == 'y' || *answer == 'Y')) {
+        return true;
+    }
+    command_error("Nothing was changed. --no-confirm skips the question.");
+    return false;
+}
+
+void rpk_add_cells(struct rpk_call *call, struct strings *cells, const char *const *row)
+{
+    for (; *row != NULL; row++) {
+        strings_add(call->arena, cells, report_printable(call->arena, view_text(*row)));
+    }
 }
 
 int rpk_fail(struct rpk_call *call, const char *action)

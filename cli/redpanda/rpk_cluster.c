@@ -1,4 +1,4 @@
-/* rpk cluster health, info and config set, and rpk security user create. */
+/* rpk cluster health, info and config. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,11 +9,10 @@
 #include "cli/redpanda/start_flags.h"
 #include "client/admin/cluster.h"
 #include "client/admin/configs.h"
-#include "client/admin/users.h"
 #include "client/socket.h"
 #include "io/clock.h"
 
-enum { ATTEMPT_MS = 3000, WATCH_MS = 500, UNHEALTHY = 10, ITERATIONS = 4096 };
+enum { ATTEMPT_MS = 3000, START_MS = 15000, WATCH_MS = 500, UNHEALTHY = 10, HEAD_BYTES = 2048 };
 
 struct health {
     bool is_healthy;
@@ -81,16 +80,27 @@ static bool ask_brokers(struct client *client, struct arena *arena, struct healt
     return true;
 }
 
-/* Without a login or a Kafka address, only the readiness of one node is known. */
-static bool ask_admin_port(const char *hosts, struct arena *arena, struct health *health,
-                           struct last_failure *failure)
+static struct redpanda_address first_address(struct arena *arena, const char *hosts)
 {
-    static const char request[] = "GET /health/ready HTTP/1.0\r\n\r\n";
-    struct redpanda_address split =
-        redpanda_address_split(arena, text_format(arena, "%.*s", (int)strcspn(hosts, ","), hosts));
+    return redpanda_address_split(arena,
+                                  text_format(arena, "%.*s", (int)strcspn(hosts, ","), hosts));
+}
+
+static const char *admin_hosts(struct rpk_call *call)
+{
+    const char *variable = getenv("RPK_ADMIN_HOSTS");
+    return rpk_value(call, "api-urls|admin.hosts",
+                     variable != NULL ? variable : getenv("REDPANDA_API_ADMIN_ADDRS"));
+}
+
+/* Reads the start of the first host's response into `head`, which is zeroed. */
+static bool read_status(const char *hosts, struct arena *arena, char head[HEAD_BYTES],
+                        struct last_failure *failure)
+{
+    static const char request[] = "GET /v1/status/ready HTTP/1.0\r\n\r\n";
+    struct redpanda_address split = first_address(arena, hosts);
     struct client_socket socket = {.fd = -1};
     struct address address;
-    char status[sizeof "HTTP/1.0 200"] = "";
     uint64_t deadline = clock_monotonic_ms() + ATTEMPT_MS;
     int32_t chosen;
     if (!client_parse_address(
@@ -104,9 +114,46 @@ static bool ask_admin_port(const char *hosts, struct arena *arena, struct health
                               failure) &&
         client_socket_write(&socket, request, strlen(request), failure) > 0 &&
         client_socket_poll((struct pollfd[2]){{socket.fd, POLLIN}}, 1, deadline, -1, failure) &&
-        client_socket_read(&socket, status, sizeof status - 1, failure) >= 0;
+        client_socket_read(&socket, head, HEAD_BYTES - 1, failure) >= 0;
     client_socket_close(&socket);
-    health->is_healthy = strstr(status, " 200") != NULL;
+    return responds;
+}
+
+const char *rpk_find_broker(struct rpk_call *call, const char **broker)
+{
+    static const char header[] = "\r\nOttla-Kafka-Port: ";
+    const char *hosts = admin_hosts(call);
+    char head[HEAD_BYTES] = "";
+    struct last_failure failure;
+    if (hosts == NULL) {
+        return NULL;
+    }
+    const char *host = first_address(call->arena, hosts).host;
+    uint64_t deadline = clock_monotonic_ms() + START_MS;
+    bool responds;
+    while (!(responds = read_status(hosts, call->arena, head, &failure)) ||
+           strstr(head, "booting") != NULL) {
+        if (clock_monotonic_ms() >= deadline || (!responds && failure.code == FAILURE_ARGUMENT)) {
+            return text_format(call->arena, "unable to use the admin port %s: %s", hosts,
+                               responds ? "the node is not ready" : failure.message);
+        }
+        memset(head, 0, sizeof head);
+        poll(NULL, 0, WATCH_MS);
+    }
+    const char *port = strstr(head, header);
+    *broker = port == NULL ? host
+                           : text_format(call->arena, "%s:%ld", host,
+                                         strtol(port + strlen(header), NULL, 10));
+    return NULL;
+}
+
+/* Without a login or a Kafka address, only the readiness of one node is known. */
+static bool ask_admin_port(const char *hosts, struct arena *arena, struct health *health,
+                           struct last_failure *failure)
+{
+    char head[HEAD_BYTES] = "";
+    bool responds = read_status(hosts, arena, head, failure);
+    health->is_healthy = text_starts_with(head + strlen("HTTP/1.0"), " 200");
     add_row(arena, health, "Healthy:", health->is_healthy ? "true" : "false");
     return responds;
 }
@@ -145,7 +192,7 @@ int rpk_cluster_health(struct rpk_call *call)
 {
     bool waits = rpk_switch(call, "exit-when-healthy|e");
     bool watches = rpk_switch(call, "watch|w") || waits;
-    const char *hosts = rpk_value(call, "api-urls|admin.hosts", getenv("RPK_ADMIN_HOSTS"));
+    const char *hosts = admin_hosts(call);
     if (!rpk_connect(call)) {
         return 1;
     }
@@ -206,23 +253,17 @@ int rpk_cluster_info(struct rpk_call *call)
     return 0;
 }
 
-/* A key that needs a restart can only be confirmed. */
-int rpk_cluster_config_set(struct rpk_call *call)
+/* Connects. Returns the exit code. */
+static int read_property(struct rpk_call *call, const char *name, const char **value)
 {
     struct arena *arena = call->arena;
-    const char *name = "";
-    const char *value = "";
-    if (!text_cut(arena, strings_join(arena, call->words, "="), '=', &name, &value)) {
-        return command_error("usage: rpk cluster config set PROPERTY VALUE");
-    }
+    struct cluster_info cluster;
+    struct resource_configs configs;
     const char *key = broker_keys_find(name);
     if (key == NULL) {
         return command_error("Ottla has no setting for Redpanda's property %s.", name);
     }
-    struct cluster_info cluster;
-    struct resource_configs configs;
-    struct props change = {0};
-    props_set(arena, &change, key, value);
+    call->is_for_admin_port = true;
     if (!rpk_connect(call)) {
         return 1;
     }
@@ -233,36 +274,43 @@ int rpk_cluster_config_set(struct rpk_call *call)
             &configs)) {
         return rpk_fail(call, "read the configuration");
     }
-    const char *current = admin_config_value(configs.items, key);
+    *value = admin_config_value(configs.items, key);
+    return 0;
+}
+
+int rpk_cluster_config_get(struct rpk_call *call)
+{
+    const char *value = NULL;
+    if (!rpk_expect_words(call, false) || read_property(call, call->words.items[0], &value) != 0) {
+        return 1;
+    }
+    if (value == NULL) {
+        return command_error("%s is not set, or this user may not read it.", call->words.items[0]);
+    }
+    puts(value);
+    return 0;
+}
+
+/* A key that needs a restart can only be confirmed. */
+int rpk_cluster_config_set(struct rpk_call *call)
+{
+    struct arena *arena = call->arena;
+    const char *name = "";
+    const char *value = "";
+    if (!text_cut(arena, strings_join(arena, call->words, "="), '=', &name, &value)) {
+        return command_error("usage: rpk cluster config set PROPERTY VALUE");
+    }
+    const char *current = NULL;
+    struct props change = {0};
+    if (read_property(call, name, &current) != 0) {
+        return 1;
+    }
+    props_set(arena, &change, broker_keys_find(name), value);
     if ((current == NULL || strcmp(current, value) != 0) &&
         !admin_alter_config(call->client, arena, ADMIN_BROKER, "", change, (struct strings){0})) {
         return rpk_fail(call,
                         text_format(arena, "set %s; pass it to redpanda start with --set", name));
     }
     puts("Successfully updated configuration.");
-    return 0;
-}
-
-int rpk_user_create(struct rpk_call *call)
-{
-    const char *name =
-        rpk_value(call, "new-username", call->words.count == 1 ? call->words.items[0] : NULL);
-    const char *password = rpk_value(call, "new-password|p", NULL);
-    struct scram_credential credential = {
-        admin_scram_mechanism(
-            text_upper(call->arena, rpk_value(call, "mechanism", "scram-sha-256"))),
-        ITERATIONS, password != NULL ? password : rpk_value(call, "password", NULL)};
-    if (name == NULL || credential.password == NULL || credential.mechanism == SCRAM_UNKNOWN) {
-        return command_error(
-            "usage: rpk security user create NAME -p PASSWORD [--mechanism scram-sha-512]");
-    }
-    if (!rpk_connect(call)) {
-        return 1;
-    }
-    if (!admin_alter_scram(call->client, call->arena, name,
-                           (struct scram_credentials){&credential, 1})) {
-        return rpk_fail(call, "create the user");
-    }
-    printf("Created user \"%s\".\n", name);
     return 0;
 }

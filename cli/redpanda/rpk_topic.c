@@ -1,4 +1,4 @@
-/* rpk topic create, delete, list, describe, alter-config and produce. */
+/* The commands of rpk topic that do not read or write records. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -6,29 +6,75 @@
 
 #include "cli/command/command.h"
 #include "cli/redpanda/rpk_call.h"
+#include "cli/redpanda/rpk_offset.h"
 #include "cli/tools/tools.h"
 #include "client/admin/configs.h"
 #include "client/admin/topics.h"
+#include "client/util/pattern.h"
+
+#define LIST_COLUMNS "NAME,PARTITIONS,REPLICAS"
 
 struct topic_change {
     bool (*apply)(struct rpk_call *call, const struct topic_change *change, const char *name);
     struct new_topic topic;
     struct strings deleted_keys;
     bool may_exist;
+    bool has_patterns;
 };
+
+bool rpk_match_topics(struct rpk_call *call)
+{
+    struct strings all;
+    struct strings matched = {0};
+    if (!admin_list_topics(call->client, call->arena, false, &all)) {
+        return false;
+    }
+    const char *error =
+        pattern_select(call->arena, strings_join(call->arena, call->words, "|"), all, &matched);
+    call->words = matched;
+    return error == NULL ||
+           failure_set(client_last_failure(call->client), FAILURE_ARGUMENT, "%s", error);
+}
+
+bool rpk_find_partitions(struct rpk_call *call, struct strings topics, struct strings numbers,
+                         struct topic_partitions *partitions)
+{
+    struct topic_infos infos;
+    if (!admin_describe_topics(call->client, call->arena, topics, &infos)) {
+        return false;
+    }
+    *partitions =
+        numbers.count == 0 ? admin_partitions_of(call->arena, infos) : (struct topic_partitions){0};
+    EACH(topic, infos) {
+        EACH(number, numbers) {
+            int32_t index;
+            if (!text_to_int32(*number, &index) || client_find_partition(topic, index) == NULL) {
+                return failure_set(client_last_failure(call->client), FAILURE_ARGUMENT,
+                                   "Topic %s has no partition %s.", topic->name, *number);
+            }
+            *ARRAY_PUSH(call->arena, *partitions) = (struct topic_partition){topic->name, index};
+        }
+    }
+    admin_sort_unique(partitions);
+    return true;
+}
 
 /* Prints a status for each topic. Scripts look for the name of the error code. */
 static int change_topics(struct rpk_call *call, const struct topic_change *change)
 {
     struct strings cells = text_split(call->arena, "TOPIC,STATUS", ',');
     int code = 0;
-    if (call->words.count == 0) {
-        return command_error("requires at least 1 arg(s), only received 0");
-    }
-    if (!rpk_connect(call)) {
+    if (!rpk_expect_words(call, true) || !rpk_connect(call)) {
         return 1;
     }
+    if (change->has_patterns && !rpk_match_topics(call)) {
+        return rpk_fail(call, "match the topics");
+    }
     EACH(name, call->words) {
+        if (change->has_patterns && strcmp(*name, "_schemas") == 0) {
+            RPK_ROW(call, &cells, *name, "KEPT: delete the Schema Registry's topic by its name");
+            continue;
+        }
         bool is_done = change->apply(call, change, *name);
         struct failure failure = client_failure(call->client);
         const char *status = "OK";
@@ -83,7 +129,8 @@ static bool delete_one(struct rpk_call *call, const struct topic_change *change,
 
 int rpk_topic_delete(struct rpk_call *call)
 {
-    return change_topics(call, &(struct topic_change){delete_one});
+    return change_topics(
+        call, &(struct topic_change){delete_one, .has_patterns = rpk_switch(call, "regex|r")});
 }
 
 static bool alter_one(struct rpk_call *call, const struct topic_change *change, const char *name)
@@ -94,9 +141,59 @@ static bool alter_one(struct rpk_call *call, const struct topic_change *change, 
 
 int rpk_topic_alter_config(struct rpk_call *call)
 {
-    struct topic_change change = {alter_one, .deleted_keys = rpk_values(call, "delete")};
+    struct topic_change change = {alter_one, .deleted_keys = rpk_values(call, "delete|d")};
     props_set_pairs(call->arena, &change.topic.configs, rpk_values(call, "set|s"));
     return change_topics(call, &change);
+}
+
+static bool grow_one(struct rpk_call *call, const struct topic_change *change, const char *name)
+{
+    struct topic_partitions old = {0};
+    return rpk_find_partitions(call, (struct strings){&name, 1}, (struct strings){0}, &old) &&
+           admin_create_partitions(call->client, call->arena, name,
+                                   old.count + change->topic.partitions, NULL);
+}
+
+int rpk_topic_add_partitions(struct rpk_call *call)
+{
+    int64_t added = 0;
+    if (!text_to_int64(rpk_value(call, "num|n", ""), 1, INT32_MAX / 2, &added)) {
+        return command_error("--num must be the number of partitions to add");
+    }
+    return change_topics(call,
+                         &(struct topic_change){grow_one, .topic.partitions = (int32_t)added});
+}
+
+int rpk_topic_trim_prefix(struct rpk_call *call)
+{
+    struct arena *arena = call->arena;
+    struct strings numbers = rpk_list(call, "partitions|p");
+    struct strings cells = text_split(arena, "TOPIC,PARTITION,NEW-START-OFFSET", ',');
+    struct topic_partitions partitions = {0};
+    struct partition_offsets offsets;
+    struct rpk_range range;
+    if (!rpk_range_parse(arena, rpk_value(call, "offset|o", ""), &range) || range.has_end) {
+        return command_error("--offset must be an offset, end, or @TIME");
+    }
+    if (!rpk_expect_words(call, false) || !rpk_connect(call)) {
+        return 1;
+    }
+    if (!rpk_find_partitions(call, call->words, numbers, &partitions) ||
+        !rpk_offsets_find(call, partitions, range.start, &offsets)) {
+        return rpk_fail(call, "find the offsets");
+    }
+    EACH(offset, offsets) {
+        RPK_ROW(call, &cells, offset->key.topic, text_number(arena, offset->key.partition),
+                text_number(arena, offset->offset));
+    }
+    rpk_print_table(cells, 3);
+    if (!rpk_confirm(call, "Delete all records before these offsets?")) {
+        return 1;
+    }
+    return admin_delete_records(call->client, arena, offsets) &&
+                   admin_check_offsets(call->client, offsets)
+               ? 0
+               : rpk_fail(call, "trim every partition");
 }
 
 bool rpk_list_topics(struct rpk_call *call, bool includes_internal, struct strings *cells)
@@ -107,7 +204,7 @@ bool rpk_list_topics(struct rpk_call *call, bool includes_internal, struct strin
                              &topics)) {
         return false;
     }
-    *cells = text_split(arena, "NAME,PARTITIONS,REPLICAS", ',');
+    *cells = text_split(arena, LIST_COLUMNS, ',');
     EACH(topic, topics) {
         if (topic->partitions.count > 0 && (includes_internal || !topic->is_internal)) {
             strings_add(arena, cells, topic->name);
@@ -121,12 +218,17 @@ bool rpk_list_topics(struct rpk_call *call, bool includes_internal, struct strin
 
 int rpk_topic_list(struct rpk_call *call)
 {
-    struct strings cells;
+    struct strings cells = text_split(call->arena, LIST_COLUMNS, ',');
+    bool has_patterns = rpk_switch(call, "regex|r") && call->words.count > 0;
     bool includes_internal = rpk_switch(call, "internal|i");
     if (!rpk_connect(call)) {
         return 1;
     }
-    if (!rpk_list_topics(call, includes_internal, &cells)) {
+    if (has_patterns && !rpk_match_topics(call)) {
+        return rpk_fail(call, "match the topics");
+    }
+    if ((!has_patterns || call->words.count > 0) &&
+        !rpk_list_topics(call, includes_internal, &cells)) {
         return rpk_fail(call, "request metadata");
     }
     rpk_print_table(cells, 3);
@@ -134,14 +236,12 @@ int rpk_topic_list(struct rpk_call *call)
 }
 
 /* The properties have a password, so they go to the tool in a file that has no name. */
-static int run_tool(struct rpk_call *call, int (*tool)(int, char **), const char *name,
-                    const char *action)
+int rpk_topic_describe(struct rpk_call *call)
 {
     struct arena *arena = call->arena;
-    if (call->words.count != 1) {
-        return command_error("accepts 1 arg(s), received %d", call->words.count);
-    }
-    int file = rpk_prepare(call) ? memfd_create("rpk", MFD_CLOEXEC) : -1;
+    rpk_values(call, "print-all|a|print-configs|c|print-partitions|p|print-summary|s");
+    int file =
+        rpk_expect_words(call, false) && rpk_prepare(call) ? memfd_create("rpk", MFD_CLOEXEC) : -1;
     if (file < 0) {
         return 1;
     }
@@ -154,31 +254,20 @@ static int run_tool(struct rpk_call *call, int (*tool)(int, char **), const char
         fputc('\n', out);
     }
     fflush(out);
-    const char *const texts[] = {name,
+    const char *const texts[] = {"kafka-topics",
                                  "--topic",
                                  call->words.items[0],
                                  "--command-config",
                                  text_format(arena, "/proc/self/fd/%d", file),
                                  "--bootstrap-server",
                                  props_take(&call->settings, "bootstrap.servers"),
-                                 action};
+                                 "--describe"};
     char *words[sizeof texts / sizeof *texts + 1] = {0};
     int count = 0;
-    for (; count < (int)(sizeof texts / sizeof *texts) && texts[count] != NULL; count++) {
+    for (; count < (int)(sizeof texts / sizeof *texts); count++) {
         words[count] = text_mutable(arena, texts[count]);
     }
-    int code = tool(count, words);
+    int code = kafka_topics_main(count, words);
     fclose(out);
     return code;
-}
-
-int rpk_topic_describe(struct rpk_call *call)
-{
-    rpk_values(call, "print-all|a|print-configs|c|print-partitions|p");
-    return run_tool(call, kafka_topics_main, "kafka-topics", "--describe");
-}
-
-int rpk_topic_produce(struct rpk_call *call)
-{
-    return run_tool(call, kafka_console_producer_main, "kafka-console-producer", NULL);
 }

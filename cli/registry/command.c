@@ -8,8 +8,8 @@
 static const char usage[] =
     "usage: ottla schema-registry [schema-registry.properties]\n"
     "Runs only the Schema Registry, against Ottla or Kafka. The variable SCHEMA_REGISTRY_X_Y\n"
-    "sets the key x.y. kafkastore.bootstrap.servers is required; listeners defaults to\n"
-    "http://0.0.0.0:8081. See docs/schema-registry.md.\n";
+    "sets the key x.y. kafkastore.bootstrap.servers or kafkastore.connection.url is required;\n"
+    "listeners defaults to http://0.0.0.0:8081. See docs/schema-registry.md.\n";
 
 static const char *read_registry(struct service_process *process,
                                  struct registry_settings *settings)
@@ -21,12 +21,17 @@ static const char *read_registry(struct service_process *process,
     settings->level = text_upper(
         arena, service_take(process, "schema.compatibility.level",
                             service_take(process, "avro.compatibility.level", settings->level)));
+    bool validates = true;
+    bool validates_defaults = false;
+    bool is_set = service_take(process, "schema.validate.new.schemas", NULL) != NULL;
     const char *errors[] = {
         props_take_int(arena, props, "kafkastore.topic.replication.factor", 1,
                        &settings->replication_factor),
         props_take_int(arena, props, "schema.search.max.limit", 1, &settings->search_limit),
         props_take_bool(arena, props, "mode.mutability", &settings->is_mode_mutable),
-        props_take_bool(arena, props, "schema.validate.new.schemas", &settings->is_strict),
+        props_take_bool(arena, props, "schema.validate.new.schemas", &validates),
+        props_take_bool(arena, props, "schema.providers.avro.validate.defaults",
+                        &validates_defaults),
         props_take_bool(arena, props, "schema.validate.fields", &settings->validates_fields),
         word_index(registry_levels, settings->level) < 0
             ? "schema.compatibility.level is not a compatibility level"
@@ -37,6 +42,10 @@ static const char *read_registry(struct service_process *process,
             return errors[i];
         }
     }
+    settings->strictness = !validates           ? CHECK_NOTHING
+                           : is_set             ? CHECK_STRICTLY
+                           : validates_defaults ? CHECK_DEFAULTS
+                                                : CHECK_LENIENTLY;
     return settings->replication_factor > INT8_MAX
                ? "kafkastore.topic.replication.factor is above 127"
                : NULL;

@@ -13,10 +13,13 @@
 
 #include "base/log.h"
 #include "broker/http/listen.h"
+#include "broker/http/metrics/jmx/agent.h"
 #include "cli/container/health.h"
 #include "cli/container/variables.h"
 #include "client/util/interrupt.h"
 #include "client/zookeeper/brokers.h"
+#include "io/clock.h"
+#include "io/java_options.h"
 #include "schema/util/collections.h"
 #include "security/tls_context.h"
 
@@ -168,6 +171,29 @@ static const char *open_listeners(struct service_process *process)
     return error;
 }
 
+static const char *open_exporter(struct service_process *process)
+{
+    struct arena *arena = &process->arena;
+    const char *variable = process->kind->service == HTTP_SERVICE_PROXY
+                               ? "KAFKAREST_JMX_OPTS"
+                               : "SCHEMA_REGISTRY_JMX_OPTS";
+    const char *options = service_take(process, "jmx.opts", getenv(variable));
+    struct jmx_agent agent;
+    if (options != NULL) {
+        setenv("KAFKA_JMX_OPTS", options, 1);
+    }
+    enum status status = jmx_agent_open(service_take(process, "ottla.jmx.exporter", ""),
+                                        java_options_read(environ, true, arena), &agent);
+    if (status == STATUS_OK && !jmx_agent_accepts(&agent, false, false) && agent.is_required) {
+        status = STATUS_INVALID;
+    }
+    process->http.exporter = agent.exporter;
+    return status == STATUS_OK &&
+                   jmx_agent_listen(&agent, false, &process->http.exporter_fd) == STATUS_OK
+               ? NULL
+               : "ottla.jmx.exporter cannot be served";
+}
+
 static void log_unused(struct service_process *process)
 {
     struct strings keys = {0};
@@ -184,15 +210,14 @@ static void log_unused(struct service_process *process)
 }
 
 /* In the image, the built-in health check connects to the port, and root becomes its user. */
-static void prepare_container(const struct service_process *process)
+static void prepare_container(const struct service_process *process, int health_file)
 {
     if (variable_image_root() == NULL || process->first.port == 0) {
         return;
     }
     const char *host =
         same_text(process->first.host, "0.0.0.0") ? "127.0.0.1" : process->first.host;
-    health_publish(health_begin(variable_image_root()), view_text(host),
-                   (uint16_t)process->first.port, true);
+    health_publish(health_file, view_text(host), (uint16_t)process->first.port, true);
     const struct passwd *user = getuid() == 0 ? getpwnam("appuser") : NULL;
     if (user != NULL &&
         (setgroups(0, NULL) != 0 || setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0)) {
@@ -207,6 +232,10 @@ static const char *run(struct service_process *process, const char *path)
     props_resolve(&process->arena, &process->props);
     adopt_java_options(process);
     process->http.stop_fd = interrupt_open();
+    process->http.started_wall_ms = clock_wall_ms();
+    int health_file = variable_image_root() != NULL && !health_has_begun(variable_image_root())
+                          ? health_begin(variable_image_root())
+                          : -1;
     error = error != NULL ? error : check_unsupported(process);
     error = error != NULL ? error
                           : service_login_read(&process->arena, &process->props,
@@ -217,8 +246,9 @@ static const char *run(struct service_process *process, const char *path)
     }
     assert(error == NULL && process->client.bootstrap.count > 0);
     error = open_listeners(process);
+    error = error != NULL ? error : open_exporter(process);
     if (error == NULL) {
-        prepare_container(process);
+        prepare_container(process, health_file);
         log_unused(process);
         log_info(process->kind->log,
                  "Server started, listening for requests..."); /* stacks wait for this line */
@@ -248,6 +278,7 @@ int service_main(const struct service_kind *kind, int count, char **words)
         tls_context_free(process.client.tls);
         sasl_provider_free(process.client.sasl);
     }
+    jmx_exporter_free(process.http.exporter);
     arena_free(&process.arena);
     return error != NULL;
 }

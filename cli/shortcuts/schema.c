@@ -7,11 +7,11 @@
 
 #include "cli/shortcuts/profile_files.h"
 #include "cli/shortcuts/report.h"
+#include "schema/schema.h"
 #include "schema/util/line_diff.h"
 
 static const struct option_spec options[] = {
-    {"type", "format",
-     "avro, protobuf or json. The default is protobuf for a .proto file, else avro.", 0,
+    {"type", "format", "avro, protobuf or json. The default follows from the file's content.", 0,
      "check|register"},
     {"reference", "name=subject", "Refer to the latest version of that subject.", OPTION_REPEATS,
      "check|register"},
@@ -172,8 +172,9 @@ static const struct doc *post_file(struct task *task, const struct action *actio
     doc_set_text(task, body, "schema", text);
     doc_set_text(task, body, "schemaType",
                  options_has(given, "type") ? text_upper(arena, options_value(given, "type"))
-                 : same_text(strrchr(action->argument, '.'), ".proto") ? "PROTOBUF"
-                                                                       : "AVRO");
+                 : same_text(strrchr(action->argument, '.'), ".avsc")
+                     ? "AVRO"
+                     : schema_type_names[schema_guess_type(text)]);
     doc_set(task, body, "references", references);
     return remote_call(task, &action->registry, "POST",
                        task_format(task, "%s%s?verbose=true%s", prefix,

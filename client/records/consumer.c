@@ -98,6 +98,12 @@ static void add_own_partition(const struct consumer *consumer, const char *topic
 {
     const struct assigned *old =
         assignment_find(&consumer->fetcher.assignment, view_text(topic), index);
+    if (old == NULL && consumer->subscription.ranges != NULL) {
+        old = assignment_find(consumer->subscription.ranges, view_text(topic), index);
+        if (old == NULL) {
+            return;
+        }
+    }
     struct assigned *added = assignment_add(next, view_text(topic), index);
     if (old != NULL) {
         topic = added->topic;

@@ -23,6 +23,8 @@ struct subscription {
     const void *context;
     /* Only these partitions of the topics. It uses the group's offsets, but does not join. */
     const struct assignment *manual;
+    /* Without a group: only these partitions, each from its position to its end. May be null. */
+    const struct assignment *ranges;
 };
 
 /* Connects on first use. */

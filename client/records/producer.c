@@ -42,9 +42,12 @@ void producer_finish_batch(struct producer *producer, struct produce_batch *batc
                            struct failure failure)
 {
     assert(producer->buffered_bytes >= batch->charged_bytes);
-    const struct delivery delivery = {failure, batch->queue->partition,
+    const struct delivery delivery = {failure,
+                                      batch->queue->partition,
                                       batch->builder.header.record_count,
-                                      (const uint64_t *)(const void *)batch->sent_ns.data};
+                                      (const uint64_t *)(const void *)batch->sent_ns.data,
+                                      &batch->builder.header,
+                                      batch->acknowledged_offset};
     producer->delivered(producer->context, &delivery);
     producer->buffered_bytes -= batch->charged_bytes;
     list_remove(&batch->link);
@@ -146,6 +149,7 @@ static struct produce_batch *open_batch(struct producer *producer, struct produc
     }
     struct produce_batch *batch = memory_new_zero(1, sizeof *batch);
     batch->queue = queue;
+    batch->acknowledged_offset = -1;
     batch->created_ms = clock_monotonic_ms();
     batch->charged_bytes = sizeof *batch + BATCH_HEADER_BYTES;
     producer->buffered_bytes += batch->charged_bytes;

@@ -27,6 +27,8 @@ struct delivery {
     int32_t partition;
     int32_t record_count;
     const uint64_t *sent_ns; /* for each record, the monotonic time of producer_send */
+    const struct batch_header *header;
+    int64_t base_offset; /* -1: unknown */
 };
 
 /* The topic name must outlive the producer. `delivered` must not call the producer. */

@@ -16,6 +16,7 @@ struct produce_batch {
     struct buffer sent_ns;        /* uint64_t for each record */
     size_t charged_bytes;
     uint64_t created_ms;
+    int64_t acknowledged_offset; /* -1: unknown */
     int32_t attempts;
     bool is_in_flight;
 };

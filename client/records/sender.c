@@ -130,11 +130,13 @@ static void retry_or_drop(struct producer *producer, struct produce_batch *batch
 }
 
 static bool is_acknowledged(struct client *client, const struct produce_response *response,
-                            int32_t partition)
+                            struct produce_batch *batch)
 {
+    int32_t partition = batch->queue->partition;
     EACH_FIELD(topic, response->responses) {
         EACH_FIELD(result, topic->partition_responses) {
             if (result->index == partition) {
+                batch->acknowledged_offset = result->base_offset;
                 return result->error_code == KAFKA_DUPLICATE_SEQUENCE_NUMBER ||
                        client_check(client, result->error_code, result->error_message);
             }
@@ -154,9 +156,8 @@ static void end_request(struct producer *producer, struct produce_batch *first,
         next = batch->next_in_request;
         batch->is_in_flight = false;
         batch->queue->in_flight--;
-        if (response != NULL
-                ? is_acknowledged(producer->pipeline.client, response, batch->queue->partition)
-                : is_sent) {
+        if (response != NULL ? is_acknowledged(producer->pipeline.client, response, batch)
+                             : is_sent) {
             producer_finish_batch(producer, batch, (struct failure){0});
         } else {
             retry_or_drop(producer, batch);

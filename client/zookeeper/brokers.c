@@ -60,15 +60,16 @@ static const char *find_servers(struct arena *arena, struct zookeeper *session,
     struct strings ids = {0};
     struct strings addresses = {0};
     struct roster roster;
+    struct view registration;
     if (!roster_read(session, arena, &roster)) {
         return NULL;
     }
     const char *servers = zookeeper_roster_servers(arena, &roster, protocol);
-    if (servers != NULL || !zookeeper_list(session, path, arena, &ids)) {
+    if (servers != NULL || !zookeeper_get(session, path, arena, &registration) ||
+        (registration.data != NULL && !zookeeper_list(session, path, arena, &ids))) {
         return servers;
     }
     EACH_OF(id, ids.items, ids.count < ROSTER_BROKERS_MAX ? ids.count : ROSTER_BROKERS_MAX) {
-        struct view registration;
         if (!zookeeper_get(session, text_format(arena, "%s/%s", path, *id), arena, &registration)) {
             return NULL;
         }

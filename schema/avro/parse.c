@@ -334,7 +334,7 @@ const struct avro_type *avro_parse(struct task *task, const struct schema_source
         parse_type(&parser, doc_parse(task, view_text(import->text), DOC_COMMENTS), "");
     }
     parser.is_import = false;
-    parser.is_strict = source->is_strict;
+    parser.is_strict = source->is_strict && !source->is_lenient;
     const struct avro_type *root =
         parse_type(&parser, doc_parse(task, view_text(source->text), DOC_COMMENTS), "");
     EACH_IN(const struct avro_type, type, parser.named) {
@@ -344,7 +344,8 @@ const struct avro_type *avro_parse(struct task *task, const struct schema_source
         }
     }
     EACH_IN(const struct avro_type, type, parser.named) {
-        if (source->is_strict && type->kind == AVRO_RECORD && !type->is_imported) {
+        if ((parser.is_strict || source->checks_defaults) && type->kind == AVRO_RECORD &&
+            !type->is_imported) {
             check_defaults(task, type);
         }
     }

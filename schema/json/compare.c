@@ -11,6 +11,7 @@
 #include <string.h>
 
 enum { MATCH_LIMIT = 10000, MATCH_HEAP_KIB = 1024, MATCH_STEPS = 200 };
+enum { LONG_LIST_PARTS = 16 };
 
 /* The two schemas at one place. */
 struct sides {
@@ -366,7 +367,7 @@ static bool find_partner(const struct sides *at, struct match *matches, int writ
 {
     int count = at->reader->parts.count;
     bool is_found = false;
-    assert(written >= 1 && written <= round);
+    assert(written >= 1 && written <= at->writer->parts.count);
     task_enter(at->check->task);
     for (int i = 0; i < count && !is_found; i++) {
         int read = (written - 1 + i) % count;
@@ -384,15 +385,49 @@ static bool find_partner(const struct sides *at, struct match *matches, int writ
     return is_found;
 }
 
+/* The text of a part; the parts of an implicit combination share theirs, and differ in shape. */
+static const char *key_of(struct task *task, const struct json_schema *part)
+{
+    const char *text =
+        task_format(task, "%d %s", part->shape, doc_print(task, part->doc, DOC_SORTED));
+    task_step(task, 1 + strlen(text) / 16);
+    return text;
+}
+
+/* Without this, one moved part of a long list makes every search pass all others. Equal text may
+ * refer to a changed definition, so the parts are still compared. */
+static void pair_equal_parts(const struct sides *at, struct match *matches, bool *is_paired)
+{
+    struct task *task = at->check->task;
+    struct vector read = at->reader->parts;
+    struct vector written = at->writer->parts;
+    struct dict by_key = {0};
+    for (int i = 0; i < read.count; i++) {
+        dict_add(task, &by_key, key_of(task, read.items[i]), &matches[i]);
+    }
+    for (int i = 0; i < written.count; i++) {
+        struct match *match = dict_get(task, &by_key, key_of(task, written.items[i]));
+        if (match != NULL && match->partner == 0 &&
+            comparison_try(at->check, compare, read.items[match - matches], written.items[i])) {
+            match->partner = i + 1;
+            is_paired[i] = true;
+        }
+    }
+}
+
 static void match_parts(const struct sides *at)
 {
     struct vector read = at->reader->parts;
     struct vector written = at->writer->parts;
     struct match *matches = task_take(at->check->task, (size_t)read.count, sizeof *matches);
+    bool *is_paired = task_take(at->check->task, (size_t)written.count, sizeof *is_paired);
     int matched = 0;
     int unmatched = 0;
+    if (written.count >= LONG_LIST_PARTS) {
+        pair_equal_parts(at, matches, is_paired);
+    }
     for (int i = 1; i <= written.count; i++) {
-        bool is_found = find_partner(at, matches, i, i);
+        bool is_found = is_paired[i - 1] || find_partner(at, matches, i, i);
         matched += is_found;
         unmatched = is_found ? unmatched : i - 1;
     }
@@ -408,6 +443,25 @@ static void match_parts(const struct sides *at)
     }
 }
 
+/* Whether each constraint of the reader follows from one of the writer's, as a repeated one
+ * does. */
+static bool repeats_constraints(const struct sides *at)
+{
+    struct task *task = at->check->task;
+    struct dict by_key = {0};
+    bool repeats = at->writer->shape == SHAPE_ALL_OF && !at->reader->is_implicit;
+    for (int i = 0; repeats && i < at->writer->parts.count; i++) {
+        dict_add(task, &by_key, key_of(task, at->writer->parts.items[i]),
+                 at->writer->parts.items[i]);
+    }
+    for (int i = 0; repeats && i < at->reader->parts.count; i++) {
+        const struct json_schema *read = at->reader->parts.items[i];
+        const struct json_schema *written = dict_get(task, &by_key, key_of(task, read));
+        repeats = written != NULL && comparison_try(at->check, compare, read, written);
+    }
+    return repeats;
+}
+
 static void compare_combinations(const struct sides *at)
 {
     enum json_shape read = at->reader->shape;
@@ -417,7 +471,9 @@ static void compare_combinations(const struct sides *at)
     if (read != written && read != SHAPE_ANY_OF && written_count != 1 && read_count != 1) {
         report(at, "COMBINED_TYPE_CHANGED", at->place, "combines its subschemas in another way");
     } else if (read_count > written_count && read == SHAPE_ALL_OF) {
-        report(at, "PRODUCT_TYPE_EXTENDED", at->place, "has more constraints");
+        if (!repeats_constraints(at)) {
+            report(at, "PRODUCT_TYPE_EXTENDED", at->place, "has more constraints");
+        }
     } else if (read_count < written_count && written != SHAPE_ALL_OF) {
         report(at, "SUM_TYPE_NARROWED", at->place, "has fewer alternatives");
     } else {

@@ -2,6 +2,7 @@
 #include "schema/protobuf/model.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "schema/protobuf/wire.h"
 
@@ -42,6 +43,20 @@ static const char *type_of(const struct proto_decl *field)
                                          : name + (*name == '.');
 }
 
+static const char *name_in_package(const struct proto_decl *type)
+{
+    size_t length = strlen(type->file->root->name);
+    return type->full + length + (length > 0);
+}
+
+/* A message may move to another package; its fields are compared afterwards. */
+static bool has_same_message(const struct proto_decl *read, const struct proto_decl *written)
+{
+    return same_text(type_of(read), type_of(written)) ||
+           (read->value.target != NULL && written->value.target != NULL &&
+            same_text(name_in_package(read->value.target), name_in_package(written->value.target)));
+}
+
 static const char *field_change(const struct proto_decl *read, const struct proto_decl *written)
 {
     bool is_message = class_of(read) == PROTO_MESSAGE;
@@ -51,7 +66,7 @@ static const char *field_change(const struct proto_decl *read, const struct prot
         return "FIELD_KIND_CHANGED";
     }
     if (is_message) {
-        return same_text(type_of(read), type_of(written)) ? NULL : "FIELD_NAMED_TYPE_CHANGED";
+        return has_same_message(read, written) ? NULL : "FIELD_NAMED_TYPE_CHANGED";
     }
     return class_of(read) != class_of(written) ? "FIELD_SCALAR_KIND_CHANGED" : NULL;
 }

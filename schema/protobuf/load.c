@@ -12,6 +12,7 @@
 
 struct loader {
     struct task *task;
+    bool is_lenient;
     struct dict texts; /* by path; so are the next two */
     struct dict started;
     struct dict loaded;
@@ -85,6 +86,14 @@ static void resolve_link(struct task *task, const struct proto_decl *decl, struc
     }
     link->target = proto_lookup(task, decl->parent, link->name, true);
     if (link->target == NULL && is_strict) {
+        EACH_IN(const struct proto_import, import, decl->file->imports) {
+            if (import->file == NULL) {
+                task_reject(task,
+                            "The type '%.200s' is not defined, and the import \"%.200s\" is not "
+                            "among the references",
+                            link->name, import->path);
+            }
+        }
         task_reject(task,
                     "The type '%.200s' of '%.200s' is not defined in the schema or its imports",
                     link->name, decl->full);
@@ -160,7 +169,7 @@ static const struct proto_file *load_file(struct loader *loader, const char *tex
 {
     struct task *task = loader->task;
     struct proto_file *file = parse_either(task, text);
-    load_imports(loader, file, is_strict);
+    load_imports(loader, file, is_strict && !loader->is_lenient);
     EACH_IN(struct proto_decl, decl, file->all) {
         define(task, file, decl);
     }
@@ -178,7 +187,7 @@ static const struct proto_file *load_file(struct loader *loader, const char *tex
 
 const struct proto_file *proto_load(struct task *task, const struct schema_source *source)
 {
-    struct loader loader = {task};
+    struct loader loader = {task, source->is_lenient};
     for (int i = source->imports.count; i-- > 0;) {
         const struct schema_import *import = source->imports.items[i];
         dict_add(task, &loader.texts, import->name, import->text);

@@ -16,9 +16,33 @@ struct printer {
     bool has_extensions;
     bool starts_section;
     int depth;
+    struct dict *features;  /* the options and keywords to print; null: all */
+    bool collects_features; /* it adds those that occur */
 };
 
 static void print_block(struct printer *printer, const struct proto_decl *scope);
+
+/* Confluent's releases may drop these parts of a descriptor, and its custom options. */
+static bool prints_feature(const struct printer *printer, const char *name)
+{
+    static const char *const droppable[] = {
+        "extend", "extensions", "lazy", "unverified_lazy", "weak", "php_generic_services", NULL};
+    if (printer->features == NULL || (*name != '(' && word_index(droppable, name) < 0)) {
+        return true;
+    }
+    if (printer->collects_features) {
+        dict_add(printer->task, printer->features, name, name);
+    }
+    return dict_get(printer->task, printer->features, name) != NULL;
+}
+
+/* Releases that predate proto3's `optional` print the oneof that stands for it in a descriptor. */
+static bool prints_as_optional(const struct printer *printer, const struct proto_decl *oneof)
+{
+    return printer->features != NULL && oneof != NULL && oneof->members.count == 1 &&
+           *oneof->name == '_' &&
+           same_text(oneof->name + 1, ((const struct proto_decl *)oneof->members.items[0])->name);
+}
 
 static void start_line(struct printer *printer)
 {
@@ -112,7 +136,8 @@ static struct vector options_of(const struct printer *printer, const struct prot
     const struct doc *value = decl->default_value;
     EACH_IN(const struct doc_member, option,
             printer->normalizes ? proto_normal_options(task, decl) : decl->options) {
-        if (printer->has_extensions || *option->name != '(' ||
+        if (((printer->has_extensions || *option->name != '(') &&
+             prints_feature(printer, option->name)) ||
             strstr(option->name, "(confluent.") != NULL) {
             vector_add(task, &options, option);
         }
@@ -181,8 +206,10 @@ static void print_field(struct printer *printer, const struct proto_decl *field)
                     type_of(printer, proto_by_number(target, 1)->value),
                     type_of(printer, proto_by_number(target, 2)->value));
     } else {
-        sink_format(&printer->out, "%s%s%s ", proto_label_names[field->label],
-                    field->label != PROTO_NO_LABEL ? " " : "",
+        enum proto_label label =
+            prints_as_optional(printer, field->oneof) ? PROTO_OPTIONAL : field->label;
+        sink_format(&printer->out, "%s%s%s ", proto_label_names[label],
+                    label != PROTO_NO_LABEL ? " " : "",
                     is_group ? "group" : type_of(printer, field->value));
     }
     print_numbered(printer, field, is_group ? target->name : field->name);
@@ -199,7 +226,7 @@ static void print_method(struct printer *printer, const struct proto_decl *metho
     sink_format(&printer->out, "rpc %s (%s%s) returns (%s%s)", method->name,
                 method->input.is_stream ? "stream " : "", type_of(printer, method->input),
                 method->value.is_stream ? "stream " : "", type_of(printer, method->value));
-    if (method->options.count > 0) {
+    if (options_of(printer, method).count > 0) {
         open_bracket(printer, " {");
         print_option_statements(printer, method);
         close_bracket(printer, "}");
@@ -218,7 +245,8 @@ static void print_members(struct printer *printer, const struct proto_decl *scop
             start_line(printer);
             print_numbered(printer, member, member->name);
             sink_text(&printer->out, ";\n");
-        } else if (member->oneof == NULL || member->oneof == scope) {
+        } else if (member->oneof == NULL || member->oneof == scope ||
+                   prints_as_optional(printer, member->oneof)) {
             print_field(printer, member);
         }
     }
@@ -271,6 +299,9 @@ static void print_ranges(struct printer *printer, const struct proto_decl *scope
 static void print_scopes(struct printer *printer, const char *keyword, struct vector scopes)
 {
     EACH_IN(const struct proto_decl, scope, scopes) {
+        if (scope->kind == DECL_ONEOF && prints_as_optional(printer, scope)) {
+            continue;
+        }
         start_line(printer);
         sink_format(&printer->out, "%s %s", keyword, scope->name);
         print_block(printer, scope);
@@ -334,13 +365,15 @@ static void print_sections(struct printer *printer, const struct proto_decl *sco
     print_members(printer, scope);
     printer->starts_section = true;
     print_scopes(printer, "oneof", in_order(printer, scope->oneofs, order_oneofs));
-    if (printer->has_extensions) {
+    if (printer->has_extensions && scope->extension_ranges.count > 0 &&
+        prints_feature(printer, "extensions")) {
         print_ranges(printer, scope, "extensions", scope->extension_ranges);
     }
     printer->starts_section = true;
     print_scopes(printer, "message", listed_messages(printer, scope));
     print_scopes(printer, "enum", scope->enums);
-    if (printer->has_extensions) {
+    if (printer->has_extensions && scope->extensions.count > 0 &&
+        prints_feature(printer, "extend")) {
         print_extensions(printer, in_order(printer, scope->extensions, proto_order_by_number));
     }
     printer->starts_section = true;
@@ -366,13 +399,11 @@ static void print_imports(struct printer *printer, struct vector imports, const 
     }
 }
 
-const char *proto_print(struct task *task, const struct proto_file *file, bool normalizes,
-                        bool has_extensions)
+static const char *print_file(struct printer printer, const struct proto_file *file)
 {
-    struct printer printer = {task, {task}, normalizes, has_extensions, true};
     if (file->edition != NULL) {
         sink_format(&printer.out, "edition = \"%s\";\n", file->edition);
-    } else if (file->syntax != NULL || normalizes) {
+    } else if (file->syntax != NULL || printer.normalizes) {
         sink_format(&printer.out, "syntax = \"%s\";\n",
                     file->syntax != NULL ? file->syntax : "proto2");
     }
@@ -385,4 +416,21 @@ const char *proto_print(struct task *task, const struct proto_file *file, bool n
     print_sections(&printer, file->root);
     assert(printer.depth == 0);
     return sink_string(&printer.out);
+}
+
+const char *proto_print(struct task *task, const struct proto_file *file, bool normalizes,
+                        bool has_extensions)
+{
+    return print_file((struct printer){task, {task}, normalizes, has_extensions, true}, file);
+}
+
+bool proto_is_abridged(struct task *task, const struct proto_file *original,
+                       const struct proto_file *stored)
+{
+    struct dict features = {0};
+    struct printer printer = {
+        task, {task}, true, true, true, .features = &features, .collects_features = true};
+    const char *text = print_file(printer, stored);
+    printer.collects_features = false;
+    return same_text(text, print_file(printer, original));
 }

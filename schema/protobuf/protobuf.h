@@ -122,6 +122,11 @@ const struct proto_file *proto_load(struct task *task, const struct schema_sourc
 const char *proto_print(struct task *task, const struct proto_file *file, bool normalizes,
                         bool has_extensions);
 
+/* Whether the normalized texts are equal without the custom options, the extensions and the few
+ * standard options that Confluent drops, as far as `stored` has none of that name. */
+bool proto_is_abridged(struct task *task, const struct proto_file *original,
+                       const struct proto_file *stored);
+
 /* The FileDescriptorProto in base64. Options without a known definition are left out. */
 const char *proto_write_descriptor(struct task *task, const struct proto_file *file);
 

@@ -13,6 +13,8 @@ struct schema_source {
     const char *text;
     struct vector imports; /* struct schema_import; each comes after those that it needs */
     bool is_strict;        /* false for stored schemas, which another registry may have accepted */
+    bool is_lenient;       /* is_strict then allows any Avro name or default, and unused imports */
+    bool checks_defaults;  /* those of Avro, despite is_lenient */
 };
 
 #endif

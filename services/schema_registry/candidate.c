@@ -4,7 +4,9 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "schema/respelling.h"
 #include "services/schema_registry/contracts.h"
+#include "services/schema_registry/imports.h"
 #include "services/schema_registry/resolve.h"
 #include "services/schema_registry/settings.h"
 #include "services/schema_registry/tagging.h"
@@ -16,6 +18,7 @@ struct probe {
     enum schema_form form;
     struct uuid digest; /* of the candidate in that form, without CONTRACT_VERSION */
     bool is_hit;
+    bool is_respelled; /* no hit, but another registry may have stored the candidate as this */
 };
 
 static int order_references(const void *a, const void *b)
@@ -59,9 +62,9 @@ static const struct doc *pin_references(const struct candidate *candidate)
         const char *subject =
             name_qualify(task, candidate->context, doc_get_text(task, item, "subject"));
         int32_t number = member_number(task, item, "version", 0);
-        query_authorize(query, ACL_DESCRIBE, subject);
         const struct version *version = catalog_version(catalog_subject(query->catalog, subject),
                                                         number, number != VERSION_LATEST);
+        imports_authorize(query, subject, version);
         if (version == NULL) {
             task_reject(task, "The reference to version %d of subject '%s' is not found", number,
                         subject);
@@ -101,8 +104,8 @@ static void apply_tags(struct candidate *candidate)
         propagates ? resolve_entry(task, query->catalog, latest->entry) : NULL, query->body);
     if (text != NULL) {
         candidate->content.text = text;
-        candidate->schema =
-            resolve_content(task, query->catalog, candidate->context, &candidate->content, false);
+        candidate->schema = resolve_content(task, query->catalog, candidate->context,
+                                            &candidate->content, CHECK_NOTHING);
     }
 }
 
@@ -130,21 +133,47 @@ struct candidate candidate_read(const struct query *query)
     candidate.normalizes =
         query_flag(query, "normalize") || doc_is_true(doc_get(task, candidate.config, "normalize"));
     content->references = pin_references(&candidate);
-    candidate.schema = resolve_content(task, query->catalog, candidate.context, content, false);
+    candidate.schema =
+        resolve_content(task, query->catalog, candidate.context, content, CHECK_NOTHING);
     apply_tags(&candidate);
     *content = in_form(task, *content, candidate.schema,
                        candidate.normalizes ? SCHEMA_NORMALIZED : SCHEMA_CANONICAL);
     return candidate;
 }
 
+/* The default is that of Confluent's registry up to 8.1. */
+static enum strictness strictness_of(struct task *task, const struct candidate *candidate)
+{
+    const struct doc *setting = doc_get(task, candidate->config, "validateNewSchemas");
+    enum strictness strictness = candidate->query->settings->strictness;
+    if (setting != NULL) {
+        return doc_is_true(setting) ? CHECK_STRICTLY : CHECK_NOTHING;
+    }
+    return strictness != CHECK_NOTHING && candidate->normalizes &&
+                   candidate->content.type == SCHEMA_AVRO
+               ? CHECK_STRICTLY
+               : strictness;
+}
+
 /* It parses the text that will be stored, so that no version is unreadable later. */
+static void parse_checked(struct task *task, void *context)
+{
+    const struct candidate *candidate = ((const struct probe *)context)->candidate;
+    resolve_content(task, candidate->query->catalog, candidate->context, &candidate->content,
+                    strictness_of(task, candidate));
+}
+
 static void validate(struct task *task, void *context)
 {
     const struct candidate *candidate = ((const struct probe *)context)->candidate;
     const struct query *query = candidate->query;
-    const struct doc *setting = doc_get(task, candidate->config, "validateNewSchemas");
-    resolve_content(task, query->catalog, candidate->context, &candidate->content,
-                    setting != NULL ? doc_is_true(setting) : query->settings->is_strict);
+    bool checks = strictness_of(task, candidate) != CHECK_NOTHING;
+    if (!task_try(task, parse_checked, context)) {
+        task_fail(task, task->code, "%s%s", task_format(task, "%s", task->message),
+                  checks && task->code == TASK_INVALID
+                      ? ". The config validateNewSchemas=false turns this check off"
+                      : "");
+    }
     EACH_IN(const struct doc, item, doc_items(candidate->content.references, DOC_ARRAY)) {
         const char *subject =
             name_qualify(task, candidate->context, doc_get_text(task, item, "subject"));
@@ -168,6 +197,23 @@ bool candidate_inherit(struct candidate *candidate)
     return content_has_contract(&candidate->content);
 }
 
+static struct uuid digest_of_extras(struct task *task, struct content content)
+{
+    content.text = "";
+    content.references = normal_references(task, content.references);
+    contracts_set_version(task, &content, 0);
+    return content_digest(task, &content);
+}
+
+static bool is_respelled(struct task *task, const struct candidate *candidate,
+                         const struct entry *entry, const struct schema *stored)
+{
+    return entry->is_foreign &&
+           uuid_equal(digest_of_extras(task, candidate->content),
+                      digest_of_extras(task, catalog_content(task, entry))) &&
+           schema_is_respelled(task, candidate->schema, stored);
+}
+
 static void match_parsed(struct task *task, void *context)
 {
     struct probe *probe = context;
@@ -176,9 +222,12 @@ static void match_parsed(struct task *task, void *context)
     struct content content = in_form(task, catalog_content(task, entry), schema, probe->form);
     const char *wanted = contracts_property(task, &probe->candidate->content, CONTRACT_VERSION);
     contracts_set_version(task, &content, 0);
-    probe->is_hit =
-        (wanted == NULL || same_text(wanted, task_format(task, "%d", probe->version->number))) &&
-        uuid_equal(content_digest(task, &content), probe->digest);
+    if (wanted == NULL || same_text(wanted, task_format(task, "%d", probe->version->number))) {
+        probe->is_hit = uuid_equal(content_digest(task, &content), probe->digest);
+        size_t steps = task->steps;
+        probe->is_respelled = !probe->is_hit && is_respelled(task, probe->candidate, entry, schema);
+        task->steps = steps; /* the search for an equal version keeps its whole budget */
+    }
 }
 
 /* Text from another registry, or from a descriptor, can differ for an equal schema. The search has
@@ -187,6 +236,7 @@ static const struct version *find_parsed(const struct candidate *candidate, stru
 {
     struct task *task = candidate->query->task;
     struct probe probe = {candidate};
+    const struct version *respelled = NULL;
     struct task scope;
     probe.form = candidate->normalizes || candidate->schema->is_serialized ? SCHEMA_NORMALIZED
                  : candidate->content.type == SCHEMA_AVRO && candidate->content.references == NULL
@@ -199,9 +249,10 @@ static const struct version *find_parsed(const struct candidate *candidate, stru
     for (int i = 0; i < versions.count && !probe.is_hit && scope.steps < TASK_MAX_STEPS / 4; i++) {
         probe.version = versions.items[i];
         probe.is_hit = task_try(&scope, match_parsed, &probe) && probe.is_hit;
+        respelled = respelled == NULL && probe.is_respelled ? probe.version : respelled;
         arena_free(&scope.arena);
     }
-    return probe.is_hit ? probe.version : NULL;
+    return probe.is_hit ? probe.version : respelled;
 }
 
 const struct version *candidate_find(const struct candidate *candidate, bool includes_deleted,

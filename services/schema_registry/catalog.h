@@ -31,6 +31,7 @@ struct entry {
     int reference_count;
     struct context *context;
     struct list versions;
+    bool is_foreign; /* another product has written its first record */
     UT_hash_handle hh, by_identity, by_guid;
 };
 
@@ -64,6 +65,7 @@ struct catalog {
     struct subject *subjects;
     struct context *contexts;
     bool has_redpanda_records;
+    bool is_from_0_3; /* that release has written to the topic; each marker passes this on */
 };
 
 // NOLINTBEGIN(bugprone-macro-parentheses): `item` is declared here.

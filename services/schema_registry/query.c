@@ -174,14 +174,21 @@ int32_t query_version_number(const struct query *query)
     return number;
 }
 
-const struct version *query_version(const struct query *query, bool includes_deleted)
+const struct version *query_find_version(const struct query *query, bool includes_deleted)
 {
     int32_t number = query_version_number(query);
-    const struct subject *subject = query_subject(query, includes_deleted);
+    const struct subject *subject = catalog_subject(query->catalog, query->subject);
     const struct version *version = catalog_version(subject, number, false);
-    version = version != NULL ? version : catalog_version(subject, number, includes_deleted);
+    return version != NULL ? version : catalog_version(subject, number, includes_deleted);
+}
+
+const struct version *query_version(const struct query *query, bool includes_deleted)
+{
+    const struct version *version = query_find_version(query, includes_deleted);
     if (version == NULL) {
-        task_fail(query->task, REGISTRY_NO_VERSION, "Version %d not found.", number);
+        query_subject(query, includes_deleted);
+        task_fail(query->task, REGISTRY_NO_VERSION, "Version %d not found.",
+                  query_version_number(query));
     }
     return version;
 }

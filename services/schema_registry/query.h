@@ -60,6 +60,7 @@ struct query {
     const struct doc *body;
     struct changes changes;
     query_renderer *render; /* for the items of the handler's array; null: they are documents */
+    struct readable_imports *imports; /* a cache; may be null */
 };
 
 /* The first value of a parameter, or null. */
@@ -96,6 +97,9 @@ struct vector query_namesakes(const struct query *query);
 const struct subject *query_subject(const struct query *query, bool includes_deleted);
 int32_t query_version_number(const struct query *query);
 const struct version *query_version(const struct query *query, bool includes_deleted);
+
+/* That version, or null. */
+const struct version *query_find_version(const struct query *query, bool includes_deleted);
 
 /* Whether the caller may read the subject. Not audited. */
 bool query_may_see(const struct query *query, const char *subject);

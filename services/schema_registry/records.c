@@ -114,6 +114,7 @@ void records_add_marker(struct changes *changes, const struct catalog *catalog, 
     }
     doc_set_text(task, value, "write", token);
     doc_set(task, value, "maxIds", ids);
+    doc_set(task, value, "legacyDefault", doc_boolean(task, !catalog->is_from_0_3));
     *VECTOR_NEW(task, &changes->records, struct topic_record) =
         (struct topic_record){RECORDS_MARKER_KEY, doc_print(task, value, 0)};
 }
@@ -142,7 +143,8 @@ static bool read_guid(struct task *task, const struct doc *value, struct uuid *g
 }
 
 static void replay_version(struct task *task, struct catalog *catalog, const char *subject,
-                           int32_t number, const struct doc *value, int64_t timestamp)
+                           int32_t number, const struct doc *value, int64_t timestamp,
+                           bool is_foreign)
 {
     int32_t id = member_number(task, value, "id", -1);
     if (number <= 0 || (value != NULL && id < 0)) {
@@ -163,6 +165,7 @@ static void replay_version(struct task *task, struct catalog *catalog, const cha
     if (entry == NULL) {
         entry = catalog_add_entry(task, context, id, &content,
                                   read_guid(task, value, &guid) ? &guid : NULL);
+        entry->is_foreign = is_foreign;
     } else if (!same_text(entry->text, content.text)) {
         task_reject(task, "Id %d already has another schema", id);
     }
@@ -187,7 +190,8 @@ static void clear_deleted(struct task *task, struct catalog *catalog, const char
     }
 }
 
-void records_replay(struct task *task, struct catalog *catalog, const struct record *record)
+void records_replay(struct task *task, struct catalog *catalog, const struct record *record,
+                    bool is_foreign)
 {
     const struct doc *key = doc_parse(task, record->key.data != NULL ? record->key : VIEW_EMPTY, 0);
     const struct doc *value = record->value.length > 0 ? doc_parse(task, record->value, 0) : NULL;
@@ -211,7 +215,7 @@ void records_replay(struct task *task, struct catalog *catalog, const struct rec
     }
     if (same_text(type, "SCHEMA")) {
         replay_version(task, catalog, subject, member_number(task, key, "version", 0), value,
-                       record->timestamp);
+                       record->timestamp, is_foreign);
     } else if (setting >= 0) {
         catalog_set(catalog, subject, setting,
                     doc_is(value, DOC_OBJECT) ? doc_print(task, value, 0) : NULL);
@@ -226,6 +230,9 @@ void records_replay(struct task *task, struct catalog *catalog, const struct rec
         note_id(task, catalog, task_format(task, ":%s:", context), 0)->is_listed = value != NULL;
     } else if (same_text(type, "NOOP")) {
         const struct doc *ids = doc_get(task, value, "maxIds");
+        if (ids != NULL) {
+            catalog->is_from_0_3 = !doc_is_true(doc_get(task, value, "legacyDefault"));
+        }
         EACH_IN(const struct doc_member, member, doc_items(ids, DOC_OBJECT)) {
             note_id(task, catalog, task_format(task, ":%s:", member->name),
                     member_number(task, ids, member->name, 0));

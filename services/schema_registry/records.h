@@ -41,7 +41,9 @@ void records_set_context(struct changes *changes, const char *prefix, bool exist
  * would no longer show after a hard delete and compaction. */
 void records_add_marker(struct changes *changes, const struct catalog *catalog, const char *token);
 
-/* Applies a record. An invalid one fails the task and changes no version. */
-void records_replay(struct task *task, struct catalog *catalog, const struct record *record);
+/* Applies a record. An invalid one fails the task and changes no version. `is_foreign`: another
+ * product has written it. */
+void records_replay(struct task *task, struct catalog *catalog, const struct record *record,
+                    bool is_foreign);
 
 #endif

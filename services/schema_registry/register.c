@@ -4,6 +4,7 @@
 
 #include "services/schema_registry/candidate.h"
 #include "services/schema_registry/contracts.h"
+#include "services/schema_registry/imports.h"
 #include "services/schema_registry/resolve.h"
 #include "services/schema_registry/routes.h"
 #include "services/schema_registry/settings.h"
@@ -103,6 +104,9 @@ static const struct doc *add_version(struct query *query, const struct candidate
         }
     }
     doc_set_integer(task, result, "id", id);
+    if (settings_is_legacy(query)) {
+        return result;
+    }
     doc_set_integer(task, result, "version", number);
     doc_set_text(task, result, "guid", guid_text(task, guid));
     if (resolve_form(query) != SCHEMA_CANONICAL) {
@@ -129,6 +133,9 @@ const struct doc *register_schema(struct query *query)
     if (known != NULL) {
         struct doc *result = doc_object(task);
         doc_set_integer(task, result, "id", known->entry->id);
+        if (settings_is_legacy(query)) {
+            return result;
+        }
         doc_set_integer(task, result, "version", known->number);
         return render_entry(query, known->entry, result);
     }
@@ -188,8 +195,23 @@ static const struct version *look_up(const struct query *query, bool includes_de
                : version;
 }
 
+/* Before the body is parsed, whose errors would show that the subject exists. */
+static void authorize_lookup(const struct query *query)
+{
+    if (query_may_see(query, query->subject)) {
+        return;
+    }
+    EACH_IN(const struct version, version, imports_readable(query)) {
+        if (same_text(version->subject->name, query->subject)) {
+            return;
+        }
+    }
+    query_authorize(query, ACL_DESCRIBE, query->subject);
+}
+
 const struct doc *register_lookup(struct query *query)
 {
+    authorize_lookup(query);
     bool includes_deleted = query_flag(query, "deleted");
     const struct version *version = look_up(query, includes_deleted);
     struct query other = *query;
@@ -197,6 +219,7 @@ const struct doc *register_lookup(struct query *query)
         other.subject = subject->name;
         version = version != NULL ? version : look_up(&other, includes_deleted);
     }
+    imports_authorize(query, query->subject, version);
     if (version == NULL) {
         query_subject(query, includes_deleted);
         task_fail(query->task, REGISTRY_NO_SCHEMA, "Schema not found");

@@ -9,8 +9,10 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "services/schema_registry/imports.h"
 #include "services/schema_registry/routes.h"
 #include "services/schema_registry/settings.h"
+#include "services/schema_registry/statistics.h"
 #include "services/schema_registry/store.h"
 
 enum { REQUEST_MAX_MS = 15000, IMMUTABLE_WAIT_MS = 1000, OUTAGE_RETRY_MS = 5000 };
@@ -18,13 +20,14 @@ enum { SHORTCUT_MAX_BYTES = 128 * 1024, SHORTCUT_MAX_STEPS = 20000 };
 enum { FIRST_RESERVED_BYTES = 128 * 1024, RESERVATION_GROWTH = 4, MEMORY_WAIT_S = 30 };
 
 const struct registry_settings registry_defaults = {
-    "_schemas", "schema-registry", "BACKWARD", 3, 1000, true, true};
+    "_schemas", "schema-registry", "BACKWARD", 3, 1000, true, CHECK_LENIENTLY};
 
 struct registry {
     struct store store;
     pthread_mutex_t write_lock; /* keeps this node's writes from conflicting with each other */
     struct arena strings;       /* of the settings on a broker */
     atomic_bool is_remote_failing;
+    struct statistics statistics;
 };
 
 struct attempt {
@@ -45,7 +48,8 @@ static void find_route(struct task *task, void *context)
                                     &store->settings,
                                     &store->image.catalog,
                                     store->cluster_id,
-                                    .changes = {task}};
+                                    .changes = {task},
+                                    .imports = TASK_NEW(task, struct readable_imports)};
     attempt->route = registry_route(&attempt->query);
 }
 
@@ -255,6 +259,8 @@ static void set_response(struct attempt *attempt)
         bool is_described = task_try(&attempt->task, describe_error, attempt);
         assert(is_described);
     }
+    statistics_count(&container_of(attempt->access.store, struct registry, store)->statistics,
+                     call);
     if (attempt->response.length > 0) {
         size_t length = attempt->response.length - 1;
         call->response = (struct buffer){.data = memory_resize(attempt->response.data, length, 1),
@@ -312,6 +318,7 @@ struct registry *registry_new(const struct registry_settings *settings)
     store_init(&registry->store, settings);
     array_arena_init(&registry->strings);
     pthread_mutex_init(&registry->write_lock, NULL);
+    pthread_mutex_init(&registry->statistics.lock, NULL);
     return registry;
 }
 
@@ -360,9 +367,16 @@ static void close_registry(void *service)
     struct registry *registry = service;
     store_destroy(&registry->store);
     pthread_mutex_destroy(&registry->write_lock);
+    pthread_mutex_destroy(&registry->statistics.lock);
     arena_free(&registry->strings);
     free(registry);
 }
 
+static struct registry_figures sample(void *service)
+{
+    struct registry *registry = service;
+    return statistics_sample(&registry->statistics, &registry->store);
+}
+
 const struct http_api registry_api = {handle, .try_shortcut = try_shortcut, .open = open_in_broker,
-                                      .close = close_registry};
+                                      .close = close_registry, .sample = sample};

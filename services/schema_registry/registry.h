@@ -10,6 +10,9 @@ struct registry;
 
 enum { REGISTRY_REMOTE_MS = 5000 }; /* for one schema with its references */
 
+/* How a new schema is checked; see struct schema_source. */
+enum strictness { CHECK_NOTHING, CHECK_LENIENTLY, CHECK_DEFAULTS, CHECK_STRICTLY };
+
 /* The strings must outlive the registry. */
 struct registry_settings {
     const char *topic;
@@ -18,7 +21,7 @@ struct registry_settings {
     int32_t replication_factor;
     int32_t search_limit; /* of GET /schemas */
     bool is_mode_mutable;
-    bool is_strict;                     /* validates new schemas */
+    enum strictness strictness;
     bool validates_fields;              /* against confluent:reserved */
     const struct client_config *client; /* null: the broker that makes the calls */
     struct remote_registry remote;      /* for records, if it has URLs */

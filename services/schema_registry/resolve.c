@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <strings.h>
 
+#include "services/schema_registry/settings.h"
 #include "services/schema_registry/tagging.h"
 
 struct closure {
@@ -44,20 +45,22 @@ static void add_references(struct closure *closure, const char *context,
 
 const struct schema *resolve_content(struct task *task, const struct catalog *catalog,
                                      const char *context, const struct content *content,
-                                     bool is_strict)
+                                     enum strictness strictness)
 {
     struct closure closure = {task, catalog};
     add_references(&closure, context, content);
     assert(closure.imports.count == (int)closure.seen.count);
-    return schema_parse(task, content->type,
-                        &(struct schema_source){content->text, closure.imports, is_strict});
+    return schema_parse(
+        task, content->type,
+        &(struct schema_source){content->text, closure.imports, strictness != CHECK_NOTHING,
+                                strictness != CHECK_STRICTLY, strictness == CHECK_DEFAULTS});
 }
 
 const struct schema *resolve_entry(struct task *task, const struct catalog *catalog,
                                    const struct entry *entry)
 {
     const struct content content = catalog_content(task, entry);
-    return resolve_content(task, catalog, entry->context->prefix, &content, false);
+    return resolve_content(task, catalog, entry->context->prefix, &content, CHECK_NOTHING);
 }
 
 enum schema_form resolve_form(const struct query *query)
@@ -75,6 +78,7 @@ struct doc *render_entry(const struct query *query, const struct entry *entry, s
     struct task *task = query->task;
     struct content content = catalog_content(task, entry);
     enum schema_form form = resolve_form(query);
+    bool is_legacy = settings_is_legacy(query);
     if (form != SCHEMA_CANONICAL &&
         content.type == (form == SCHEMA_RESOLVED ? SCHEMA_AVRO : SCHEMA_PROTOBUF)) {
         content.text = schema_text(task, resolve_entry(task, query->catalog, entry), form);
@@ -85,14 +89,15 @@ struct doc *render_entry(const struct query *query, const struct entry *entry, s
         doc_set_text(task, content.references->items.items[i], "subject",
                      entry->references[i].subject);
     }
-    doc_set_text(task, object, "guid", guid_text(task, entry->guid));
+    doc_set_text(task, object, "guid", is_legacy ? NULL : guid_text(task, entry->guid));
     content_write(task, &content, object);
     struct vector tags = query_values(query, "findTags");
     if (tags.count > 0) {
         doc_set(task, object, "schemaTags",
                 tagging_find(task, resolve_entry(task, query->catalog, entry), tags));
     }
-    return object;
+    return is_legacy && content.type == SCHEMA_AVRO ? doc_without(task, object, "schemaType")
+                                                    : object;
 }
 
 struct doc *render_version(const struct query *query, const struct version *version, bool has_id)
@@ -102,7 +107,10 @@ struct doc *render_version(const struct query *query, const struct version *vers
     doc_set_text(task, object, "subject", version->subject->name);
     doc_set_integer(task, object, "version", version->number);
     doc_set(task, object, "id", has_id ? doc_integer(task, version->entry->id) : NULL);
-    render_entry(query, version->entry, object);
+    if (settings_is_legacy(query)) {
+        return render_entry(query, version->entry, has_id ? object : doc_object(task));
+    }
+    object = render_entry(query, version->entry, object);
     doc_set_integer(task, object, "ts", version->timestamp);
     doc_set(task, object, "deleted", doc_boolean(task, version->is_deleted));
     return object;

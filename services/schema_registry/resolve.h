@@ -7,7 +7,7 @@
 /* References without a context are in `context`. */
 const struct schema *resolve_content(struct task *task, const struct catalog *catalog,
                                      const char *context, const struct content *content,
-                                     bool is_strict);
+                                     enum strictness strictness);
 
 /* The same for a stored schema. */
 const struct schema *resolve_entry(struct task *task, const struct catalog *catalog,
@@ -16,7 +16,7 @@ const struct schema *resolve_entry(struct task *task, const struct catalog *cata
 /* The form that the parameter `format` asks for. */
 enum schema_form resolve_form(const struct query *query);
 
-/* Adds the entry's GUID and content to the object, and returns that. */
+/* The object's members with the entry's GUID and content. It may change the object. */
 struct doc *render_entry(const struct query *query, const struct entry *entry, struct doc *object);
 
 /* The same with subject, version, time and state, and with the id if `has_id`. */

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "services/schema_registry/imports.h"
 #include "services/schema_registry/resolve.h"
 #include "services/schema_registry/routes.h"
 #include "services/schema_registry/settings.h"
@@ -118,13 +119,23 @@ static bool is_visible(const struct query *query, const struct entry *entry, con
     return visible_use(query, entry, local) != NULL;
 }
 
+static bool is_imported(const struct query *query, const struct entry *entry)
+{
+    EACH_IN(const struct version, version, imports_readable(query)) {
+        if (version->entry == entry) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static const struct entry *require_visible(const struct query *query, const struct entry *entry)
 {
     if (entry == NULL) {
         task_fail(query->task, REGISTRY_NO_SCHEMA, "Schema %s not found", query->argument);
     }
     const struct version *first = container_of(list_first(&entry->versions), struct version, link);
-    if (!is_visible(query, entry, NULL) &&
+    if (!is_visible(query, entry, NULL) && !is_imported(query, entry) &&
         !query->call->authorize(query->call, query->route, ACL_DESCRIBE, ACL_TOPIC,
                                 name_topic(first->subject->name))) {
         task_fail(query->task, REGISTRY_DENIED,
@@ -163,7 +174,7 @@ const struct doc *schemas_by_id(struct query *query)
     const struct version *version =
         subject != NULL ? visible_use(query, entry, name_local(subject)) : NULL;
     version = version != NULL ? version : visible_use(query, entry, NULL);
-    /* The ACLs may have changed since the search. */
+    /* It may be readable only as an import. */
     struct doc *result = version != NULL ? render_version(query, version, false)
                                          : render_entry(query, entry, doc_object(query->task));
     assert(entry->id <= entry->context->max_id);

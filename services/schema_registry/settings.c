@@ -8,6 +8,7 @@
 #include "services/schema_registry/routes.h"
 
 #define LEVEL "compatibilityLevel"
+#define LEGACY_CLIENTS "legacyJavaClients"
 
 const char *const registry_levels[] = {"NONE",
                                        "BACKWARD",
@@ -39,6 +40,7 @@ static const struct config_member {
     {"overrideMetadata", DOC_OBJECT},
     {"defaultRuleSet", DOC_OBJECT},
     {"overrideRuleSet", DOC_OBJECT},
+    {LEGACY_CLIENTS, DOC_BOOLEAN},
     {NULL},
 };
 
@@ -62,7 +64,8 @@ static const struct doc *merged_config(const struct query *query, bool inherits)
         for (const struct config_member *member = members; member->name != NULL; member++) {
             const struct doc *value = doc_get(task, own, member->name);
             if (doc_is(value, member->kind) &&
-                (inherits || i == 2 || member->choices == registry_levels)) {
+                ((inherits && !same_text(member->name, LEGACY_CLIENTS)) || i == 2 ||
+                 member->choices == registry_levels)) {
                 doc_set(task, config, member->name, value);
             }
         }
@@ -79,7 +82,9 @@ static enum registry_mode effective_mode(const struct query *query)
 {
     const char *scopes[] = {NAME_GLOBAL_CONTEXT, name_context(query->task, query->subject),
                             query->subject};
-    int mode = MODE_READWRITE;
+    const char *of_registry = doc_get_text(query->task, stored(query, "", SETTING_MODE), "mode");
+    int mode = word_index(modes, of_registry) == MODE_READONLY_OVERRIDE ? MODE_READONLY_OVERRIDE
+                                                                        : MODE_READWRITE;
     for (int i = 0; i < 3 && mode != MODE_READONLY_OVERRIDE; i++) {
         int own = word_index(
             modes, doc_get_text(query->task, stored(query, scopes[i], SETTING_MODE), "mode"));
@@ -96,6 +101,31 @@ enum registry_mode settings_require_writable(const struct query *query)
                   *query->subject != 0 ? "Subject " : "The registry", query->subject);
     }
     return mode;
+}
+
+static bool is_from_later_client(const struct query *query)
+{
+    static const char *const parameters[] = {"normalize", "subject",         "format",
+                                             "findTags",  "defaultToGlobal", NULL};
+    bool is_later = strstr(query->route, "/guids/") != NULL ||
+                    strstr(query->route, "/tags") != NULL ||
+                    strstr(query->route, "/metadata") != NULL;
+    for (int i = 0; parameters[i] != NULL && !is_later; i++) {
+        is_later = query_text(query, parameters[i]) != NULL;
+    }
+    return is_later;
+}
+
+/* Some requests of clients up to 8.1.0 look the same, and those of 8.x may need the GUID. So the
+ * users of a registry from release 0.3.0 keep all members. */
+bool settings_is_legacy(const struct query *query)
+{
+    if (!query->call->is_plain_java || is_from_later_client(query)) {
+        return false;
+    }
+    const struct doc *setting =
+        doc_get(query->task, stored(query, "", SETTING_CONFIG), LEGACY_CLIENTS);
+    return setting != NULL ? doc_is_true(setting) : !query->catalog->is_from_0_3;
 }
 
 const char *settings_resolve_alias(const struct query *query, const char *name)
@@ -154,7 +184,13 @@ const struct doc *settings_get_config(struct query *query)
                   "Subject '%s' does not have subject-level compatibility configured",
                   query->subject);
     }
-    return merged_config(query, inherits);
+    const struct doc *config = merged_config(query, inherits);
+    static const char *const since_8[] = {"aliasForDeks", "validateNewSchemas",
+                                          "compatibilityPolicy", LEGACY_CLIENTS, NULL};
+    for (int i = 0; since_8[i] != NULL && settings_is_legacy(query); i++) {
+        config = doc_without(query->task, config, since_8[i]);
+    }
+    return config;
 }
 
 static const struct doc *checked_value(struct task *task, const struct config_member *member,
@@ -188,6 +224,9 @@ const struct doc *settings_put_config(struct query *query)
     struct doc *echo = doc_object(task);
     assert(query->body != NULL);
     settings_check_name(query, true);
+    if (*query->subject != 0 && member_value(task, query->body, LEGACY_CLIENTS) != NULL) {
+        task_fail(task, HTTP_BADREQUEST, "Only /config takes \"" LEGACY_CLIENTS "\"");
+    }
     for (const struct config_member *member = members; member->name != NULL; member++) {
         const char *name = member->choices == registry_levels ? "compatibility" : member->name;
         const struct doc *value = doc_get(task, query->body, name);

@@ -16,6 +16,10 @@ enum registry_mode {
 /* It always has a compatibilityLevel. */
 const struct doc *settings_config(const struct query *query);
 
+/* Whether the caller is taken for Confluent's Java client up to 6.1, which throws on a member of a
+ * response that it does not know. */
+bool settings_is_legacy(const struct query *query);
+
 /* The mode; fails if that is a read-only one. */
 enum registry_mode settings_require_writable(const struct query *query);
 

@@ -125,12 +125,20 @@ static bool release(struct store_access *access, bool is_done)
 struct replay {
     struct image *image;
     struct record record;
+    bool is_foreign;
 };
+
+static bool has_own_header(struct record record)
+{
+    struct record_header header;
+    return record.header_count > 0 && record_next_header(&record.headers, &header) == STATUS_OK &&
+           view_is(header.key, TOPIC_OWN_HEADER);
+}
 
 static void replay_record(struct task *task, void *context)
 {
     struct replay *replay = context;
-    records_replay(task, &replay->image->catalog, &replay->record);
+    records_replay(task, &replay->image->catalog, &replay->record, replay->is_foreign);
 }
 
 /* A marker that a mirror has copied has lost its producer; its offset then gives a new one. */
@@ -150,6 +158,8 @@ static void replay_batch(struct store *store, struct partition_reader *reader,
     struct image *image = replay->image;
     struct task task;
     bool is_whole = true; /* false if another product has just taken one of its ids */
+    replay->is_foreign =
+        reader->fetched.iterator.header.producer_id < FIRST_PRODUCER_ID && !has_own_header(*record);
     task_init(&task);
     pthread_rwlock_wrlock(&store->image_lock);
     do {

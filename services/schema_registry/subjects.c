@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "services/schema_registry/contracts.h"
+#include "services/schema_registry/imports.h"
 #include "services/schema_registry/resolve.h"
 #include "services/schema_registry/routes.h"
 #include "services/schema_registry/settings.h"
@@ -41,6 +42,7 @@ const struct doc *subjects_version(struct query *query)
             break;
         }
     }
+    imports_authorize(query, query->subject, query_find_version(query, includes_deleted));
     return render_version(query, query_version(query, includes_deleted), true);
 }
 

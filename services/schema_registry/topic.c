@@ -168,6 +168,7 @@ bool topic_check_writable(struct client *client, const struct registry_settings 
 bool topic_append(struct client *client, const char *topic, struct ticket ticket,
                   struct vector records)
 {
+    const struct record_header own = {VIEW_LITERAL(TOPIC_OWN_HEADER), VIEW_EMPTY};
     struct batch_builder builder;
     struct buffer batch = {0};
     assert(records.count > 1 && ticket.producer_id > 0 && ticket.sequence >= 0);
@@ -177,7 +178,7 @@ bool topic_append(struct client *client, const char *topic, struct ticket ticket
     builder.header.base_sequence = ticket.sequence;
     EACH_IN(const struct topic_record, record, records) {
         batch_builder_add(&builder, clock_wall_ms(), view_text(record->key),
-                          view_text(record->value), NULL, 0);
+                          view_text(record->value), &own, 1);
     }
     batch_builder_finish(&builder, 0, &batch);
     bool is_done = batch_append(client, topic, 0, buffer_view(&batch)) ||

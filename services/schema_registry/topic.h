@@ -6,6 +6,9 @@
 #include "services/schema_registry/records.h"
 #include "services/schema_registry/registry.h"
 
+/* Marks this registry's records, also in a mirror's copy, which has no producer ids. */
+#define TOPIC_OWN_HEADER "ottla"
+
 /* The producer id and sequence that the next batch must have; see store.c. */
 struct ticket {
     int64_t producer_id;

@@ -55,6 +55,7 @@ def test_avro_text_and_verdicts_equal_javas():
         pairs.append((json.dumps(maker.mutated(schema)), json.dumps(schema)))
     seen = Counter()
     with one_node() as (_, api):
+        api.call("PUT", "/config", validateNewSchemas=True)
         for i, ((new, old), (text, verdict)) in enumerate(
             zip(pairs, ask_avro(map("\t".join, pairs)), strict=True)
         ):

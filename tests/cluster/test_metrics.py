@@ -53,6 +53,7 @@ def used_broker_scrape():
         commit(client, "g", {("t", 0): 1})
         commit(client, b'a\xff"\\\n\x00', {("t", 0): 0})
         Mirror(broker).create(broker, "--topics", "none")
+        assert get(broker, "/registry/subjects")[0] == 200
         return Scrape(broker)
 
 
@@ -84,9 +85,17 @@ def test_lag_grows_with_produce_and_shrinks_with_commits():
 def test_open_transactions_and_last_stable_offset_lag():
     def figures():
         scrape = Scrape(broker)
-        return [scrape.values("kafka_cluster_partition_laststableoffsetlag", topic="t"), *(
-            scrape.values("ottla_" + name)[0]
-            for name in ("transactional_ids", "transactions_open", "partition_transactions_open"))]
+        return [
+            scrape.values("kafka_cluster_partition_laststableoffsetlag", topic="t"),
+            *(
+                scrape.values("ottla_" + name)[0]
+                for name in (
+                    "transactional_ids",
+                    "transactions_open",
+                    "partition_transactions_open",
+                )
+            ),
+        ]
 
     with Broker({"ottla.shards": 2, **listener()}) as broker, Client(broker.port) as client:
         client.create_topic("t", 2)

@@ -115,7 +115,7 @@ def test_rpk_in_health_checks_and_init_containers():
         assert has_record(node)
         init.output("rpk", "cluster", "config", "set", "auto_create_topics_enabled", "true")
         assert "--set" in init.run("rpk", "cluster", "config", "set", "node_id=7")[2]
-        assert "not supported" in init.run("rpk", "topic", "list", "--regex")[2]
+        assert "not supported" in init.run("rpk", "topic", "list", "--unknown")[2]
         assert "topic create" in init.run("rpk", "transform", "list")[2]
 
 

@@ -31,7 +31,8 @@ static void run_line(struct task *task, void *context)
     char *target = strsep(&run->line, " ");
     if (same_text(method, "R") || target == NULL) {
         records_replay(task, &run->catalog,
-                       &(struct record){.key = view_text(target), .value = view_text(run->line)});
+                       &(struct record){.key = view_text(target), .value = view_text(run->line)},
+                       true);
         return;
     }
     const char *path = strsep(&target, "?");
@@ -56,7 +57,8 @@ static void run_line(struct task *task, void *context)
     EACH_IN(const struct topic_record, record, query.changes.records) {
         records_replay(
             task, &run->catalog,
-            &(struct record){.key = view_text(record->key), .value = view_text(record->value)});
+            &(struct record){.key = view_text(record->key), .value = view_text(record->value)},
+            false);
     }
 }
 

@@ -35,6 +35,11 @@ executable('fuzz_login', 'fuzz_login.c', '../../cli/format_scram.c',
   dependencies: node_security_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_http', 'fuzz_http.c', '../../broker/http/security/authorization.c',
   dependencies: base_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
+executable('fuzz_stacks', 'fuzz_stacks.c', '../../cli/redpanda/rpk_format.c',
+  '../../broker/http/metrics/exposition.c', '../../broker/http/metrics/jmx/exporter.c',
+  '../../broker/http/metrics/jmx/families.c', '../../broker/http/metrics/jmx/naming.c',
+  '../../broker/http/metrics/jmx/rules.c', dependencies: [cli_dep, node_security_dep, yaml],
+  c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_acls', 'fuzz_acls.c', '../../broker/api/security/message_walk.c',
   dependencies: [authorizer_dep, node_security_dep, jansson], c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')

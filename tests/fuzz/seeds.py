@@ -153,6 +153,16 @@ def remote_seeds():
     yield b'\2' + b'%020d.%010d.%016x.log' % (1, 2, 3)
 
 
+def stacks_seeds():
+    yield (b'lowercaseOutputName: true\nincludeObjectNames: ["kafka.*:type=*,*"]\n'
+           b'excludeObjectNameAttributes: {"a:b=c": [Count]}\nhttpServer: {ssl: {}}\nrules:\n'
+           b'- {pattern: "topic=(.+)><>(?<a>C.*):", name: "x_${a}_total", labels: {t: $1},\n'
+           b'   type: COUNTER, help: h, valueFactor: 2}\n'
+           b'- {pattern: "state: (.+)", name: s_$1, value: 1}\n- {attrNameSnakeCase: true}\n')
+    yield b'%p %k:%v{json}\0' b'1 k:{}'
+    yield b'%t\\x21%%%o{ascii}%v{base64}%h{%k=%v{hex}%}}\\n\0\2k\2v'
+
+
 def delay_seeds():
     def sized(data):  # a zig-zag varint of one byte
         return bytes([2 * len(data)]) + data
@@ -184,6 +194,7 @@ def main():
               'legacy': legacy_seeds, 'mirror': batch_seeds, 'mqtt': mqtt_seeds,
               'remote': remote_seeds, 'provision': provision_seeds,
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
+              'stacks': stacks_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
               'stores': stores_seeds, 'takeover': takeover_seeds,

@@ -8,8 +8,8 @@ import toolchains
 from ottla import free_port
 
 KEY = "ottla.http.listener"
-LABEL = r'([a-z_]+)="((?:[^"\\\n]|\\[n"\\])*)"'
-SAMPLE = re.compile(rf"([a-z_]+)(?:\{{({LABEL}(?:,{LABEL})*)\}})? (?P<value>\S+)")
+LABEL = r'([A-Za-z_]\w*)="((?:[^"\\\n]|\\[n"\\])*)"'
+SAMPLE = re.compile(rf"([A-Za-z_:][\w:]*)(?:\{{({LABEL}(?:,{LABEL})*)\}})? (?P<value>\S+)")
 
 
 def listener():
@@ -18,6 +18,9 @@ def listener():
 
 
 def address(broker):
+    """A number stands for that port of the loopback address."""
+    if isinstance(broker, int):
+        return "127.0.0.1", broker
     host, _, port = broker.overrides[KEY].rpartition(":")
     return host, int(port)
 
@@ -53,7 +56,7 @@ class Scrape:
                 labels = {key: unescape(text) for key, text in re.findall(LABEL, found[2] or "")}
                 self.samples.append((found[1], labels, float(found["value"])))
 
-    def select(self, name, **wanted):
+    def select(self, name, /, **wanted):
         """[(labels, value)] of the series that have these labels."""
         return [
             (labels, value)
@@ -61,10 +64,10 @@ class Scrape:
             if found == name and all(labels.get(key) == str(text) for key, text in wanted.items())
         ]
 
-    def values(self, name, **wanted):
+    def values(self, name, /, **wanted):
         return [value for _, value in self.select(name, **wanted)]
 
-    def total(self, name, **wanted):
+    def total(self, name, /, **wanted):
         values = self.values(name, **wanted)
         assert values, f"no series {name} {wanted}"
         return sum(values)

@@ -76,9 +76,7 @@ def test_errors_and_limits():
         assert {api.rejects(name, V1) for name in ("a%0A", "a%00", "%ff", "__GLOBAL", ":.c:")} == {
             42208
         }
-        assert {api.rejects("t", one) for one in ("", "{", '"x"', {}, record(a=("int", "x")))} == {
-            42201
-        }
+        assert {api.rejects("t", one) for one in ("", "{", '"x"', {})} == {42201}
         assert api.rejects("t", V1, schemaType="XML") == 42201
         assert api.rejects("t", compact({"$ref": api.url}), schemaType="JSON") == 42201
         assert api.rejects("t", "[" * 100000) == 42209

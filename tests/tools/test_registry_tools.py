@@ -107,6 +107,28 @@ def test_the_avro_console_tools():
         )
 
 
+def test_the_protobuf_and_json_schema_console_tools():
+    schemas = {
+        "protobuf": 'syntax = "proto3"; message M { string a = 1; }',
+        "json-schema": '{"type": "object", "properties": {"a": {"type": "string"}}}',
+    }
+    with one_node() as (broker, api):
+        run = runner(broker, api.url)
+        for number, (kind, schema) in enumerate(schemas.items(), 1):
+            common = f"--bootstrap-server {broker.bootstrap} --topic {kind}"
+            common += f" --property schema.registry.url={api.url} --property"
+            run(
+                f"kafka-{kind}-console-producer {common}",
+                "value.schema=" + schema,
+                stdin='{"a":"x"}',
+            )
+            consume = f"kafka-{kind}-console-consumer --from-beginning --max-messages 1 {common}"
+            assert run(consume, "print.schema.ids=true") == f'{{"a":"x"}}\t{number}\n'
+            with open(os.path.join(broker.own_dir, "unnamed"), "w") as file:
+                file.write(schema)
+            assert f"id {number}." in run(f"schema register {kind} unnamed")
+
+
 def test_a_decimal_string_is_bytes_only_in_avros_json_encoding():
     with one_node() as (broker, api):
         price = {"type": "bytes", "logicalType": "decimal", "precision": 4, "scale": 2}

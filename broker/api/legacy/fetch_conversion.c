@@ -13,6 +13,7 @@
 #include "base/memory.h"
 #include "broker/api/records/fetch_state.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/net/detail_counters.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/request_quota.h"
@@ -173,6 +174,9 @@ static enum status start_batch(struct fetch_converter *converter, const struct b
         .from_offset = part->asked.fetch_offset,
         .max_bytes = is_first && is_wrapper && !converter->is_limit_hard ? left : converter->limit,
     };
+    if (detail_counters_of(converter->shard) != NULL) {
+        detail_counters_of(converter->shard)->fetch_conversions += (uint64_t)header->record_count;
+    }
     converter->is_converting = true;
     return down_conversion_start(&converter->down, buffer_view(&converter->batch), header, &options,
                                  &converter->output);

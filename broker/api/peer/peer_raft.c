@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "broker/api/handlers.h"
 #include "broker/api/peer/peer_access.h"
+#include "broker/net/detail_counters.h"
 #include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/replica/replicas.h"
@@ -39,6 +40,10 @@ static void arrived(struct shard *shard, struct mail *mail)
     assert(leg->count > 0);
     assert(shard->replicas != NULL);
     for (size_t i = 0; i < leg->count; i++) {
+        const struct raft_item *item = &leg->items[i];
+        if (detail_counters_of(shard) != NULL && item->group != METADATA_GROUP_ID) {
+            detail_counters_of(shard)->replication_bytes_in += raft_payload_bytes(&item->message);
+        }
         replicas_raft_message(shard->replicas, leg->items[i].group, &leg->items[i].message);
         block_unref(leg->items[i].own);
     }

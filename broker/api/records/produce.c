@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 #include "base/memory.h"
+#include "broker/net/detail_counters.h"
 #include "broker/node.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/tiering/tier_log.h"
@@ -279,6 +280,18 @@ static void add_leaders(struct request *request, struct produce_response *respon
 
 /* ---- To who leads now, while this node stops ---- */
 
+static void count_details(struct detail_counters *details, const struct produce_part *part)
+{
+    if (details == NULL) {
+        return;
+    }
+    if (part->part.error == KAFKA_MESSAGE_TOO_LARGE) {
+        details->rejected_bytes += part->check->batch.length;
+    } else if (part->part.error == KAFKA_NONE && part->check->converted != NULL) {
+        details->produce_conversions += (uint64_t)part->check->header.record_count;
+    }
+}
+
 /* A forwarded batch is counted by the leader that takes it. */
 static void count_traffic(struct request *request)
 {
@@ -292,6 +305,7 @@ static void count_traffic(struct request *request)
             continue;
         }
         counters[TRAFFIC_PRODUCES]++;
+        count_details(detail_counters_of(request->home), part);
         if (part->part.error != KAFKA_NONE) {
             counters[TRAFFIC_FAILED_PRODUCES]++;
         } else if (!part->is_empty) {

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
+#include "base/histogram.h"
 #include "base/uuid.h"
 #include "broker/http/response.h"
 #include "broker/security/acl.h"
@@ -34,7 +35,8 @@ struct http_api_call {
     bool is_head;              /* the method is "GET", but the body will not be sent */
     uint64_t arrival_ns;
     struct principal principal;
-    bool is_from_node; /* a lookup for schema validation, with no client behind it */
+    bool is_plain_java; /* User-Agent is Java/..., without Confluent-Accept-Unknown-Properties */
+    bool is_from_node;  /* a lookup for schema validation, with no client behind it */
     bool is_read_only;
     atomic_bool is_abandoned; /* the client has closed its connection, or the node stops */
     /* Whether other requests wait for a thread or for memory. */
@@ -112,6 +114,18 @@ struct service_settings {
     void *registry;
 };
 
+enum { FIGURES_SCHEMA_TYPES = 3 }; /* Avro, JSON Schema, Protobuf */
+
+/* For the Schema Registry's metrics. */
+struct registry_figures {
+    struct histogram durations; /* of all requests */
+    uint64_t failures;
+    bool has_catalog; /* it has read its topic, so the rest is valid */
+    uint64_t subjects;
+    uint64_t versions[FIGURES_SCHEMA_TYPES];
+    uint64_t deleted_versions[FIGURES_SCHEMA_TYPES]; /* softly; a part of those */
+};
+
 enum http_shortcut {
     SHORTCUT_NONE,  /* the call needs a thread */
     SHORTCUT_LATER, /* likewise, but that thread's work also serves the others of its kind */
@@ -129,6 +143,8 @@ struct http_api {
      * block, and returns null after it has logged an invalid setting. */
     void *(*open)(const struct service_settings *settings);
     void (*close)(void *service);
+    /* Does not block. Null in other services than the registry. */
+    struct registry_figures (*sample)(void *service);
 };
 
 struct http_services {

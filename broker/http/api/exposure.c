@@ -145,14 +145,15 @@ const char *exposure_obstacle(const struct broker *broker, struct view address,
     return has_equal ? NULL : obstacle;
 }
 
-bool exposure_of_metrics(const struct broker *broker, const struct listener_security *http)
+bool exposure_of_metrics(const struct broker *broker, struct view address,
+                         const struct listener_security *http)
 {
     bool is_secured = broker->authorizer != NULL;
     for (int i = 0; i < broker->listeners.count; i++) {
         is_secured |= broker->listeners.items[i].protocol != SECURITY_PLAINTEXT;
     }
     return is_secured && http->sasl == NULL && !http->requires_certificate &&
-           !host_is_loopback(bound_host(config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)));
+           !host_is_loopback(bound_host(address));
 }
 
 static bool is_own_name(const struct broker *broker, struct view address, struct view host)

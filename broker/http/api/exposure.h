@@ -19,7 +19,8 @@ const char *exposure_obstacle(const struct broker *broker, struct view address,
 
 /* Whether /metrics needs no login and is reachable from other hosts, on a node that restricts its
  * Kafka clients. */
-bool exposure_of_metrics(const struct broker *broker, const struct listener_security *http);
+bool exposure_of_metrics(const struct broker *broker, struct view address,
+                         const struct listener_security *http);
 
 /* Null, or the objection to a Host header that DNS rebinding could give. */
 const char *exposure_check_host(const struct broker *broker, struct view address,

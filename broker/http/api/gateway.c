@@ -586,6 +586,9 @@ static void fill_call(struct job *job, struct evhttp_request *request,
     call->method = method_of(request);
     call->path = (const char *)arena_format(&job->arena, "%s", http_service_path(request)).data;
     call->query = (const char *)arena_format(&job->arena, "%s", query != NULL ? query : "").data;
+    call->is_plain_java =
+        view_starts_with(view_text(header_of(job, request, "User-Agent")), VIEW_LITERAL("Java/")) &&
+        *header_of(job, request, "Confluent-Accept-Unknown-Properties") == 0;
     call->body = (struct view){body, length};
     call->body_type = header_of(job, request, "Content-Type");
     call->accepted_type = header_of(job, request, "Accept");

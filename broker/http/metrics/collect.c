@@ -11,6 +11,7 @@
 #include "broker/coordinator/group/offset_store.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/http/metrics/exposition.h"
+#include "broker/http/metrics/jmx/details.h"
 #include "broker/http/metrics/snapshot.h"
 #include "broker/net/connection.h"
 #include "broker/peer/directory.h"
@@ -224,6 +225,15 @@ static size_t sample_consumer(struct shard_sample *sample, const struct stored_g
     return items;
 }
 
+static void count_groups(const struct shard_sample *sample, const struct coordinator *coordinator)
+{
+    if (sample->details != NULL && coordinator != NULL) {
+        struct coordinator_counts counts;
+        coordinator_count(coordinator, &counts);
+        details_add_groups(&sample->details->groups, &counts);
+    }
+}
+
 /* Returns whether there are more consumer groups. */
 static bool consumers_slice(struct shard_sample *sample)
 {
@@ -246,6 +256,7 @@ static bool consumers_slice(struct shard_sample *sample)
         if (group != NULL) {
             items += sample_consumer(sample, group, members);
         } else {
+            count_groups(sample, coordinator);
             sample->next_coordinator++;
         }
     }
@@ -292,12 +303,18 @@ static bool shard_slice(struct shard_job *job)
     replicas_read_log_stats(job->shard->replicas, &sample->logs);
     sample->corrupt_groups = repair_count(job->shard->replicas);
     sample->share = share_stats_of(job->shard);
+    if (sample->details != NULL) {
+        details_sample(job->shard, sample->details);
+    }
     return false;
 }
 
 void collect_shards(struct snapshot *snapshot)
 {
     snapshot_lay_out(snapshot);
+    for (int i = 0; snapshot->has_details && i < snapshot->shard_count; i++) {
+        snapshot->shards[i].details = snapshot_take(snapshot, 1, sizeof(struct detail_sample));
+    }
     atomic_store(&snapshot->pending, snapshot->shard_count);
     for (int i = 0; i < snapshot->shard_count; i++) {
         snapshot_start_job(snapshot, &snapshot->shards[i].job, &snapshot->broker->shards[i],

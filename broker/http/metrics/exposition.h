@@ -8,6 +8,8 @@
 #include "base/histogram.h"
 #include "base/view.h"
 
+#define EXPOSITION_TYPE "text/plain; version=0.0.4; charset=utf-8"
+
 struct exposition {
     struct buffer text;
     struct view name; /* of the current family */

@@ -24,8 +24,12 @@ struct recent_load {
     struct load_sample newer;
 };
 
-/* Version, readiness, memory, CPU and file descriptors. The broker need not be open. */
-void render_process(struct exposition *out, const struct broker *broker, int64_t started_wall_ms);
+/* Version, memory, CPU and file descriptors. */
+void render_process(struct exposition *out, int64_t started_wall_ms);
+
+/* The broker need not be open for these. */
+void render_readiness(struct exposition *out, const struct broker *broker);
+void render_disk_traffic(struct exposition *out);
 
 /* Controller, Raft, journal and disk. */
 void render_node(struct exposition *out, const struct snapshot *snapshot);

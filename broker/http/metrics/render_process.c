@@ -40,7 +40,7 @@ static double seconds_of(struct timeval value)
     return (double)value.tv_sec + (double)value.tv_usec / 1e6;
 }
 
-void render_process(struct exposition *out, const struct broker *broker, int64_t started_wall_ms)
+void render_process(struct exposition *out, int64_t started_wall_ms)
 {
     struct rusage usage = {0};
     struct rlimit files = {0};
@@ -48,8 +48,6 @@ void render_process(struct exposition *out, const struct broker *broker, int64_t
     getrlimit(RLIMIT_NOFILE, &files);
     metric_family(out, "ottla_build_info", METRIC_GAUGE, "The version of this node.");
     metric_sample(out, VIEW_LITERAL("version=\"" OTTLA_VERSION "\""), 1);
-    metric_gauge(out, "ottla_ready", health_unready_reason(broker) == NULL,
-                 "1 if /health/ready returns 200.");
     metric_counter(out, "process_cpu_seconds_total",
                    seconds_of(usage.ru_utime) + seconds_of(usage.ru_stime),
                    "User and system CPU time.");
@@ -61,6 +59,16 @@ void render_process(struct exposition *out, const struct broker *broker, int64_t
     metric_gauge(out, "process_max_fds", (double)files.rlim_cur, "The limit on open files.");
     metric_gauge(out, "process_start_time_seconds", (double)started_wall_ms / 1000,
                  "The start of the process, in seconds since 1970.");
+}
+
+void render_readiness(struct exposition *out, const struct broker *broker)
+{
+    metric_gauge(out, "ottla_ready", health_unready_reason(broker) == NULL,
+                 "1 if /health/ready returns 200.");
+}
+
+void render_disk_traffic(struct exposition *out)
+{
     known_gauge(out, "kafka_server_kafkaserver_linux_disk_read_bytes",
                 (double)process_number("/proc/self/io", "read_bytes:"),
                 "Bytes read from disk since the start.");

@@ -13,6 +13,8 @@
 #include "broker/http/connections.h"
 #include "broker/http/metrics/collect.h"
 #include "broker/http/metrics/end_offsets.h"
+#include "broker/http/metrics/jmx/beans.h"
+#include "broker/http/metrics/registry_metrics.h"
 #include "broker/http/metrics/render.h"
 #include "broker/http/response.h"
 #include "io/clock.h"
@@ -22,6 +24,7 @@ enum phase { PHASE_METADATA, PHASE_SHARDS, PHASE_END_OFFSETS };
 struct scraper {
     struct broker *broker;
     struct http_connections *connections;
+    struct scrape_sources sources;
     int done_fd;
     struct event *done_event;
     struct snapshot *snapshot; /* null: no scrape runs */
@@ -66,27 +69,67 @@ static void drop_snapshot(struct scraper *scraper)
     }
 }
 
-static void respond_to_all(struct scraper *scraper)
+static void render_snapshot(struct scraper *scraper, struct exposition *out)
+{
+    const struct registry_figures registry =
+        scraper->sources.registry_api->sample(scraper->sources.registry);
+    render_node(out, scraper->snapshot);
+    render_cleaner(out, scraper->snapshot);
+    render_corruption(out, scraper->snapshot);
+    render_load(out, scraper->snapshot, &scraper->load);
+    render_quotas(out, scraper->snapshot);
+    render_topics(out, scraper->snapshot);
+    render_transactions(out, scraper->snapshot);
+    render_delay(out, scraper->snapshot);
+    render_remote(out, scraper->snapshot);
+    render_mirrors(out, scraper->snapshot);
+    render_consumption(out, scraper->snapshot);
+    render_mqtt(out, scraper->broker);
+    render_share(out, scraper->snapshot);
+    render_authorization(out, scraper->broker, scraper->snapshot);
+    if (histogram_count(&registry.durations) > 0) {
+        render_registry(out, &registry);
+    }
+    if (!scraper->sources.is_exporter_only) {
+        render_consumers(out, scraper->snapshot);
+    }
+}
+
+static void report_beans(const struct scraper *scraper, struct view metrics)
+{
+    struct jmx_exporter *exporter = scraper->sources.exporter;
+    jmx_begin(exporter);
+    jmx_report_system(exporter, scraper->started_wall_ms);
+    jmx_report_state(exporter, scraper->broker, scraper->started_wall_ms);
+    if (scraper->snapshot != NULL) {
+        jmx_report_server(exporter, scraper->snapshot);
+        jmx_report_network(exporter, scraper->snapshot);
+        jmx_report_topics(exporter, scraper->snapshot);
+    }
+    jmx_report_twins(exporter, metrics);
+}
+
+static struct exposition render(struct scraper *scraper)
 {
     struct exposition out = {0};
-    render_process(&out, scraper->broker, scraper->started_wall_ms);
+    render_process(&out, scraper->started_wall_ms);
+    render_readiness(&out, scraper->broker);
+    size_t common_bytes = out.text.length;
+    render_disk_traffic(&out);
     if (scraper->snapshot != NULL) {
-        render_node(&out, scraper->snapshot);
-        render_cleaner(&out, scraper->snapshot);
-        render_corruption(&out, scraper->snapshot);
-        render_load(&out, scraper->snapshot, &scraper->load);
-        render_quotas(&out, scraper->snapshot);
-        render_topics(&out, scraper->snapshot);
-        render_transactions(&out, scraper->snapshot);
-        render_delay(&out, scraper->snapshot);
-        render_remote(&out, scraper->snapshot);
-        render_mirrors(&out, scraper->snapshot);
-        render_consumption(&out, scraper->snapshot);
-        render_mqtt(&out, scraper->broker);
-        render_share(&out, scraper->snapshot);
-        render_authorization(&out, scraper->broker, scraper->snapshot);
-        render_consumers(&out, scraper->snapshot);
+        render_snapshot(scraper, &out);
     }
+    if (scraper->sources.exporter != NULL) {
+        report_beans(scraper, buffer_view(&out.text));
+        out.text.length = scraper->sources.is_exporter_only ? common_bytes : out.text.length;
+        jmx_end(scraper->sources.exporter, &out);
+    }
+    return out;
+}
+
+static void respond_to_all(struct scraper *scraper)
+{
+    struct exposition out = render(scraper);
     drop_snapshot(scraper);
     struct result *result = memory_new_zero(1, sizeof *result);
     *result = (struct result){.scraper = scraper, .references = 1, .text = out.text};
@@ -98,7 +141,7 @@ static void respond_to_all(struct scraper *scraper)
         result->references++;
         evbuffer_add_reference(evhttp_request_get_output_buffer(request), result->text.data,
                                result->text.length, result_unref, result);
-        http_respond(request, HTTP_OK, "text/plain; version=0.0.4; charset=utf-8");
+        http_respond(request, HTTP_OK, EXPOSITION_TYPE);
     }
     result_unref(NULL, 0, result);
 }
@@ -118,7 +161,8 @@ static void phase_done(evutil_socket_t fd, short what, void *argument)
     if (scraper->phase == PHASE_METADATA) {
         scraper->phase = PHASE_SHARDS;
         collect_shards(snapshot);
-    } else if (scraper->phase == PHASE_SHARDS && end_offsets_request(snapshot)) {
+    } else if (scraper->phase == PHASE_SHARDS && !scraper->sources.is_exporter_only &&
+               end_offsets_request(snapshot)) {
         scraper->phase = PHASE_END_OFFSETS;
     } else {
         end_offsets_apply(snapshot);
@@ -144,12 +188,13 @@ void scraper_request(struct scraper *scraper, struct evhttp_request *request)
     }
     assert(scraper->result_count < SCRAPER_MAX_RESULTS);
     scraper->snapshot = snapshot_new(broker, scraper->done_fd);
+    scraper->snapshot->has_details = scraper->sources.exporter != NULL;
     scraper->phase = PHASE_METADATA;
     collect_metadata(scraper->snapshot);
 }
 
 struct scraper *scraper_new(struct broker *broker, struct event_base *base,
-                            struct http_connections *connections)
+                            struct http_connections *connections, struct scrape_sources sources)
 {
     int done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (done_fd < 0) {
@@ -158,6 +203,7 @@ struct scraper *scraper_new(struct broker *broker, struct event_base *base,
     struct scraper *scraper = memory_new_zero(1, sizeof *scraper);
     scraper->broker = broker;
     scraper->connections = connections;
+    scraper->sources = sources;
     scraper->done_fd = done_fd;
     scraper->done_event = event_new(base, done_fd, EV_READ | EV_PERSIST, phase_done, scraper);
     scraper->started_wall_ms = clock_wall_ms();

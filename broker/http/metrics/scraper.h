@@ -3,6 +3,8 @@
 #ifndef OTTLA_BROKER_HTTP_METRICS_SCRAPER_H
 #define OTTLA_BROKER_HTTP_METRICS_SCRAPER_H
 
+#include <stdbool.h>
+
 struct broker;
 struct event_base;
 struct evhttp_request;
@@ -12,9 +14,17 @@ struct scraper;
 /* Results that slow readers may hold in memory; beyond that a request gets status 503. */
 enum { SCRAPER_MAX_RESULTS = 4 };
 
+/* What a port shows. All of it must outlive the scraper's requests. */
+struct scrape_sources {
+    const struct http_api *registry_api;
+    void *registry;
+    struct jmx_exporter *exporter; /* may be null */
+    bool is_exporter_only; /* its series replace the node's own, except those of the process */
+};
+
 /* Null if the process is out of file descriptors. */
 struct scraper *scraper_new(struct broker *broker, struct event_base *base,
-                            struct http_connections *connections);
+                            struct http_connections *connections, struct scrape_sources sources);
 
 /* Responds now or when the scrape is complete. */
 void scraper_request(struct scraper *scraper, struct evhttp_request *request);

@@ -109,6 +109,7 @@ struct shard_sample {
     struct log_shard_stats logs;
     size_t corrupt_groups;
     struct share_stats share;
+    struct detail_sample *details; /* null unless the snapshot has them */
 };
 
 struct quorum_sample {
@@ -124,6 +125,7 @@ struct quorum_sample {
 struct snapshot {
     struct broker *broker;
     int done_fd;        /* an eventfd; not owned */
+    bool has_details;   /* for the JMX exporter's names */
     atomic_int pending; /* jobs and calls of the current phase */
     struct arena arena; /* the HTTP thread's */
     struct shard_job first_shard_job;

@@ -72,7 +72,7 @@ enum status http_gate_open(struct broker *broker, struct view address,
     (*gate)->api = exposure_api_security(broker, address, &(*gate)->security);
     if (status == STATUS_OK &&
         view_equal(address, config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)) &&
-        exposure_of_metrics(broker, &(*gate)->security)) {
+        exposure_of_metrics(broker, address, &(*gate)->security)) {
         log_warn("http", "/metrics names all topics and groups without a login, and "
                          "ottla.http.listener is not on loopback. Set ottla.http.listener.name to "
                          "a listener with a login, or restrict access to the port.");
@@ -83,6 +83,11 @@ enum status http_gate_open(struct broker *broker, struct view address,
 const struct listener_security *http_gate_security(const struct http_gate *gate)
 {
     return &gate->api;
+}
+
+const struct listener_security *http_gate_metrics_security(const struct http_gate *gate)
+{
+    return &gate->security;
 }
 
 static void report(const char *address, const char *scheme, struct view user, const char *failure)

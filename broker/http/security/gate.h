@@ -24,6 +24,9 @@ MUST_USE enum status http_gate_open(struct broker *broker, struct view address,
 /* The security of the API, whose TLS is that of all paths. All zero without TLS and login. */
 const struct listener_security *http_gate_security(const struct http_gate *gate);
 
+/* That of /metrics, which borrows no login from a Kafka listener. */
+const struct listener_security *http_gate_metrics_security(const struct http_gate *gate);
+
 /* False if the system has no thread or descriptor left. */
 MUST_USE bool http_gate_start(struct http_gate *gate, struct event_base *base,
                               struct http_connections *connections, http_admitted_handler *admitted,

@@ -8,7 +8,10 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "broker/net/detail_counters.h"
 #include "broker/replica/replicas.h"
+
+_Static_assert((int)TRAFFIC_COUNTERS <= (int)COUNTED_TRAFFIC_KINDS, "room for deleted topics");
 
 struct topic_traffic {
     UT_hash_handle hh;
@@ -53,6 +56,15 @@ uint64_t *topic_traffic_get(struct replicas *replicas, struct uuid topic_id)
     return traffic->counters;
 }
 
+void topic_traffic_add_all(const struct replicas *replicas, uint64_t *sums)
+{
+    for (const struct topic_traffic *at = replicas->traffic; at != NULL; at = at->hh.next) {
+        for (int i = 0; i < TRAFFIC_COUNTERS; i++) {
+            sums[i] += at->counters[i];
+        }
+    }
+}
+
 void topic_traffic_mark(struct replicas *replicas)
 {
     for (struct topic_traffic *at = replicas->traffic; at != NULL; at = at->hh.next) {
@@ -80,6 +92,10 @@ void topic_traffic_drop(struct replicas *replicas, struct uuid topic_id)
     struct topic_traffic *traffic = find(replicas, topic_id);
     if (traffic != NULL) {
         assert(replicas->traffic != NULL);
+        struct detail_counters *details = detail_counters_of(replicas->shard);
+        for (int i = 0; details != NULL && i < TRAFFIC_COUNTERS; i++) {
+            details->deleted_traffic[i] += traffic->counters[i];
+        }
         HASH_DEL(replicas->traffic, traffic);
         free(traffic);
     }

@@ -28,6 +28,9 @@ uint64_t *topic_traffic_find(const struct replicas *replicas, struct uuid topic_
 /* Likewise, but creates them. Null if the topic was deleted. */
 uint64_t *topic_traffic_get(struct replicas *replicas, struct uuid topic_id);
 
+/* Adds the counters of all topics on this shard to the TRAFFIC_COUNTERS sums. */
+void topic_traffic_add_all(const struct replicas *replicas, uint64_t *sums);
+
 struct recent_traffic {
     struct uuid topic_id;
     uint64_t bytes_in;

@@ -1,7 +1,7 @@
-/* kafka-console-consumer and kafka-avro-console-consumer. */
+/* kafka-console-consumer and its variants for Avro, JSON Schema and Protobuf. */
 #include "cli/records/consume_records.h"
 #include "cli/records/formatter.h"
-#include "cli/tools/records/avro_properties.h"
+#include "cli/tools/records/schema_properties.h"
 #include "cli/tools/records/properties.h"
 #include "cli/tools/tools.h"
 #include "io/random.h"
@@ -177,10 +177,11 @@ static int run(struct command *command)
     return consume(command, NULL);
 }
 
-static int run_avro(struct command *command)
+static int run_typed(struct command *command)
 {
     struct typed_records typed;
     typed_records_init(&typed);
+    typed.type = schema_type_of_tool(command->spec->name);
     int code = consume(command, &typed);
     typed_records_free(&typed);
     return code;
@@ -190,7 +191,24 @@ int kafka_avro_console_consumer_main(int count, char **words)
 {
     static const struct command_spec spec = {
         "kafka-avro-console-consumer",
-        "Prints Avro records as JSON. Set --property schema.registry.url.", options, run_avro};
+        "Prints Avro records as JSON. Set --property schema.registry.url.", options, run_typed};
+    return command_main(&spec, count, words);
+}
+
+int kafka_json_schema_console_consumer_main(int count, char **words)
+{
+    static const struct command_spec spec = {
+        "kafka-json-schema-console-consumer",
+        "Prints JSON Schema records as JSON. Set --property schema.registry.url.", options,
+        run_typed};
+    return command_main(&spec, count, words);
+}
+
+int kafka_protobuf_console_consumer_main(int count, char **words)
+{
+    static const struct command_spec spec = {
+        "kafka-protobuf-console-consumer",
+        "Prints Protobuf records as JSON. Set --property schema.registry.url.", options, run_typed};
     return command_main(&spec, count, words);
 }
 

@@ -1,6 +1,6 @@
-/* kafka-console-producer and kafka-avro-console-producer. */
+/* kafka-console-producer and its variants for Avro, JSON Schema and Protobuf. */
 #include "cli/records/produce_lines.h"
-#include "cli/tools/records/avro_properties.h"
+#include "cli/tools/records/schema_properties.h"
 #include "cli/tools/records/properties.h"
 #include "cli/tools/tools.h"
 
@@ -76,7 +76,7 @@ static int produce(struct command *command, struct typed_records *typed)
         lines.convert = typed_records_encode;
         lines.converter = typed;
         error =
-            avro_properties_prepare(arena, &reader, lines.topic, lines.parser.parses_key, typed);
+            schema_properties_prepare(arena, &reader, lines.topic, lines.parser.parses_key, typed);
     }
     if (error != NULL) {
         return command_error("%s", error);
@@ -94,10 +94,11 @@ static int run(struct command *command)
     return produce(command, NULL);
 }
 
-static int run_avro(struct command *command)
+static int run_typed(struct command *command)
 {
     struct typed_records typed;
     typed_records_init(&typed);
+    typed.type = schema_type_of_tool(command->spec->name);
     int code = produce(command, &typed);
     typed_records_free(&typed);
     return code;
@@ -108,7 +109,26 @@ int kafka_avro_console_producer_main(int count, char **words)
     static const struct command_spec spec = {
         "kafka-avro-console-producer",
         "Produces JSON lines as Avro. Set --property schema.registry.url and value.schema.",
-        options, run_avro};
+        options, run_typed};
+    return command_main(&spec, count, words);
+}
+
+int kafka_json_schema_console_producer_main(int count, char **words)
+{
+    static const struct command_spec spec = {
+        "kafka-json-schema-console-producer",
+        "Produces JSON lines with a schema id, and does not validate them. Set --property "
+        "schema.registry.url and value.schema.",
+        options, run_typed};
+    return command_main(&spec, count, words);
+}
+
+int kafka_protobuf_console_producer_main(int count, char **words)
+{
+    static const struct command_spec spec = {
+        "kafka-protobuf-console-producer",
+        "Produces JSON lines as Protobuf. Set --property schema.registry.url and value.schema.",
+        options, run_typed};
     return command_main(&spec, count, words);
 }
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/tools/records/avro_properties.h"
+#include "cli/tools/records/schema_properties.h"
 
 #include <assert.h>
 
@@ -53,6 +53,20 @@ const char *properties_imply(struct command *command, const char *option, const 
     return NULL;
 }
 
+static const char *take_id_properties(struct arena *arena, struct props *props,
+                                      const char *null_literal, struct typed_records *typed)
+{
+    bool prints_ids = false;
+    const char *error = props_take_bool(arena, props, "print.schema.ids", &prints_ids);
+    if (prints_ids && null_literal != NULL) {
+        const char *separator = props_take(props, "schema.id.separator");
+        typed->id_separator = separator != NULL ? separator : "\t";
+        typed->null_text =
+            text_format(arena, "%s%s%s", null_literal, typed->id_separator, null_literal);
+    }
+    return error;
+}
+
 bool properties_of_formatter(struct command *command, struct formatter *formatter,
                              struct typed_records *typed)
 {
@@ -70,12 +84,15 @@ bool properties_of_formatter(struct command *command, struct formatter *formatte
     }
     const char *error = formatter_configure(
         command->arena, options_value(command->options, "formatter"), &props, formatter);
+    if (error == NULL && typed != NULL) {
+        error = take_id_properties(command->arena, &props, formatter->null_literal, typed);
+    }
     if (error != NULL) {
         command_error("%s", error);
         return false;
     }
     if (typed != NULL) {
-        typed->registry = remote_configure(command->arena, &props, NULL, AVRO_TOOLS_DEFAULT_URL);
+        typed->registry = remote_configure(command->arena, &props, NULL, SCHEMA_TOOLS_DEFAULT_URL);
         typed->is_avro_json = true;
         typed->requires_id = true;
         for (int i = 0; i < 2; i++) {

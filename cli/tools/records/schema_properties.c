@@ -1,8 +1,15 @@
 /* The names are those of Confluent's tool. */
-#include "cli/tools/records/avro_properties.h"
+#include "cli/tools/records/schema_properties.h"
 
 #include <assert.h>
 #include <string.h>
+
+enum schema_type schema_type_of_tool(const char *name)
+{
+    return strstr(name, "-protobuf-") != NULL ? SCHEMA_PROTOBUF
+           : strstr(name, "-json-") != NULL   ? SCHEMA_JSON
+                                              : SCHEMA_AVRO;
+}
 
 static const char *read_source(struct arena *arena, struct props *props, const char *part,
                                struct typed_source *source)
@@ -14,6 +21,7 @@ static const char *read_source(struct arena *arena, struct props *props, const c
     source->id = props_take(props, text_format(arena, "%s.schema.id", part));
     source->text = props_take(props, text_format(arena, "%s.schema", part));
     source->references = props_take(props, text_format(arena, "%s.refs", part));
+    source->message = props_take(props, text_format(arena, "%s.schema.full.name", part));
     source->registers = true;
     const char *error = path != NULL ? props_read_text(arena, path, &source->text) : NULL;
     error = error ? error : props_take_bool(arena, props, "auto.register", &source->registers);
@@ -34,17 +42,21 @@ static const char *read_source(struct arena *arena, struct props *props, const c
     return error;
 }
 
-const char *avro_properties_prepare(struct arena *arena, struct props *props, const char *topic,
-                                    bool has_keys, struct typed_records *typed)
+const char *schema_properties_prepare(struct arena *arena, struct props *props, const char *topic,
+                                      bool has_keys, struct typed_records *typed)
 {
+    static const char *const classes[] = {[SCHEMA_AVRO] = "KafkaAvroSerializer",
+                                          [SCHEMA_JSON] = "KafkaJsonSchemaSerializer",
+                                          [SCHEMA_PROTOBUF] = "KafkaProtobufSerializer"};
     const char *serializer = props_take(props, "key.serializer");
     bool has_text_keys = serializer != NULL && strstr(serializer, ".StringSerializer") != NULL;
     const char *error =
-        serializer != NULL && !has_text_keys && strstr(serializer, ".KafkaAvroSerializer") == NULL
-            ? "key.serializer must be StringSerializer or KafkaAvroSerializer."
+        serializer != NULL && !has_text_keys && strstr(serializer, classes[typed->type]) == NULL
+            ? text_format(arena, "key.serializer must be StringSerializer or %s.",
+                          classes[typed->type])
             : NULL;
     typed->is_avro_json = true;
-    typed->registry = remote_configure(arena, props, NULL, AVRO_TOOLS_DEFAULT_URL);
+    typed->registry = remote_configure(arena, props, NULL, SCHEMA_TOOLS_DEFAULT_URL);
     for (int i = has_keys && !has_text_keys ? 0 : 1; i < 2 && error == NULL; i++) {
         const char *part = i == 0 ? "key" : "value";
         typed->sides[i].source.subject = text_format(arena, "%s-%s", topic, part);
