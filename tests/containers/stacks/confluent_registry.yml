@@ -1,8 +1,8 @@
-# confluentinc/cp-kafka and confluentinc/cp-schema-registry, both replaced.
+# confluentinc/cp-kafka, cp-schema-registry and cp-kafka-rest, all replaced.
 x-test:
   inside: broker:29092
   outside: localhost:9092
-  topics: [_schemas]
+  topics: [_schemas, posted]
 services:
   broker:
     image: ${IMAGE}
@@ -28,11 +28,24 @@ services:
       test: curl -fs http://localhost:8081/subjects && ottla container-health
       interval: 1s
       retries: 30
+  rest-proxy:
+    image: ${IMAGE}
+    depends_on: [broker]
+    environment:
+      KAFKA_REST_HOST_NAME: rest-proxy
+      KAFKA_REST_BOOTSTRAP_SERVERS: broker:29092
+      KAFKA_REST_SCHEMA_REGISTRY_URL: http://schema-registry:8081
+    healthcheck:
+      test: curl -fs http://localhost:8082/topics && ottla container-health
+      interval: 1s
+      retries: 30
   init:
     image: ${IMAGE}
     depends_on:
       schema-registry: {condition: service_healthy}
-    command: [curl, -fsS, --json, '{"schema": "\"int\""}',
-              "http://schema-registry:8081/subjects/check-value/versions"]
+      rest-proxy: {condition: service_healthy}
+    command: [curl, -fsS, -H, "Content-Type: application/vnd.kafka.avro.v2+json",
+              -d, '{"value_schema": "\"int\"", "records": [{"value": 1}]}',
+              "http://rest-proxy:8082/topics/posted"]
 volumes:
   data: {}
