@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The packages, the image and the chart of a release, each installed in a container."""
+"""The archive, packages, image and chart of a release, each installed in a container."""
 
 import json
 import os
@@ -14,11 +14,13 @@ from dist import artifact
 import cases
 import engine
 import kubernetes
+import tutorial
 from chart_release import BOOTSTRAP, ON, Release
 from client import wait_for
 from context import MACHINES
 from engine import Container, podman, run
 from ottla import answers
+from terminal import BASH, Terminal
 
 WITH_RPM = "localhost/ottla:rpm"
 SERVER = "/usr/bin/ottla server /etc/ottla/server.properties"
@@ -54,6 +56,16 @@ def serves(container):
 def after(script):
     command = ("bash", "-ec", f"{script}; {AS_OTTLA} {SERVER}")
     return Container("--network=host", *MOUNTS, image=WITH_RPM, command=command)
+
+
+def test_the_tutorial_with_only_the_archive():
+    """In a minimal Debian, without a network or root."""
+    archive = artifact("ottla-*-linux-amd64.tar.gz")
+    options = ("--network=none", "--user=nobody", f"--volume={archive}:/tmp/{archive.name}:ro")
+    words = ("podman", "run", "--rm", "-it", "--workdir=/tmp", *options, engine.BASE, *BASH)
+    with Terminal(words) as terminal:
+        terminal.run(tutorial.FROM_ARCHIVE[0])
+        tutorial.follow(terminal)
 
 
 def test_the_debian_package():

@@ -12,7 +12,7 @@ import cases
 from ottla import TOP
 
 ROOT = Path(TOP).resolve()
-PAGES = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
+PAGES = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), ROOT / "examples/README.md"]
 
 
 def links(page):

@@ -1,0 +1,46 @@
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>examples</groupId>
+  <artifactId>examples</artifactId>
+  <version>1</version>
+  <properties>
+    <maven.compiler.release>17</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>4.4.0</version>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version>
+    </dependency>
+    <!-- Only Schema.java needs Avro, and Jackson, which comes with it. -->
+    <dependency>
+      <groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>1.12.2</version>
+    </dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId><version>3.13.0</version>
+        <configuration>
+          <compilerArgs><arg>-Xlint:all,-classfile,-options</arg><arg>-Werror</arg></compilerArgs>
+        </configuration>
+      </plugin>
+      <!-- This copies the libraries beside the jar, so that target/* is the whole class path. -->
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId><version>2.8</version>
+        <configuration><outputDirectory>target</outputDirectory></configuration>
+        <executions>
+          <execution><goals><goal>copy-dependencies</goal></goals></execution>
+        </executions>
+      </plugin>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.4</version></plugin>
+      <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
+      <plugin>
+        <groupId>com.spotify.fmt</groupId><artifactId>fmt-maven-plugin</artifactId><version>2.25</version>
+      </plugin>
+    </plugins>
+  </build>
+</project>
