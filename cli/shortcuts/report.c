@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/buffer.h"
 #include "base/utf8.h"
@@ -13,6 +14,13 @@
 
 const char *report_printable(struct arena *arena, struct view text)
 {
+    size_t plain = 0;
+    while (plain < text.length && text.data[plain] >= ' ' && text.data[plain] <= '~') {
+        plain++;
+    }
+    if (plain == text.length) {
+        return text_of(arena, text);
+    }
     struct buffer out = {0};
     for (size_t at = 0; at < text.length;) {
         const uint8_t *start = text.data + at;
@@ -47,6 +55,27 @@ const char *report_bytes(struct arena *arena, int64_t bytes)
     }
     assert(unit < sizeof units / sizeof units[0]);
     return text_format(arena, "%.1f %s", amount, units[unit]);
+}
+
+const char *report_duration(struct arena *arena, int64_t ms)
+{
+    static const int64_t steps[] = {60, 60, 24};
+    int64_t amount = ms > 0 ? ms / 1000 : 0;
+    size_t unit = 0;
+    for (; unit < sizeof steps / sizeof *steps && amount >= 2 * steps[unit]; unit++) {
+        amount /= steps[unit];
+    }
+    return text_format(arena, "%" PRId64 "%c", amount, "smhd"[unit]);
+}
+
+json_t *report_time(int64_t time_ms)
+{
+    const time_t seconds = time_ms / 1000;
+    struct tm parts;
+    char text[sizeof "2026-01-31T08:30:00Z"];
+    bool is_valid = time_ms >= 0 && gmtime_r(&seconds, &parts) != NULL &&
+                    strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts) > 0;
+    return is_valid ? json_string(text) : json_null();
 }
 
 /* The length of the key without BYTES_SUFFIX. */
@@ -94,39 +123,65 @@ static const char *cell_of(struct arena *arena, const char *key, const json_t *v
 }
 
 struct table_column {
+    const char *key;
     struct strings cells; /* the title first */
     int width;
     bool is_numeric;
 };
 
-static void print_table(struct arena *arena, json_t *rows)
+static void add_cell(struct arena *arena, struct table_column *column, const char *cell)
 {
-    json_t *first = json_array_get(rows, 0);
-    assert(json_is_object(first));
-    int32_t count = 0;
-    struct table_column *columns = NULL;
-    for (void *at = json_object_iter(first); at != NULL; at = json_object_iter_next(first, at)) {
-        const char *key = json_object_iter_key(at);
-        struct table_column *column = ARRAY_PUSH_TO(arena, columns, count);
-        strings_add(arena, &column->cells, label_of(arena, key, true));
-        for (size_t row = 0; row < json_array_size(rows); row++) {
-            const json_t *value = json_object_get(json_array_get(rows, row), key);
-            strings_add(arena, &column->cells, cell_of(arena, key, value));
-            column->is_numeric |= json_is_integer(value);
-        }
-        EACH(cell, column->cells) {
-            column->width = text_width(*cell) > column->width ? text_width(*cell) : column->width;
+    int width = text_width(cell);
+    column->width = width > column->width ? width : column->width;
+    strings_add(arena, &column->cells, cell);
+}
+
+/* The first row decides the columns. */
+static void add_cells(struct arena *arena, struct report_rows *rows, json_t *row)
+{
+    if (rows->row_count++ == 0) {
+        for (void *at = json_object_iter(row); at != NULL; at = json_object_iter_next(row, at)) {
+            struct table_column *column = ARRAY_PUSH(arena, rows->columns);
+            column->key = text_mutable(arena, json_object_iter_key(at));
+            add_cell(arena, column, label_of(arena, column->key, true));
         }
     }
-    for (size_t row = 0; row <= json_array_size(rows); row++) {
-        for (int32_t i = 0; i < count; i++) {
-            const char *cell = columns[i].cells.items[row];
-            int padding = columns[i].width - text_width(cell);
-            bool is_last = i == count - 1;
-            printf("%*s%s%*s%s", columns[i].is_numeric ? padding : 0, "", cell,
-                   columns[i].is_numeric || is_last ? 0 : padding, "", is_last ? "\n" : "  ");
-        }
+    EACH(column, rows->columns) {
+        const json_t *value = json_object_get(row, column->key);
+        add_cell(arena, column, cell_of(arena, column->key, value));
+        column->is_numeric |= json_is_integer(value);
     }
+}
+
+static void print_spaces(int count)
+{
+    for (int i = 0; i < count; i++) {
+        putchar_unlocked(' ');
+    }
+}
+
+static void print_cells(const struct report_rows *rows)
+{
+    for (int32_t row = 0; row <= rows->row_count; row++) {
+        int gap = 0;
+        EACH(column, rows->columns) {
+            const char *cell = column->cells.items[row];
+            int padding = column->width - text_width(cell);
+            print_spaces(gap + (column->is_numeric ? padding : 0));
+            fputs_unlocked(cell, stdout);
+            gap = 2 + (column->is_numeric ? 0 : padding);
+        }
+        putchar('\n');
+    }
+}
+
+static void print_table(struct arena *arena, json_t *array)
+{
+    struct report_rows rows = {0};
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        add_cells(arena, &rows, json_array_get(array, i));
+    }
+    print_cells(&rows);
 }
 
 static bool is_table(const json_t *value)
@@ -156,11 +211,40 @@ static void print_fields(struct arena *arena, json_t *object)
     }
 }
 
+static int write_out(const char *bytes, size_t length, void *context)
+{
+    (void)context;
+    return fwrite_unlocked(bytes, 1, length, stdout) == length ? 0 : -1;
+}
+
+void report_add_row(const struct command *command, struct report_rows *rows, json_t *row)
+{
+    if (options_has(command->options, "json")) {
+        fputs(rows->row_count++ == 0 ? "[\n  " : ",\n  ", stdout);
+        json_dump_callback(row, write_out, NULL, 0);
+    } else {
+        add_cells(command->arena, rows, row);
+    }
+    json_decref(row);
+}
+
+void report_end_rows(const struct command *command, const struct report_rows *rows,
+                     const char *if_empty)
+{
+    if (options_has(command->options, "json")) {
+        puts(rows->row_count == 0 ? "[]" : "\n]");
+    } else if (rows->row_count == 0) {
+        puts(if_empty);
+    } else {
+        print_cells(rows);
+    }
+}
+
 int report_print(const struct command *command, json_t *report, const char *if_empty)
 {
     assert(json_is_object(report) || json_is_array(report));
     if (options_has(command->options, "json")) {
-        json_dumpf(report, stdout, JSON_INDENT(2));
+        json_dump_callback(report, write_out, NULL, JSON_INDENT(2));
         putchar('\n');
     } else if (json_is_object(report)) {
         print_fields(command->arena, report);

@@ -1,8 +1,6 @@
 /* `ottla trace`: the groups and clients that consumed a record. */
 #include "cli/shortcuts/people.h"
 
-#include <time.h>
-
 #include "cli/shortcuts/report.h"
 #include "client/admin/consumption/trace.h"
 #include "protocol/consumption.h"
@@ -13,13 +11,9 @@ static json_t *row_of(struct arena *arena, const json_t *event)
 {
     static const char *const copied[] = {"group", "action", "client_id", "user", "address"};
     const json_t *first = json_object_get(event, "first_offset");
-    time_t seconds = (time_t)(json_integer_value(json_object_get(event, "timestamp")) / 1000);
-    struct tm utc = {0};
-    char date[64] = "";
     assert(first != NULL);
-    gmtime_r(&seconds, &utc);
-    (void)strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%SZ", &utc);
-    json_t *row = json_pack("{ss}", "time", date);
+    json_t *row = json_pack("{so}", "time",
+                            report_time(json_integer_value(json_object_get(event, "timestamp"))));
     for (size_t i = 0; i < sizeof copied / sizeof copied[0]; i++) {
         json_object_set(row, copied[i], json_object_get(event, copied[i]));
     }

@@ -14,6 +14,11 @@ json_t *json_of_text(struct view text)
     if (text.data == NULL) {
         return json_null();
     }
+    json_t *string =
+        json_stringn((const char *)text.data, text.length); /* null unless it is UTF-8 */
+    if (string != NULL) {
+        return string;
+    }
     struct buffer valid = {0};
     for (size_t at = 0; at < text.length;) {
         size_t length = utf8_character_length(text.data + at, text.length - at);
@@ -22,7 +27,7 @@ json_t *json_of_text(struct view text)
         buffer_append(&valid, part.data, part.length);
         at += length > 0 ? length : 1;
     }
-    json_t *string = json_stringn_nocheck((const char *)buffer_view(&valid).data, valid.length);
+    string = json_stringn_nocheck((const char *)buffer_view(&valid).data, valid.length);
     buffer_free(&valid);
     return string;
 }
