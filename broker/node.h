@@ -103,6 +103,7 @@ struct broker {
 
     /* diagnostics/ */
     struct diagnostics *diagnostics; /* null in a simulator */
+    atomic_llong listing_bytes;      /* what is left of memory_budget.listing_bytes */
 
     /* request/ */
     const struct request_dispatcher *dispatcher;

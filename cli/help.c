@@ -27,6 +27,7 @@ static const char node_commands[] =
     "  ottla export                    prints a cluster as such a file\n"
     "  ottla topic                     lists, describes, creates, alters and deletes topics\n"
     "  ottla group                     shows groups of all types with their lag; moves offsets\n"
+    "  ottla client                    lists who is connected, with topics and errors\n"
     "  ottla cluster                   shows, drains and rebalances the brokers\n"
     "  ottla produce TOPIC [VALUE]...  produces the values, or the lines of stdin\n"
     "  ottla consume TOPIC...          prints records\n"

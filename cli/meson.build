@@ -61,6 +61,7 @@ cli_sources = files(
   'shortcuts/apply.c',
   'shortcuts/backup.c',
   'shortcuts/balance.c',
+  'shortcuts/client.c',
   'shortcuts/cluster.c',
   'shortcuts/cluster_recover.c',
   'shortcuts/consume.c',

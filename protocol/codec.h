@@ -36,6 +36,7 @@ struct message_output {
     struct message_gap *gaps;
     size_t gap_count;
     size_t gap_capacity;
+    struct buffer *error_codes; /* if set, it gets each error code other than 0, as an int16_t */
 };
 
 /* Sets every field to its default; strings that may not be null become empty ones. Nested structs

@@ -161,6 +161,10 @@ __attribute__((always_inline)) static inline enum status encode_value(struct enc
     case FIELD_INT16:
     case FIELD_UINT16:
         encode_16(encoder, from);
+        if ((from[0] | from[1]) != 0 && (field->flags & FIELD_ERROR_CODE) &&
+            encoder->output->error_codes != NULL) {
+            buffer_append(encoder->output->error_codes, from, sizeof(int16_t));
+        }
         return STATUS_OK;
     case FIELD_INT32:
     case FIELD_UINT32:

@@ -40,7 +40,8 @@ enum field_flag {
     FIELD_ARRAY = 1,        /* a pointer to elements, and right behind it their int32_t count */
     FIELD_POINTER = 2,      /* a struct that may be null, reached by a pointer */
     FIELD_IGNORABLE = 4,    /* dropped silently by versions that lack it */
-    FIELD_PLAIN_LENGTH = 8  /* int16 length in flexible versions too (RequestHeader.clientId) */
+    FIELD_PLAIN_LENGTH = 8, /* int16 length in flexible versions too (RequestHeader.clientId) */
+    FIELD_ERROR_CODE = 16   /* a Kafka error code */
 };
 
 struct message_struct;

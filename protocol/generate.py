@@ -337,6 +337,7 @@ def field_line(struct, field):
     flags = [flag for flag, on in (('FIELD_ARRAY', field.array),
                                    ('FIELD_POINTER', field.is_pointer()),
                                    ('FIELD_IGNORABLE', field.ignorable),
+                                   ('FIELD_ERROR_CODE', field.c.endswith('error_code')),
                                    ('FIELD_PLAIN_LENGTH', field.plain_length)) if on]
     kind = 'FIELD_STRUCT' if field.struct else TYPES[field.base][1]
     inner = f'&{field.struct.c}_struct' if field.struct else 'NULL'

@@ -643,5 +643,6 @@ struct log_segment_info partition_log_segment_info(const struct partition_log *l
 {
     assert(index < partition_log_segment_count(log));
     const struct log_segment *segment = log->content->segments[index];
-    return (struct log_segment_info){segment->base_offset, segment->touched_ms};
+    return (struct log_segment_info){segment->base_offset, segment->touched_ms,
+        segment->max_timestamp, segment->size_bytes};
 }

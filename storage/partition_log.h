@@ -182,6 +182,8 @@ size_t partition_log_segment_count(const struct partition_log *log);
 struct log_segment_info {
     int64_t base_offset;
     int64_t modified_ms; /* the time of its last append */
+    int64_t max_timestamp; /* -1: no record has one */
+    uint64_t size_bytes;
 };
 
 /* Describes a segment; index 0 is the oldest. */

@@ -13,7 +13,9 @@ bool carried_key(enum config_key key)
     return config_keys[key].status == CONFIG_STATUS_SUPPORTED &&
            key != TOPIC_CONFIG_MIN_INSYNC_REPLICAS &&
            key != TOPIC_CONFIG_OTTLA_TOPIC_PARTITION_GROUPS &&
-           config_keys[key].check != CONFIG_CHECK_THROTTLED && !remote_key_is_for_topics(key);
+           config_keys[key].check != CONFIG_CHECK_THROTTLED && !remote_key_is_for_topics(key) &&
+           key != TOPIC_CONFIG_OTTLA_READ_ONLY &&
+           key != TOPIC_CONFIG_OTTLA_DELETION_PROTECTION_ENABLE;
 }
 
 enum carried carried_topic_config(const struct config *target, struct view name, struct view value,

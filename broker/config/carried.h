@@ -13,7 +13,8 @@ enum carried {
     CARRIED_INVALID, /* the value is not allowed here, or the arena is full */
 };
 
-/* Whether the topic key travels. The keys of replication and tiers belong to a cluster. */
+/* Whether the topic key travels. The keys of replication and tiers belong to a cluster, and so do
+ * deletion protection and ottla.read.only, which a cutover sets on its source alone. */
 bool carried_key(enum config_key key);
 
 /* Decides on one effective topic config of the source. A default becomes an override if the

@@ -84,6 +84,12 @@ enum status config_check_rejected(const struct config *config)
         enum config_key key = CONFIG_KEY_COUNT;
         found |= is_listener_key(name, &key) && reject(key, name, value);
     }
+    if (config_bool(config, CONFIG_OTTLA_DELETION_PROTECTION_ENABLE)) {
+        log_error("config", "ottla.deletion.protection.enable cannot be set for one node, because "
+                            "any controller must enforce it. Set it with kafka-configs "
+                            "--entity-type brokers --entity-default, or for topics.");
+        found = true;
+    }
     return found ? STATUS_UNSUPPORTED : STATUS_OK;
 }
 

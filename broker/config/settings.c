@@ -26,7 +26,8 @@ bool setting_is_for_one(enum config_key key)
         return key == CONFIG_OTTLA_BALANCE_MAX_BYTES_PER_SECOND;
     }
     return key != CONFIG_MIN_INSYNC_REPLICAS && key != CONFIG_OTTLA_TWO_REPLICAS_FAILOVER &&
-           key != CONFIG_OTTLA_MQTT_ACCESS_RULES && key != CONFIG_OTTLA_MQTT_ACCESS_NEEDS_ACLS;
+           key != CONFIG_OTTLA_MQTT_ACCESS_RULES && key != CONFIG_OTTLA_MQTT_ACCESS_NEEDS_ACLS &&
+           key != CONFIG_OTTLA_DELETION_PROTECTION_ENABLE;
 }
 
 bool setting_is_for_all(enum config_key key)

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "broker/config/guards.h"
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/value.h"
 
@@ -339,6 +340,14 @@ static void store_tiers(const struct resolver *from, struct topic_settings *sett
     settings->is_restoring = text_of(from, TOPIC_CONFIG_OTTLA_RESTORE_SOURCE).data != NULL;
 }
 
+static void store_guards(const struct resolver *from, struct topic_settings *settings)
+{
+    settings->is_protected =
+        view_is(text_of(from, TOPIC_CONFIG_OTTLA_DELETION_PROTECTION_ENABLE), "true");
+    settings->is_read_only = view_is(text_of(from, TOPIC_CONFIG_OTTLA_READ_ONLY), "true");
+    settings->waits_for_groups = guard_retention_groups(from->overrides, from->count).count > 0;
+}
+
 bool topic_key_is_for_schemas(enum config_key key)
 {
     return key == TOPIC_CONFIG_CONFLUENT_KEY_SCHEMA_VALIDATION ||
@@ -370,6 +379,7 @@ void topic_settings_resolve(const struct config *config, const struct topic_over
     store_internal(&from, settings);
     store_legacy(&from, settings);
     store_tiers(&from, settings);
+    store_guards(&from, settings);
     store_cleaner(config, settings);
     struct view policy = text_of(&from, TOPIC_CONFIG_CLEANUP_POLICY);
     settings->compacts = policy_has(policy, "compact");
@@ -420,6 +430,11 @@ enum status topic_overrides_check(const struct config *config,
                             "min.compaction.lag.ms (%" PRId64
                             ") must not be above max.compaction.lag.ms (%" PRId64 ")",
                             settings.min_compaction_lag_ms, settings.max_compaction_lag_ms);
+        return STATUS_INVALID;
+    }
+    if (guard_retention_groups(overrides, count).has_more) {
+        *why = arena_format(arena, "ottla.retention.groups takes at most %d groups",
+                            RETENTION_MAX_GROUPS);
         return STATUS_INVALID;
     }
     *why = view_text(remote_topic_fault(config, &settings));

@@ -74,6 +74,9 @@ struct topic_settings {
     bool compacts;                    /* cleanup.policy has compact */
     bool deletes;                     /* cleanup.policy has delete */
     bool preallocates;
+    bool is_protected;                /* ottla.deletion.protection.enable */
+    bool is_read_only;                /* ottla.read.only */
+    bool waits_for_groups;            /* ottla.retention.groups is not empty */
     bool converts_down;               /* message.downconversion.enable */
     bool is_tiered;                   /* remote.storage.enable */
     bool is_copy_disabled;

@@ -56,6 +56,8 @@ static struct view member_of(const struct request *request)
         return ((const struct offset_commit_request *)request->message)->member_id;
     case API_TXN_OFFSET_COMMIT:
         return ((const struct txn_offset_commit_request *)request->message)->member_id;
+    case API_SEEK_GROUP:
+        return VIEW_NULL;
     case API_SHARE_FETCH:
         return ((const struct share_fetch_request *)request->message)->member_id;
     default:

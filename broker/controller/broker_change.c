@@ -9,6 +9,7 @@
 
 #include "broker/config/describe.h"
 #include "broker/config/group_keys.h"
+#include "broker/config/guards.h"
 #include "broker/config/settings.h"
 #include "broker/config/store_keys.h"
 #include "broker/config/syntax/mqtt_access.h"
@@ -166,6 +167,9 @@ static enum status take_wish(const struct command *command, struct view broker,
         return STATUS_OK; /* it has no dynamic value */
     }
     *refusal = check_key(arena, broker, wish->name, &key);
+    if (refusal->error == KAFKA_NONE && guard_is_key(key)) {
+        *refusal = command_check_override(command, (struct topic_override){key, wish->value});
+    }
     if (refusal->error != KAFKA_NONE) {
         return STATUS_OK;
     }
@@ -226,8 +230,9 @@ static void record_all(const struct command *command, struct view broker,
                        const struct wanted *wanted, bool replaces)
 {
     for (int i = 0; i < BROKER_CONFIG_COUNT; i++) {
-        if (wanted->is_named[i] || (replaces && setting_is_key((enum config_key)i))) {
-            record(command, broker, (enum config_key)i, wanted->values[i]);
+        enum config_key key = (enum config_key)i;
+        if (wanted->is_named[i] || (replaces && setting_is_key(key) && !guard_is_key(key))) {
+            record(command, broker, key, wanted->values[i]);
         }
     }
 }

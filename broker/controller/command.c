@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/config/guards.h"
 #include "broker/metadata/format_level.h"
 
 /* A broker while they are put into order. */
@@ -195,6 +196,9 @@ struct refusal command_check_override(const struct command *command,
                            override.key == TOPIC_CONFIG_SEGMENT_BYTES ? " below 1048576" : "",
                            serves_legacy ? "cluster format level 7"
                                          : "ottla.legacy.versions.enable=true");
+    } else if (guard_is_key(override.key) && level < FORMAT_LEVEL_GUARDS) {
+        why = arena_format(command->arena, "%s needs cluster format level 7.",
+                           config_keys[override.key].name);
     } else {
         return REFUSAL_NONE;
     }

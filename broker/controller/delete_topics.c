@@ -18,6 +18,7 @@ struct deleter {
     size_t count;
     struct key_set names; /* of the states, null where there is none */
     struct key_set ids;   /* 16 bytes each, null where there is none */
+    enum kafka_error disabled; /* the error for a topic that must not be deleted */
     bool *is_done;        /* answered because something contradicts it */
 };
 
@@ -191,7 +192,12 @@ static void delete_rest(struct deleter *deleter)
             continue;
         }
         const struct topic_image *topic = find_topic(deleter, i);
-        if (topic != NULL) {
+        if (topic != NULL && topic_image_settings(topic)->is_protected) {
+            answer(deleter, topic->name, topic->id,
+                   (struct refusal){deleter->disabled,
+                                    VIEW_LITERAL("The topic is protected. Set "
+                                                 "ottla.deletion.protection.enable=false first.")});
+        } else if (topic != NULL) {
             delete_topic(deleter, topic);
         } else if (deleter->names.keys[i].data != NULL) {
             answer(deleter, deleter->names.keys[i], deleter->states[i].topic_id,
@@ -205,11 +211,9 @@ static void delete_rest(struct deleter *deleter)
     }
 }
 
-static void refuse_all(struct deleter *deleter, int16_t version)
+static void refuse_all(struct deleter *deleter)
 {
-    bool says_it = version >= FIRST_VERSION_THAT_SAYS_DISABLED;
-    enum kafka_error error = says_it ? KAFKA_TOPIC_DELETION_DISABLED : KAFKA_INVALID_REQUEST;
-    struct refusal refusal = {error, VIEW_LITERAL("delete.topic.enable is false")};
+    struct refusal refusal = {deleter->disabled, VIEW_LITERAL("delete.topic.enable is false")};
     for (size_t i = 0; i < deleter->count; i++) {
         answer(deleter, deleter->names.keys[i], deleter->states[i].topic_id, refusal);
     }
@@ -235,6 +239,8 @@ enum status controller_delete_topics(const struct controller *controller,
 {
     assert(request != NULL && response != NULL);
     struct deleter deleter = {.response = response};
+    deleter.disabled = version >= FIRST_VERSION_THAT_SAYS_DISABLED ? KAFKA_TOPIC_DELETION_DISABLED
+                                                                   : KAFKA_INVALID_REQUEST;
     enum status status = command_start(&deleter.command, controller, arena, records);
     if (status == STATUS_OK) {
         status = start(&deleter, request, version);
@@ -243,7 +249,7 @@ enum status controller_delete_topics(const struct controller *controller,
         return status;
     }
     if (!config_bool(controller_config(controller), CONFIG_DELETE_TOPIC_ENABLE)) {
-        refuse_all(&deleter, version);
+        refuse_all(&deleter);
         return STATUS_OK;
     }
     refuse_wrong_states(&deleter);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "broker/config/carried.h"
+#include "broker/config/guards.h"
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
@@ -203,10 +204,10 @@ static enum status start(struct changer *changer, struct view name, bool replace
     if (changer->overrides == NULL) {
         return STATUS_LIMIT;
     }
-    changer->count = replaces ? 0 : changer->topic->override_count;
-    if (changer->count > 0) {
-        memcpy(changer->overrides, changer->topic->overrides,
-               changer->count * sizeof *changer->overrides);
+    for (uint32_t i = 0; i < changer->topic->override_count; i++) {
+        if (!replaces || guard_is_key(changer->topic->overrides[i].key)) {
+            changer->overrides[changer->count++] = changer->topic->overrides[i];
+        }
     }
     return STATUS_OK;
 }

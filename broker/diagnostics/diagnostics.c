@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/diagnostics/address_hints.h"
 #include "broker/net/shard.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/security/node_security.h"
@@ -26,6 +27,7 @@ struct shard_times {
 
 struct diagnostics {
     struct shard_times shards[SHARDS_MAX];
+    struct address_hints *address_hints;
     pthread_mutex_t lock; /* for the rest */
     struct open_listener *listeners;
     int32_t listener_count;
@@ -39,6 +41,7 @@ struct diagnostics *diagnostics_new(void)
     struct diagnostics *diagnostics = memory_new_zero(1, sizeof *diagnostics);
     uint64_t now_ms = clock_monotonic_ms();
     pthread_mutex_init(&diagnostics->lock, NULL);
+    diagnostics->address_hints = address_hints_new();
     for (int i = 0; i < SHARDS_MAX; i++) {
         diagnostics->shards[i] = (struct shard_times){-1, {now_ms, now_ms}};
     }
@@ -49,6 +52,7 @@ void diagnostics_free(struct diagnostics *diagnostics)
 {
     if (diagnostics != NULL) {
         pthread_mutex_destroy(&diagnostics->lock);
+        address_hints_free(diagnostics->address_hints);
         free(diagnostics->listeners);
         free(diagnostics);
     }
@@ -133,11 +137,19 @@ void diagnostics_tick(struct shard *shard, uint64_t now_ms)
         times->interval = time_ms / LOAD_INTERVAL_MS;
         take_reading(broker->diagnostics, shard, time_ms);
     }
+    if (shard->number == 0) {
+        address_hints_tick(broker->diagnostics->address_hints, now_ms);
+    }
     if (now_ms >= times->marks_ms[1] + TRAFFIC_MARK_MS) {
         topic_traffic_mark(shard->replicas);
         times->marks_ms[0] = times->marks_ms[1];
         times->marks_ms[1] = now_ms;
     }
+}
+
+struct address_hints *diagnostics_address_hints(const struct diagnostics *diagnostics)
+{
+    return diagnostics->address_hints;
 }
 
 uint64_t diagnostics_traffic_window_ms(const struct shard *shard, uint64_t now_ms)

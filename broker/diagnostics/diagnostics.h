@@ -29,6 +29,9 @@ void diagnostics_free(struct diagnostics *diagnostics);
 /* Takes the shard's part of a reading when one is due. On the shard's thread. */
 void diagnostics_tick(struct shard *shard, uint64_t now_ms);
 
+/* The node's table of address_hints.h. */
+struct address_hints *diagnostics_address_hints(const struct diagnostics *diagnostics);
+
 /* The time that the shard's recent topic traffic spans. On the shard's thread. */
 uint64_t diagnostics_traffic_window_ms(const struct shard *shard, uint64_t now_ms);
 

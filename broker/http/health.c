@@ -3,17 +3,9 @@
 
 #include <assert.h>
 
-#include "broker/metadata/image.h"
 #include "broker/net/shard.h"
 #include "broker/node.h"
-#include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
-
-static bool knows_active_controller(const struct broker *broker)
-{
-    int32_t leader = directory_get(broker->directory, METADATA_GROUP_ID).leader;
-    return leader >= 0 && peers_is_alive(broker, leader);
-}
 
 static bool leads_partitions(const struct broker *broker)
 {
@@ -41,7 +33,7 @@ const char *health_unready_reason(const struct broker *broker)
         return "starting: applying ottla.init.file";
     }
     /* Partitions elect their own leaders, so a broker serves those without a controller. */
-    if (!knows_active_controller(broker) && !leads_partitions(broker)) {
+    if (!peers_has_controller(broker) && !leads_partitions(broker)) {
         return "no active controller: a majority of the controller quorum is unreachable";
     }
     if (atomic_load(&broker->shards[0].health.is_fenced)) {

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/net/acceptor.h"
+#include "broker/net/clients/history.h"
 #include "broker/net/detail_counters.h"
 #include "broker/net/file_range.h"
 #include "broker/net/probation.h"
@@ -70,6 +71,8 @@ void connections_free(struct connections *connections)
         assert(connections->budget.used_bytes[pool] == 0);
     }
     block_pool_free(connections->pool);
+    client_history_free(connections->history);
+    buffer_free(&connections->error_counts);
     free(connections);
 }
 
@@ -142,6 +145,7 @@ static void release(struct connection *connection)
     if (list_contains(&connection->flush.link)) {
         list_remove(&connection->flush.link);
     }
+    client_history_add(connection);
     free(connection->principal);
     buffer_free(&connection->sends);
     free(connection);
@@ -253,6 +257,7 @@ void connection_close(struct connection *connection, const char *reason)
     if (reason != NULL && (!is_unauthenticated(connection) || log_event_admit(LOG_EVENT_LOGIN))) {
         log_info("net", "Closing the connection from %s: %s.", connection->address, reason);
     }
+    client_history_closing(connection, reason);
     transport_close(connection_take_transport(connection));
 }
 
@@ -717,6 +722,7 @@ struct connection *connection_open(struct shard *shard, struct transport *transp
     connection->listener = listener;
     connection->transport = transport;
     connection->counted = true;
+    connection->activity.opened_ms = clock_wall_ms();
     connection->came_late = atomic_load_explicit(&shard->broker->stopping, memory_order_relaxed);
     connection->flush.run = flush_due;
     connection->out = evbuffer_new();

@@ -17,6 +17,7 @@
 #include "base/buffer.h"
 #include "base/list.h"
 #include "base/view.h"
+#include "broker/net/clients/activity.h"
 #include "broker/net/frame_budget.h"
 #include "broker/net/shard.h"
 #include "broker/net/unauthenticated.h"
@@ -98,8 +99,10 @@ struct connection {
     uint64_t muted_until_ms;     /* monotonic */
     uint64_t active_ms;          /* monotonic: last byte read or written */
     char address[CONNECTION_ADDRESS_BYTES];
-    char software_name[64];      /* from ApiVersions, for logs */
+    char software_name[64];      /* from ApiVersions */
     char software_version[64];
+    struct client_activity activity;
+    char *close_reason;          /* owned (broker/net/clients/history.h) */
 };
 
 /* The user of the connections. All functions run on the connection's shard. */
@@ -138,6 +141,8 @@ struct connections {
     struct list forwards;        /* struct produce_forward: broker/api/records/produce_forward.h */
     struct shard_timer forward_timer;
     struct block_pool *pool;     /* for frames of other nodes; null before the first */
+    struct client_history *history; /* broker/net/clients/history.h; null before the first */
+    struct buffer error_counts;  /* broker/net/clients/error_counts.h */
     atomic_uint count;           /* changed by the shard alone */
 };
 
@@ -194,6 +199,12 @@ void connection_mute(struct connection *connection, int32_t duration_ms);
 
 /* Returns a frame's charge to the shard's budget. */
 void connection_release_frame(struct connection *connection, struct frame_charge *charge);
+
+/* Whether a node has opened it: for itself, for one of its services or for an HTTP request. */
+static inline bool connection_is_internal(const struct connection *connection)
+{
+    return connection->is_local || connection->is_acting || connection->is_reversed;
+}
 
 /* Whether it has no request in flight, and no byte to read or write. */
 bool connection_is_idle(const struct connection *connection);

@@ -155,6 +155,12 @@ void peers_meet(struct shard *shard)
     }
 }
 
+bool peers_has_controller(const struct broker *broker)
+{
+    int32_t leader = directory_get(broker->directory, METADATA_GROUP_ID).leader;
+    return leader >= 0 && peers_is_alive(broker, leader);
+}
+
 bool peers_rests(const struct peer_link *link)
 {
     const struct broker *broker = link->shard->broker;

@@ -100,6 +100,9 @@ void peers_came(struct broker *broker, int32_t node, int32_t shard, int32_t shar
 /* Whether the node was heard within the last moments; true for this node itself. Any thread. */
 bool peers_is_alive(const struct broker *broker, int32_t node);
 
+/* Whether an active controller is known and alive. Any thread. */
+bool peers_has_controller(const struct broker *broker);
+
 /* Whether this shard's link to the node has just broken, or would be found broken: a process that
  * was killed is known so before all its connections are seen to end. On the shard's thread. */
 bool peers_is_doubtful(const struct shard *shard, int32_t node);

@@ -90,6 +90,8 @@ void partition_free(struct partition *partition)
     delay_store_free(partition);
     refused_free(&partition->refused);
     id_ranges_free(&partition->past_producers);
+    free(partition->ages);
+    free(partition->hold);
     free(partition);
 }
 

@@ -37,6 +37,8 @@ struct partition {
     struct gated_producer *gate; /* transactions/gate.h; null as a rule */
     struct delay_store *delay;   /* delay/delay_store.h; null as a rule */
     struct tier_log *tiers;      /* tiering/tier_log.h; null as a rule */
+    struct age_cache *ages;      /* read/record_age.c; null until a group lags */
+    struct retention_hold *hold; /* retention/hold.h; null as a rule */
     struct partition *next_log;  /* the next log of the delay store, the tier log, or null */
     size_t run_bytes;            /* while its queued batches are being placed */
     bool damaged;

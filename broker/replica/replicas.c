@@ -31,6 +31,7 @@
 #include "broker/replica/memory/backlog.h"
 #include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/retention/hold.h"
 #include "broker/replica/tiering/remote_shard.h"
 #include "broker/replica/tiering/tier_retention.h"
 #include "broker/replica/topic_logs.h"
@@ -401,6 +402,7 @@ static void open_group(struct replicas *replicas, struct topic_image *topic, uin
 
 static void put_topic(struct replicas *replicas, struct topic_image *topic)
 {
+    replicas->has_retention_groups |= topic_image_settings(topic)->waits_for_groups;
     for (uint32_t i = 0; i < topic->group_count; i++) {
         uint64_t id = topic->groups[i].id;
         if (!is_mine(replicas, id)) {
@@ -527,7 +529,9 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
         has_full = has_full || is_full(&replicas->dirs[i]);
     }
     bool is_urgent = has_full && now_ms >= replicas->last_retention_ms + FULL_DISK_RETENTION_MS;
-    if (now_ms < replicas->next_retention_ms && !is_urgent) {
+    /* Before the broker serves, its topic configs may be stale. A full disk cannot wait. */
+    bool is_due = now_ms >= replicas->next_retention_ms && replicas->shard->broker->serving;
+    if (!is_due && !is_urgent) {
         return;
     }
     replicas->last_retention_ms = now_ms;
@@ -539,8 +543,9 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
     const struct config *config = replicas->shard->broker->config;
     int64_t every_ms = config_long(config, CONFIG_LOG_RETENTION_CHECK_INTERVAL_MS);
     replicas->next_retention_ms = now_ms + (uint64_t)every_ms;
+    bool may_expire = retention_may_expire(replicas->shard->broker);
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-        int64_t wall_ms = leader_clock_expiry_ms(group);
+        int64_t wall_ms = may_expire ? leader_clock_expiry_ms(group) : 0;
         bool may_delete =
             group->storage == STATUS_OK && !claims_must_wait(&group->claims, CLAIM_TRIM);
         for (int32_t i = 0; i < group->partition_count && may_delete; i++) {

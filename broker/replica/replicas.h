@@ -114,6 +114,7 @@ struct replicas {
     uint64_t checkpoint_interval_ms;
     uint64_t next_retention_ms;
     uint64_t last_retention_ms;
+    bool has_retention_groups;        /* a topic has had ottla.retention.groups */
     struct awaited *awaited;          /* broker/replica/awaited.h */
     uint64_t new_groups_until_ms;     /* monotonic; until then, some partition groups are new */
     struct metadata_update *update;   /* is here until groups_starting is 0 again */

@@ -61,7 +61,8 @@ static void resolve_settings(struct group *group)
                                   : settings->segment_ms;
     logs->segment_index_bytes = settings->segment_index_bytes;
     logs->index_interval_bytes = settings->index_interval_bytes;
-    logs->retention_ms = settings->retention_ms;
+    /* With retention groups, only the leader applies retention.ms (retention/hold.h). */
+    logs->retention_ms = settings->waits_for_groups ? -1 : settings->retention_ms;
     logs->retention_bytes = settings->retention_bytes;
     logs->file_delete_delay_ms = settings->file_delete_delay_ms;
     logs->flush_messages = settings->flush_messages;

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/net/detail_counters.h"
+#include "broker/request/accounting.h"
 #include "broker/request/request_header.h"
 #include "broker/request/request_quota.h"
 #include "io/clock.h"
@@ -197,12 +198,13 @@ void request_encode(struct request *request, const void *response)
     /* What is not known is answered in version 0. */
     int16_t version = request_is_future_api_versions(request) ? 0 : request->api_version;
     struct buffer *answer = &request->answer;
-    struct message_output output = {.buffer = answer};
+    struct message_output output = {.buffer = answer, .error_codes = &request->error_codes};
     struct response_header header = {.correlation_id = request->correlation_id};
     if (request->quota != NULL) {
         request_quota_note_response(request, response);
     }
     answer->length = 0;
+    request->error_codes.length = 0;
     memory_free(request->gaps);
     buffer_append_be32(answer, 0);
     bool is_written = append_message(request, &response_header_type,
@@ -289,6 +291,7 @@ void request_answer_as_is(struct request *request, struct view body)
     bool fits = set_size(request, &output);
     assert(fits); /* it came in a frame */
     (void)fits;
+    accounting_find_errors(request, body);
     request_go_home(request, request->home);
 }
 
@@ -367,6 +370,7 @@ void request_free(struct request *request)
     }
     memory_free(request->gaps);
     buffer_free(&request->answer);
+    buffer_free(&request->error_codes);
     arena_free(&request->arena);
     block_unref(request->frame);
     memory_free(request);

@@ -67,6 +67,7 @@ struct request {
     uint64_t phase_ends_ns[3];    /* broker/request/request_phases.h; written only at home */
     struct buffer answer;         /* size, header and body */
     size_t answer_body;           /* where the body begins in it */
+    struct buffer error_codes;    /* int16_t: those of the response (accounting.h) */
     struct message_gap *gaps;     /* where file ranges and slices go into the answer */
     size_t gap_count;
     /* Adds the bytes of gap number `gap` to `out`; set by the handler that leaves gaps. */

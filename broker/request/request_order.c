@@ -4,10 +4,10 @@
 
 #include <assert.h>
 
+#include "broker/request/accounting.h"
 #include "broker/request/request.h"
 #include "broker/net/connection.h"
 #include "broker/request/request_phases.h"
-#include "io/clock.h"
 #include "messages/api_keys.h"
 
 /* Whether what comes behind it waits until it is answered; of batches only what is none, unless one
@@ -102,14 +102,6 @@ void requests_cancel(struct connection *connection)
     }
 }
 
-static void count_request(const struct request *request)
-{
-    if (request->api != NULL && request->api_key >= 0 && request->api_key < COUNTED_API_KEYS) {
-        histogram_add(&request->home->counters.requests[request->api_key],
-                      (clock_monotonic_ns() - request->started_ns) / 1000);
-    }
-}
-
 void requests_write_responses(struct connection *connection)
 {
     struct list_link *link = list_first(&connection->requests);
@@ -126,8 +118,8 @@ void requests_write_responses(struct connection *connection)
         list_remove(link);
         assert(connection->request_count > 0);
         connection->request_count--;
+        accounting_end_request(request);
         if (!connection->closed) {
-            count_request(request);
             request_write_answer(request, connection->out);
             connection->closing_after_answers |= request->close_after;
             request_count_phases(request);

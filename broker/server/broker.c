@@ -32,6 +32,7 @@
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/records/producer_ids.h"
 #include "broker/api/records/validation.h"
+#include "broker/retention/group_poll.h"
 #include "broker/server/data_dirs.h"
 #include "broker/share/share_shard.h"
 #include "broker/authorizer/acl_cache.h"
@@ -216,6 +217,7 @@ static void shard_tick(struct shard *shard)
         &server_of(shard->broker)->trimmers[shard->number],
         shard->connections->received_bytes + shard->replicas->delay_queue.proposed_bytes, now_ms);
     replicas_tick(shard->replicas, now_ms);
+    retention_poll_tick(shard, now_ms);
     scrubber_tick(shard, now_ms);
     group_moves_tell(shard, now_ms);
     peers_tick(shard, now_ms);
@@ -582,6 +584,7 @@ static void close_shards(struct broker *broker)
         producer_ids_free(shard->producer_ids);
         shard_close(shard);
         consumption_close(shard);
+        retention_poll_close(shard);
         free(shard->replicas);
         free(shard->sessions);
         free(shard->producer_ids);
@@ -703,6 +706,7 @@ enum status broker_configure(struct broker *broker)
     server_of(broker)->memory = memory_budget_divide(
         broker->config, broker->threaded ? machine_memory_limit_bytes() : UINT64_MAX,
         broker->shard_count);
+    broker->listing_bytes = (long long)server_of(broker)->memory.listing_bytes;
     enum status status = resolve_listeners(broker);
     if (status == STATUS_OK && broker->data_path == NULL) {
         status = choose_directory(broker);

@@ -13,6 +13,7 @@
 #define BUDGET_MIN_BYTES (32 * MIB)
 #define DEFAULT_MAX_BYTES (512 * MIB)
 #define DEFAULT_SHARD_BYTES (64 * MIB)
+#define LISTING_MAX_BYTES (32 * MIB)
 #define QUIET_BYTES MIB        /* received in a second */
 #define HEAVY_BYTES (16 * MIB) /* received since the last trim */
 #define FREED_BYTES (4 * MIB)  /* growth of the free heap since the last trim */
@@ -27,6 +28,7 @@ enum {
     BACKLOG_PART = 4,
     REPLAY_QUARTERS = 3,
     REUSE_PART = 32,
+    LISTING_PART = 16,
     AGE_SECONDS = 10,
     FIRST_TRIM_SECONDS = 2,
     LAST_TRIM_SECONDS = 12, /* idle tails are dropped after 10 s */
@@ -105,6 +107,7 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
         .backlog_bytes = total / BACKLOG_PART,
         .replay_bytes = total / 4 * REPLAY_QUARTERS,
         .reuse_bytes = total / REUSE_PART,
+        .listing_bytes = smaller(total / LISTING_PART, LISTING_MAX_BYTES),
     };
 }
 

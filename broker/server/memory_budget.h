@@ -21,6 +21,7 @@ struct memory_budget {
     uint64_t backlog_bytes;     /* data from leaders that waits for the disks */
     uint64_t replay_bytes;      /* entries that a recovery loads, before other shares fill */
     uint64_t reuse_bytes;       /* freed memory that the shards keep together */
+    uint64_t listing_bytes;     /* the copies of all DescribeClients requests in flight */
 };
 
 /* Divides the configured budget, or derives one from `limit_bytes`, the memory that the process may

@@ -72,6 +72,13 @@ static struct share_coordinator *coordinator_of(void *machine)
     return ((struct host *)machine)->coordinator;
 }
 
+struct share_coordinator *share_coordinator_at(struct shard *shard, uint64_t group_id,
+                                               int32_t partition)
+{
+    void *machine = coordinators_machine(shard, &share_coordinator_type, group_id, partition);
+    return machine != NULL ? coordinator_of(machine) : NULL;
+}
+
 static void append(void *owner, const struct coordinator_batch *batch)
 {
     hosted_append(hosted_of(owner), batch);

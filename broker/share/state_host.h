@@ -24,6 +24,10 @@ struct topic_image *share_state_topic(const struct shard *shard);
 int32_t share_state_partition(const struct topic_image *state_topic, struct view group,
                               struct uuid topic_id, int32_t partition);
 
+/* The loaded coordinator of a partition of that topic on this shard, or null. */
+struct share_coordinator *share_coordinator_at(struct shard *shard, uint64_t group_id,
+                                               int32_t partition);
+
 /* Whether this shard's metadata has the partition. */
 bool share_partition_exists(const struct shard *shard, struct uuid topic_id, int32_t partition);
 

@@ -4,6 +4,7 @@
 #include "client/admin/any_group.h"
 #include "cli/shortcuts/position.h"
 #include "cli/shortcuts/report.h"
+#include "client/admin/steering/ages.h"
 #include "io/clock.h"
 
 static const struct option_spec options[] = {
@@ -12,6 +13,8 @@ static const struct option_spec options[] = {
      "seek"},
     {"partition|p", "index", "Only this partition of the topics.", OPTION_INT32, "seek"},
     {"dry-run", NULL, "Show the new offsets without committing them.", 0, "seek"},
+    {"force", NULL, "Move a running consumer group. Its members rejoin as after a session timeout.",
+     0, "seek"},
     {"share", NULL, "A group that does not exist yet becomes a share group.", 0, "seek"},
     OPTION_YES,
     OPTION_JSON,
@@ -32,6 +35,7 @@ static int list(struct command *command)
         return people_error(command, "list the groups");
     }
     json_t *rows = json_array();
+    struct silent_brokers silent = {0};
     int code = 0;
     EACH(listing, groups) {
         struct group_status status;
@@ -45,13 +49,18 @@ static int list(struct command *command)
             code = people_error(command, "read the lag of group %s",
                                 report_printable(command->arena, view_text(listing->id)));
         }
+        int64_t seconds =
+            is_known
+                ? admin_group_ages(command->client, command->arena, &status, &silent).max_seconds
+                : -1;
         json_array_append_new(
             rows,
-            json_pack("{sosssosososo}", "group", json_of_string(listing->id), "type",
+            json_pack("{sosssososososo}", "group", json_of_string(listing->id), "type",
                       admin_group_type_name(admin_group_type(listing)), "protocol",
                       json_of_string(listing->protocol), "state", json_of_string(listing->state),
                       "members", json_of_number(is_known ? status.group.members.count : -1), "lag",
-                      json_of_number(is_known ? admin_total_lag(&status) : -1)));
+                      json_of_number(is_known ? admin_total_lag(&status) : -1), "lag_seconds",
+                      json_of_number(seconds)));
     }
     people_progress("%s", "");
     report_print(command, rows, groups.is_complete ? "No groups." : "No groups are reachable.");
@@ -107,12 +116,19 @@ static int describe(struct command *command)
                             offset->key.partition, "start_offset", json_of_number(offset->start),
                             "lag", json_of_number(offset->lag)));
     }
+    struct group_ages ages =
+        admin_group_ages(command->client, command->arena, &status, &(struct silent_brokers){0});
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_object_set_new(json_array_get(rows, i), "lag_seconds",
+                            json_of_number(ages.seconds[i]));
+    }
     const struct group_description *group = &status.group;
     json_t *report = json_pack(
         "{sosssososisososo}", "group", json_of_string(group->id), "type",
         admin_group_type_name(group->type), "state", json_of_string(group->state), "assignor",
         json_of_string(group->assignor), "coordinator", group->coordinator.id, "lag",
         json_of_number(admin_total_lag(&status)), "partitions", rows, "members", members_of(group));
+    json_object_set_new(report, "lag_seconds", json_of_number(ages.max_seconds));
     return report_print(command, report, "");
 }
 
@@ -133,6 +149,7 @@ static bool seek_group(struct command *command, const char *id, struct position 
         .partition =
             partition < 0 && options_has(command->options, "partition") ? INT32_MAX : partition,
         .is_share = options_has(command->options, "share"),
+        .is_forced = options_has(command->options, "force"),
         .is_dry_run = options_has(command->options, "dry-run")};
     return admin_seek_group(command->client, command->arena, &seek, plan);
 }
@@ -151,9 +168,18 @@ static int seek(struct command *command)
         return code;
     }
     const char *group = command->options->words.items[0];
+    bool is_forced = options_has(command->options, "force");
+    if (is_forced && !options_has(command->options, "dry-run") &&
+        !people_confirm(
+            command,
+            "Running members see a session timeout, which ends a program that does not handle a "
+            "failed commit. They read on until their next heartbeat. Move the group?")) {
+        return 1;
+    }
     if (!seek_group(command, group, to, &plan)) {
-        if (client_failure(command->client).code == KAFKA_NON_EMPTY_GROUP) {
-            return command_error("Cannot move group %s while it has members. Stop them first.",
+        if (client_failure(command->client).code == KAFKA_NON_EMPTY_GROUP && !is_forced) {
+            return command_error("Cannot move group %s while it has members. Stop them first. For "
+                                 "a consumer group, --force moves them too.",
                                  group);
         }
         return people_error(command, "move group %s", group);
@@ -199,7 +225,7 @@ int people_group_main(int count, char **words)
     static const struct subcommand subcommands[] = {
         {"list", "List the groups with their lag.", list},
         {"describe", "Show a group's members, offsets and lag.", describe},
-        {"seek", "Choose where a new or stopped group starts.", seek},
+        {"seek", "Choose where a group continues.", seek},
         {"delete", "Delete groups that have no members.", delete_groups},
         {0},
     };

@@ -29,6 +29,7 @@
 /* The entry functions; words[0] is the command's name. They return the exit code. */
 int people_topic_main(int count, char **words);
 int people_group_main(int count, char **words);
+int people_client_main(int count, char **words);
 int people_cluster_main(int count, char **words);
 int people_produce_main(int count, char **words);
 int people_consume_main(int count, char **words);

@@ -7,6 +7,8 @@
 
 #include "client/admin/configs.h"
 #include "client/admin/offsets.h"
+#include "client/admin/steering/clients.h"
+#include "client/admin/steering/topic_use.h"
 #include "client/admin/topics.h"
 #include "client/admin/partition_counts.h"
 #include "cli/shortcuts/balance.h"
@@ -121,6 +123,58 @@ static json_t *settings_of(const struct command *command, const struct resource_
     return rows;
 }
 
+/* The connections that sent the most. Nothing without Describe on the cluster. Returns false if
+ * some are missing for another reason. */
+static bool add_producers(struct command *command, const char *name, json_t *report)
+{
+    enum { MAX_SHOWN = 20 };
+    struct describe_clients_request filter = describe_clients_request_default;
+    struct client_list clients;
+    filter.states = CLIENTS_OPEN | CLIENTS_CLOSED;
+    filter.topic = view_text(name);
+    filter.only_producers = true;
+    if (!admin_list_clients(command->client, command->arena, filter, CLIENTS_BY_BYTES_IN,
+                            &clients)) {
+        return client_failure(command->client).code == KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    }
+    json_t *rows = json_array();
+    EACH(listed, clients) {
+        const struct describe_clients_response_client *facts = listed->facts;
+        EACH_FIELD(topic, facts->topics) {
+            if (view_is(topic->name, name) && json_array_size(rows) < MAX_SHOWN) {
+                json_array_append_new(
+                    rows,
+                    json_pack("{sososososo}", "producer", json_of_text(facts->client_id), "user",
+                              json_of_text(facts->user), "address", json_of_text(facts->address),
+                              "records", json_of_number(topic->records), "last_written",
+                              report_time(topic->written_ms)));
+            }
+        }
+    }
+    json_object_set_new(report, "producer_count", json_integer(clients.count));
+    json_object_set_new(report, "producers", rows);
+    return clients.silent_nodes.count == 0 && clients.omitted == 0;
+}
+
+/* Apache Kafka knows none of this. */
+static void add_use(struct command *command, const char *name, json_t *report)
+{
+    struct topic_uses uses =
+        admin_topic_uses(command->client, command->arena, &(struct strings){&name, 1});
+    EACH(use, uses) {
+        json_object_set_new(report, "marks", topic_marks_json(use));
+        json_object_set_new(report, "last_written", report_time(use->written_ms));
+        json_object_set_new(report, "last_read", report_time(use->read_ms));
+        if (use->marks & MARK_WAITS) {
+            json_object_set_new(report, "holds", topic_holds_json(use));
+        }
+        if (!add_producers(command, name, report) || !uses.is_complete) {
+            json_object_set_new(report, "note",
+                                json_string("Some brokers did not report all writes and reads."));
+        }
+    }
+}
+
 static int describe(struct command *command)
 {
     struct arena *arena = command->arena;
@@ -154,6 +208,7 @@ static int describe(struct command *command)
     json_t *report = json_pack("{sosssoso}", "topic", json_of_string(topic->name), "id",
                                text_uuid(arena, topic->id), "partitions", rows, "settings",
                                settings_of(command, &configs.items[0]));
+    add_use(command, topic->name, report);
     return report_print(command, report, "");
 }
 
@@ -309,6 +364,9 @@ static int truncate_topic(struct command *command)
     if (led.count < topic->partitions.count) {
         return command_error("Cannot truncate topic %s: a partition has no leader.", topic->name);
     }
+    if (!admin_check_unprotected(command->client, command->arena, topic->name)) {
+        return people_error(command, "truncate topic %s", topic->name);
+    }
     if (!people_confirm(command, text_format(command->arena, "Delete the records of %s before %s?",
                                              topic->name, text != NULL ? text : "its end"))) {
         return 1;
@@ -330,7 +388,7 @@ int people_topic_main(int count, char **words)
 {
     static const struct subcommand subcommands[] = {
         {"list", "List the topics with their sizes.", list},
-        {"describe", "Show a topic's partitions, offsets and settings.", describe},
+        {"describe", "Show a topic's partitions, offsets, settings and producers.", describe},
         {"create", "Create topics.", create},
         {"alter", "Change a topic's partition count, replication factor or settings.", alter},
         {"truncate", "Delete the oldest records of a topic, or all.", truncate_topic},

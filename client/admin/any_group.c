@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <strings.h>
 
+#include "client/admin/steering/forced_seek.h"
 #include "client/admin/streams_groups.h"
 #include "client/admin/topics.h"
 
@@ -176,7 +177,11 @@ bool admin_seek_group(struct client *client, struct arena *arena, const struct g
                                       : admin_execute_reset(client, arena, seek->id, *plan))) {
         return true;
     }
-    return client_failure(client).code == KAFKA_UNKNOWN_MEMBER_ID &&
+    int code = client_failure(client).code;
+    if (seek->is_forced && (code == KAFKA_UNKNOWN_MEMBER_ID || code == KAFKA_NON_EMPTY_GROUP)) {
+        return admin_force_reset(client, arena, seek->id, *plan);
+    }
+    return code == KAFKA_UNKNOWN_MEMBER_ID &&
            failure_set(client_last_failure(client), KAFKA_NON_EMPTY_GROUP,
                        "The group has members. Stop them first.");
 }

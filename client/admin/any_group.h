@@ -20,6 +20,7 @@ struct group_seek {
     int32_t partition;       /* -1: all */
     bool is_share;           /* a group that does not exist yet becomes a share group */
     bool is_dry_run;
+    bool is_forced; /* the members of a consumer group are removed */
 };
 
 /* "classic", "consumer", "share" or "streams". */
@@ -37,7 +38,7 @@ int64_t admin_partition_lag(const struct partition_lag *lag);
 int64_t admin_total_lag(const struct group_status *status);
 
 /* Fills the empty plan, and commits it unless this is a dry run. KAFKA_NON_EMPTY_GROUP if the group
- * has members, and FAILURE_ARGUMENT if the seek does not fit the group. */
+ * has members that stay, and FAILURE_ARGUMENT if the seek does not fit the group. */
 MUST_USE bool admin_seek_group(struct client *client, struct arena *arena,
                                const struct group_seek *seek, struct reset_plan *plan);
 

@@ -7,8 +7,7 @@
 #include "client/admin/cluster.h"
 #include "io/clock.h"
 
-/* One attempt, which ends at `end` or after the broker's share of the time. */
-static bool call_broker(struct client *client, const struct call *call, uint64_t end)
+bool admin_call_broker(struct client *client, const struct call *call, uint64_t end)
 {
     uint64_t now = clock_monotonic_ms();
     uint64_t deadline = now + ADMIN_BROKER_WAIT_MS;
@@ -35,7 +34,7 @@ bool admin_describe_load_with(struct client *client, struct arena *arena,
         struct broker_load load = {node->id};
         const struct call call = {
             TO_NODE(node->id), {API_DESCRIBE_LOAD, request}, &load.figures, arena};
-        if (!node->is_fenced && call_broker(client, &call, end)) {
+        if (!node->is_fenced && admin_call_broker(client, &call, end)) {
             if (!client_check(client, load.figures.error_code, VIEW_NULL)) {
                 return false;
             }
@@ -87,7 +86,7 @@ bool admin_list_delayed(struct client *client, struct arena *arena, struct delay
         struct list_delayed_response response;
         const struct call call = {
             TO_NODE(node->id), {API_LIST_DELAYED, &list_delayed_request_default}, &response, arena};
-        if (node->is_fenced || !call_broker(client, &call, end)) {
+        if (node->is_fenced || !admin_call_broker(client, &call, end)) {
             topics->is_complete = false;
             continue;
         }

@@ -36,6 +36,9 @@ struct group_rebalance {
 /* A request to all brokers gives each ADMIN_BROKER_WAIT_MS, and all ADMIN_BROKERS_WAIT_MS. */
 enum { ADMIN_BROKER_WAIT_MS = 2000, ADMIN_BROKERS_WAIT_MS = 8000 };
 
+/* One attempt, which ends at `end` or after the broker's share of the time. */
+MUST_USE bool admin_call_broker(struct client *client, const struct call *call, uint64_t end);
+
 /* The load of each broker that responds. */
 MUST_USE bool admin_describe_load(struct client *client, struct arena *arena,
                                   struct broker_loads *loads);

@@ -167,3 +167,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.consumergroup }} is {{ $value }} records behind in {{ $labels.topic }} and falls further behind."
+      - alert: OttlaConsumerGroupLate
+        expr: >-
+          max by (job, group) (kafka_consumergroup_group_max_lag_seconds) > 900
+          unless on (job, group)
+          label_replace(kafka_consumergroup_members == 0, "group", "$1", "consumergroup", "(.*)")
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The next record of {{ $labels.group }} is {{ $value | humanizeDuration }} old. Run ottla group describe."

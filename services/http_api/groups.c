@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/admin/any_group.h"
+#include "client/admin/steering/ages.h"
 #include "client/admin/topics.h"
 #include "services/http_api/handlers.h"
 #include "io/clock.h"
@@ -13,18 +14,21 @@ enum { SORT_MS = 10000 };
 struct group_figures {
     int32_t members;
     int64_t lag;
+    int64_t lag_seconds;
 };
 
 static struct group_figures figures_of(struct exchange *exchange, const struct group_listing *group,
-                                       uint64_t end_ms)
+                                       uint64_t end_ms, struct silent_brokers *silent)
 {
-    struct group_figures figures = {-1, -1};
+    struct group_figures figures = {-1, -1, -1};
     struct group_status status;
     struct arena arena;
     array_arena_init(&arena);
     if (clock_monotonic_ms() < end_ms &&
         admin_group_status(exchange->client, &arena, group->id, admin_group_type(group), &status)) {
-        figures = (struct group_figures){status.group.members.count, admin_total_lag(&status)};
+        figures = (struct group_figures){
+            status.group.members.count, admin_total_lag(&status),
+            admin_group_ages(exchange->client, &arena, &status, silent).max_seconds};
     }
     arena_free(&arena);
     return figures;
@@ -40,13 +44,15 @@ static json_t *summary_of(const struct group_listing *group, const struct group_
     if (figures != NULL) {
         json_object_set_new(item, "members", json_of_number(figures->members));
         json_object_set_new(item, "lag", json_of_number(figures->lag));
+        json_object_set_new(item, "lag_seconds", json_of_number(figures->lag_seconds));
     }
     return item;
 }
 
 /* No request gives the lag of many groups, so each one that matches the search is described. */
-static json_t *list_by_lag(struct page *page, struct group_listings groups)
+static json_t *list_by_lag(struct page *page, struct group_listings groups, bool in_seconds)
 {
+    struct silent_brokers silent = {0};
     struct exchange *exchange = page->exchange;
     struct group_figures *figures = ARRAY_NEW(exchange->arena, groups.count, struct group_figures);
     struct ranked *ranks = ARRAY_NEW(exchange->arena, groups.count, struct ranked);
@@ -57,10 +63,12 @@ static json_t *list_by_lag(struct page *page, struct group_listings groups)
     for (int32_t i = 0; i < groups.count; i++) {
         if (page_matches(page, groups.items[i].id)) {
             end_ms = atomic_load(&exchange->call->is_abandoned) ? 0 : end_ms;
-            figures[i] = figures_of(exchange, &groups.items[i], end_ms);
+            figures[i] = figures_of(exchange, &groups.items[i], end_ms, &silent);
             unsorted += figures[i].members < 0;
-            ranks[count++] =
-                (struct ranked){page_rank(page, figures[i].lag, groups.items[i].id), i};
+            ranks[count++] = (struct ranked){
+                page_rank(page, in_seconds ? figures[i].lag_seconds : figures[i].lag,
+                          groups.items[i].id),
+                i};
         }
     }
     array_sort(ranks, count, sizeof *ranks, array_compare_names);
@@ -76,22 +84,25 @@ static json_t *list_by_lag(struct page *page, struct group_listings groups)
 
 json_t *api_list_groups(struct exchange *exchange)
 {
-    static const char *const orders[] = {"name", "lag", NULL};
+    enum { BY_NAME, BY_LAG, BY_LAG_SECONDS };
+    static const char *const orders[] = {"name", "lag", "lag_seconds", NULL};
+    struct silent_brokers silent = {0};
     struct page page = api_page(exchange);
     bool has_details = api_page_details(exchange, &page);
-    bool is_by_lag = api_choice(exchange, "sort", api_query(exchange, "sort"), orders, 0) == 1;
+    int order = api_choice(exchange, "sort", api_query(exchange, "sort"), orders, BY_NAME);
     struct group_listings groups;
     if (!api_ready(exchange) ||
         !admin_list_groups(exchange->client, exchange->arena, false, &groups)) {
         return NULL;
     }
-    if (is_by_lag) {
-        return list_by_lag(&page, groups);
+    if (order != BY_NAME) {
+        return list_by_lag(&page, groups, order == BY_LAG_SECONDS);
     }
     uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
     EACH(group, groups) {
         if (page_takes(&page, group->id)) {
-            struct group_figures figures = figures_of(exchange, group, has_details ? end_ms : 0);
+            struct group_figures figures =
+                figures_of(exchange, group, has_details ? end_ms : 0, &silent);
             page_add(&page, summary_of(group, has_details ? &figures : NULL));
         }
     }
@@ -128,6 +139,7 @@ json_t *api_list_topic_groups(struct exchange *exchange)
     uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
     json_t *items = json_array();
     bool is_complete = groups.is_complete;
+    struct silent_brokers silent = {0};
     EACH(group, groups) {
         struct group_status status;
         struct arena arena;
@@ -136,11 +148,14 @@ json_t *api_list_topic_groups(struct exchange *exchange)
         bool is_known = clock_monotonic_ms() < end_ms &&
                         admin_group_status(exchange->client, &arena, group->id, type, &status);
         if (is_known && keep_topic(&status, exchange->name)) {
-            json_array_append_new(items, json_pack("{sosssosiso}", "id", json_of_string(group->id),
-                                                   "type", admin_group_type_name(type), "state",
-                                                   json_of_string(status.group.state), "members",
-                                                   status.group.members.count, "lag",
-                                                   json_of_number(admin_total_lag(&status))));
+            struct group_ages ages = admin_group_ages(exchange->client, &arena, &status, &silent);
+            json_array_append_new(items,
+                                  json_pack("{sosssosisoso}", "id", json_of_string(group->id),
+                                            "type", admin_group_type_name(type), "state",
+                                            json_of_string(status.group.state), "members",
+                                            status.group.members.count, "lag",
+                                            json_of_number(admin_total_lag(&status)), "lag_seconds",
+                                            json_of_number(ages.max_seconds)));
         }
         is_complete = is_complete && is_known;
         arena_free(&arena);
@@ -196,12 +211,18 @@ json_t *api_get_group(struct exchange *exchange)
     EACH(offset, status.shared) {
         add_offset(offsets, offset->key, offset->start, offset->lag);
     }
-    return json_pack("{sosssososisosososb}", "id", json_of_string(group->id), "type",
+    struct group_ages ages =
+        admin_group_ages(exchange->client, exchange->arena, &status, &(struct silent_brokers){0});
+    for (size_t i = 0; i < json_array_size(offsets); i++) {
+        json_object_set_new(json_array_get(offsets, i), "lag_seconds",
+                            json_of_number(ages.seconds[i]));
+    }
+    return json_pack("{sosssososisososososb}", "id", json_of_string(group->id), "type",
                      admin_group_type_name(group->type), "state", json_of_string(group->state),
                      "assignor", json_of_string(group->assignor), "coordinator",
                      group->coordinator.id, "lag", json_of_number(admin_total_lag(&status)),
-                     "members", members_of(group), "offsets", offsets, "complete",
-                     !group->lacks_partitions);
+                     "lag_seconds", json_of_number(ages.max_seconds), "members", members_of(group),
+                     "offsets", offsets, "complete", !group->lacks_partitions);
 }
 
 json_t *api_delete_group(struct exchange *exchange)
@@ -260,6 +281,7 @@ static void read_seek(struct exchange *exchange, struct group_seek *seek)
     seek->partition = (int32_t)api_number(exchange, body, "partition", 0, INT32_MAX, -1);
     seek->is_share = api_flag(exchange, body, "share");
     seek->is_dry_run = api_flag(exchange, body, "dry_run");
+    seek->is_forced = api_flag(exchange, body, "force");
     if ((seek->value >= 0) != (seek->kind == RESET_TO_OFFSETS || seek->kind == RESET_TO_TIME)) {
         api_complain(exchange,
                      "\"value\" goes with the targets offset and timestamp, and no other.");

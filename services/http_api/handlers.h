@@ -33,7 +33,8 @@ api_handler api_list_groups, api_list_topic_groups, api_get_group, api_delete_gr
     api_reset_group, api_delete_offsets;
 
 /* insight/ */
-api_handler api_get_doctor, api_get_held, api_get_history;
+api_handler api_get_doctor, api_get_held, api_get_history, api_list_clients, api_list_client_errors,
+    api_get_topic_use;
 
 /* transactions.c */
 api_handler api_list_transactions, api_get_transaction, api_abort_transaction;

@@ -1,6 +1,6 @@
 # The handlers of the JSON API.
 openapi_document = custom_target('openapi_document', output: 'openapi_document.c',
-  input: 'openapi.py', depend_files: ['openapi_mqtt.py', 'openapi_terms.py'],
+  input: 'openapi.py', depend_files: ['openapi_clients.py', 'openapi_mqtt.py', 'openapi_terms.py'],
   command: [python, '-B', '@INPUT@', meson.project_version(), '@OUTPUT@'])
 http_api_sources = [openapi_document] + files(
   'about.c',
@@ -14,6 +14,7 @@ http_api_sources = [openapi_document] + files(
   'exchange.c',
   'export.c',
   'groups.c',
+  'insight/clients.c',
   'insight/doctor.c',
   'insight/held.c',
   'insight/history.c',

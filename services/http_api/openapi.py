@@ -5,6 +5,7 @@ import pathlib
 import re
 import sys
 
+from openapi_clients import FORCE, LAG_SECONDS, MARKS, client_paths
 from openapi_mqtt import mqtt_paths
 from openapi_terms import (
     FLAG,
@@ -272,6 +273,7 @@ def topic_paths() -> Json:
         "remote_size_bytes_": about(INT, "Of a tiered topic's remote segments."),
         "bytes_in_": about(KNOWN_INT, "Per second, over the last 30 to 60 seconds."),
         "bytes_out_": KNOWN_INT,
+        "marks_": MARKS,
     }
     partition = members(
         partition=INT,
@@ -471,6 +473,7 @@ def queue_paths() -> Json:
 def group_paths() -> Json:
     """Groups of every type."""
     summary = {"id": TEXT, "type": one_of("classic consumer share streams"), "state": TEXT}
+    lag = {"lag": KNOWN_INT, "lag_seconds": LAG_SECONDS}
     member = members(
         id=TEXT,
         instance_id=nullable(TEXT),
@@ -482,9 +485,9 @@ def group_paths() -> Json:
         **summary,
         assignor=nullable(TEXT),
         coordinator=INT,
-        lag=KNOWN_INT,
+        **lag,
         members=array(member),
-        offsets=array(members(**PARTITION, offset=KNOWN_INT, lag=KNOWN_INT)),
+        offsets=array(members(**PARTITION, offset=KNOWN_INT, **lag)),
         complete=about(FLAG, "False if members have more partitions than are shown."),
     )
     reset = body(
@@ -493,16 +496,18 @@ def group_paths() -> Json:
         topics_=about(array(TEXT), "The default is those with committed offsets."),
         partition_=between(0),
         share_=about(FLAG, "A group that does not exist yet becomes a share group."),
+        force_=FORCE,
         dry_run_=FLAG,
     )
     readers = members(
-        items=array(members(**summary, members=INT, lag=KNOWN_INT)),
+        items=array(members(**summary, members=INT, **lag)),
         complete=about(FLAG, "False if a coordinator is offline, or checking took over 3 s."),
     )
     listed = members(**summary, protocol=TEXT, members_=KNOWN_INT, lag_=KNOWN_INT)
+    listed["properties"]["lag_seconds"] = LAG_SECONDS
     groups = partial_page(listed, "False if a coordinator is offline; its groups are missing.")
     groups["properties"]["unsorted"] = about(INT, "Groups not described within 10 s; listed last.")
-    order = about(one_of("name lag"), "By lag, the highest comes first, with `details`.")
+    order = about(one_of("name lag lag_seconds"), "The highest lag comes first, with `details`.")
     query = {**PAGING, "details_": DETAILS, "sort_": order}
     return {
         "/groups": {"get": operation("The groups.", groups, query=query)},
@@ -525,7 +530,7 @@ def group_paths() -> Json:
         },
         "/groups/{group}/reset": {
             "post": operation(
-                "Resets the offsets of a group that has no members.",
+                "Resets the offsets of a group. Without `force`, it must have no members.",
                 items(members(**PARTITION, old_offset=KNOWN_INT, new_offset=KNOWN_INT)),
                 takes=reset,
             )
@@ -716,6 +721,7 @@ def document(version: str) -> Json:
         record_paths,
         queue_paths,
         group_paths,
+        client_paths,
         transaction_paths,
         backup_paths,
         mirror_paths,

@@ -7,6 +7,7 @@
 #include "client/admin/configs.h"
 #include "client/admin/offsets.h"
 #include "client/admin/partition_counts.h"
+#include "client/admin/steering/topic_use.h"
 #include "client/admin/usage/topic_usage.h"
 #include "services/http_api/handlers.h"
 #include "services/http_api/log_figures.h"
@@ -50,6 +51,14 @@ static void add_totals(json_t *item, const struct topic_info *topic, const struc
     add_remote_size(item, remote_bytes);
 }
 
+static void add_marks(json_t *item, struct topic_uses uses, const char *name)
+{
+    const struct topic_use *use = ARRAY_FIND(uses, name);
+    if (use != NULL && use->marks != 0) {
+        json_object_set_new(item, "marks", topic_marks_json(use));
+    }
+}
+
 enum topic_order { BY_NAME, BY_SIZE, BY_BYTES_IN, BY_BYTES_OUT };
 
 /* `sizes` and `rates` are null if the order does not need them, or the caller may not see them. */
@@ -76,16 +85,21 @@ static void add_details(const struct page *page, struct topic_infos topics, stru
                         const struct topic_rate *rates)
 {
     struct topic_infos by_name = {0};
+    struct strings names = {0};
     assert(json_array_size(page->items) == (size_t)listed.count);
     EACH(index, listed) {
         *ARRAY_PUSH(page->exchange->arena, by_name) = topics.items[*index];
+        strings_add(page->exchange->arena, &names, topics.items[*index].name);
     }
     ARRAY_SORT(by_name, array_compare_names);
+    struct topic_uses uses =
+        admin_topic_marks(page->exchange->client, page->exchange->arena, names);
     struct log_figures figures = log_figures_read(page->exchange, by_name);
     EACH(index, listed) {
         json_t *item = json_array_get(page->items, (size_t)(index - listed.items));
         struct topic_rate rate = rates != NULL ? rates[*index] : (struct topic_rate){-1, -1};
         add_totals(item, &topics.items[*index], &figures);
+        add_marks(item, uses, topics.items[*index].name);
         json_object_set_new(item, "bytes_in", json_of_number(rate.bytes_in));
         json_object_set_new(item, "bytes_out", json_of_number(rate.bytes_out));
     }
@@ -222,6 +236,8 @@ json_t *api_get_topic(struct exchange *exchange)
         return NULL;
     }
     struct topic_info topic = *found;
+    struct topic_uses uses =
+        admin_topic_marks(exchange->client, exchange->arena, (struct strings){&topic.name, 1});
     struct log_figures figures = log_figures_read(exchange, (struct topic_infos){&topic, 1});
     json_t *partitions = json_array();
     EACH(partition, topic.partitions) {
@@ -238,6 +254,7 @@ json_t *api_get_topic(struct exchange *exchange)
     }
     json_t *out = summary_of(exchange, &topic);
     add_totals(out, &topic, &figures);
+    add_marks(out, uses, topic.name);
     json_object_set_new(out, "id", json_string(text_uuid(exchange->arena, topic.id)));
     json_object_set_new(out, "partitions", partitions);
     return out;
@@ -275,7 +292,8 @@ json_t *api_truncate_topic(struct exchange *exchange)
         api_complain(exchange, "\"before\" is missing: an offset, or -1 for all records.");
     }
     if (!api_check_not_internal(exchange, exchange->name, "truncated") ||
-        !api_topic_partitions(exchange, api_query(exchange, "partition"), &partitions)) {
+        !api_topic_partitions(exchange, api_query(exchange, "partition"), &partitions) ||
+        !admin_check_unprotected(exchange->client, exchange->arena, exchange->name)) {
         return NULL;
     }
     EACH(key, partitions) {

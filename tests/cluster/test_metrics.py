@@ -50,6 +50,8 @@ def used_broker_scrape():
         tiering.ottla(broker, "backup", "create")
         client.produce("t", 0, batch([b"x"]))
         client.fetch("t", 0, 0)
+        client.fetch("t", 0, 99)
+        client.create_topic("waiting", ottla_retention_groups="g")
         commit(client, "g", {("t", 0): 1})
         commit(client, b'a\xff"\\\n\x00', {("t", 0): 0})
         Mirror(broker).create(broker, "--topics", "none")
@@ -300,6 +302,27 @@ def test_promtool_accepts_the_metrics_the_alerts_and_the_dashboard():
         yaml.safe_dump({"groups": [{"name": "dashboard", "rules": rules}]}, file)
         file.flush()
         run_promtool("check", "rules", file.name)
+
+
+def test_the_alert_on_lag_in_time_spares_stopped_consumer_groups():
+    jobs = 'kafka_consumergroup_group_max_lag_seconds{group="jobs"}'
+    series = [{"series": jobs, "values": "3600+0x10"}]
+    for group, seconds, members in (("late", 3600, 1), ("stopped", 3600, 0), ("prompt", 5, 1)):
+        for name, value in (
+            (f'group_max_lag_seconds{{group="{group}"}}', seconds),
+            (f'members{{consumergroup="{group}"}}', members),
+        ):
+            series.append({"series": "kafka_consumergroup_" + name, "values": f"{value}+0x10"})
+    firing = {
+        "expr": 'count by (group) (ALERTS{alertname="OttlaConsumerGroupLate",alertstate="firing"})',
+        "eval_time": "7m",
+        "exp_samples": [{"labels": f'{{group="{one}"}}', "value": 1} for one in ("jobs", "late")],
+    }
+    test = {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}
+    with tempfile.NamedTemporaryFile("w") as file:
+        yaml.safe_dump({"rule_files": [str(MONITORING / "alerts.yml")], "tests": [test]}, file)
+        file.flush()
+        run_promtool("test", "rules", file.name)
 
 
 def test_the_dashboard_the_alerts_and_the_docs_name_real_metrics():

@@ -38,6 +38,7 @@ LAYERS = (
     "broker/backup/",
     "broker/balance/",
     "broker/share/",
+    "broker/retention/",
     "broker/mirror/",
     "broker/mqtt/",
     "broker/api/",

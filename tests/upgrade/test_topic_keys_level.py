@@ -14,7 +14,13 @@ from format_level import FORMAT_LEVEL, level_of
 
 TAGS = {"*": "slow"}
 
-KEYS = ("confluent.value.schema.validation", "ottla.consumption.archive.enable")
+KEYS = {  # with their format levels
+    "confluent.value.schema.validation": 6,
+    "ottla.consumption.archive.enable": 6,
+    "ottla.deletion.protection.enable": 7,
+    "ottla.read.only": 7,
+    "ottla.retention.groups": 7,
+}
 
 
 def upgrade(cluster, node):
@@ -25,13 +31,15 @@ def upgrade(cluster, node):
 
 def attempts(cluster, prefix):
     with cluster.connect(1) as client:
-        for key in KEYS:
+        for key, level in KEYS.items():
             setting = {"name": key, "value": "true"}
             name = prefix + key
             topic = {"name": name, "numPartitions": 1, "replicationFactor": 1, "configs": [setting]}
-            yield client.call("CreateTopics", 7, topics=[topic], timeoutMs=30000)["topics"][0]
+            created = client.call("CreateTopics", 7, topics=[topic], timeoutMs=30000)
+            yield level, created["topics"][0]
             change = {"resourceType": 2, "resourceName": "t", "configs": [setting]}
-            yield client.call("IncrementalAlterConfigs", 1, resources=[change])["responses"][0]
+            altered = client.call("IncrementalAlterConfigs", 1, resources=[change])
+            yield level, altered["responses"][0]
 
 
 def rolling_upgrade(release):
@@ -42,14 +50,14 @@ def rolling_upgrade(release):
         cluster.create_on("t", [1])
         upgrade(cluster, 1)
         cluster.wait_brokers(2)
-        for result in attempts(cluster, "mixed."):
-            if release.level < 6:
-                assert "format level 6" in result["errorMessage"], result
+        for level, result in attempts(cluster, "mixed."):
+            if release.level < level:
+                assert f"format level {level}" in result["errorMessage"], result
             else:
                 assert result["errorCode"] == NONE, result
         upgrade(cluster, 2)
         wait_for("the format level", lambda: level_of(cluster, 1) == FORMAT_LEVEL, 60)
-        assert {result["errorCode"] for result in attempts(cluster, "upgraded.")} == {NONE}
+        assert {result["errorCode"] for _, result in attempts(cluster, "upgraded.")} == {NONE}
 
 
 if __name__ == "__main__":

@@ -17,6 +17,7 @@
 #include "broker/peer/directory.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/accounting.h"
 #include "broker/request/authorize.h"
 #include "io/clock.h"
 #include "messages/heartbeat.h"
@@ -75,7 +76,7 @@ bool group_call_may_use_topic(struct coordinator_call *call, struct shard *here,
 {
     assert(call->client != NULL);
     bool changes_offsets = call->api == API_OFFSET_COMMIT || call->api == API_TXN_OFFSET_COMMIT ||
-                           call->api == API_OFFSET_DELETE ||
+                           call->api == API_OFFSET_DELETE || call->api == API_SEEK_GROUP ||
                            call->api == API_ALTER_SHARE_GROUP_OFFSETS ||
                            call->api == API_DELETE_SHARE_GROUP_OFFSETS;
     return request_may(call->client, here, changes_offsets ? ACL_READ : ACL_DESCRIBE, ACL_TOPIC,
@@ -182,6 +183,7 @@ void group_call(struct request *request, struct view group_id)
     struct broker *broker = request->home->broker;
     struct group_request *group = request_take(request, 1, sizeof *group);
     assert(request->state == NULL);
+    accounting_group(request, group_id);
     group->request = request;
     group->call = (struct coordinator_call){.type = &group_coordinator_type,
                                             .api = (enum api_key)request->api_key,

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "broker/api/groups/modern_host.h"
+#include "broker/config/guards.h"
 #include "broker/config/topic_name.h"
 #include "broker/consumption/events.h"
 #include "broker/metadata/topic_image.h"
@@ -32,8 +33,8 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
     found->name = arena_copy(call->arena, topic->name);
     found->id = topic->id;
     found->partition_count = topic->partition_count;
-    if ((api == API_OFFSET_COMMIT || api == API_TXN_OFFSET_COMMIT) && call->client != NULL &&
-        consumption_is_archived(topic)) {
+    if ((api == API_OFFSET_COMMIT || api == API_TXN_OFFSET_COMMIT || api == API_SEEK_GROUP) &&
+        call->client != NULL && consumption_is_archived(topic)) {
         struct buffer client = {0};
         consumption_describe_client(call->client, &client);
         found->origin = arena_copy(call->arena, buffer_view(&client));
@@ -51,6 +52,22 @@ static void host_offset_moved(void *hosted, const struct offset_move *move)
                                                   move->origin};
         consumption_committed(&source, move->previous, move->offset);
     }
+}
+
+static bool host_keeps_offsets(void *hosted, struct view group, struct view name)
+{
+    const struct topic_image *topic = replicas_topic(hosted_shard(hosted)->replicas, name);
+    if (topic == NULL || !topic_image_settings(topic)->waits_for_groups) {
+        return false;
+    }
+    struct retention_groups groups =
+        guard_retention_groups(topic->overrides, topic->override_count);
+    for (int i = 0; i < groups.count; i++) {
+        if (view_equal(groups.ids[i], group)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static struct uuid host_new_uuid(void *context)
@@ -85,6 +102,7 @@ static void *create(struct hosted *hosted)
         .max_batch_bytes = hosted_max_batch_bytes,
         .modern = &modern_group_host,
         .offset_moved = host_offset_moved,
+        .keeps_offsets = host_keeps_offsets,
     };
     struct coordinator_config config = read_config(hosted_shard(hosted)->broker->config);
     return coordinator_new(&config, &host);

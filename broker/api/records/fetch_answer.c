@@ -8,6 +8,7 @@
 #include "broker/api/records/splice.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/accounting.h"
 #include "broker/request/request.h"
 #include "broker/request/request_quota.h"
 #include "broker/metadata/topic_image.h"
@@ -198,9 +199,7 @@ static void count_traffic(const struct fetch *fetch)
         if (counters != NULL) {
             counters[TRAFFIC_FETCHES]++;
             counters[TRAFFIC_FAILED_FETCHES] += part->part.error != KAFKA_NONE ? 1 : 0;
-            uint64_t bytes = records_bytes(part);
-            counters[TRAFFIC_BYTES_OUT] += bytes;
-            fetch->request->home->counters.traffic.bytes_out += bytes;
+            accounting_read(fetch->request, topic->id, counters, records_bytes(part));
         }
     }
 }

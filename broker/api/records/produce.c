@@ -292,10 +292,24 @@ static void count_details(struct detail_counters *details, const struct produce_
     }
 }
 
+static void note_writer(const struct request *request, const struct produce_part *part,
+                        int64_t now_ms)
+{
+    const struct batch_header *header = &part->check->header;
+    bool is_written = part->part.error == KAFKA_NONE && !part->is_empty;
+    const struct client_write write = {part->part.partition, part->append.base_offset,
+                                       is_written ? (int64_t)header->last_offset_delta + 1 : 0,
+                                       header->producer_id};
+    if (request->connection != NULL) {
+        client_activity_write(&request->connection->activity, part->topic->id, write, now_ms);
+    }
+}
+
 /* A forwarded batch is counted by the leader that takes it. */
 static void count_traffic(struct request *request)
 {
     const struct produce_state *state = request->state;
+    int64_t now_ms = clock_wall_ms();
     for (int32_t i = 0; i < state->part_count; i++) {
         const struct produce_part *part = &state->parts[i];
         uint64_t *counters = part->topic != NULL && part->forward == NULL
@@ -304,6 +318,7 @@ static void count_traffic(struct request *request)
         if (counters == NULL) {
             continue;
         }
+        note_writer(request, part, now_ms);
         counters[TRAFFIC_PRODUCES]++;
         count_details(detail_counters_of(request->home), part);
         if (part->part.error != KAFKA_NONE) {
@@ -313,6 +328,7 @@ static void count_traffic(struct request *request)
             uint64_t bytes = batch_size_bytes(&part->check->header);
             counters[TRAFFIC_MESSAGES_IN] += records;
             counters[TRAFFIC_BYTES_IN] += bytes;
+            counters[TRAFFIC_WRITTEN_MS] = (uint64_t)now_ms;
             request->home->counters.traffic.records_in += records;
             request->home->counters.traffic.bytes_in += bytes;
         }
@@ -419,11 +435,12 @@ static void produce_done(struct request *request)
         }
     }
     if (message->acks == ACKS_NONE) {
-        bool failed = false;
         for (int32_t i = 0; i < state->part_count; i++) {
-            failed |= state->parts[i].part.error != KAFKA_NONE;
+            if (state->parts[i].part.error != KAFKA_NONE) {
+                buffer_append(&request->error_codes, &state->parts[i].part.error, sizeof(int16_t));
+            }
         }
-        request_finish_silently(request, request->home, failed);
+        request_finish_silently(request, request->home, request->error_codes.length > 0);
         return;
     }
     struct produce_response response = produce_response_default;
@@ -515,6 +532,17 @@ static int16_t authorize_topic(const struct request *request,
     return topic != NULL ? request_authorize_topic(request, ACL_WRITE, topic->name) : KAFKA_NONE;
 }
 
+/* Null if producers may write to the topic. */
+static const char *why_read_only(const struct request *request, const struct topic_image *topic)
+{
+    if (topic_image_settings(topic)->is_read_only) {
+        return "The topic has ottla.read.only=true";
+    }
+    return mirror_image_topic(&request->home->replicas->cluster->mirrors, topic->id) != NULL
+               ? "The topic is read-only until its mirror is promoted"
+               : NULL;
+}
+
 /* Checks the header of one partition's batch, and prepares the validation of its records. */
 static void begin_part(struct request *request, struct produce_part *part,
                        const struct produce_request_topic_produce_data *topic_data,
@@ -549,8 +577,8 @@ static void begin_part(struct request *request, struct produce_part *part,
         part->part.error = KAFKA_INVALID_TOPIC_EXCEPTION;
         return;
     }
-    if (mirror_image_topic(&request->home->replicas->cluster->mirrors, part->topic->id) != NULL) {
-        part->check->refusal.why = "The topic is read-only until its mirror is promoted";
+    part->check->refusal.why = why_read_only(request, part->topic);
+    if (part->check->refusal.why != NULL) {
         part->part.error = KAFKA_POLICY_VIOLATION;
         return;
     }

@@ -9,6 +9,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/metrics/topic_traffic.h"
 #include "broker/replica/replicas.h"
+#include "broker/request/accounting.h"
 #include "broker/request/request_quota.h"
 
 static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
@@ -63,8 +64,7 @@ static void count_traffic(const struct share_part *part)
 {
     uint64_t *counters = topic_traffic_get(part->fetch->request->home->replicas, part->topic->id);
     if (counters != NULL) {
-        counters[TRAFFIC_BYTES_OUT] += part->record_bytes;
-        part->fetch->request->home->counters.traffic.bytes_out += part->record_bytes;
+        accounting_read(part->fetch->request, part->topic->id, counters, part->record_bytes);
     }
 }
 

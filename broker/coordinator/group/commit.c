@@ -9,6 +9,7 @@
 #include "base/planted.h"
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/modern.h"
+#include "broker/coordinator/group/seek.h"
 #include "messages/offset_commit.h"
 #include "messages/txn_offset_commit.h"
 
@@ -211,6 +212,11 @@ static enum kafka_error check_member(const struct committing *committing,
         committing->instance_id.data != NULL) {
         enum kafka_error error =
             consumer_group_check_member(group, committing->member_id, committing->instance_id);
+        /* A commit from before a seek may arrive after its member has rejoined with a new id. */
+        if (error == KAFKA_FENCED_INSTANCE_ID && group->last_seek.generation > 0 &&
+            committing->generation < group->last_seek.generation) {
+            return KAFKA_UNKNOWN_MEMBER_ID; /* which is not fatal */
+        }
         if (error != KAFKA_NONE) {
             return error;
         }
@@ -273,6 +279,9 @@ static enum kafka_error find_group(const struct committing *committing,
     int16_t first_not_found = is_transactional(committing) ? TXN_GROUP_ID_NOT_FOUND_VERSION
                                                            : GROUP_ID_NOT_FOUND_VERSION;
     *group = coordinator_group(coordinator, committing->group_id);
+    if (committing->generation < 0 && seek_is_fenced(coordinator, committing->group_id)) {
+        return KAFKA_UNKNOWN_MEMBER_ID;
+    }
     const struct modern_group *modern = modern_find(coordinator->modern, committing->group_id);
     if (modern != NULL) {
         enum kafka_error error =

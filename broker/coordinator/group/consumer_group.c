@@ -365,6 +365,7 @@ void consumer_group_next_generation(struct consumer_group *group, int64_t now_ms
          member = consumer_group_next(group, member)) {
         consumer_group_set_sync_pending(group, member, false);
     }
+    group->seek_fence_ms = 0;
     consumer_group_transition(
         group, group->member_count == 0 ? GROUP_EMPTY : GROUP_COMPLETING_REBALANCE, now_ms);
     consumer_group_read_subscriptions(group);

@@ -102,6 +102,12 @@ struct consumer_group {
     bool subscribed_known;              /* false: the subscriptions cannot be read */
     bool new_member_added;              /* during the initial delay */
     bool unsaved;                       /* the last record about it failed */
+    int32_t seek_fence_ms;              /* from state_timestamp_ms on (seek.h); 0: none */
+    struct last_seek {                  /* unlike the fence, it outlasts the next rebalance */
+        int32_t generation;             /* that it started; 0: there was none */
+        int32_t duration_ms;
+        int64_t time_ms;
+    } last_seek;
     int64_t initial_delay_ms;           /* of the running initial delay */
     int64_t initial_remaining_ms;
     struct coordinator_timer join;      /* TIMER_INITIAL_DELAY or TIMER_REBALANCE */

@@ -13,6 +13,7 @@
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/modern.h"
 #include "broker/coordinator/group/records.h"
+#include "broker/coordinator/group/seek.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
 
@@ -223,6 +224,8 @@ static request_handler *handler_of(enum api_key api)
         return coordinator_handle_describe;
     case API_DESCRIBE_REBALANCE:
         return coordinator_handle_describe_rebalance;
+    case API_SEEK_GROUP:
+        return coordinator_handle_seek;
     case API_DELETE_GROUPS:
         return coordinator_handle_delete_groups;
     default:

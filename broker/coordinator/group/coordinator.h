@@ -103,6 +103,9 @@ struct coordinator_host {
     /* A commit has taken effect while the machine is active: it is durable, and its transaction, if
      * any, has committed. May be null. */
     void (*offset_moved)(void *owner, const struct offset_move *move);
+
+    /* Whether the group's offsets in the topic never expire. May be null. */
+    bool (*keeps_offsets)(void *owner, struct view group, struct view topic);
 };
 
 /* A follower's machine: it replays and answers nothing. `config` and `host` are copied. */
@@ -143,7 +146,7 @@ bool coordinator_is_active(const struct coordinator *coordinator);
 
 /* Whether this API is answered here: JoinGroup, SyncGroup, Heartbeat, LeaveGroup, OffsetCommit,
  * TxnOffsetCommit, OffsetFetch, OffsetDelete, ListGroups, DescribeGroups, DeleteGroups,
- * DescribeRebalance, and those of modern_serves. */
+ * DescribeRebalance, SeekGroup, and those of modern_serves. */
 bool coordinator_serves(enum api_key api);
 
 /* One request; `request` is the decoded struct of `api` in context->version and is not needed

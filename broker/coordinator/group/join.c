@@ -8,6 +8,7 @@
 #include "base/uuid.h"
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/common/texts.h"
+#include "broker/coordinator/group/seek.h"
 #include "messages/join_group.h"
 
 enum {
@@ -343,6 +344,9 @@ static enum kafka_error check_request(const struct joining *joining)
     if (coordinator_group(joining->coordinator, message->group_id) == NULL &&
         message->member_id.length > 0) {
         return KAFKA_UNKNOWN_MEMBER_ID;
+    }
+    if (seek_rejects_join(joining->coordinator, message)) {
+        return KAFKA_REBALANCE_IN_PROGRESS;
     }
     return KAFKA_NONE;
 }

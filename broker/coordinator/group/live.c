@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/modern.h"
+#include "broker/coordinator/group/seek.h"
 
 enum { GROUP_VALUE_LIMIT_BYTES = 256 * 1024 * 1024 };
 
@@ -66,6 +67,7 @@ static struct consumer_group *read_group(const struct coordinator *coordinator,
     if (stored->value.data != NULL && modern_find(coordinator->modern, stored->id) == NULL &&
         coordinator_read_group_value(stored->value, &arena, &value)) {
         group = consumer_group_load(stored->id, &value);
+        seek_load_fence(group, &value);
         *lacks_leader = value.members_count > 0 && value.leader.data == NULL;
     } else {
         group = consumer_group_new(stored->id, coordinator->now_ms);

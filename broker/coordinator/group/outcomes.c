@@ -10,16 +10,21 @@
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/modern.h"
 #include "broker/coordinator/common/texts.h"
+#include "broker/coordinator/group/seek.h"
 #include "messages/delete_groups.h"
 #include "messages/leave_group.h"
 #include "messages/offset_commit.h"
 #include "messages/offset_delete.h"
+#include "messages/steering.h"
 
 enum { GROUP_VALUE_LIMIT_BYTES = 256 * 1024 * 1024 };
 
 static void apply_records(struct coordinator *coordinator, const struct batch *batch)
 {
     coordinator->store.origin = batch->answer.waiting ? batch->origin : VIEW_NULL;
+    if (batch->kind == BATCH_MODERN) {
+        coordinator->store.origin = seek_modern_origin(coordinator, batch->group);
+    }
     for (size_t i = 0; i < batch->count; i++) {
         const struct coordinator_record *record = &batch->views[i];
         if (batch->producer_id >= 0) {
@@ -213,6 +218,10 @@ static void fail_answer(const struct batch_answer *answer, enum kafka_error erro
     case API_DELETE_GROUPS:
         fail_delete_groups(answer->response, coordinator_append_error(error));
         break;
+    case API_SEEK_GROUP:
+        ((struct seek_group_response *)answer->response)->error_code =
+            (int16_t)coordinator_commit_error(error);
+        break;
     case API_LEAVE_GROUP:
         fail_leave(answer->response, coordinator_append_error(error));
         break;
@@ -237,6 +246,7 @@ static void mark_saved(struct coordinator *coordinator, const struct batch *batc
 void coordinator_batch_committed(struct coordinator *coordinator, struct batch *batch)
 {
     assert(batch->views != NULL && batch->count > 0);
+    size_t offset_count = coordinator->store.offset_count;
     apply_records(coordinator, batch);
     mark_saved(coordinator, batch, true);
     if (batch->kind == BATCH_ASSIGNMENT) {
@@ -244,6 +254,9 @@ void coordinator_batch_committed(struct coordinator *coordinator, struct batch *
     } else if (batch->kind == BATCH_STATIC_MEMBER) {
         static_member_committed(coordinator, batch);
     } else if (batch->kind == BATCH_MODERN) {
+        if (coordinator->store.offset_count > offset_count) { /* a seek's may be its first */
+            (void)coordinator_group_revive(coordinator, batch->group);
+        }
         modern_batch_done(coordinator->modern, batch, KAFKA_NONE);
     }
     give_answer(coordinator, batch);

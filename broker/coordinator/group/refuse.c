@@ -15,6 +15,7 @@
 #include "messages/offset_commit.h"
 #include "messages/offset_delete.h"
 #include "messages/offset_fetch.h"
+#include "messages/steering.h"
 #include "messages/sync_group.h"
 #include "messages/txn_offset_commit.h"
 
@@ -172,6 +173,9 @@ static void refuse_plain(enum api_key api, int16_t error, void *response)
     case API_OFFSET_DELETE:
         *(struct offset_delete_response *)response = offset_delete_response_default;
         ((struct offset_delete_response *)response)->error_code = error;
+        break;
+    case API_SEEK_GROUP:
+        *(struct seek_group_response *)response = (struct seek_group_response){.error_code = error};
         break;
     case API_DESCRIBE_REBALANCE:
         *(struct describe_rebalance_response *)response = describe_rebalance_response_default;

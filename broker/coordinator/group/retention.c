@@ -73,7 +73,10 @@ static bool expire_offsets(struct coordinator *coordinator, const struct consume
     for (topic = stored->topics; topic != NULL; topic = topic->hh.next) {
         bool subscribed = modern != NULL ? modern_is_subscribed(modern, topic->name)
                                          : consumer_group_is_subscribed(group, topic->name);
-        all = !subscribed && expire_topic(coordinator, group, base, topic, batch) && all;
+        const struct coordinator_host *host = &coordinator->host;
+        bool is_kept = subscribed || (host->keeps_offsets != NULL &&
+                                      host->keeps_offsets(host->owner, group->id, topic->name));
+        all = !is_kept && expire_topic(coordinator, group, base, topic, batch) && all;
     }
     return all;
 }

@@ -46,7 +46,8 @@ static void list_topic(struct consumer_group *group, struct view name)
     }
 }
 
-static bool read_subscription(struct consumer_group *group, struct view blob)
+static bool decode(struct view blob, struct arena *arena,
+                   struct consumer_protocol_subscription *subscription)
 {
     if (blob.length < 2) {
         return false;
@@ -57,12 +58,30 @@ static bool read_subscription(struct consumer_group *group, struct view blob)
         return false;
     }
     struct view body = view_slice(blob, 2, blob.length - 2);
+    return message_decode(&consumer_protocol_subscription_type, version > newest ? newest : version,
+                          &body, arena, subscription) == STATUS_OK;
+}
+
+bool subscription_owns_partitions(struct view blob)
+{
     struct consumer_protocol_subscription subscription;
     struct arena arena;
     arena_init(&arena, SUBSCRIPTION_LIMIT_BYTES);
-    bool read = message_decode(&consumer_protocol_subscription_type,
-                               version > newest ? newest : version, &body, &arena,
-                               &subscription) == STATUS_OK;
+    bool read = decode(blob, &arena, &subscription);
+    bool owns = false;
+    for (int32_t i = 0; read && i < subscription.owned_partitions_count; i++) {
+        owns |= subscription.owned_partitions[i].partitions_count > 0;
+    }
+    arena_free(&arena);
+    return owns;
+}
+
+static bool read_subscription(struct consumer_group *group, struct view blob)
+{
+    struct consumer_protocol_subscription subscription;
+    struct arena arena;
+    arena_init(&arena, SUBSCRIPTION_LIMIT_BYTES);
+    bool read = decode(blob, &arena, &subscription);
     for (int32_t i = 0; read && i < subscription.topics_count; i++) {
         list_topic(group, subscription.topics[i]);
     }

@@ -11,4 +11,7 @@ void consumer_group_read_subscriptions(struct consumer_group *group);
 /* Releases group->subscribed. */
 void consumer_group_forget_subscriptions(struct consumer_group *group);
 
+/* Whether a ConsumerProtocolSubscription names an owned partition; false if it is unreadable. */
+bool subscription_owns_partitions(struct view blob);
+
 #endif

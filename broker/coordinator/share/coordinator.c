@@ -23,6 +23,7 @@ struct entry {
 struct share_coordinator {
     struct share_host host;
     struct entry *entries;
+    struct entry *next_sampled;
     struct list dirty;     /* entries with a change that is not appended */
     struct list unflushed; /* operations that wait for the next flush */
     struct list waiting;   /* operations that wait for a commit, in order */
@@ -65,6 +66,9 @@ static void drop(struct share_coordinator *coordinator, struct entry *entry)
 {
     assert(coordinator->entries != NULL);
     assert((entry == coordinator->entries) == (entry->hh.prev == NULL));
+    if (coordinator->next_sampled == entry) {
+        coordinator->next_sampled = entry->hh.next;
+    }
     HASH_DEL(coordinator->entries, entry);
     coordinator_text_free(&entry->key);
     memory_free(entry->value.state_batches);
@@ -343,6 +347,18 @@ void share_coordinator_committed(struct share_coordinator *coordinator, uint64_t
         list_remove(link);
         coordinator->host.respond(coordinator->host.owner, operation);
     }
+}
+
+bool share_coordinator_next(struct share_coordinator *coordinator, bool is_first,
+                            struct share_snapshot_key *key, int64_t *start_offset)
+{
+    const struct entry *entry = is_first ? coordinator->entries : coordinator->next_sampled;
+    if (entry == NULL) {
+        return false;
+    }
+    coordinator->next_sampled = entry->hh.next;
+    *start_offset = entry->is_deleted ? -1 : entry->value.start_offset;
+    return share_key_read(entry->key, key);
 }
 
 static bool is_orphan(const struct share_coordinator *coordinator, const struct entry *entry)

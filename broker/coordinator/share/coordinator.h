@@ -69,6 +69,11 @@ void share_coordinator_flush(struct share_coordinator *coordinator);
 /* A batch and all before it are committed. */
 void share_coordinator_committed(struct share_coordinator *coordinator, uint64_t batch_id);
 
+/* For metrics: the first share partition, or the one after that of the last call; false at the end.
+ * The state may change between calls. The group id is valid until it does. */
+bool share_coordinator_next(struct share_coordinator *coordinator, bool is_first,
+                            struct share_snapshot_key *key, int64_t *start_offset);
+
 /* Whether it holds state for a partition that the host does not know. */
 bool share_coordinator_has_orphans(const struct share_coordinator *coordinator);
 

@@ -22,12 +22,15 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/repair/repair.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/retention/hold.h"
 #include "broker/replica/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
+#include "broker/share/state_host.h"
 #include "storage/producer_state.h"
 
 enum {
     SLICE_ITEMS = 512,     /* partitions or committed offsets in one turn of the loop */
+    MAX_ESCAPE_BYTES = 5,  /* of one byte in a label */
     SAMPLE_TEXT_BYTES = 96 /* of a sample, besides the names in its labels */
 };
 
@@ -132,6 +135,7 @@ static void sample_partition(const struct shard *shard, struct topic_sample *top
         topic->partitions[number].upload_backlog_bytes =
             (int64_t)tier_upload_backlog_bytes(partition);
     }
+    topic->partitions[number].held_bytes = retention_held(partition).bytes;
     if (partition->delay != NULL) {
         topic->partitions[number].delayed_records = delay_leader_waiting(partition->delay);
     }
@@ -175,7 +179,7 @@ static void sample_offsets(struct shard_sample *sample, struct consumer_sample *
         const struct stored_offset *offset = &stored->offsets[i];
         if (topic_image_has(topic->image, offset->partition) && offset->value.offset >= 0) {
             consumed->offsets[consumed->count++] =
-                (struct committed_offset){offset->partition, offset->value.offset};
+                (struct committed_offset){offset->partition, offset->value.offset, -1};
         }
     }
     assert(consumed->count <= stored->count);
@@ -203,15 +207,16 @@ static size_t sample_consumer(struct shard_sample *sample, const struct stored_g
     struct buffer label = {0};
     metric_label(&label, "consumergroup", group->id);
     size_t items = 1 + label.length / SAMPLE_TEXT_BYTES;
-    size_t bytes = label.length + SAMPLE_TEXT_BYTES;
+    size_t bytes = 2 * (label.length + SAMPLE_TEXT_BYTES);
     for (const struct stored_topic *topic = group->topics; topic != NULL; topic = topic->hh.next) {
         items += topic->count;
-        bytes += 2 * (topic->count + 1) * (label.length + topic->name.length + SAMPLE_TEXT_BYTES);
+        bytes += 3 * (topic->count + 1) * (label.length + topic->name.length + SAMPLE_TEXT_BYTES);
     }
     if (reserve_text(sample->job.snapshot, (int64_t)bytes)) {
         struct consumer_sample *consumer = arena_take(&sample->arena, 1, sizeof *consumer);
         assert(consumer != NULL);
         consumer->label = arena_copy(&sample->arena, buffer_view(&label));
+        consumer->id = arena_copy(&sample->arena, group->id);
         consumer->members = (int64_t)members;
         consumer->next = sample->consumers;
         sample->consumers = consumer;
@@ -263,6 +268,59 @@ static bool consumers_slice(struct shard_sample *sample)
     return sample->next_coordinator < count;
 }
 
+static void sample_share(struct shard_sample *sample, const struct share_snapshot_key *key,
+                         int64_t start_offset)
+{
+    const struct topic_image *image =
+        replicas_topic_by_id(sample->job.shard->replicas, key->topic_id);
+    struct topic_sample *topic =
+        image != NULL ? snapshot_topic(sample->job.snapshot, image->name) : NULL;
+    if (start_offset < 0 || topic == NULL || !topic_image_has(topic->image, key->partition)) {
+        return;
+    }
+    size_t bytes = MAX_ESCAPE_BYTES * key->group_id.length + image->name.length + SAMPLE_TEXT_BYTES;
+    if (!reserve_text(sample->job.snapshot, 2 * (int64_t)bytes)) {
+        sample->omitted_consumers++;
+        return;
+    }
+    struct consumer_sample *consumer = arena_take(&sample->arena, 1, sizeof *consumer);
+    struct consumed_topic *consumed =
+        arena_take(&sample->arena, 1, sizeof *consumed + sizeof consumed->offsets[0]);
+    assert(consumer != NULL && consumed != NULL);
+    consumed->topic = topic;
+    consumed->offsets[consumed->count++] =
+        (struct committed_offset){key->partition, start_offset, -1};
+    *consumer = (struct consumer_sample){.next = sample->consumers,
+                                         .id = arena_copy(&sample->arena, key->group_id),
+                                         .is_share = true,
+                                         .topics = consumed};
+    sample->consumers = consumer;
+}
+
+/* Returns whether there are more share partitions. */
+static bool shares_slice(struct shard_sample *sample)
+{
+    struct shard *shard = sample->job.shard;
+    const struct topic_image *topic = share_state_topic(shard);
+    int32_t count = topic != NULL ? topic->partition_count : 0;
+    for (int i = 0; i < SLICE_ITEMS && sample->next_share_coordinator < count; i++) {
+        int32_t number = sample->next_share_coordinator;
+        struct share_coordinator *coordinator =
+            share_coordinator_at(shard, topic_image_group(topic, number)->id, number);
+        struct share_snapshot_key key;
+        int64_t start_offset;
+        sample->is_in_coordinator =
+            coordinator != NULL &&
+            share_coordinator_next(coordinator, !sample->is_in_coordinator, &key, &start_offset);
+        if (sample->is_in_coordinator) {
+            sample_share(sample, &key, start_offset);
+        } else {
+            sample->next_share_coordinator++;
+        }
+    }
+    return sample->next_share_coordinator < count;
+}
+
 /* Returns whether there are more transaction coordinators. */
 static bool transactions_slice(struct shard_sample *sample)
 {
@@ -286,7 +344,7 @@ static bool shard_slice(struct shard_job *job)
 {
     struct shard_sample *sample = container_of(job, struct shard_sample, job);
     struct timespec cpu = {0};
-    if (consumers_slice(sample) || transactions_slice(sample)) {
+    if (consumers_slice(sample) || shares_slice(sample) || transactions_slice(sample)) {
         return true;
     }
     partitions_slice(sample);
@@ -296,6 +354,8 @@ static bool shard_slice(struct shard_job *job)
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
     sample->cpu_ns = (uint64_t)cpu.tv_sec * 1000000000 + (uint64_t)cpu.tv_nsec;
     sample->counters = job->shard->counters;
+    sample->error_counts =
+        arena_copy(&sample->arena, buffer_view(&job->shard->connections->error_counts));
     sample->message_batches = atomic_load(&job->shard->mailbox.pushes);
     sample->connections = atomic_load(&job->shard->connections->count);
     sample->raft_log_bytes = job->shard->replicas->window_bytes;

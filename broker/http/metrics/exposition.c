@@ -14,19 +14,30 @@ static void append(struct buffer *text, const char *string)
     buffer_append(text, string, strlen(string));
 }
 
-static void append_number(struct buffer *text, int64_t value)
+/* These two write backwards from `end`, and return the start. */
+static char *prepend(char *end, struct view text)
 {
-    char digits[NUMBER_BYTES];
-    size_t at = sizeof digits;
+    return memcpy(end - text.length, text.data, text.length);
+}
+
+static char *prepend_number(char *end, int64_t value)
+{
     uint64_t rest = value < 0 ? 0 - (uint64_t)value : (uint64_t)value;
     do {
-        digits[--at] = (char)('0' + rest % 10);
+        *--end = (char)('0' + rest % 10);
         rest /= 10;
     } while (rest > 0);
     if (value < 0) {
-        digits[--at] = '-';
+        *--end = '-';
     }
-    buffer_append(text, digits + at, sizeof digits - at);
+    return end;
+}
+
+static void append_number(struct buffer *text, int64_t value)
+{
+    char digits[NUMBER_BYTES];
+    const char *start = prepend_number(digits + sizeof digits, value);
+    buffer_append(text, start, (size_t)(digits + sizeof digits - start));
 }
 
 /* Returns how many bytes it took. */
@@ -95,13 +106,29 @@ void metric_sample(struct exposition *out, struct view labels, int64_t value)
 void metric_partition_sample(struct exposition *out, struct view labels, int32_t partition,
                              int64_t value)
 {
-    assert(labels.length > 0 && partition >= 0);
-    begin_sample(out, "", labels);
-    append(&out->text, ",partition=\"");
-    append_number(&out->text, partition);
-    append(&out->text, "\"} ");
-    append_number(&out->text, value);
-    append(&out->text, "\n");
+    assert(out->name.length > 0 && labels.length > 0 && partition >= 0);
+    char tail[2 * NUMBER_BYTES];
+    char *start = prepend_number(prepend(tail + sizeof tail, VIEW_LITERAL("\n")), value);
+    start = prepend_number(prepend(start, VIEW_LITERAL("\"} ")), partition);
+    start = prepend(start, VIEW_LITERAL(",partition=\""));
+    size_t tail_length = (size_t)(tail + sizeof tail - start);
+    uint8_t *at = buffer_extend(&out->text, out->name.length + 1 + labels.length + tail_length);
+    at = mempcpy(at, out->name.data, out->name.length);
+    *at++ = '{';
+    memcpy(mempcpy(at, labels.data, labels.length), start, tail_length);
+}
+
+void metric_partition_seconds(struct exposition *out, struct view labels, int32_t partition,
+                              int64_t ms)
+{
+    assert(ms >= 0);
+    metric_partition_sample(out, labels, partition, ms / 1000);
+    if (ms % 1000 != 0) {
+        const char fraction[] = {'.', (char)('0' + ms / 100 % 10), (char)('0' + ms / 10 % 10),
+                                 (char)('0' + ms % 10), '\n'};
+        out->text.length--; /* the line feed */
+        buffer_append(&out->text, fraction, sizeof fraction);
+    }
 }
 
 void metric_real_sample(struct exposition *out, const char *suffix, struct view labels,

@@ -35,6 +35,10 @@ void metric_sample(struct exposition *out, struct view labels, int64_t value);
 void metric_partition_sample(struct exposition *out, struct view labels, int32_t partition,
                              int64_t value);
 
+/* The same in seconds, for milliseconds that are not negative. */
+void metric_partition_seconds(struct exposition *out, struct view labels, int32_t partition,
+                              int64_t ms);
+
 /* A sample whose name has a suffix, which may be empty, and whose value need not be whole. */
 void metric_real_sample(struct exposition *out, const char *suffix, struct view labels,
                         double value);

@@ -55,6 +55,12 @@ void render_transactions(struct exposition *out, const struct snapshot *snapshot
 /* Delayed delivery. */
 void render_delay(struct exposition *out, const struct snapshot *snapshot);
 
+/* The lag of consumer and share groups in time. */
+void render_ages(struct exposition *out, const struct snapshot *snapshot);
+
+/* Retention that waits for groups. */
+void render_retention(struct exposition *out, const struct snapshot *snapshot);
+
 /* The remote store, tiered topics and backups. */
 void render_remote(struct exposition *out, const struct snapshot *snapshot);
 

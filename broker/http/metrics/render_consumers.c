@@ -58,6 +58,9 @@ static void render_offsets(struct exposition *out, const struct family *family,
 {
     struct buffer labels = {0};
     for (; consumer != NULL; consumer = consumer->next) {
+        if (consumer->is_share) {
+            continue;
+        }
         for (const struct consumed_topic *at = consumer->topics; at != NULL; at = at->next) {
             labels.length = 0;
             buffer_append(&labels, consumer->label.data, consumer->label.length);
@@ -76,7 +79,9 @@ void render_consumers(struct exposition *out, const struct snapshot *snapshot)
     for (int i = 0; i < snapshot->shard_count; i++) {
         const struct consumer_sample *consumer = snapshot->shards[i].consumers;
         for (; consumer != NULL; consumer = consumer->next) {
-            metric_sample(out, consumer->label, consumer->members);
+            if (!consumer->is_share) {
+                metric_sample(out, consumer->label, consumer->members);
+            }
         }
         omitted += (double)snapshot->shards[i].omitted_consumers;
     }

@@ -6,8 +6,10 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/net/clients/error_counts.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
+#include "messages/errors.h"
 #include "protocol/api_table.h"
 
 enum { LABELS_BYTES = 128, WINDOW_S = 60 };
@@ -88,6 +90,23 @@ static void render_requests(struct exposition *out, const struct load_sample *no
     }
 }
 
+static void render_errors(struct exposition *out, const struct snapshot *snapshot)
+{
+    struct buffer merged = {0};
+    for (int i = 0; i < snapshot->shard_count; i++) {
+        error_counts_merge(&merged, snapshot->shards[i].error_counts);
+    }
+    metric_family(out, "kafka_network_requestmetrics_errors_total", METRIC_COUNTER,
+                  "Error codes in responses, other than NONE.");
+    const struct error_count *all = (const void *)merged.data;
+    for (size_t i = 0; i < merged.length / sizeof *all; i++) {
+        struct labels labels =
+            labels_of(api_find(all[i].api_key)->name, "error", kafka_error_name(all[i].code));
+        metric_sample(out, view_text(labels.text), (int64_t)all[i].count);
+    }
+    buffer_free(&merged);
+}
+
 static void render_cpu(struct exposition *out, const struct snapshot *snapshot,
                        const struct load_sample *now, const struct load_sample *before)
 {
@@ -141,6 +160,7 @@ void render_load(struct exposition *out, const struct snapshot *snapshot, struct
         load->newer = *now;
     }
     render_requests(out, now, &load->older);
+    render_errors(out, snapshot);
     render_cpu(out, snapshot, now, &load->older);
     render_handoffs(out, snapshot);
     free(now);

@@ -14,12 +14,13 @@
 #include "broker/http/metrics/collect.h"
 #include "broker/http/metrics/end_offsets.h"
 #include "broker/http/metrics/jmx/beans.h"
+#include "broker/http/metrics/lag_ages.h"
 #include "broker/http/metrics/registry_metrics.h"
 #include "broker/http/metrics/render.h"
 #include "broker/http/response.h"
 #include "io/clock.h"
 
-enum phase { PHASE_METADATA, PHASE_SHARDS, PHASE_END_OFFSETS };
+enum phase { PHASE_METADATA, PHASE_SHARDS, PHASE_END_OFFSETS, PHASE_AGES };
 
 struct scraper {
     struct broker *broker;
@@ -81,6 +82,7 @@ static void render_snapshot(struct scraper *scraper, struct exposition *out)
     render_topics(out, scraper->snapshot);
     render_transactions(out, scraper->snapshot);
     render_delay(out, scraper->snapshot);
+    render_retention(out, scraper->snapshot);
     render_remote(out, scraper->snapshot);
     render_mirrors(out, scraper->snapshot);
     render_consumption(out, scraper->snapshot);
@@ -92,6 +94,7 @@ static void render_snapshot(struct scraper *scraper, struct exposition *out)
     }
     if (!scraper->sources.is_exporter_only) {
         render_consumers(out, scraper->snapshot);
+        render_ages(out, scraper->snapshot);
     }
 }
 
@@ -164,9 +167,14 @@ static void phase_done(evutil_socket_t fd, short what, void *argument)
     } else if (scraper->phase == PHASE_SHARDS && !scraper->sources.is_exporter_only &&
                end_offsets_request(snapshot)) {
         scraper->phase = PHASE_END_OFFSETS;
+    } else if (scraper->phase == PHASE_AGES) {
+        respond_to_all(scraper);
     } else {
         end_offsets_apply(snapshot);
-        respond_to_all(scraper);
+        scraper->phase = PHASE_AGES;
+        if (scraper->sources.is_exporter_only || !lag_ages_request(snapshot)) {
+            respond_to_all(scraper);
+        }
     }
 }
 

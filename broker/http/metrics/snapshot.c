@@ -9,7 +9,7 @@
 #include "broker/http/metrics/exposition.h"
 
 /* Clients choose the number and the names of consumer groups, so their text has a limit. */
-enum { MAX_CONSUMER_TEXT_BYTES = 128 * 1024 * 1024 };
+enum { MAX_CONSUMER_TEXT_BYTES = 192 * 1024 * 1024 };
 
 struct snapshot *snapshot_new(struct broker *broker, int done_fd)
 {

@@ -5,6 +5,7 @@
  *   1. collect_metadata: shard 0 adds the topics, the brokers and the metadata log's Raft state.
  *   2. collect_shards: every shard fills in its own partitions and consumer groups.
  *   3. end_offsets_request: shard 0 gets end offsets from other leaders, for consumer lag.
+ *   4. lag_ages_request: shard 0 gets the ages of the first unconsumed records from their leaders.
  */
 #ifndef OTTLA_BROKER_HTTP_METRICS_SNAPSHOT_H
 #define OTTLA_BROKER_HTTP_METRICS_SNAPSHOT_H
@@ -49,6 +50,7 @@ struct partition_sample {
     int64_t delayed_records; /* that wait; only on the leader */
     int64_t remote_bytes;    /* only on the leader, like the next */
     int64_t upload_backlog_bytes;
+    int64_t held_bytes; /* for ottla.retention.groups; only on the leader */
 };
 
 struct topic_sample {
@@ -62,6 +64,7 @@ struct topic_sample {
 struct committed_offset {
     int32_t partition; /* one that the topic has */
     int64_t offset;
+    int64_t age_ms; /* of the first unconsumed record; -1: unknown */
 };
 
 /* A consumer group's offsets in one topic. */
@@ -72,9 +75,12 @@ struct consumed_topic {
     struct committed_offset offsets[];
 };
 
+/* A consumer group, or one partition of a share group, which has only its lag in time. */
 struct consumer_sample {
     struct consumer_sample *next;
+    struct view id;
     struct view label;
+    bool is_share;
     int64_t members;
     struct consumed_topic *topics;
 };
@@ -93,6 +99,7 @@ struct shard_sample {
     size_t next_topic; /* the job's position */
     int32_t next_partition;
     int32_t next_coordinator;
+    int32_t next_share_coordinator;
     bool is_in_coordinator;
     int32_t next_transaction_coordinator;
     uint64_t transactional_ids;
@@ -101,6 +108,7 @@ struct shard_sample {
     struct consumer_sample *consumers;
     int64_t omitted_consumers;
     struct shard_counters counters;
+    struct view error_counts; /* broker/net/clients/error_counts.h */
     uint64_t message_batches;
     uint64_t cpu_ns;
     uint64_t connections;
@@ -138,6 +146,7 @@ struct snapshot {
     _Atomic int64_t consumer_bytes_left; /* of text */
     struct end_offset_call *calls;       /* a list, in the arena */
     struct end_offset_call *next_call;   /* to be sent */
+    struct age_call *age_calls;          /* a list, in the arena */
 };
 
 /* An empty snapshot. */

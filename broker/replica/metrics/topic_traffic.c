@@ -16,7 +16,7 @@ _Static_assert((int)TRAFFIC_COUNTERS <= (int)COUNTED_TRAFFIC_KINDS, "room for de
 struct topic_traffic {
     UT_hash_handle hh;
     struct uuid topic_id;
-    uint64_t counters[TRAFFIC_COUNTERS];
+    uint64_t counters[TRAFFIC_VALUES];
     struct {
         uint64_t bytes_in;
         uint64_t bytes_out;

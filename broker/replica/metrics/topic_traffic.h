@@ -22,7 +22,10 @@ enum traffic_counter {
     TRAFFIC_COUNTERS
 };
 
-/* The topic's TRAFFIC_COUNTERS counters on this shard, or null if it had no traffic. */
+/* Behind the counters: the wall clock at the last written and read records, or 0. */
+enum { TRAFFIC_WRITTEN_MS = TRAFFIC_COUNTERS, TRAFFIC_READ_MS, TRAFFIC_VALUES };
+
+/* The topic's TRAFFIC_VALUES values on this shard, or null if it had no traffic. */
 uint64_t *topic_traffic_find(const struct replicas *replicas, struct uuid topic_id);
 
 /* Likewise, but creates them. Null if the topic was deleted. */

@@ -75,7 +75,8 @@ enum status read_batches_list(const struct read_request *request, struct read_re
             }
             at += batch_size_bytes(&header);
             const struct read_batch batch = {header.base_offset, batch_last_offset(&header),
-                                             position + at, is_hidden(&header, &result->aborted)};
+                                             position + at, is_hidden(&header, &result->aborted),
+                                             &header};
             request->each(request->context, &batch);
         }
         position += part->length_bytes;

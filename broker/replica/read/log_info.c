@@ -73,6 +73,11 @@ struct log_segment_info replica_segment(const struct partition *partition, size_
     return partition_log_segment_info(partition->log, index);
 }
 
+int64_t replica_clean_offset(const struct partition *partition)
+{
+    return log_cleaner_clean_offset(partition->log);
+}
+
 int64_t replica_cleanable_offset(const struct partition *partition)
 {
     return log_cleaner_allowed_offset(partition->log);

@@ -39,7 +39,10 @@ size_t replica_segment_count(const struct partition *partition);
 /* A local segment; index 0 is the oldest. */
 struct log_segment_info replica_segment(const struct partition *partition, size_t index);
 
-/* The offset below which the cleaner may have removed records. */
+/* The offset below which the log is compacted. */
+int64_t replica_clean_offset(const struct partition *partition);
+
+/* The offset below which the cleaner may have removed tombstones and markers. */
 int64_t replica_cleanable_offset(const struct partition *partition);
 
 /* The producer state; never null. */

@@ -38,6 +38,7 @@ struct read_batch {
     int64_t last_offset;
     size_t end_position; /* the result's bytes up to the end of this batch */
     bool is_hidden;      /* it is empty, a control batch, or aborted under READ_COMMITTED */
+    const struct batch_header *header; /* valid during the callback */
 };
 
 struct read_request {
@@ -93,6 +94,24 @@ enum { READ_MAX_TIMESTAMP = -3 };
 MUST_USE enum read_outcome replica_find_time(struct replica_reader *reader,
                                              struct partition *partition, int64_t timestamp_ms,
                                              struct log_time_offset *found);
+
+/* The first record at or after an offset that is neither a marker nor aborted. */
+struct record_age {
+    int64_t age_ms;      /* 0 if there is none or it is from the future; -1: unknown */
+    int64_t producer_id; /* of the batch at exactly that offset, else ANY_PRODUCER_ID */
+};
+
+/* On the leader: finds that record's age from batch headers, with bounded work. A record that is
+ * only in the remote tier gets the age of its segment's newest one, without a download. `age` is
+ * set with READ_OK. */
+MUST_USE enum read_outcome replica_record_age(struct replica_reader *reader,
+                                              struct partition *partition, int64_t offset,
+                                              struct record_age *age);
+
+/* On the leader: moves an offset past the markers and aborted batches at it, with bounded work and
+ * only in the local log. */
+MUST_USE enum read_outcome replica_skip_hidden(struct replica_reader *reader,
+                                               struct partition *partition, int64_t *offset);
 
 /* Whether the reader's callback is yet to run. */
 bool replica_reader_is_pending(const struct replica_reader *reader);

@@ -103,6 +103,9 @@ bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
     if (has_setup && !admin_list_mirrors(client, arena, NULL, &facts->mirrors)) {
         facts->mirror_failure = last_failure(client, arena);
     }
+    if (has_setup) {
+        facts->waiting_topics = admin_topic_uses(client, arena, NULL);
+    }
     settings->api_timeout_ms = saved.api_timeout_ms; /* the store may be far away */
     if (has_setup) {
         ask_for_backups(client, arena, facts);

@@ -4,6 +4,7 @@
 
 #include "client/admin/log_dirs.h"
 #include "client/admin/mirrors/mirrors.h"
+#include "client/admin/steering/topic_use.h"
 #include "messages/extensions.h"
 
 struct broker_facts {
@@ -26,8 +27,9 @@ struct cluster_facts {
     int32_t voter_count;        /* 0: unknown */
     enum { BACKUPS_UNKNOWN, BACKUPS_NO_STORE, BACKUPS_FAILED, BACKUPS_LISTED } backups;
     const char *backup_failure;
-    int64_t last_backup_ms; /* of this cluster; 0: none */
-    bool is_backup_partial; /* that one */
+    int64_t last_backup_ms;           /* of this cluster; 0: none */
+    bool is_backup_partial;           /* that one */
+    struct topic_uses waiting_topics; /* those with ottla.retention.groups */
 };
 
 /* Fails only if the brokers or the topics cannot be listed. Each further request gets `wait_ms`. */

@@ -486,6 +486,21 @@ static void check_backups(struct exam *exam)
     }
 }
 
+static void check_retention(struct exam *exam)
+{
+    EACH(topic, exam->facts->waiting_topics) {
+        EACH(hold, topic->holds) {
+            report(exam, SEVERITY_WARNING, "retention",
+                   text_format(exam->arena, "Topic %s keeps %.1f MiB beyond retention.ms for %s%s.",
+                               topic->name, (double)hold->bytes / (1024 * 1024),
+                               hold->group != NULL ? "group " : "a group that you may not describe",
+                               hold->group != NULL ? hold->group : ""),
+                   "Start the group's consumers, move it with ottla group seek, or remove it from "
+                   "ottla.retention.groups.");
+        }
+    }
+}
+
 struct findings doctor_examine(struct arena *arena, const struct cluster_facts *facts)
 {
     struct exam exam = {arena, facts};
@@ -497,6 +512,7 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
     exam.broker = NULL;
     check_replication(&exam);
     check_mirrors(&exam);
+    check_retention(&exam);
     if (facts->brokers.count > 1) {
         check_racks(&exam);
     }

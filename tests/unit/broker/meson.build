@@ -15,7 +15,7 @@ foreach path : [
   'replica/test_claims', 'replica/test_leadership',
   'api/records/test_batch_rules', 'api/records/test_fetch_session', 'api/test_dispatch',
   'coordinator/test_offsets_group', 'coordinator/test_pattern',
-  'net/test_frame_budget', 'net/test_mailbox',
+  'net/test_client_activity', 'net/test_frame_budget', 'net/test_mailbox',
   'peer/test_directory', 'peer/test_frames', 'peer/test_link', 'peer/test_liveness',
   'peer/test_places', 'replica/reassignment/test_throttle', 'replica/recovery/test_boot',
   'replica/recovery/test_unread', 'replica/test_confirm', 'replica/test_early',

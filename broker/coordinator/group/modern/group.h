@@ -125,6 +125,7 @@ struct modern_call {
     bool is_out_of_space; /* the arena could not hold the response */
     int32_t epoch;        /* AlterShareGroupOffsets: the group epoch that it started */
     bool has_ended_group; /* DeleteGroups */
+    struct view origin;   /* SeekGroup */
 };
 
 struct modern_key_types {

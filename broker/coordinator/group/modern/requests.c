@@ -4,6 +4,7 @@
 #include "broker/coordinator/group/answers.h"
 #include "broker/coordinator/group/modern/consumer.h"
 #include "broker/coordinator/group/modern/heartbeat.h"
+#include "broker/coordinator/group/seek.h"
 #include "broker/coordinator/group/share/share.h"
 #include "broker/coordinator/group/streams/streams.h"
 #include "messages/delete_groups.h"
@@ -35,6 +36,7 @@ static const struct route {
     {API_HEARTBEAT, .run_on = classic_member_heartbeat},
     {API_LEAVE_GROUP, .run_on = classic_member_leave},
     {API_DELETE_GROUPS, .run_on = delete_group},
+    {API_SEEK_GROUP, .run_on = seek_modern_group},
 };
 
 static const struct route *route_of(enum api_key api)

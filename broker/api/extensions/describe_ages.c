@@ -1,0 +1,97 @@
+/* DescribeAges: the lag of offsets in time. A slow disk leaves an age unknown. */
+#include "broker/api/access.h"
+#include "broker/api/extensions/handlers.h"
+#include "broker/replica/read/read.h"
+#include "broker/replica/replicas.h"
+#include "broker/request/authorize.h"
+#include "broker/request/fan_out.h"
+#include "messages/errors.h"
+#include "messages/steering.h"
+#include "protocol/steering.h"
+
+enum { DISK_WAIT_MS = 1000 };
+
+struct age_part {
+    struct part part;
+    int64_t offset;
+    bool may_read;
+    struct describe_ages_response_age *out;
+    struct replica_reader reader;
+    struct shard_timer deadline;
+};
+
+static void finish(struct age_part *part)
+{
+    shard_timer_stop(&part->deadline);
+    replica_reader_cancel(&part->reader);
+    part_done(part_shard(&part->part), &part->part);
+}
+
+static void timed_out(struct shard_timer *timer)
+{
+    finish(container_of(timer, struct age_part, deadline));
+}
+
+static void search(struct shard *shard, struct part *base)
+{
+    struct age_part *part = container_of(base, struct age_part, part);
+    struct partition *partition = part_partition(shard, base);
+    struct record_age age;
+    enum read_outcome outcome =
+        partition != NULL && partition_error(partition) == KAFKA_NONE
+            ? replica_record_age(&part->reader, partition, part->offset, &age)
+            : READ_FAILED;
+    if (outcome == READ_OK) {
+        part->out->age_ms = age.age_ms;
+        part->out->producer_id = part->may_read ? age.producer_id : ANY_PRODUCER_ID;
+    }
+    if (outcome != READ_PENDING) {
+        finish(part);
+    } else if (!part->deadline.set) {
+        shard_timer_set(shard, &part->deadline, DISK_WAIT_MS);
+    }
+}
+
+static void woken(struct replica_reader *reader)
+{
+    struct part *base = &container_of(reader, struct age_part, reader)->part;
+    search(part_shard(base), base);
+}
+
+static void respond(struct request *request)
+{
+    request_answer(request, request->home, request->state);
+}
+
+void describe_ages_handle(struct request *request)
+{
+    const struct describe_ages_request *message = request->message;
+    struct shard *home = request->home;
+    size_t count = (size_t)message->offsets_count;
+    if (count > AGES_MAX_OFFSETS) {
+        access_respond_with_error(request, KAFKA_INVALID_REQUEST);
+        return;
+    }
+    struct describe_ages_response *response = request_take(request, 1, sizeof *response);
+    struct fan_out *fan = fan_out_begin(request, search, respond);
+    response->ages = request_elements(request, count, &describe_ages_response_age_default,
+                                      sizeof *response->ages);
+    response->ages_count = message->offsets_count;
+    request->state = response;
+    for (size_t i = 0; i < count; i++) {
+        const struct describe_ages_request_offset *asked = &message->offsets[i];
+        const struct topic_image *topic = replicas_topic(home->replicas, asked->topic);
+        if (topic == NULL || !topic_image_has(topic, asked->partition) ||
+            !request_may_quietly(request, home, ACL_DESCRIBE, ACL_TOPIC, topic->name)) {
+            continue;
+        }
+        struct age_part *part = request_take(request, 1, sizeof *part);
+        part->offset = asked->offset;
+        part->may_read = request_may_quietly(request, home, ACL_READ, ACL_TOPIC, topic->name);
+        part->out = &response->ages[i];
+        part->reader.wake = woken;
+        part->deadline.run = timed_out;
+        fan_out_add(fan, &part->part, topic, asked->partition);
+    }
+    fan_out_go(fan);
+}

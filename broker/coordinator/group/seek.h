@@ -1,0 +1,34 @@
+/* SeekGroup moves a group that has members. One batch removes them and commits the offsets, so
+ * they rejoin as after a session timeout, and fetch their positions again.
+ *
+ * Some clients commit their old positions once more without a generation, which an empty group
+ * accepts. A fence rejects that until a member has rejoined or a session timeout has passed. The
+ * fence is in the same batch, so it holds across a failover. */
+#ifndef OTTLA_BROKER_COORDINATOR_GROUP_SEEK_H
+#define OTTLA_BROKER_COORDINATOR_GROUP_SEEK_H
+
+#include "broker/coordinator/group/machine.h"
+
+struct join_group_request;
+struct modern_call;
+struct modern_group;
+
+/* The handlers for a classic group, and for the other types. */
+void coordinator_handle_seek(const struct request_context *request, const void *message);
+void seek_modern_group(struct modern_call *call, struct modern_group *group);
+
+/* The client of the seek that waits for the group's batch (struct coordinator_topic), or null. */
+struct view seek_modern_origin(const struct coordinator *coordinator, struct view group_id);
+
+/* Whether the group rejects commits without a generation. */
+bool seek_is_fenced(const struct coordinator *coordinator, struct view group_id);
+
+/* Whether a client joins as a new member soon after a seek, but still owns partitions. franz-go
+ * does after a failed commit, and keeps its old positions unless the join fails. */
+bool seek_rejects_join(const struct coordinator *coordinator,
+                       const struct join_group_request *join);
+
+/* Restores the fence from a classic group's record, if it has one. */
+void seek_load_fence(struct consumer_group *group, const struct group_metadata_value *value);
+
+#endif

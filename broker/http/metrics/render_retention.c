@@ -1,0 +1,19 @@
+/* The metric of topics with ottla.retention.groups. */
+#include "broker/http/metrics/render.h"
+
+void render_retention(struct exposition *out, const struct snapshot *snapshot)
+{
+    metric_family(out, "ottla_retention_held_bytes", METRIC_GAUGE,
+                  "Bytes beyond retention.ms that wait for a group, in partitions led here.");
+    for (size_t t = 0; t < snapshot->topic_count; t++) {
+        const struct topic_sample *topic = &snapshot->topics[t];
+        if (!topic_image_settings(topic->image)->waits_for_groups) {
+            continue;
+        }
+        int64_t bytes = 0;
+        for (int32_t p = 0; p < topic->image->partition_count; p++) {
+            bytes += topic->partitions[p].held_bytes;
+        }
+        metric_sample(out, topic->label, bytes);
+    }
+}

@@ -1,0 +1,24 @@
+/* A group's lag in time: the age of the first unconsumed record of each partition. */
+#ifndef OTTLA_CLIENT_ADMIN_STEERING_AGES_H
+#define OTTLA_CLIENT_ADMIN_STEERING_AGES_H
+
+#include "client/admin/any_group.h"
+
+struct group_ages {
+    int64_t *seconds;    /* for each of the status's `lags` or `shared`; -1: unknown */
+    int64_t max_seconds; /* of the known ones; -1 if that would be 0 and some are unknown */
+};
+
+/* The brokers that did not respond or lack the request, so that a listing asks each only once.
+ * Start it zeroed. */
+struct silent_brokers {
+    int32_t ids[16];
+    int32_t count; /* when it is full, no broker is asked */
+};
+
+/* Asks the leaders of the partitions that have a lag. */
+struct group_ages admin_group_ages(struct client *client, struct arena *arena,
+                                   const struct group_status *status,
+                                   struct silent_brokers *silent);
+
+#endif

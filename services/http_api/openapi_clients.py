@@ -1,0 +1,81 @@
+"""The part of the OpenAPI document on clients, lag in time and the guards of topics."""
+
+from openapi_terms import (
+    FLAG,
+    INT,
+    INT64_MAX,
+    PAGING,
+    TEXT,
+    Json,
+    about,
+    array,
+    between,
+    members,
+    nullable,
+    one_of,
+    operation,
+    partial_page,
+)
+
+LAG_SECONDS = about(nullable(INT), "The age of the oldest record that is next in its partition.")
+MARKS = about(
+    array(one_of("protected read_only waits_for_groups mirrored")),
+    "Missing if the topic has none, and in a list without `details`.",
+)
+FORCE = about(FLAG, "Removes a consumer group's members, which rejoin. Needs Delete on the group.")
+COMPLETE = "False if a broker did not respond."
+
+
+def client() -> Json:
+    """One connection."""
+    topic = members(
+        name=TEXT,
+        produces=FLAG,
+        consumes=FLAG,
+        records_written=INT,
+        last_written_ms=nullable(INT),
+        last_read_ms=nullable(INT),
+    )
+    return members(
+        node=INT,
+        **dict.fromkeys(("listener", "address", "user"), TEXT),
+        **dict.fromkeys(("client_id", "software", "software_version", "group"), nullable(TEXT)),
+        **dict.fromkeys(("opened_ms", "idle_ms", "requests", "bytes_in", "bytes_out"), INT),
+        closed_ms=nullable(INT),
+        close_reason=nullable(TEXT),
+        legacy_versions=about(FLAG, "It has sent a version that Kafka 4 no longer serves."),
+        last_error=nullable(members(request=TEXT, error=TEXT, time_ms=INT)),
+        topics=array(topic),
+    )
+
+
+def client_paths() -> Json:
+    """Clients."""
+    clients = partial_page(client(), "False if a broker did not respond, or has too many.")
+    clients["properties"]["hints"] = about(array(TEXT), "On a wrong advertised address.")
+    query = {
+        **PAGING,
+        "search_": about(TEXT, "A part of the address, user, client id, software or group."),
+        "state_": {**one_of("open closed all"), "default": "open"},
+        **dict.fromkeys(("user_", "client_id_", "group_", "topic_"), TEXT),
+        "producers_": about(FLAG, "Only clients that write."),
+        "errors_": about(FLAG, "Only connections that got an error."),
+        "partition_": between(0),
+        "offset_": about(between(0, INT64_MAX), "Only those that may have written this record."),
+        "sort_": one_of("name bytes_in bytes_out"),
+    }
+    errors = members(
+        items=array(members(request=TEXT, error=TEXT, count=INT)), complete=about(FLAG, COMPLETE)
+    )
+    hold = members(group=nullable(TEXT), held_bytes=INT)
+    use = members(
+        last_written_ms=nullable(INT),
+        last_read_ms=about(nullable(INT), "By a Kafka client, since the brokers started."),
+        holds=about(array(hold), "Expired records that wait for ottla.retention.groups."),
+        complete=about(FLAG, COMPLETE),
+    )
+    return {
+        "/clients": {"get": operation("The connections of all brokers.", clients, query=query)},
+        "/clients/errors": {"get": operation("The errors since each broker's start.", errors)},
+        "/topics/{topic}/use": {"get": operation("A topic's last write and read.", use)},
+    }
