@@ -29,6 +29,15 @@ def test_a_mirror_is_created_paused_promoted_and_deleted(tab):
         expect(page.get_by_text("another topic of this name")).to_be_visible()
         tab.screenshot("mirror")
 
+        client.create_topic("later")
+        tab.button("Edit pattern").click()
+        tab.fill({"Topics": "orders|taken|later"})
+        tab.submit("Save")
+        expect(tab.row("later")).to_be_visible()
+        tab.goto("/topics")
+        expect(tab.row("Mirrored")).to_contain_text(["later", "orders"])
+        tab.goto("/mirrors/old")
+
         tab.button("Pause").click()
         expect(tab.row("orders")).to_contain_text("Paused")
         client.produce("orders", 0, batch([b"second"]))

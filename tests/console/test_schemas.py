@@ -57,11 +57,49 @@ def test_an_incompatible_schema_is_reported_in_every_format(tab):
         tab.fill({"Subject": f"checked-{kind}", "Schema": text % "string"})
         tab.submit("Register")
         tab.button("New version").click()
-        for name, verdict in ((other, "(path "), ("string", "is compatible")):
+        for name, verdict in ((other, "with version 1"), ("string", "is compatible")):
             tab.fill({"Schema": text % name})
             tab.button("Check compatibility").click()
             expect(tab.dialog).to_contain_text(verdict)
+            expect(tab.dialog.get_by_role("listitem")).to_have_count(int(name == other))
         tab.button("Cancel").click()
+
+
+@flow(LOGIN)
+def test_a_rejection_is_explained_and_a_subject_is_relaxed_and_deleted(tab):
+    page = tab.open("/schemas")
+    tab.button("Register schema").click()
+    tab.fill({"Subject": "strict", "Schema": record(n="int")})
+    tab.submit("Register")
+    breaking = {"Schema": record(n="string", note="string")}
+    tab.button("New version").click()
+    tab.fill(breaking)
+    tab.button("Register", tab.dialog).click()
+    expect(tab.dialog.get_by_role("listitem")).to_have_count(2)
+    expect(tab.dialog.get_by_role("alert")).to_have_text("The schema was not registered.")
+    tab.screenshot("incompatible-schema")
+    tab.button("Cancel").click()
+    for level, shown in (
+        ("Default", "backward"),
+        ("Full", "full"),
+        ("Default", "backward"),
+        ("None", "none"),
+    ):
+        tab.button("Compatibility").click()
+        tab.fill({"Level": level})
+        tab.submit("Save")
+        expect(tab.stat("Compatibility")).to_have_text(shown)
+    tab.button("New version").click()
+    tab.fill(breaking)
+    tab.submit("Register")
+    for count, versions in (("2", "Only version 2"), ("1", "All versions")):
+        tab.goto("/schemas/strict")
+        expect(tab.stat("Versions")).to_have_text(count)
+        tab.button("Delete").click()
+        tab.fill({"Versions": versions, "Type the name to confirm": "strict"})
+        tab.submit("Delete")
+    tab.goto("/schemas/strict")
+    expect(page.get_by_role("heading", name="Cannot find this subject")).to_be_visible()
 
 
 if __name__ == "__main__":

@@ -62,6 +62,7 @@ export interface TopicSummary {
   /** Per second. */
   bytes_in?: number | null;
   bytes_out?: number | null;
+  marks?: ("protected" | "read_only" | "waits_for_groups" | "mirrored")[];
 }
 
 export interface Partition {

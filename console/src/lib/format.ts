@@ -57,6 +57,11 @@ export function formatDuration(ms: Maybe): string {
   return `${rounded.format(ms / size)} ${unit}`;
 }
 
+/** A duration in whole seconds: 0 s, 1.5 min */
+export function formatSeconds(seconds: Maybe): string {
+  return seconds === 0 ? "0 s" : formatDuration(seconds == null ? null : seconds * 1000);
+}
+
 /** "5 min ago", "in 2 h" */
 export function formatRelative(timeMs: Maybe, nowMs = Date.now()): string {
   if (timeMs == null) {

@@ -2,6 +2,7 @@
 import type { ComponentType } from "preact";
 import type { IconName } from "../components/Icon";
 import { BackupsPage } from "../pages/backups/BackupsPage";
+import { ClientsSection } from "../pages/clients/ClientsSection";
 import { ClusterSection } from "../pages/cluster/ClusterSection";
 import { DoctorPage } from "../pages/doctor/DoctorPage";
 import { GroupsSection } from "../pages/groups/GroupsSection";
@@ -29,6 +30,7 @@ export const sections: Section[] = [
   { id: "overview", label: "Overview", icon: "overview", key: "o", Page: OverviewPage },
   { id: "topics", label: "Topics", icon: "topics", key: "t", Page: TopicsPage },
   { id: "groups", label: "Groups", icon: "groups", key: "g", Page: GroupsSection },
+  { id: "clients", label: "Clients", icon: "link", key: "l", Page: ClientsSection },
   { id: "schemas", label: "Schemas", icon: "schemas", key: "r", Page: SchemasSection },
   {
     id: "transactions",

@@ -3,7 +3,7 @@ import { Meter } from "../../components/Meter";
 import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { formatNumber } from "../../lib/format";
+import { formatNumber, formatSeconds } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { StateBadge, TypeBadge } from "./badges";
@@ -45,6 +45,12 @@ export function GroupList() {
           sort: "lag",
           kind: "number",
           cell: ({ lag }) => <Meter value={lag} max={maxLag} />,
+        },
+        {
+          title: "Behind by",
+          sort: "lag_seconds",
+          kind: "number",
+          cell: (row) => formatSeconds(row.lag_seconds),
         },
       ]}
       rowKey={({ id }) => id}

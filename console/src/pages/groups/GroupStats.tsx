@@ -5,6 +5,7 @@ import {
   formatDuration,
   formatNumber,
   formatRelative,
+  formatSeconds,
   formatTime,
   UNKNOWN,
 } from "../../lib/format";
@@ -71,6 +72,7 @@ export function GroupStats({ group, samples }: { group: Group; samples: Sample[]
         value={formatNumber(group.lag)}
         hint={describeTrend(group, trendOf(samples))}
       />
+      <Stat label="Behind by" value={formatSeconds(group.lag_seconds)} hint="Oldest next record" />
       <Stat
         label="Members"
         value={formatNumber(group.members.length)}

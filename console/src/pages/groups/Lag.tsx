@@ -1,6 +1,7 @@
 // A group's lag over time and by partition.
 import { partitionKey } from "../../api/partitions";
 import { Chart } from "../../components/Chart";
+import { DialogButton } from "../../components/DialogButton";
 import { Segmented } from "../../components/Fields";
 import { Card, Name } from "../../components/Layout";
 import { TopicLink } from "../../components/links";
@@ -9,10 +10,11 @@ import { LongTable } from "../../components/Pager";
 import { SearchBox } from "../../components/SearchBox";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { formatCompact, formatCount, formatNumber, UNKNOWN } from "../../lib/format";
+import { formatCompact, formatCount, formatNumber, formatSeconds, UNKNOWN } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href, useQueryState } from "../../lib/router";
 import { type Sample, seriesOf } from "./lagHistory";
+import { ResetDialog } from "./ResetDialog";
 import { type Group, type GroupOffset, type Member } from "./types";
 
 const ORDERS = [
@@ -52,7 +54,8 @@ function Position({ topic, partition, offset }: GroupOffset) {
   );
 }
 
-function columnsOf({ type, members, offsets }: Group): Column<GroupOffset>[] {
+function columnsOf(group: Group): Column<GroupOffset>[] {
+  const { id, type, members, offsets } = group;
   const owners = ownersOf(members);
   const maxLag = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 0);
   return [
@@ -69,6 +72,21 @@ function columnsOf({ type, members, offsets }: Group): Column<GroupOffset>[] {
       cell: (row) => <Position {...row} />,
     },
     { title: "Lag", kind: "number", cell: ({ lag }) => <Meter value={lag} max={maxLag} /> },
+    { title: "Behind by", kind: "number", cell: (row) => formatSeconds(row.lag_seconds) },
+    {
+      title: "Actions",
+      kind: "actions",
+      cell: (row) => (
+        <DialogButton
+          needs={["READ", "GROUP", id]}
+          small
+          disabled={!row.lag && "The partition has no lag."}
+          dialog={(onClose) => <ResetDialog group={group} skipped={row} onClose={onClose} />}
+        >
+          Skip one
+        </DialogButton>
+      ),
+    },
   ];
 }
 

@@ -2,8 +2,9 @@
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { partitionKey, type TopicPartition } from "../../api/partitions";
+import { useDenial } from "../../api/permissions";
 import { FormDialog } from "../../components/Dialog";
-import { Segmented, Select, TextField } from "../../components/Fields";
+import { Checkbox, Segmented, Select, TextField } from "../../components/Fields";
 import { Name } from "../../components/Layout";
 import { Preview, PreviewTable, usePreview } from "../../components/Preview";
 import { Notice } from "../../components/States";
@@ -11,7 +12,7 @@ import type { Column } from "../../components/Table";
 import { toast } from "../../components/Toasts";
 import { formatCount, formatNumber, formatLocalTime, formatZone, UNKNOWN } from "../../lib/format";
 import { path } from "../../lib/query";
-import { type Group, topicsOf } from "./types";
+import { type Group, type GroupOffset, topicsOf } from "./types";
 
 const HOUR_MS = 3_600_000;
 const TARGETS = [
@@ -148,16 +149,18 @@ function Fields({ choice, topics, onChange }: FieldsProps) {
 
 interface ResetDialogProps {
   group: Group;
-  onDone: () => void;
+  /** Fills the form so that the group skips the record at this offset. */
+  skipped?: GroupOffset;
+  onDone?: () => void;
   onClose: () => void;
 }
 
-export function ResetDialog({ group, onDone, onClose }: ResetDialogProps) {
+export function ResetDialog({ group, skipped, onDone, onClose }: ResetDialogProps) {
   const [choice, setChoice] = useState<Choice>(() => ({
-    to: "earliest",
-    topic: "",
-    partition: "",
-    offset: "",
+    to: skipped ? "offset" : "earliest",
+    topic: skipped?.topic ?? "",
+    partition: String(skipped?.partition ?? ""),
+    offset: skipped?.offset == null ? "" : String(skipped.offset + 1),
     time: formatLocalTime(Date.now() - HOUR_MS).replace(" ", "T"),
   }));
   const target = path`/groups/${group.id}/reset`;
@@ -165,11 +168,14 @@ export function ResetDialog({ group, onDone, onClose }: ResetDialogProps) {
   const request = requestOf(choice, topics);
   const preview = usePreview<{ items: Step[] }>(target, request);
   const memberCount = group.members.length;
+  const [force, setForce] = useState(false);
+  const denial = useDenial(["DELETE", "GROUP", group.id]);
+  const isMovable = ["classic", "consumer"].includes(group.type) && group.assignor !== "stream";
 
   const reset = async () => {
-    const { items } = await api.post<{ items: Step[] }>(target, request);
+    const { items } = await api.post<{ items: Step[] }>(target, { ...request, force });
     toast(`Reset the offsets of ${formatCount(items.length, "partition")}.`);
-    onDone();
+    onDone?.();
   };
   return (
     <FormDialog
@@ -177,15 +183,27 @@ export function ResetDialog({ group, onDone, onClose }: ResetDialogProps) {
       wide
       danger
       submitLabel="Reset offsets"
-      canSubmit={memberCount === 0 && !preview.loading && preview.data !== undefined}
+      canSubmit={(memberCount === 0 || force) && !preview.loading && preview.data !== undefined}
       onSubmit={reset}
       onClose={onClose}
     >
       {memberCount > 0 && (
         <Notice tone="warn">
           The group has {formatCount(memberCount, "member")}. Stop its consumers before you reset
-          its offsets.
+          its offsets{isMovable && ", or move them while they run"}.
         </Notice>
+      )}
+      {memberCount > 0 && isMovable && (
+        <Checkbox
+          label="Move the running consumers"
+          hint={
+            denial ??
+            "They read on until their next heartbeat, and rejoin as after a session timeout. That ends a program that does not handle a failed commit."
+          }
+          disabled={denial !== undefined}
+          value={force}
+          onChange={setForce}
+        />
       )}
       <Fields
         choice={choice}

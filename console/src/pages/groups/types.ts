@@ -10,6 +10,7 @@ export interface GroupSummary {
   state: string;
   members: number | null;
   lag: number | null;
+  lag_seconds: number | null;
 }
 
 export interface Member {
@@ -24,6 +25,7 @@ export interface GroupOffset extends TopicPartition {
   /** The committed offset, or a share group's start offset. */
   offset: number | null;
   lag: number | null;
+  lag_seconds: number | null;
 }
 
 export interface Group {
@@ -33,6 +35,7 @@ export interface Group {
   assignor: string | null;
   coordinator: number;
   lag: number | null;
+  lag_seconds: number | null;
   members: Member[];
   offsets: GroupOffset[];
   /** False if members have more partitions than are shown. */

@@ -24,7 +24,7 @@ interface Trace {
   next: number | null;
 }
 
-interface Place {
+export interface Place {
   topic: string;
   partition: number;
   offset: number;

@@ -19,6 +19,7 @@ import { isEditable, ProduceDialog, TombstoneDialog } from "./ProduceDialog";
 import { type ReadResult, recordsPath } from "./reading";
 import { idOf, type KeyValue, payloadOf, type StoredRecord } from "./record";
 import { hexOf, withVisibleControls } from "./render";
+import { Writers } from "./Writers";
 
 const HEADERS_SHOWN_MAX = 200;
 
@@ -152,6 +153,7 @@ function Details({ topic, record, onChanged }: DetailsProps) {
         <Part topic={topic.name} record={record} part="key" />
         <Part topic={topic.name} record={record} part="value" />
         <Headers headers={record.headers} />
+        <Writers topic={topic.name} partition={record.partition} offset={record.offset} />
         <Consumers topic={topic.name} partition={record.partition} offset={record.offset} />
       </div>
     </>

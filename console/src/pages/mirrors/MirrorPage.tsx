@@ -12,7 +12,7 @@ import { formatBytes, formatNumber } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
-import { DeleteDialog, PromoteDialog } from "./dialogs";
+import { DeleteDialog, PatternDialog, PromoteDialog } from "./dialogs";
 import { Findings } from "./Findings";
 import { StateBadge } from "./StateBadge";
 import type { Mirror, MirrorTopic } from "./types";
@@ -44,6 +44,17 @@ function Actions({ mirror, onDone }: { mirror: Mirror; onDone: () => void }) {
         <Button writes needs={ALTER_CLUSTER} icon="play" onClick={send("resume")}>
           {state === "draining" ? "Cancel promotion" : "Resume"}
         </Button>
+      )}
+      {isActive && (
+        <DialogButton
+          needs={ALTER_CLUSTER}
+          icon="edit"
+          dialog={(onClose) => (
+            <PatternDialog name={name} current={mirror.pattern} onClose={onClose} />
+          )}
+        >
+          Edit pattern
+        </DialogButton>
       )}
       {isActive && (
         <DialogButton

@@ -84,6 +84,22 @@ interface DialogProps {
   onClose: () => void;
 }
 
+export function PatternDialog({ name, current, onClose }: DialogProps & { current: string }) {
+  const [pattern, setPattern] = useState(current);
+  const save = () => api.patch(path`/mirrors/${name}`, { pattern });
+  return (
+    <FormDialog title="Edit topic pattern" submitLabel="Save" onSubmit={save} onClose={onClose}>
+      <TextField
+        label="Topics"
+        hint="A regular expression for the whole name. A topic that is mirrored already stays so until you delete it."
+        required
+        value={pattern}
+        onChange={setPattern}
+      />
+    </FormDialog>
+  );
+}
+
 interface LossProps {
   name: string;
   value: boolean;

@@ -1,6 +1,6 @@
 // The dialog that checks and registers a schema.
 import { useState } from "preact/hooks";
-import { toError } from "../../api/client";
+import { ApiError } from "../../api/client";
 import { Button } from "../../components/Button";
 import { FormDialog } from "../../components/Dialog";
 import { Select, TextArea, TextField } from "../../components/Fields";
@@ -10,43 +10,34 @@ import { path } from "../../lib/query";
 import { href, navigate } from "../../lib/router";
 import { textOf } from "./lines";
 import { FORMATS, post, type Version } from "./registry";
+import { checkSchema, type Verdict } from "./verdict";
 
-// Findings are in single quotes for Avro, and in double quotes for the other formats.
-const FINDING = /^\{errorType:['"]\w+['"], description:['"](.*)['"]\}$/s;
-
-/** Empty only if the registry calls the schema compatible. */
-async function problemsOf(subject: string, body: object): Promise<string[]> {
-  try {
-    const result = await post<{ is_compatible: boolean; messages?: string[] }>(
-      path`/compatibility/subjects/${subject}/versions?verbose=true`,
-      body,
-    );
-    if (result.is_compatible) return [];
-    const messages = result.messages ?? [];
-    const findings = messages.flatMap((message) => FINDING.exec(message)?.[1] ?? []);
-    return findings.length > 0 ? findings : ["The schema is not compatible.", ...messages];
-  } catch (error) {
-    return [toError(error).message];
-  }
-}
+const INCOMPATIBLE = 409;
 
 /** `from` fills the form, and gives the new version its references. */
 export function RegisterDialog({ from, onClose }: { from?: Version; onClose: () => void }) {
   const [subject, setSubject] = useState(from?.subject ?? "");
   const [schemaType, setType] = useState(from?.schemaType ?? "AVRO");
   const [schema, setSchema] = useState(() => (from ? textOf(from) : ""));
-  const [checked, setChecked] = useState<{ input: string; problems: string[] }>();
+  const [checked, setChecked] = useState<{ input: string; verdict: Verdict }>();
   const body = {
     schemaType,
     schema,
     references: schemaType === from?.schemaType ? from.references : undefined,
   };
   const input = [subject, schemaType, schema].join("\n");
-  const problems = checked?.input === input ? checked.problems : undefined;
+  const verdict = checked?.input === input ? checked.verdict : undefined;
 
-  const check = async () => setChecked({ input, problems: await problemsOf(subject, body) });
+  const check = async () => setChecked({ input, verdict: await checkSchema(subject, body) });
+  const explain = async (error: unknown) => {
+    if (!(error instanceof ApiError && error.status === INCOMPATIBLE)) throw error;
+    await check();
+    throw new Error("The schema was not registered.");
+  };
   const register = async () => {
-    const { id, version } = await post<Version>(path`/subjects/${subject}/versions`, body);
+    const { id, version } = await post<Version>(path`/subjects/${subject}/versions`, body).catch(
+      explain,
+    );
     toast(`The schema is version ${version}, with id ${id}.`);
     navigate(href(path`/schemas/${subject}/${String(version)}`));
   };
@@ -75,12 +66,18 @@ export function RegisterDialog({ from, onClose }: { from?: Version; onClose: () 
           Check compatibility
         </Button>
       </div>
-      {problems?.length === 0 && <Notice tone="good">The schema is compatible.</Notice>}
-      {problems?.map((problem) => (
-        <Notice key={problem} tone="warn">
-          {problem}
+      {verdict && (
+        <Notice tone={verdict.isCompatible ? "good" : "warn"}>
+          {verdict.summary}
+          {verdict.reasons.length > 0 && (
+            <ul class="schema-reasons">
+              {verdict.reasons.map((reason) => (
+                <li key={reason}>{reason}</li>
+              ))}
+            </ul>
+          )}
         </Notice>
-      ))}
+      )}
     </FormDialog>
   );
 }

@@ -11,6 +11,7 @@ import { href, navigate, useQueryState } from "../../lib/router";
 import { diff, textOf } from "./lines";
 import { RegisterDialog } from "./RegisterDialog";
 import { formatName, get, topicOf, useSource, type Version } from "./registry";
+import { DeleteSubjectDialog, LevelDialog } from "./SubjectDialogs";
 
 async function fetchSubject(
   prefix: string,
@@ -114,7 +115,7 @@ export function SubjectPage({ subject, version }: { subject: string; version: st
     (signal) => fetchSubject(prefix, subject, version, other, signal),
     [prefix, subject, version, other],
   );
-  const shown = load.data?.shown;
+  const { shown, level = "" } = load.data ?? {};
   return (
     <>
       <PageHeader
@@ -123,15 +124,35 @@ export function SubjectPage({ subject, version }: { subject: string; version: st
         badges={shown && <Badge>{formatName(shown.schemaType)}</Badge>}
         actions={
           shown && (
-            <DialogButton
-              needs={["WRITE", "TOPIC", topicOf(subject)]}
-              kind="primary"
-              icon="plus"
-              disabled={locked}
-              dialog={(onClose) => <RegisterDialog from={shown} onClose={onClose} />}
-            >
-              New version
-            </DialogButton>
+            <>
+              <DialogButton
+                needs={["ALTER_CONFIGS", "TOPIC", topicOf(subject)]}
+                icon="edit"
+                disabled={locked}
+                dialog={(onClose) => (
+                  <LevelDialog shown={shown} level={level} onDone={load.reload} onClose={onClose} />
+                )}
+              >
+                Compatibility
+              </DialogButton>
+              <DialogButton
+                needs={["DELETE", "TOPIC", topicOf(subject)]}
+                icon="trash"
+                disabled={locked}
+                dialog={(onClose) => <DeleteSubjectDialog shown={shown} onClose={onClose} />}
+              >
+                Delete
+              </DialogButton>
+              <DialogButton
+                needs={["WRITE", "TOPIC", topicOf(subject)]}
+                kind="primary"
+                icon="plus"
+                disabled={locked}
+                dialog={(onClose) => <RegisterDialog from={shown} onClose={onClose} />}
+              >
+                New version
+              </DialogButton>
+            </>
           )
         }
       />

@@ -43,3 +43,7 @@ export async function get<T>(path: string, signal: AbortSignal): Promise<T> {
 export async function post<T>(path: string, body: object): Promise<T> {
   return (await (await request("POST", path, { base: "registry", body })).json()) as T;
 }
+
+export function change(method: "PUT" | "DELETE", path: string, body?: object): Promise<Response> {
+  return request(method, path, { base: "registry", body });
+}

@@ -3,7 +3,7 @@ import { Card, Name } from "../../components/Layout";
 import { LongTable } from "../../components/Pager";
 import { Empty, Loaded, Notice } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { formatNumber } from "../../lib/format";
+import { formatNumber, formatSeconds } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
@@ -25,6 +25,7 @@ const COLUMNS: Column<Consumer>[] = [
   { title: "State", cell: ({ state }) => <StateBadge state={state} /> },
   { title: "Members", kind: "number", cell: ({ members }) => formatNumber(members) },
   { title: "Lag on this topic", kind: "number", cell: ({ lag }) => formatNumber(lag) },
+  { title: "Behind by", kind: "number", cell: (row) => formatSeconds(row.lag_seconds) },
 ];
 
 export function Consumers({ topic }: { topic: string }) {

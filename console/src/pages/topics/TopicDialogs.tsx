@@ -11,7 +11,7 @@ import { formatCount } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href, navigate } from "../../lib/router";
 
-interface TopicDialogProps {
+export interface TopicDialogProps {
   topic: Topic;
   onChanged: () => void;
   onClose: () => void;

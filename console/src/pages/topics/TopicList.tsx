@@ -1,5 +1,4 @@
 import type { TopicSummary } from "../../api/types";
-import { Badge } from "../../components/Badge";
 import { DialogButton } from "../../components/DialogButton";
 import { Checkbox } from "../../components/Fields";
 import { Name, PageHeader } from "../../components/Layout";
@@ -10,6 +9,7 @@ import { formatByteRate, formatSizes, formatNumber } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href, setQuery, useRoute } from "../../lib/router";
 import { CreateTopicDialog } from "./CreateTopicDialog";
+import { TopicMarks } from "./marks";
 import { TopicHealth } from "./TopicHealth";
 
 const POLL_MS = 10_000;
@@ -19,10 +19,10 @@ const COLUMNS: Column<TopicSummary>[] = [
     title: "Name",
     sort: "",
     kind: "wide",
-    cell: ({ name, internal }) => (
+    cell: (topic) => (
       <div class="topic-name">
-        <Name text={name} href={href(path`/topics/${name}`)} />
-        {internal && <Badge>Internal</Badge>}
+        <Name text={topic.name} href={href(path`/topics/${topic.name}`)} />
+        <TopicMarks topic={topic} />
       </div>
     ),
   },

@@ -1,6 +1,5 @@
 import { useState } from "preact/hooks";
 import type { Topic } from "../../api/types";
-import { Badge } from "../../components/Badge";
 import { DialogButton } from "../../components/DialogButton";
 import { PageHeader, Tabs } from "../../components/Layout";
 import { NotFound } from "../../components/NotFound";
@@ -13,7 +12,10 @@ import { href } from "../../lib/router";
 import { Messages } from "../messages/Messages";
 import { ProduceDialog } from "../messages/ProduceDialog";
 import { Consumers } from "./Consumers";
+import { GuardsDialog } from "./GuardsDialog";
+import { TopicMarks, whyForbidden } from "./marks";
 import { Partitions, recordsOf } from "./Partitions";
+import { Producers } from "./Producers";
 import {
   AddPartitionsDialog,
   DeleteTopicDialog,
@@ -21,12 +23,14 @@ import {
   TruncateDialog,
 } from "./TopicDialogs";
 import { TopicHealth } from "./TopicHealth";
+import { TopicUse } from "./TopicUse";
 
 const POLL_MS = 5000;
 
 const TABS = [
   { id: "messages", label: "Messages" },
   { id: "partitions", label: "Partitions" },
+  { id: "producers", label: "Producers" },
   { id: "consumers", label: "Consumers" },
   { id: "settings", label: "Settings" },
 ];
@@ -34,6 +38,7 @@ const TABS = [
 const ACTIONS = [
   { label: "Add partitions", Dialog: AddPartitionsDialog, operation: "ALTER" },
   { label: "Replication", Dialog: ReplicationDialog, operation: "ALTER" },
+  { label: "Guards", Dialog: GuardsDialog, operation: "ALTER_CONFIGS" },
   { label: "Truncate", Dialog: TruncateDialog, operation: "DELETE" },
   { label: "Delete", Dialog: DeleteTopicDialog, operation: "DELETE" },
   { label: "Produce", Dialog: ProduceDialog, operation: "WRITE", kind: "primary", icon: "send" },
@@ -74,7 +79,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
           data && (
             <>
               <TopicHealth topic={data} />
-              {data.internal && <Badge>Internal</Badge>}
+              <TopicMarks topic={data} />
             </>
           )
         }
@@ -88,6 +93,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
                 Dialog === ReplicationDialog ? [operation, "CLUSTER"] : [operation, "TOPIC", name]
               }
               key={label}
+              disabled={whyForbidden(data, operation)}
               {...look}
               dialog={(close) => <Dialog topic={data} onChanged={onChanged} onClose={close} />}
             >
@@ -108,9 +114,12 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
               <Messages topic={topic} revision={revision} onChanged={onChanged} />
             )}
             {tab === "partitions" && <Partitions topic={topic} />}
+            {(tab === "producers" || tab === "consumers") && <TopicUse topic={name} />}
+            {tab === "producers" && <Producers topic={name} />}
             {tab === "consumers" && <Consumers topic={name} />}
             {tab === "settings" && (
               <Settings
+                key={revision}
                 path={`${base}/configs`}
                 ownSource="DYNAMIC_TOPIC_CONFIG"
                 changeNeeds={["ALTER_CONFIGS", "TOPIC", name]}
