@@ -172,7 +172,7 @@ def go_build(kind, source, *packages):
 
 def go_program(name):
     folder = go_build("go-clients", os.path.join(CLIENTS, "go"), "./franz", "./sarama", "./kafkago",
-                      "./processor", "./secure")
+                      "./processor", "./secure", "./members")
     return os.path.join(folder, name)
 
 
