@@ -8,7 +8,6 @@ A new key is one line in keys.tsv. Fails with the line's number when a column ma
 import csv
 import re
 import sys
-import textwrap
 
 TYPES = ("boolean", "string", "int", "short", "long", "double", "list", "class", "password")
 SCOPES = {
@@ -168,134 +167,11 @@ def row(key):
     print(f"    [{key['enum']}] = {{{text}}},")
 
 
-def cell(text):
-    return text.replace("|", "\\|").replace("](", "]\\(")
-
-
-def supported_table(keys):
-    print("| key | type | default | valid values | update mode | description |")
-    print("|---|---|---|---|---|---|")
-    for key in keys:
-        about = [key["doc"]] if key["doc"] else ["For tests."]
-        if key["broker_synonyms"] != "-":
-            about.append("Defaults to " + ", ".join(
-                f"`{word}`" for word in key["broker_synonyms"].split(",")) + ".")
-        words = [f"`{key['name']}`", key["type"], f"`{key['default']}`",
-                 key["check"][5] or "", key["update"].replace("-here", "\\*"), " ".join(about)]
-        print("| " + " | ".join(cell(word) for word in words) + " |")
-
-
-def name_list(keys):
-    names = ", ".join(f"`{key['name']}`" for key in keys)
-    print(textwrap.fill(names, 100, break_long_words=False, break_on_hyphens=False))
-
-
 def docs(keys):
-    print(DOCS_HEAD)
-    titles = {"BROKER": "broker", "TOPIC": "topic", "GROUP": "group",
-              "CLIENT_METRICS": "client metrics", "QUOTA": "client quota"}
-    for status in ("supported", "rejected", "ignored"):
-        for group, title in titles.items():
-            chosen = [key for key in keys if (key["group"], key["status"]) == (group, status)]
-            if chosen:
-                print(f"\n## {status.capitalize()} {title} keys\n")
-                (supported_table if status == "supported" else name_list)(chosen)
-
-
-DOCS_HEAD = """\
-# Configuration
-
-Ottla takes Kafka's keys and values. Without any setting it runs as a single node that listens for
-`PLAINTEXT` on port 9092 and keeps its data in `./data`. Its own keys are `ottla.*`, `journal.*`,
-`checkpoint.interval.ms`, `flush.policy` and `cluster.id`.
-
-Key lists: [broker](#supported-broker-keys), [topic](#supported-topic-keys),
-[group](#supported-group-keys), [rejected](#rejected-broker-keys), [ignored](#ignored-broker-keys). This page
-is generated from `broker/config/keys.tsv` by `broker/config/generate_keys.py`.
-
-## Sources
-
-The first of these that has a key wins:
-
-1. `--override key=value` on the command line.
-2. `KAFKA_CFG_LOG_RETENTION_MS` in the environment, for `log.retention.ms` (`_` is a dot, `__` an
-   underscore, `___` a dash).
-3. `KAFKA_LOG_RETENTION_MS`, spelled the same way.
-4. The aliases `KAFKA_KRAFT_CLUSTER_ID` and then `CLUSTER_ID` for `cluster.id`, and
-   `KAFKA_LOG4J_ROOT_LOGLEVEL` for `ottla.log.level`.
-5. The Java properties file named on the command line, of at most 1 MiB. It may be in UTF-8, UTF-16
-   or UTF-32, with or without a byte order mark. A value that is not valid UTF-8 is read as
-   ISO 8859-1, except for directories and `cluster.id`, which are taken byte for byte.
-6. The default below.
-
-Variables may have [the escapes of a properties file](java-settings.md#variables).
-
-An invalid value stops the start with one line that gives the key and what is allowed. A value has
-at most 32,767 bytes.
-
-## Config providers
-
-A value from any of these sources may contain references, which are resolved once at startup:
-
-| reference | value | Kafka's class |
-|---|---|---|
-| `${env:NAME}` | an environment variable | `EnvVarConfigProvider` |
-| `${file:/etc/node.properties:rack}` | a key of a properties file | `FileConfigProvider` |
-| `${dir:/run/secrets:rack}` | the content of a file in a directory | `DirectoryConfigProvider` |
-
-These three names work without a declaration. Kafka's declarations work too, with
-`param.allowed.paths` (file, dir) and `param.allowlist.pattern` (env):
-
-```properties
-config.providers=secrets
-config.providers.secrets.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider
-config.providers.secrets.param.allowed.paths=/run/secrets
-broker.rack=${secrets:/run/secrets:rack}
-```
-
-Kafka keeps a reference that it cannot resolve as text. Ottla stops the start, unless the key is
-ignored or unknown.
-
-## Status of a key
-
-| status | when it is set |
-|---|---|
-| supported | It has the effect described below. |
-| ignored | It is validated and shown by DescribeConfigs, but has no effect. One log line lists the ignored keys that are set: at startup, and when they are set dynamically or for a topic or group. |
-| rejected | It asks for protection or a feature that this version lacks. A broker key stops the start unless its value is empty or the default, also in the form `listener.name.NAME.key`. Setting a rejected key through the admin API fails. |
-
-Names that are not on this page are listed in the log as unknown.
-
-## Dynamic changes
-
-| update mode | meaning |
-|---|---|
-| cluster-wide | It can be changed while brokers run, for one broker or for all. |
-| per-broker | It can be changed while brokers run, for one broker; the keys of TLS stores [for one listener](tls.md#replace-a-certificate). |
-| per-topic, per-group, per-entity | A change takes effect at once. |
-| read-only | It is read at startup, and a dynamic change is rejected. |
-| read-only\\* | The same. Kafka can change it at run time, and DescribeConfigs does not mark it as read-only. |
-
-`max.connections` and `max.connections.per.ip` cannot be set below 10 dynamically, because a tool
-needs some connections to undo that.
-
-## Group configs
-
-A consumer, share or streams group can have values of its own, which may be set before it exists and
-stay when it is deleted:
-
-```
-ottla kafka-configs --bootstrap-server localhost:9092 --alter --group workers \\
-    --add-config share.auto.offset.reset=earliest
-```
-
-| rule | when it is violated |
-|---|---|
-| A value lies within the active controller's `group.TYPE.min.*` and `group.TYPE.max.*` keys, and a session timeout exceeds the heartbeat interval. | INVALID_CONFIG. A broker with narrower bounds clamps the value to them. |
-| The broker's defaults obey the same rules, and its assignors are built in. | Kafka does not start. Ottla logs a warning, uses the numbers as given and skips the assignor. |
-| The group id and each value have at most 1,024 bytes. | INVALID_REQUEST, INVALID_CONFIG |
-| A cluster has at most 100,000 values, and one request changes at most 1 MiB. | POLICY_VIOLATION |
-| The cluster format level is at least 5. | UNSUPPORTED_VERSION |"""
+    # Imported here, so that the build does not depend on the manual's generator.
+    sys.dont_write_bytecode = True
+    import key_docs
+    key_docs.print_page(keys)
 
 
 def main():
