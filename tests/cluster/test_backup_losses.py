@@ -4,6 +4,7 @@
 import os
 import random
 import re
+import subprocess
 import sys
 from pathlib import Path
 
@@ -14,6 +15,8 @@ import delayed
 from client import until, wait_log
 from disk_files import flip
 from http_api import Api
+from ottla import TOP
+from secured import BINARY
 from test_backup import create, restores
 from tiering import Log, directory, metric, numbered, ottla, single, tiered
 from transactional import TransactionalProducer
@@ -42,6 +45,30 @@ def without(count, lost):
 
 def states(cluster, *words):
     return {one["name"]: one["state"] for one in ottla(cluster, "backup", "list", *words)}
+
+
+def test_the_manuals_steps_for_a_corrupt_sole_replica():
+    page = Path(TOP, "docs/failures.md").read_text()
+    section = page.split("\n## A corrupt log\n")[1].split("\n## ")[0]
+    restore, consume, seek = re.findall(r"^\$ ottla (.*)", section, re.M)
+    with tiered() as (cluster, _):
+
+        def run(command):
+            words = [BINARY, *command.split(), "-b", cluster.bootstrap]
+            return subprocess.check_output(words, timeout=120).split()
+
+        Log.create(cluster, "orders", remote_storage_enable="false").fill(60)
+        create(cluster)
+        cluster.stop(1)
+        segment = Path(cluster[1].data_dir, "orders-0", f"{0:020}.log")
+        for offset in (12, 17):
+            flip(segment, segment.read_bytes().index(b"%060d" % offset))
+        cluster.start(1)
+        ottla(cluster, "scrub", "start", "--wait", status=1)
+        run(restore)
+        assert run(consume) == [value for _, value in numbered(10, 20)]
+        run(seek)
+        assert run("consume orders -g billing -e") == [value for _, value in numbered(20, 60)]
 
 
 def test_a_corrupt_batch_costs_only_its_offsets():

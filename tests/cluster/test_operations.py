@@ -2,7 +2,7 @@
 """The sh blocks of PAGES, run as written and in the order of CHECKS, in one bash, with Kafka's own
 tools; after each section, what it promised is looked at.
 
-Nothing is put between the blocks, and nothing is changed but what is in REPLACED: ports that are
+operations_steps.py has the steps that the pages give in words, and REPLACED has ports that are
 free. The first block has a shell of its own, as the text says. Failure modes: a command that fails
 ends the shell, and what it printed is the reason; every process that has the work directory as its
 own is ended in the end.
@@ -21,6 +21,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases  # noqa: E402
 import kafka_peer  # noqa: E402
+import operations_steps  # noqa: E402
 from client import Client, batch, wait_for  # noqa: E402
 from leash import on_leash  # noqa: E402
 from ottla import TOP, free_ports  # noqa: E402
@@ -31,7 +32,6 @@ OFFSETS = "__consumer_offsets"
 TOOLS = {
     "kafka-cluster.sh": "ClusterTool",
     "kafka-configs.sh": "ConfigCommand",
-    "kafka-consumer-groups.sh": "consumer.group.ConsumerGroupCommand",
     "kafka-features.sh": "FeatureCommand",
     "kafka-leader-election.sh": "LeaderElectionCommand",
     "kafka-log-dirs.sh": "LogDirsCommand",
@@ -62,7 +62,7 @@ def sections():
             parts += re.split(r"^## ", text.read(), flags=re.M)[1:]
     found = [(part.split("\n", 1)[0], re.findall(r"^```sh\n(.*?)^```$", part, re.M | re.S))
              for part in parts]
-    return [(heading, [replaced(block) for block in blocks]) for heading, blocks in found if blocks]
+    return [(heading, blocks) for heading, blocks in found if blocks]
 
 
 def replaced(block):
@@ -212,7 +212,12 @@ def check_grown(place, said):
     assert brokers(place) == [1, 2, 3, 4]
     for topic in ("orders", OFFSETS):
         assert all(len(one["replicaNodes"]) == 3 for one in partitions(topic)), "still reassigning"
-        assert any(4 in one["replicaNodes"] for one in partitions(topic)), topic
+    assert any(4 in one["replicaNodes"] for one in partitions() + partitions(OFFSETS))
+    assert are_whole() and records() == 60
+
+
+def check_reassigned(place, said):
+    assert partitions()[0]["replicaNodes"] == [4, 2, 3] and "Clearing broker-level" in said, said
     for one in partitions():
         assert one["leaderId"] == one["replicaNodes"][0], one
     assert are_whole() and records() == 60
@@ -289,6 +294,7 @@ CHECKS = {
     "See its state": check_seen,
     "Change settings": check_set,
     "Grow": check_grown,
+    "Reassign partitions by hand": check_reassigned,
     "Take a broker away": check_taken_away,
     "Replace a dead broker": check_replaced,
     "Rolling restart and upgrade": check_restarted,
@@ -314,7 +320,7 @@ def test_the_document_is_run():
         shell = Shell(place.home, place.env)
         for heading, blocks in found:
             began = time.monotonic()
-            said = "".join([shell.run(block) for block in blocks])
+            said = shell.run(replaced(operations_steps.script(heading, blocks)))
             CHECKS[heading](place, said)
             print("%-36s %5.1f s" % (heading, time.monotonic() - began))
         failed = False

@@ -16,7 +16,8 @@ TOKEN = re.compile(r"/\*.*?\*/|'(?:[^'\\]|\\.)'|((?:\"(?:[^\"\\\n]|\\.)*\"[\s\\]
 
 def string_literals():
     """The product's string literals, adjacent ones joined; comments do not count."""
-    for folder in ("base", "io", "storage", "raft", "broker", "client", "services", "cli"):
+    folders = ("base", "io", "security", "storage", "raft", "broker", "client", "services", "cli")
+    for folder in folders:
         for path in (TOP / folder).rglob("*.[ch]"):
             for literal in TOKEN.findall(path.read_text()):
                 yield re.sub(r'"[\s\\]*"', "", literal)

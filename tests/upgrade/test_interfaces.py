@@ -24,7 +24,7 @@ from ottla import TOP, Broker
 CURRENT = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
 KEYS = "broker/config/keys.tsv"
 STATUSES = ("rejected", "ignored", "supported")
-# Corrections that CHANGELOG.md lists: values that never worked, and updates that had no effect.
+# Corrections that the manual lists: values that never worked, and updates that had no effect.
 # They apply only to releases before 0.3.0.
 CORRECTED = {
     "valid": ("*num.partitions", "offset.metadata.max.bytes", "max.connections.per.ip.overrides"),
