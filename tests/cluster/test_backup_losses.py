@@ -15,8 +15,7 @@ import delayed
 from client import until, wait_log
 from disk_files import flip
 from http_api import Api
-from ottla import TOP
-from secured import BINARY
+from ottla import BINARY, TOP
 from test_backup import create, restores
 from tiering import Log, directory, metric, numbered, ottla, single, tiered
 from transactional import TransactionalProducer

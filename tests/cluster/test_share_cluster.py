@@ -245,6 +245,7 @@ def test_the_worker_of_the_manual():
         )
         os.symlink(BINARY, os.path.join(folder, "ottla"))
         environment = {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}"}
+        environment["OTTLA_BOOTSTRAP_SERVER"] = cluster.bootstrap
         subprocess.run(["bash", "-ec", setup], env=environment, check=True, timeout=DEADLINE_S)
         Path(folder, "Worker.java").write_text(source)
         output = Path(folder, "output")
