@@ -21,8 +21,8 @@ import kafka_peer
 import toolchains
 from client import batch, wait_for
 from leash import on_leash
+from ottla import BINARY
 from steering import OFFSETS, started, until
-from tiering import BINARY
 
 TAGS = {
     "*_failover": "slow",

@@ -16,9 +16,9 @@ import metrics
 from client import PRODUCE, batch, produce_body
 from http_api import Api
 from kcat import kcat
-from ottla import Broker
+from ottla import BINARY, Broker
 from steering import started, text, until
-from tiering import BINARY, ottla
+from tiering import ottla
 
 ERRORS = "kafka_network_requestmetrics_errors_total"
 

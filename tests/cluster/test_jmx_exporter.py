@@ -19,6 +19,7 @@ import cases
 import toolchains
 from client import Client, batch, wait_for
 from cluster import Cluster
+from commands import run_ottla
 from kafka_peer import KafkaBroker
 from leash import on_leash
 from metrics import KEY, LABEL, Scrape, get, promtool
@@ -60,10 +61,6 @@ def with_agent(rules="", jar="/x/agent.jar", variable="KAFKA_OPTS", kind=Broker)
         path.write_text(rules)
     broker.env[variable] = f"-Dx=y -javaagent:{jar}=127.0.0.1:{port}:{path}"
     return broker, port
-
-
-def log_of(broker):
-    return Path(broker.log_path).read_text()
 
 
 def use(broker):
@@ -111,7 +108,7 @@ def test_every_way_to_pass_the_agent_opens_its_port():
                 "jolokia.jar",
                 "KAFKA_OTTLA_JMX_EXPORTER",
             ):
-                assert text in log_of(broker), text
+                assert text in broker.log(), text
 
 
 def test_the_http_listeners_port_has_both_sets_of_series():
@@ -139,12 +136,7 @@ def test_totals_count_replication_and_outlive_topics():
         return sum(value for labels, value in found if "topic" not in labels)
 
     def ottla(*words):
-        subprocess.run(
-            [cluster[1].command()[0], "rpk", "topic", *words, "--brokers", cluster[1].bootstrap],
-            input=b"x" * 50000,
-            check=True,
-            capture_output=True,
-        )
+        run_ottla("rpk", "topic", *words, "--brokers", cluster[1].bootstrap, stdin="x" * 50000)
 
     with cluster:
         cluster.wait_brokers(3)
@@ -211,7 +203,7 @@ def test_a_faulty_file_stops_the_start_only_if_the_setting_names_it():
     ):
         broker, port = with_agent(rules)
         with broker:
-            assert is_closed(port) and cause in log_of(broker)
+            assert is_closed(port) and cause in broker.log()
             with closing(Broker({SETTING: broker.env["KAFKA_OPTS"].split("=")[-1]})) as strict:
                 done = subprocess.run(strict.command(), capture_output=True, text=True, timeout=60)
                 assert done.returncode == 1 and cause in done.stderr

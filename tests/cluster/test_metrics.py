@@ -32,11 +32,6 @@ CONTROLLER = "kafka_controller_kafkacontroller_"
 SMALL = {"offsets.topic.num.partitions": 3, "group.initial.rebalance.delay.ms": 0}
 
 
-def commit(client, group, offsets):
-    client.find_coordinator(group)
-    wait_for("a commit", lambda: not any(client.commit(group, offsets).values()))
-
-
 def used_broker_scrape():
     settings = {**SMALL, **listener(), **AUTHORIZER, "super.users": "User:ANONYMOUS"}
     settings["ottla.mqtt.listeners"] = "tcp://127.0.0.1:0"
@@ -52,8 +47,8 @@ def used_broker_scrape():
         client.fetch("t", 0, 0)
         client.fetch("t", 0, 99)
         client.create_topic("waiting", ottla_retention_groups="g")
-        commit(client, "g", {("t", 0): 1})
-        commit(client, b'a\xff"\\\n\x00', {("t", 0): 0})
+        client.wait_commit("g", {("t", 0): 1})
+        client.wait_commit(b'a\xff"\\\n\x00', {("t", 0): 0})
         Mirror(broker).create(broker, "--topics", "none")
         assert get(broker, "/registry/subjects")[0] == 200
         return Scrape(broker)
@@ -68,12 +63,12 @@ def dashboard_queries():
 def test_lag_grows_with_produce_and_shrinks_with_commits():
     with Broker({**SMALL, **listener()}) as broker, Client(broker.port) as client:
         client.create_topic("t", 2)
-        commit(client, "g", {("t", 0): 0, ("t", 1): 0})
+        client.wait_commit("g", {("t", 0): 0, ("t", 1): 0})
         for count in range(1, 4):
             client.produce("t", 1, batch([b"x"] * 5))
             scrape = Scrape(broker)
             assert scrape.values("kafka_consumergroup_lag", consumergroup="g") == [0, 5 * count]
-        commit(client, "g", {("t", 0): 99, ("t", 1): 11})
+        client.wait_commit("g", {("t", 0): 99, ("t", 1): 11})
         scrape = Scrape(broker)
         assert scrape.values("kafka_consumergroup_lag", topic="t") == [0, 4]
         assert scrape.values("kafka_consumergroup_lag_sum", topic="t") == [4]
@@ -144,8 +139,7 @@ def test_traffic_requests_and_logs_are_counted():
         assert buckets == sorted(buckets) and buckets[-1] == 4, buckets
         assert scrape.total("kafka_network_requestmetrics_totaltimems", request="Produce") > 0
         assert scrape.total("ottla_journal_written_bytes_total") > 3 * len(data)
-        status = Path(f"/proc/{broker.pid}/status").read_text()
-        resident = int(re.search(r"VmRSS:\s*(\d+)", status)[1]) * 1024
+        resident = broker.memory_bytes("VmRSS")
         assert 0.5 < scrape.total("process_resident_memory_bytes") / resident < 2
         client.delete_topics(["t"])
         assert 'topic="t"' not in Scrape(broker).text
@@ -168,7 +162,7 @@ def test_any_group_id_keeps_a_series_of_its_own():
     with Broker({**SMALL, **listener()}) as broker, Client(broker.port) as client:
         client.create_topic("t")
         for group in groups:
-            commit(client, group, {("t", 0): 0})
+            client.wait_commit(group, {("t", 0): 0})
         found = Scrape(broker).select("kafka_consumergroup_lag")
         labels = [labels["consumergroup"] for labels, _ in found]
         assert sorted(map(original, labels)) == sorted(groups) and "é😀" in labels
@@ -179,8 +173,8 @@ def test_a_group_beyond_the_size_limit_is_left_out_and_counted():
     with Broker({**SMALL, **listener()}) as broker, Client(broker.port) as client:
         client.create_topic("t", len(offsets))
         for start in range(0, 500, 20):  # each escaped byte takes five
-            commit(client, b"\x01" * 30000, dict(list(offsets.items())[start : start + 20]))
-        commit(client, "g", offsets)
+            client.wait_commit(b"\x01" * 30000, dict(list(offsets.items())[start : start + 20]))
+        client.wait_commit("g", offsets)
         scrape = Scrape(broker)
         assert scrape.values("ottla_scrape_omitted_consumer_groups") == [1]
         assert len(scrape.values("kafka_consumergroup_lag")) == len(offsets)

@@ -15,7 +15,6 @@ from certificates import Authority
 from client import wait_for
 from commands import run_ottla
 from identity_providers import AUDIENCE, CLIENT_SECRET, ISSUER, REALM, Issuer, Kdc, SigningKey
-from ottla import BINARY  # noqa: F401
 
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI")
 PASSWORD = "alice-secret"

@@ -1,11 +1,11 @@
 """Clusters and calls for the tests of client lists, lag in time, seeks and topic guards."""
 
 import contextlib
-import subprocess
 import time
 
 import tiering
-from client import COORDINATOR_BUSY, NONE, batch, wait_for
+from client import COORDINATOR_BUSY, batch, wait_for
+from commands import run_ottla
 
 OFFSETS = "__consumer_offsets"
 SETTINGS = {
@@ -31,7 +31,7 @@ def started(count=1, settings=None, users=None):
     if users is not None:
         users.secure(cluster[1])
     with cluster, cluster.connect(1) as client:
-        until("the offsets topic", lambda: client.find_coordinator("g") == NONE)
+        client.wait_coordinator("g")
         coordinator(cluster).close()
         yield cluster, client
 
@@ -62,7 +62,5 @@ def aged(seconds, values=(b"x",), **options):
 
 def text(cluster, *words, status=0):
     """Both outputs of a command."""
-    command = [tiering.BINARY, *words, "-b", cluster.bootstrap]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode == status, done
+    done = run_ottla(*words, "-b", cluster.bootstrap, status=status)
     return done.stdout + done.stderr

@@ -12,7 +12,6 @@ import share
 from client import DEADLINE_S, RETRIABLE, SHARE_KEY, batch, read_batches, until, wait_for, wait_log
 from cluster import Cluster
 from commands import run_ottla
-from ottla import BINARY  # noqa: F401
 
 EARLIEST, MAX_TIME, EARLIEST_LOCAL, LATEST_TIERED, PENDING_UPLOAD = -2, -3, -4, -5, -6
 TRANSACTIONAL, CONTROL = 0x10, 0x20

@@ -5,7 +5,6 @@ import json
 import os
 import random
 import re
-import subprocess
 import sys
 from pathlib import Path
 
@@ -14,21 +13,15 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import acls
 import cases
 import metrics
+from commands import run_ottla
 from ottla import Broker
 from registry import one_node, record
 
 
 def runner(broker, **env):
     def rpk(words, *more, stdin="", code=0):
-        done = subprocess.run(
-            [broker.command()[0], "rpk", *words.split(), *more],
-            input=stdin,
-            env=os.environ | (env or {"RPK_BROKERS": broker.bootstrap}),
-            capture_output=True,
-            text=True,
-            timeout=60,
-        )
-        assert done.returncode == code, done
+        variables = os.environ | (env or {"RPK_BROKERS": broker.bootstrap})
+        done = run_ottla("rpk", *words.split(), *more, status=code, stdin=stdin, env=variables)
         return done.stdout + (done.stderr if code else "")
 
     return rpk
