@@ -66,6 +66,7 @@ def with_agent(rules="", jar="/x/agent.jar", variable="KAFKA_OPTS", kind=Broker)
 def use(broker):
     with Client(broker.port) as client:
         client.create_topic("t.a", 1)
+        client.wait_leader("t.a", 0)  # Kafka responds before it leads the partition
         client.produce("t.a", 0, batch([b"x"] * 3))
         client.fetch("t.a", 0, 0)
 
