@@ -26,6 +26,7 @@ struct attempt {
     uint64_t started_ms;
     uint64_t registered_ms; /* 0: it has no entry yet */
     uint64_t next_report_ms;
+    bool awaits_admission;
     const char *wait_reason; /* why it never starts without ZooKeeper; null if it may */
     bool has_failed;         /* ZooKeeper did not serve at first */
     bool is_duplicate;
@@ -138,6 +139,10 @@ static bool step(struct attempt *attempt, struct arena *arena, struct roster *ro
         member_replace_cluster(roster, attempt->cluster_id, attempt->created_ms);
         own = roster_find(roster, member->self.id);
     } else if (own->state == ROSTER_WAITING) {
+        if (!attempt->awaits_admission) { /* the time until now was ZooKeeper's */
+            attempt->awaits_admission = true;
+            attempt->next_report_ms = clock_monotonic_ms() + FIRST_REPORT_MS;
+        }
         if (is_report_due(attempt)) {
             report_members(member, arena, roster);
         }
