@@ -196,6 +196,15 @@ def test_a_throttled_listener_and_the_machines_load_show():
         wait_for("a blocked acceptor", is_blocked)
 
 
+def test_errors_are_counted_by_request_and_code():
+    broker, port = with_agent()
+    with broker, Client(broker.port) as client:
+        use(broker)
+        client.fetch("t.a", 0, 99)
+        keys = {"name": "ErrorsPerSec", "request": "Fetch", "error": "OFFSET_OUT_OF_RANGE"}
+        assert Scrape(port).total("kafka_network_RequestMetrics_Count", **keys) == 1
+
+
 def test_a_faulty_file_stops_the_start_only_if_the_setting_names_it():
     for rules, cause in (
         ("rules: [", "not YAML"),

@@ -9,7 +9,7 @@
 
 enum { KEYS_BYTES = 320 };
 
-/* The labels of a family are topic and partition, which become further keys. */
+/* The labels of a family are those of Kafka, and become further keys. */
 static const struct twin {
     const char *family;
     const char *object_name;
@@ -57,6 +57,8 @@ static const struct twin {
      "kafka.server:type=KafkaServer,name=linux-disk-write-bytes", "Value"},
     {"kafka_network_socketserver_networkprocessoravgidle_percent",
      "kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent", "Value"},
+    {"kafka_network_requestmetrics_errors_total",
+     "kafka.network:type=RequestMetrics,name=ErrorsPerSec", NULL},
     {"kafka_log_logmanager_offlinelogdirectorycount",
      "kafka.log:type=LogManager,name=OfflineLogDirectoryCount", "Value"},
     {"kafka_log_logcleanermanager_max_dirty_percent",
