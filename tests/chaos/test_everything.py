@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""All features at once on three secured nodes, under kills, power cuts, full disks and flipped
-bits. The seed fixes the order of the faults, but not their timing against the clients."""
+"""All features at once on three secured nodes, under kills, power cuts, flipped bits, and full and
+rolled-back disks. The seed fixes the order of the faults, but not their timing."""
 
 import contextlib
 import os

@@ -10,7 +10,7 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from client import wait_for
+from client import by_partition, wait_for
 from disk_files import flip
 from mounts import Mounted
 from test_bit_flips import choose_file, choose_position
@@ -23,10 +23,18 @@ UNHEALTHY = (
     "ottla_corrupt_partition_groups",
     "ottla_raft_recovering_groups",
     "ottla_disk_full",
+    "ottla_diverged_partition_groups",
+    "ottla_diverged_copies",  # none of these faults leaves a replica with other committed records
     "kafka_server_replicamanager_offlinereplicacount",
     "kafka_server_replicamanager_underreplicatedpartitions",
     "kafka_controller_kafkacontroller_offlinepartitionscount",
 )
+
+
+def replace_tree(source, target):
+    if os.path.exists(target):
+        shutil.rmtree(target)
+    shutil.copytree(source, target)
 
 
 class Disk(Mounted):
@@ -44,6 +52,14 @@ class Disk(Mounted):
         self.remount()
         return not witness.exists() or witness.read_bytes() != b"unsynced"
 
+    def take_snapshot(self):
+        self.snapshot = Path(self.folder, "snapshot")
+        replace_tree(self.data, self.snapshot)
+
+    def roll_back(self):
+        replace_tree(self.snapshot, self.data)
+        self.remount()
+
     def fill(self):
         with open(Path(self.path, "rest"), "wb") as file:
             os.posix_fallocate(file.fileno(), 0, (self.free_mib() - 16) << 20)
@@ -59,10 +75,12 @@ class Disk(Mounted):
 
 class Faults:
     KINDS = ("kill", "stop", "pause", "power_cut", "blackout", "full_disk", "flipped_bit")
+    KINDS += ("outage", "rollback")
 
-    def __init__(self, cluster, disks, chance):
-        self.cluster, self.disks, self.chance = cluster, disks, chance
+    def __init__(self, cluster, disks, chance, workloads):
+        self.cluster, self.disks, self.chance, self.workloads = cluster, disks, chance, workloads
         self.counts, self.remaining, self.lossy_cuts = Counter(), [], 0
+        self.power_cuts = []  # (time, node)
 
     def inject(self):
         """One fault and its end. No kind repeats before all others have had their turn."""
@@ -109,16 +127,67 @@ class Faults:
         self.linger()
         self.cluster.resume(node)
 
-    def power_cut(self, *nodes):
-        for action in (self.cluster.pause, self.cluster.kill):
-            for node in nodes:
-                action(node)
+    def cut_power(self, *nodes):
+        for node in nodes:
+            self.cluster.pause(node)
+        self.power_cuts += [(time.monotonic(), node) for node in nodes]
+        for node in nodes:
+            self.cluster.kill(node)
         self.lossy_cuts += sum(self.disks[node].cut_power() for node in nodes)
+
+    def power_cut(self, *nodes):
+        self.cut_power(*nodes)
         self.start_later(*nodes)
 
     def blackout(self, first):
         """A power cut of all nodes."""
         self.power_cut(first, *(set(self.cluster) - {first}))
+
+    def led_without(self, node):
+        """The partitions that have failed over. Only one in a reassignment may wait."""
+        with self.cluster.connect(self.cluster.running()[0]) as client:
+            moves = client.call("ListPartitionReassignments", 0, timeoutMs=5000, topics=None)
+            topics = client.call("Metadata", 12, topics=None)["topics"]
+        moving = by_partition(moves["topics"], "replicas").keys()
+        states = by_partition(topics, "leaderId", "isrNodes")
+        led = {key for key, (leader, isr) in states.items() if leader in isr and node not in isr}
+        waiting = {key: states[key] for key in states.keys() - led - moving}
+        if moves["errorCode"] or waiting:
+            raise ConnectionError(f"error {moves['errorCode']}; leaders and ISRs: {waiting}")
+        return led - moving
+
+    def fail_over(self, node, *ways):
+        """Takes one node out of a healthy cluster, and the others must serve its partitions."""
+        self.wait_healed()
+        way = self.chance.choice((self.cluster.kill, self.cluster.stop, self.cut_power, *ways))
+        say(f"node {node} leaves by {way.__name__}")
+        way(node)
+        led = until(f"the failover from node {node}", lambda: self.led_without(node))
+        for workload in self.workloads:
+            workload.check_outage(node, led)
+
+    def outage(self, node):
+        self.fail_over(node, self.cluster.pause)
+        (self.cluster.resume if node in self.cluster.paused else self.cluster.start)(node)
+
+    def take_snapshot(self, node):
+        """A snapshot of a replica that is alone in its ISR must not be restored."""
+        self.wait_healed()
+        self.cluster.pause(node)
+        self.disks[node].take_snapshot()
+        self.cluster.resume(node)
+
+    def rollback(self, node):
+        """The node returns from a snapshot that is some seconds or many faults old. It has
+        forgotten votes and records, so no other node may fail until it has caught up."""
+        if self.chance.random() < 0.5:
+            say(f"taking a new snapshot of node {node}")
+            self.take_snapshot(node)
+            time.sleep(self.chance.uniform(1, 4))
+        self.fail_over(node)
+        self.disks[node].roll_back()
+        self.cluster.start(node)
+        self.wait_healed()
 
     def full_disk(self, node):
         disk = self.disks[node]

@@ -117,6 +117,13 @@ class Records(Workload):
     def is_drained(self):
         return all(len(self.seen[p]) >= self.sent[p] for p in self.partitions)
 
+    def check_outage(self, node, led):
+        sent = {p: self.sent[p] for p in self.partitions if (self.topic, p) in led}
+        self.wait(
+            f"new records without node {node}",
+            lambda: all(len(self.acks[p]) > count for p, count in sent.items()),
+        )
+
     def copies(self, partition):
         return self.cluster.replicas(self.topic, partition)
 
@@ -295,6 +302,7 @@ class Balancing(Records):
     PARTITIONS, REPLICAS = 6, 2
     SETTINGS = {
         "ottla.balance.enable": "true",
+        "ottla.balance.dead.broker.ms": -1,  # or a node that keeps failing gets no replicas
         "ottla.balance.interval.ms": 1000,
         "ottla.balance.threshold.percent": 5,
     }
@@ -303,6 +311,9 @@ class Balancing(Records):
     def start(self):
         super().start()
         self.repeat(self.skew_if_spread, 8)
+
+    def check_outage(self, node, led):
+        """Any partition may be in a reassignment that waits for the node."""
 
     def is_spread(self):
         with self.cluster.connect() as client:

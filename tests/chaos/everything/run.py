@@ -10,10 +10,12 @@ from certificates import Authority
 from mounts import Mounted
 
 from .backups import Backups
+from .caching import Caching, CachingPairs
 from .faults import DISK_MIB, Disk, Faults
 from .groups import Classic, Consumer, Share, Streams
 from .logs import Balancing, Compaction, Delays, Mirror, Records, Tiers
 from .nodes import SecuredCluster
+from .pairs import Pairs, StrictPairs
 from .scrubber import Scrubber
 from .services import Acls, Mqtt, Registry
 from .transactions import Transactions
@@ -21,6 +23,7 @@ from .workload import Violation, say
 
 KINDS = (
     *(Records, Transactions, Compaction, Delays, Tiers, Mirror, Balancing),
+    *(Pairs, StrictPairs, Caching, CachingPairs),
     *(Classic, Consumer, Share, Streams, Registry, Mqtt, Acls, Scrubber, Backups),
 )
 SETTINGS = {
@@ -42,12 +45,12 @@ class Run:
         stack.push(lambda failure, *_: say(f"kept {folder}") if failure else shutil.rmtree(folder))
         self.stack, self.chance, self.failures = stack, random.Random(seed), []
         self.cluster = SecuredCluster(3, Authority(folder), "node", SETTINGS | settings)
-        memory = stack.enter_context(Mounted("tmpfs", 4 * DISK_MIB)).path  # it never stalls
+        memory = stack.enter_context(Mounted("tmpfs", 6 * DISK_MIB)).path  # it never stalls
         disks = {n: stack.enter_context(Disk(self.cluster[n], memory)) for n in self.cluster}
         for node, disk in disks.items():
             self.cluster[node].data_dir = disk.data
-        self.faults = Faults(self.cluster, disks, self.chance)
         self.workloads = {name: kind(self) for name, kind in kinds.items()}
+        self.faults = Faults(self.cluster, disks, self.chance, self.workloads.values())
 
     def start(self):
         self.stack.enter_context(self.cluster)
@@ -72,6 +75,8 @@ class Run:
                 say(f"{workload.name} took {time.monotonic() - started:.0f} s to make progress")
 
     def inject_faults(self, seconds):
+        for node in self.cluster:
+            self.faults.take_snapshot(node)
         end = time.monotonic() + seconds
         while time.monotonic() < end or len(self.faults.counts) < len(Faults.KINDS):
             for _ in range(self.chance.randint(2, 5)):
@@ -100,6 +105,6 @@ class Run:
             try:
                 workload.check()
             except Violation as violation:
-                say(f"sabotage of {workload.name} is found: {violation}")
+                say(f"sabotage of {workload.name} is found: {violation!s:.200}")
             else:
                 raise AssertionError(f"the checker of {workload.name} missed its sabotage")

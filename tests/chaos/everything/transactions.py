@@ -1,4 +1,4 @@
-"""Transactions across a plain, a tiered, a compacted and a delayed topic, and a group offset."""
+"""Transactions across plain, cached, tiered, compacted and delayed topics, and a group offset."""
 
 import contextlib
 import queue
@@ -15,7 +15,9 @@ from .logs import COMPACTED, DELAYED, TIERED, follow, values
 from .workload import Workload, require, require_equal, say, until
 
 PLAIN, REMOTE, STATE, LATER = (f"app-txn-{name}" for name in ("plain", "remote", "state", "later"))
+CACHED = "app-txn-cached"  # transactions are synced there too, so a power cut loses none
 TOPICS = {PLAIN: {"segment_ms": 20000}, REMOTE: TIERED, STATE: COMPACTED, LATER: DELAYED}
+TOPICS[CACHED] = {"write_caching": "true", "flush_ms": 60000}
 ABORTED, UPDATES_PER_KEY = b"aborted", 5
 
 
@@ -56,7 +58,7 @@ class Transactions(Workload):
     def start(self):
         for topic, configs in TOPICS.items():
             self.cluster.create_topic(topic, **configs)
-        self.seen = {topic: [] for topic in (PLAIN, REMOTE, LATER)}
+        self.seen = {topic: [] for topic in (PLAIN, CACHED, REMOTE, LATER)}
         self.spawn(self.writers, self.write)
         self.spawn(self.readers, follow, self, [(topic, 0) for topic in self.seen], self.take)
 
@@ -120,7 +122,8 @@ class Transactions(Workload):
 
     def check_topics(self, cluster, count):
         expected = numbered(count)
-        for label, records in [*cluster.replicas(PLAIN), (REMOTE, cluster.read(REMOTE))]:
+        local = [*cluster.replicas(PLAIN), *cluster.replicas(CACHED)]
+        for label, records in [*local, (REMOTE, cluster.read(REMOTE))]:
             require_equal(label, values(records), expected)
         for label, records in cluster.replicas(LATER):
             require_equal(label, sorted(values(records)), expected)

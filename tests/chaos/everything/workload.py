@@ -98,6 +98,9 @@ class Workload:
         self.stop_reading.set()
         self.wait("the end of its readers", lambda: not any(t.is_alive() for t in self.readers))
 
+    def check_outage(self, node, led):
+        """While only this node is away. `led` has the (topic, partition) that have a leader."""
+
     def acknowledged(self):
         """The state that a backup which starts now must have."""
 
