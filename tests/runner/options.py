@@ -28,6 +28,7 @@ class Options:
     fresh: bool = False
     list: bool = False
     reference: bool = False
+    runs_again: bool = False  # also what has passed before
     resumes: bool = False
 
     @property
@@ -98,6 +99,7 @@ def parse(arguments):
     set_words(options, words)
     options.reference |= os.environ.get("OTTLA_TEST_REFERENCE") == "kafka"
     runs_again = options.fresh or options.stress or options.repeat > 1 or options.reference
+    options.runs_again = runs_again
     options.resumes = options.tier == "full" and not runs_again
     options.tier = options.tier or ("full" if options.layers else "default")
     new_seed = random.SystemRandom().randrange(2, 1 << 30)

@@ -101,6 +101,7 @@ def python_task(tests, short, options):
         task.timeout_s = options.minutes * 60 + 3600
     else:
         task.argv += [BUILD] if first.layer == "lint" else []
+        task.argv += ["--resume"] if first.layer == "planted" and not options.runs_again else []
         task.timeout_s = 6 * 3600 if options.is_full_size else 3600
     return task
 
