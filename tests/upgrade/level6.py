@@ -46,8 +46,9 @@ def configure(broker):
 
 
 def ottla(cluster, *words):
-    """The JSON output of a command of the binary that node 1 runs."""
-    command = [cluster[1].command()[0], *map(str, words), "--json", "-b", cluster.bootstrap]
+    """The JSON output of a command of `cluster.tool`, by default the binary that node 1 runs."""
+    binary = getattr(cluster, "tool", cluster[1].command()[0])
+    command = [binary, *map(str, words), "--json", "-b", cluster.bootstrap]
     done = subprocess.run(command, capture_output=True, text=True, timeout=300)
     assert done.returncode == 0, done
     return json.loads(done.stdout)

@@ -128,11 +128,13 @@ def api_versions(release):
 def metric_names(release):
     def ask(broker):
         kcat(broker.bootstrap, "-P", "-t", "t", lines=["one"])
-        return set(re.findall(r"^# TYPE (.*)$", metrics.Scrape(broker).text, re.M))
+        scrape = metrics.Scrape(broker)
+        labels = {(name, label) for name, labels, _ in scrape.samples for label in labels}
+        return labels | set(re.findall(r"^# TYPE (.*)$", scrape.text, re.M))
 
     old, new = ask_both(release, ask)
     assert len(old) > 40 and old <= new, old - new
-    return f"{len(old)} metrics"
+    return f"{len(old)} metrics and labels"
 
 
 def resolved(node, document):

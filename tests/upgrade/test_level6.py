@@ -18,14 +18,15 @@ import releases
 import tiering
 from client import Tail, batch
 from cluster import Cluster
+from format_level import FORMAT_LEVEL, level_of
 from histories import SNAPSHOTS
 from level6 import expect, ottla
 from state import BROKER, read_log, values
 from test_data import SingleNode, restart_all
-from test_rolling import wait_in_sync
+from test_rolling import under_load, upgrade_node, wait_in_sync
 from tiering import Log, until
 
-TAGS = {"*_stopped_*": "slow", "three_nodes_*": "slow", "balancer_*": "slow"}
+TAGS = {"*_stopped_*": "slow", "three_nodes_*": "slow", "balancer_*": "slow", "rolling_*": "slow"}
 
 # The contents of a backup, beside topics and group offsets.
 OLDER_KINDS = (features.Security, features.Compaction, features.ShareState, features.DelayedRecords)
@@ -89,6 +90,17 @@ def mixed_releases(release):
             cluster.wait_brokers(3)
             wait_in_sync(cluster)
             check(kinds)
+
+
+def rolling_upgrade(release):
+    """All nodes are upgraded under load, and the release's own commands keep working."""
+    with written(3, release, {}) as (cluster, kinds), under_load(cluster):
+        cluster.tool = release
+        for node in cluster:
+            check(kinds)
+            upgrade_node(cluster, node)
+        until("the format level", lambda: {level_of(cluster, n) for n in cluster} == {FORMAT_LEVEL})
+        check(kinds)
 
 
 def cluster_restore(end, release):
@@ -166,7 +178,7 @@ def balancer(end, release):
 
 
 if __name__ == "__main__":
-    scenarios = {"mixed_releases": mixed_releases}
+    scenarios = {"mixed_releases": mixed_releases, "rolling_upgrade": rolling_upgrade}
     for name, end in (("stopped", Cluster.stop), ("killed", Cluster.kill)):
         scenarios |= {
             f"one_node_{name}": partial(upgrade, 1, end),

@@ -7,6 +7,7 @@ import json
 import os
 import subprocess
 import sys
+from contextlib import contextmanager
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
@@ -94,18 +95,21 @@ def check_features_on(cluster):
     wait_progress(cluster)
 
 
+def upgrade_node(cluster, node):
+    cluster.stop(node)
+    wait_progress(cluster)
+    cluster[node].binary = None
+    cluster.start(node)
+    cluster.wait_brokers(3)
+    wait_in_sync(cluster)
+    spread_leaders(cluster)
+    wait_progress(cluster)
+
+
 def roll(cluster, states, new_state):
     level = stored_level(cluster[1])
-    wait_progress(cluster)
     for node in cluster:
-        cluster.stop(node)
-        wait_progress(cluster)
-        cluster[node].binary = None
-        cluster.start(node)
-        cluster.wait_brokers(3)
-        wait_in_sync(cluster)
-        spread_leaders(cluster)
-        wait_progress(cluster)
+        upgrade_node(cluster, node)
         if node < 3:  # metadata and groups change while the versions are mixed
             states.append(new_state(cluster, node).write())
             if level == 1:
@@ -133,29 +137,36 @@ def check_load(cluster, report):
             assert [list(map(int, line.split())) for line in lines] == expected, (partition, shift)
 
 
+@contextmanager
+def under_load(cluster):
+    """The clients of load.py run during the block, and must see no error, loss or duplicate."""
+    cluster.create_topic(TOPIC, PARTITIONS)
+    program = [toolchains.python(), os.path.join(HERE, "load.py")]
+    with subprocess.Popen([*program, cluster.bootstrap, TOPIC, str(PARTITIONS)],
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          preexec_fn=on_leash()) as load:
+        try:
+            wait_progress(cluster)
+            yield
+            report = json.loads(load.communicate(timeout=180)[0])
+        finally:
+            load.kill()
+    check_load(cluster, report)
+
+
 def upgrade_under_load(release):
-    python = toolchains.python()
     cluster = Cluster(3, {**SETTINGS, "min.insync.replicas": 2, "log.cleaner.backoff.ms": 100,
                           "transaction.state.log.num.partitions": 3})
     new_state = features.install(cluster, release)
     with cluster:
-        cluster.create_topic(TOPIC, PARTITIONS)
         cluster.create_topic(COMPACTED, cleanup_policy="compact", segment_ms=100,
                              max_compaction_lag_ms=100)
         kcat(cluster.bootstrap, "-P", "-t", COMPACTED, "-K:", lines=VERSIONS)
         states = [new_state(cluster, 0).write()]
-        command = [python, os.path.join(HERE, "load.py"), cluster.bootstrap, TOPIC, str(PARTITIONS)]
-        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                              preexec_fn=on_leash()) as load:
-            try:
-                roll(cluster, states, new_state)
-                report = json.loads(load.communicate(timeout=180)[0])
-            finally:
-                load.kill()
-        check_load(cluster, report)
+        with under_load(cluster):
+            roll(cluster, states, new_state)
         for state in states:
             state.check()
-    return f"{report['sent'] * PARTITIONS} records"
 
 
 if __name__ == "__main__":
