@@ -177,7 +177,7 @@ def test_charts_open_with_the_past_and_lead_to_the_findings(tab):
     def past():
         return cluster.api("GET", "/stats/history")["items"]
 
-    cluster.create_topic("pair", replication=2)
+    cluster.create_topic("single", replication=1)
     wait_for("a first step", lambda: any(len(one["disk_used_bytes"]) == 3 for one in past()), 60)
     workload.fill(cluster, "past", 100, 100, 100)
     wait_for("the records", lambda: 200 < sum(10 * one["records_in"] for one in past()) < 400, 60)
@@ -190,7 +190,7 @@ def test_charts_open_with_the_past_and_lead_to_the_findings(tab):
     tab.screenshot("overview-history")
     page.get_by_role("link", name=re.compile(r"\d findings")).click()
     findings = page.get_by_role("list", name="Findings")
-    for text in (f"All brokers are in rack {MARKUP}", "no failure: pair.", "Remedy: Set ottla.rem"):
+    for text in (f"All brokers are in rack {MARKUP}", "its disk: single.", "Remedy: Set ottla.rem"):
         expect(findings).to_contain_text(text)
     expect(page.get_by_role("list", name="Sync times")).to_contain_text(
         re.compile(r"Broker 1: [\d.]+ ms")
