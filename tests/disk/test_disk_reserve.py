@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import signal
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -42,20 +43,23 @@ def test_lowering_the_retention():
     filled_by_producers("xfs", 320, SMALL, lower_retention)
 
 
-def filled_by_another_program(kind, mib, size, way_out, reserve=True):
-    """It takes the space while batches are unwritten, and again whatever is released."""
-    settings = metrics.listener() | ({} if reserve else {"ottla.disk.reserve.bytes": 0})
-    with Mounted(kind, mib) as disk, Broker(settings, data_dir=disk.data) as broker:
+def filled_by_another_program(kind, mib, size, way_out):
+    """It takes the space while batches are unwritten, and again whatever is released. The
+    records have twice the size of the reserve, so that their deletion can replace all of it."""
+    with Mounted(kind, mib) as disk, Broker(metrics.listener(), data_dir=disk.data) as broker:
         with Client(broker.port) as client:
             full_disk.create_topics(client)
-            assert full_disk.fill(client, size, mib * MIB // 5 // size) == NONE
+            assert full_disk.fill(client, size, mib * MIB // 4 // size) == NONE
+            # At the first ENOSPC, XFS takes back what it has preallocated for growing files. A
+            # running broker would see a full disk twice, or lose its whole reserve to this loop.
+            broker.process.send_signal(signal.SIGSTOP)
             disk.take_the_rest()
+            broker.process.send_signal(signal.SIGCONT)
             assert full_disk.fill(client, SMALL) == STORAGE_ERROR
             full_disk.check_service(broker, client)
             end = client.list_offset("junk", 0)[2]
             assert client.fetch("junk", 0, end - 1).records
-        if reserve:
-            disk.take_the_rest()
+        disk.take_the_rest()
         full_disk.get_out(broker, way_out)
 
 
@@ -68,14 +72,38 @@ def test_another_program_takes_the_space_on_xfs():
     filled_by_another_program("xfs", 400, LARGE, delete_records)
 
 
+def filled_without_a_reserve(kind, size, way_out):
+    """The journal gives up some MiB. That may end the full state at any moment, and with it the
+    prompt deletion of segments."""
+    settings = metrics.listener() | {
+        "ottla.disk.reserve.bytes": 0,
+        "log.initial.task.delay.ms": 0,
+        "log.retention.check.interval.ms": 500,
+        "log.segment.delete.delay.ms": 0,
+        "checkpoint.interval.ms": 1000,
+    }
+    with Mounted(kind, 200) as disk, Broker(settings, data_dir=disk.data) as broker:
+        with Client(broker.port) as client:
+            full_disk.create_topics(client)
+            assert full_disk.fill(client, size, 40 * MIB // size) == NONE
+            disk.take_the_rest()
+            assert full_disk.fill(client, SMALL) == STORAGE_ERROR
+            full_disk.check_consumers(broker, client)
+            assert client.fetch("junk", 0, client.list_offset("junk", 0)[2] - 1).records
+            way_out(client)
+            wait_for("the space of the records", lambda: disk.free_mib() >= 25, 30)
+            full_disk.wait_accepted(client)
+        full_disk.check_recovered(broker)
+
+
 @cases.tag("slow")
 def test_without_a_reserve_a_topic_is_deleted():
-    filled_by_another_program("ext4", 200, SMALL, delete_topic, reserve=False)
+    filled_without_a_reserve("ext4", SMALL, delete_topic)
 
 
 @cases.tag("slow")
 def test_without_a_reserve_records_are_deleted():
-    filled_by_another_program("tmpfs", 200, LARGE, delete_records, reserve=False)
+    filled_without_a_reserve("tmpfs", LARGE, delete_records)
 
 
 @cases.tag("slow")

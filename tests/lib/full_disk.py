@@ -31,6 +31,10 @@ def check_service(broker, client):
     """Producers are rejected, and consumers work, also in a new group."""
     wait_for("the metric of the full disk", lambda: is_full(broker))
     assert client.produce("keep", 0, batch([b"rejected"]))[0] == STORAGE_ERROR
+    check_consumers(broker, client)
+
+
+def check_consumers(broker, client):
     assert b"kept" in client.fetch("keep", 0, 0).records
     assert metrics.get(broker, "/health/ready")[0] == 200
     client.wait_coordinator("g")
@@ -52,12 +56,20 @@ def lower_retention(client):
     assert result["errorCode"] == NONE, result
 
 
+def wait_accepted(client):
+    wait_for("space", lambda: client.produce("keep", 0, batch([b"after"]))[0] == NONE, 30, 0.1)
+
+
 def get_out(broker, way_out):
-    """The broker's log must be of this process alone."""
     with Client(broker.port) as client:
         check_service(broker, client)
         way_out(client)
-        wait_for("space", lambda: client.produce("keep", 0, batch([b"after"]))[0] == NONE, 30, 0.1)
+        wait_accepted(client)
+    check_recovered(broker)
+
+
+def check_recovered(broker):
+    """The broker's log must be of this process alone."""
     log = broker.log_tail(10000)
     errors = [line for line in log.splitlines() if " ERROR " in line]
     assert log.count("Starting Ottla") == 1, log

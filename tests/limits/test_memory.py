@@ -20,6 +20,7 @@ from ottla import Broker
 BUDGET_MIB = 256
 BUDGET = {"ottla.memory.bytes": BUDGET_MIB * MIB}
 IN_FLIGHT = 5
+UNTRIMMED_MIB = 4  # the broker keeps this much freed memory: FREED_BYTES in memory_budget.c
 
 
 def memory_mib(broker, line):
@@ -106,7 +107,9 @@ def test_memory_is_returned_after_topics_are_deleted():
         full = memory_mib(broker, "RssAnon")
         for chunk in chunks:
             client.delete_topics(chunk)
-        wait_for("the memory", lambda: memory_mib(broker, "RssAnon") < full / 2, 20)
+        limit = full / 2 + UNTRIMMED_MIB
+        assert limit < full * 0.8, "the topics are too few to show a difference"
+        wait_for("the memory", lambda: memory_mib(broker, "RssAnon") < limit, 20)
 
 
 @cases.tag("slow")
