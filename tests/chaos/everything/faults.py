@@ -163,6 +163,7 @@ class Faults:
         say(f"node {node} leaves by {way.__name__}")
         way(node)
         led = until(f"the failover from node {node}", lambda: self.led_without(node))
+        say(f"{len(led)} partitions have a leader without node {node}")
         for workload in self.workloads:
             workload.check_outage(node, led)
 

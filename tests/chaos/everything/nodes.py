@@ -125,7 +125,9 @@ class SecuredCluster(Cluster):
         return client
 
     def connect_leader(self, topic, partition):
-        entry = self.partition(self.any_node(), topic, partition)
+        # Each request to a paused node would wait for its timeout.
+        node = random.choice([one for one in self if one not in self.paused] or list(self))
+        entry = self.partition(node, topic, partition)
         if entry is None or entry["leaderId"] not in self.nodes:
             raise ConnectionError(f"no leader of {topic}-{partition}")
         return self.connect(entry["leaderId"], user=USER)
