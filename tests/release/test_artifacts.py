@@ -121,6 +121,13 @@ def test_a_mixed_cluster_makes_only_allowed_system_calls():
     assert not (denied := [name for name in called if not seccomp_program.allows(name)]), denied
 
 
+def test_the_archive_has_the_examples_that_its_tutorial_links_to():
+    manual = unpacked("amd64") / "share/doc/ottla"
+    assert "](examples/README.md)" in (manual / "tutorial.md").read_text()
+    assert "](../tutorial.md#" in (manual / "examples/README.md").read_text()
+    assert (manual / "examples/python/produce.py").is_file()
+
+
 def test_checksums_notices_and_sboms_cover_everything():
     command = ["sha256sum", "--check", "--strict", artifact("SHA256SUMS")]
     checked = subprocess.check_output(command, cwd=dist.FOLDER, text=True)
