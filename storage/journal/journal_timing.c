@@ -72,9 +72,12 @@ static void add_alone(struct journal_timing *timing, uint64_t took_ns, size_t by
         timing->sync_ns = smooth(timing->sync_ns, took_ns);
         return;
     }
-    /* The write may also have waited for the sync of another file. */
+    /* The write may also have waited for the sync of another file, so the transfer's time is known
+     * only within one sync. The assumed rate decides within that range. */
+    uint64_t min_ns = took_ns - min_of(took_ns, 2 * timing->sync_ns);
+    uint64_t assumed_ns = min_of(took_ns - timing->sync_ns, bytes * ASSUMED_NS / ASSUMED_BYTES);
     timing->transfer_bytes += bytes;
-    timing->transfer_ns += took_ns - min_of(took_ns, 2 * timing->sync_ns);
+    timing->transfer_ns += assumed_ns > min_ns ? assumed_ns : min_ns;
     if (timing->transfer_bytes > TRANSFER_WINDOW_BYTES) {
         timing->transfer_bytes /= 2;
         timing->transfer_ns /= 2;

@@ -91,7 +91,7 @@ START_TEST(waiting_for_another_sync_is_not_taken_for_low_bandwidth)
     for (int i = 0; i < 100; i++) {
         journal_timing_add(&timing, &(struct journal_sample){0, 8ULL * MS_NS, 250000});
     }
-    ck_assert_uint_ge(journal_timing_sync_bytes(&timing), 2000000);
+    ck_assert_uint_eq(journal_timing_sync_bytes(&timing), 2000000);
 }
 END_TEST
 
