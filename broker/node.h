@@ -81,7 +81,7 @@ struct broker {
     struct connection_register *connection_register;
     struct connection_quota *connection_quota;
     const struct connection_handler *connection_handler;
-    struct workers *workers;
+    struct thread_pool *workers; /* net/workers.h */
 
     /* peer/ */
     struct liveness *liveness;

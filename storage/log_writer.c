@@ -6,11 +6,13 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "base/block_pool.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/threads.h"
 #include "storage/compaction/cleaner_state.h"
-#include "storage/log_read_pool.h"
+#include "storage/log_direct.h"
 #include "storage/log_shard.h"
 #include "storage/pending_deletions.h"
 #include "storage/flush/write_pacer.h"
@@ -26,8 +28,8 @@ struct log_writer {
     size_t lane_count;
     size_t lane_users; /* shards that have taken a lane */
     size_t next_lane;  /* of log_writer_run_once */
-    struct log_read_pool *readers; /* null when not threaded */
-    struct log_read_pool *placers; /* likewise */
+    struct thread_pool *readers; /* null when not threaded */
+    struct thread_pool *placers; /* likewise */
     struct pending_deletions *deletions;
     atomic_size_t shard_count;
     atomic_int cleanings;        /* see log_writer_claim_cleaning */
@@ -60,6 +62,22 @@ static void hand_back(struct log_job *job, enum status status)
     if (first && shard->settings.wake != NULL) {
         shard->settings.wake(shard->settings.context);
     }
+}
+
+static void finish_pooled(struct list_link *link, enum status status)
+{
+    hand_back(container_of(link, struct log_job, link), status);
+}
+
+enum status log_job_run(struct list_link *link, uint8_t **pages)
+{
+    _Static_assert((int)LOG_DIRECT_BYTES <= (int)BLOCK_REGION_BYTES, "room for a direct write");
+    struct log_job *job = container_of(link, struct log_job, link);
+    if (job->wants_pages && *pages == NULL) {
+        *pages = block_region_map(); /* one huge page is a cheaper request for the device */
+    }
+    job->pages = *pages;
+    return job->run(job);
 }
 
 void log_writer_fail(struct log_writer *writer, enum status status)
@@ -102,8 +120,10 @@ struct log_writer *log_writer_new(const struct log_writer_settings *settings)
     assert(own->group_min > 0 && own->group_min <= WRITER_LANE_LOOKAHEAD);
     writer->deletions = pending_deletions_new();
     if (settings->threaded) {
-        writer->readers = log_read_pool_new("log-reader", hand_back);
-        writer->placers = log_read_pool_new("log-placer", hand_back);
+        writer->readers = thread_pool_new(
+            (struct thread_pool_settings){"log-reader", log_job_run, finish_pooled});
+        writer->placers = thread_pool_new(
+            (struct thread_pool_settings){"log-placer", log_job_run, finish_pooled});
     }
     writer->lanes[writer->lane_count++] = writer_lane_new(&writer->shared);
     assert(writer->lanes[0] != NULL);
@@ -116,8 +136,8 @@ void log_writer_stop(struct log_writer *writer)
     atomic_store(&writer->shared.stop_deadline_ms, clock_monotonic_ms() + STOP_TIMEOUT_MS);
     pthread_mutex_unlock(&writer->lock);
     if (writer->readers != NULL) {
-        log_read_pool_stop(writer->readers);
-        log_read_pool_stop(writer->placers);
+        thread_pool_stop(writer->readers);
+        thread_pool_stop(writer->placers);
     }
     for (size_t i = 0; i < writer->lane_count; i++) {
         writer_lane_stop(writer->lanes[i]);
@@ -130,10 +150,8 @@ void log_writer_free(struct log_writer *writer)
         writer_lane_free(writer->lanes[i]);
     }
     pthread_mutex_destroy(&writer->lock);
-    if (writer->readers != NULL) {
-        log_read_pool_free(writer->readers);
-        log_read_pool_free(writer->placers);
-    }
+    thread_pool_free(writer->readers);
+    thread_pool_free(writer->placers);
     pending_deletions_free(writer->deletions);
     free(writer);
 }
@@ -172,12 +190,12 @@ size_t log_writer_pool_threads(struct log_writer *writer)
 }
 
 /* False if the pool does not take it. */
-static bool submit_to_pool(struct log_read_pool *pool, struct log_shard *shard, struct log_job *job)
+static bool submit_to_pool(struct thread_pool *pool, struct log_shard *shard, struct log_job *job)
 {
     assert(job->sync == NULL && !job->fatal && job->not_before_ms == 0);
     job->shard = shard;
     bool is_taken = pool != NULL
-        && log_read_pool_submit(pool, job, log_writer_pool_threads(shard->writer));
+        && thread_pool_submit(pool, &job->link, log_writer_pool_threads(shard->writer), false);
     shard->job_count += is_taken ? 1 : 0;
     return is_taken;
 }

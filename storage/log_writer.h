@@ -59,6 +59,9 @@ struct log_job {
     int64_t not_before_ms; /* waits in the writer until then; 0 means now (delayed deletion) */
 };
 
+/* The `run` of a thread pool (io/threads.h) whose jobs are log jobs. */
+enum status log_job_run(struct list_link *link, uint8_t **pages);
+
 struct log_writer_settings {
     bool threaded; /* false: the owner calls log_writer_run_once (simulation) */
     int group_min; /* so many waiting jobs that sync share one sync; 0 means 8 */

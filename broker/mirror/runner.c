@@ -12,6 +12,7 @@
 #include "broker/replica/import/import.h"
 #include "broker/replica/import/staged_delays.h"
 #include "broker/replica/replicas.h"
+#include "io/threads.h"
 #include "messages/errors.h"
 
 enum { THREAD_STACK_BYTES = 1024 * 1024, RESPONSE_PART = 4 };
@@ -212,11 +213,7 @@ void mirror_runner_start(struct mirror_runner *runner)
     for (int role = 0; role < MIRROR_ROLES; role++) {
         struct mirror_thread *thread = &runner->threads[role];
         if (!thread->is_started) {
-            pthread_attr_t attributes;
-            pthread_attr_init(&attributes);
-            pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
-            thread->is_started = pthread_create(&thread->id, &attributes, run_thread, thread) == 0;
-            pthread_attr_destroy(&attributes);
+            thread->is_started = thread_start(&thread->id, THREAD_STACK_BYTES, run_thread, thread);
         }
     }
 }

@@ -278,7 +278,7 @@ void mqtt_login_cancel(struct mqtt_client *client)
     struct shard *shard = client->hub->shard;
     assert(client->state == CLIENT_CLOSED);
     if (login != NULL && login->is_working && !mqtt_local(shard)->is_stopped &&
-        workers_cancel(shard->broker->workers, &login->job)) {
+        thread_pool_cancel(shard->broker->workers, &login->job.link)) {
         login->is_working = false;
         client->callbacks--;
     }

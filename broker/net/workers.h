@@ -3,12 +3,8 @@
 #ifndef OTTLA_BROKER_NET_WORKERS_H
 #define OTTLA_BROKER_NET_WORKERS_H
 
-#include <stdbool.h>
-
-#include "base/list.h"
 #include "broker/net/mailbox.h"
-
-struct workers;
+#include "io/threads.h"
 
 /* Lives in its owner, who has one at a time; that bounds the queue. */
 struct worker_job {
@@ -18,17 +14,10 @@ struct worker_job {
     struct list_link link;
 };
 
-/* Without any thread yet. */
-struct workers *workers_new(void);
+/* Free the pool while the shards' mailboxes still exist. */
+struct thread_pool *workers_new(void);
 
 /* Queues the job, an urgent one before all others. False if no thread can be started. */
-bool workers_submit(struct workers *workers, struct worker_job *job, bool is_urgent);
-
-/* Takes the job out of the queue. False if its work has begun: its mail will then come. */
-bool workers_cancel(struct workers *workers, struct worker_job *job);
-
-/* Finishes the queued jobs and ends the threads. The shards' mailboxes must still exist. Null is
- * allowed. */
-void workers_free(struct workers *workers);
+bool workers_submit(struct thread_pool *workers, struct worker_job *job, bool is_urgent);
 
 #endif

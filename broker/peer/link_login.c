@@ -77,7 +77,8 @@ void link_login_free(struct link_login *login)
         return;
     }
     login->owner = NULL;
-    if (!login->is_working || workers_cancel(login->job.shard->broker->workers, &login->job)) {
+    if (!login->is_working ||
+        thread_pool_cancel(login->job.shard->broker->workers, &login->job.link)) {
         node_login_end(&login->login);
         buffer_free(&login->response);
         free(login);

@@ -564,7 +564,7 @@ static void close_shards(struct broker *broker)
         }
     }
     cluster_close_links(broker); /* groups that still live would send */
-    workers_free(broker->workers);
+    thread_pool_free(broker->workers);
     drain_shards(broker);
     mqtt_free(broker);
     for (int i = 0; i < broker->shard_count; i++) {

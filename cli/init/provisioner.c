@@ -21,6 +21,7 @@
 #include "cli/services.h"
 #include "client/provision/apply.h"
 #include "io/clock.h"
+#include "io/threads.h"
 #include "services/mirror/service.h"
 
 enum { FIRST_ATTEMPT_MS = 3000, RETRY_MS = 1000, QUICK_RETRY_MS = 3, WARNING_MS = 60000 };
@@ -318,15 +319,11 @@ static void on_created(void *context, struct broker *broker)
 static void on_provision(void *context, struct broker *broker)
 {
     struct provisioner *self = context;
-    pthread_attr_t attributes;
     self->may_grow =
         self->settings.min_brokers == 0 && (broker->in_cluster || cluster_may_be_joined(broker));
     self->started_ms = clock_monotonic_ms();
-    pthread_attr_init(&attributes);
-    pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
     self->has_thread = self->stop_fd >= 0 && self->wake_fd >= 0 &&
-                       pthread_create(&self->thread, &attributes, thread_main, self) == 0;
-    pthread_attr_destroy(&attributes);
+                       thread_start(&self->thread, THREAD_STACK_BYTES, thread_main, self);
     if (!self->has_thread) {
         log_error("init", "Cannot start a thread. Raise the limits on processes and open files.");
         fail_start(self);

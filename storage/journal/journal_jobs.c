@@ -1,14 +1,14 @@
 /* The pool and its threads start with the first job that needs them. */
 #include "storage/journal/journal_jobs.h"
 
+#include "io/threads.h"
 #include "storage/journal/journal_state.h"
-#include "storage/log_read_pool.h"
 
-static void finish(struct log_job *log_job, enum status status)
+static void finish(struct list_link *link, enum status status)
 {
-    struct journal_job *job = container_of(log_job, struct journal_job, job);
+    struct journal_job *job = container_of(link, struct journal_job, job.link);
     struct journal *journal = job->journal;
-    log_job->status = status;
+    job->job.status = status;
     pthread_mutex_lock(&journal->lock);
     atomic_store(&job->has_ended, true);
     journal->nudged = true;
@@ -20,10 +20,11 @@ bool journal_job_start(struct journal_job *job)
 {
     struct journal *journal = job->journal;
     if (journal->pool == NULL && journal->settings.threaded) {
-        journal->pool = log_read_pool_new("journal-io", finish);
+        journal->pool =
+            thread_pool_new((struct thread_pool_settings){"journal-io", log_job_run, finish});
     }
-    job->is_in_pool = journal->pool != NULL &&
-                      log_read_pool_submit(journal->pool, &job->job, JOURNAL_MAX_WRITES + 1);
+    job->is_in_pool = journal->pool != NULL && thread_pool_submit(journal->pool, &job->job.link,
+                                                                  JOURNAL_MAX_WRITES + 1, false);
     return job->is_in_pool;
 }
 
@@ -44,8 +45,5 @@ enum status journal_job_wait(struct journal_job *job)
 
 void journal_jobs_free(struct journal *journal)
 {
-    if (journal->pool != NULL) {
-        log_read_pool_stop(journal->pool);
-        log_read_pool_free(journal->pool);
-    }
+    thread_pool_free(journal->pool);
 }

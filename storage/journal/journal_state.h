@@ -52,7 +52,7 @@ struct journal {
     struct journal_settings settings;
     pthread_t thread;
     struct journal_ring ring;
-    struct log_read_pool *pool; /* journal_jobs.h */
+    struct thread_pool *pool; /* journal_jobs.h */
     struct journal_preallocation preallocation;
     struct journal_timing timing;
     struct journal_write writes[JOURNAL_MAX_WRITES]; /* a ring of those in flight */

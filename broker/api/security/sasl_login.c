@@ -371,7 +371,7 @@ static void work(struct worker_job *job)
 static void cancel_work(struct request *request)
 {
     struct step *step = request->state;
-    if (workers_cancel(request->home->broker->workers, &step->job)) {
+    if (thread_pool_cancel(request->home->broker->workers, &step->job.link)) {
         request_finish_silently(request, request->home, false);
     }
 }

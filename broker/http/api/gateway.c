@@ -29,6 +29,7 @@
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
+#include "io/threads.h"
 #include "messages/errors.h"
 
 enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 4 * 1024 * 1024 };
@@ -289,15 +290,11 @@ static void check_abandoned(struct job *job)
 
 static bool start_thread(struct job *job)
 {
-    pthread_attr_t attributes;
     if (job->call.session == NULL) {
         job->call.session = session_pool_take(job->gateway->sessions, &job->call.principal);
     }
     check_abandoned(job);
-    pthread_attr_init(&attributes);
-    pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
-    job->has_thread = pthread_create(&job->thread, &attributes, run_job, job) == 0;
-    pthread_attr_destroy(&attributes);
+    job->has_thread = thread_start(&job->thread, THREAD_STACK_BYTES, run_job, job);
     return job->has_thread;
 }
 

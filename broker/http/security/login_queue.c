@@ -3,8 +3,6 @@
 
 #include <assert.h>
 #include <event2/event.h>
-#include <pthread.h>
-#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,8 +10,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "base/list.h"
 #include "base/memory.h"
+#include "io/threads.h"
 
 struct job {
     struct list_link link;
@@ -31,28 +29,26 @@ struct login_queue {
     struct list delayed;
     struct job *running;      /* null: the worker is idle */
     struct job *_Atomic lent; /* `running` until the worker has finished it */
-    sem_t wake;               /* without a lent job, the worker ends */
+    struct thread_pool *worker;
     int done_fd;
     struct event *done_event;
-    pthread_t thread;
 };
 
-static void *work(void *argument)
+static enum status verify(struct list_link *link, uint8_t **pages)
 {
-    struct login_queue *queue = argument;
-    for (;;) {
-        if (sem_wait(&queue->wake) != 0) {
-            continue;
-        }
-        struct job *job = atomic_load(&queue->lent);
-        if (job == NULL) {
-            return NULL;
-        }
-        const struct http_credentials credentials = {job->user, job->secret};
-        http_credentials_verify(queue->settings.sasl, &credentials, &job->login);
-        atomic_store(&queue->lent, NULL);
-        eventfd_write(queue->done_fd, 1);
-    }
+    struct job *job = container_of(link, struct job, link);
+    const struct http_credentials credentials = {job->user, job->secret};
+    (void)pages;
+    http_credentials_verify(job->queue->settings.sasl, &credentials, &job->login);
+    return STATUS_OK;
+}
+
+static void hand_back(struct list_link *link, enum status status)
+{
+    struct login_queue *queue = container_of(link, struct job, link)->queue;
+    (void)status;
+    atomic_store(&queue->lent, NULL);
+    eventfd_write(queue->done_fd, 1);
 }
 
 static void job_free(struct job *job)
@@ -90,7 +86,9 @@ static void run_next(struct login_queue *queue)
     if (queue->running == NULL && !list_is_empty(&queue->waiting)) {
         queue->running = container_of(list_pop_front(&queue->waiting), struct job, link);
         atomic_store(&queue->lent, queue->running);
-        sem_post(&queue->wake);
+        if (!thread_pool_submit(queue->worker, &queue->running->link, 1, false)) {
+            hand_back(&queue->running->link, verify(&queue->running->link, NULL));
+        }
     }
 }
 
@@ -140,16 +138,12 @@ struct login_queue *login_queue_new(const struct login_queue_settings *settings)
     queue->settings = *settings;
     list_init(&queue->waiting);
     list_init(&queue->delayed);
-    sem_init(&queue->wake, 0, 0);
     queue->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (queue->done_fd < 0 || pthread_create(&queue->thread, NULL, work, queue) != 0) {
-        if (queue->done_fd >= 0) {
-            close(queue->done_fd);
-        }
+    if (queue->done_fd < 0) {
         free(queue);
         return NULL;
     }
-    pthread_setname_np(queue->thread, "http-login");
+    queue->worker = thread_pool_new((struct thread_pool_settings){"http-login", verify, hand_back});
     queue->done_event =
         event_new(settings->base, queue->done_fd, EV_READ | EV_PERSIST, worked, queue);
     event_add(queue->done_event, NULL);
@@ -176,8 +170,7 @@ void login_queue_free(struct login_queue *queue)
     if (queue == NULL) {
         return;
     }
-    sem_post(&queue->wake);
-    pthread_join(queue->thread, NULL);
+    thread_pool_free(queue->worker);
     if (queue->running != NULL) {
         job_free(queue->running);
     }
@@ -185,6 +178,5 @@ void login_queue_free(struct login_queue *queue)
     drop_jobs(&queue->delayed, NULL);
     event_free(queue->done_event);
     close(queue->done_fd);
-    sem_destroy(&queue->wake);
     free(queue);
 }

@@ -24,7 +24,7 @@ struct login_queue_settings {
     void *context;
 };
 
-/* Null if the system has no thread or descriptor left. */
+/* Null if the system has no descriptor left. */
 struct login_queue *login_queue_new(const struct login_queue_settings *settings);
 
 /* Parks the request until its login is done. The credentials are copied. */

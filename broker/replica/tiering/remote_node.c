@@ -11,7 +11,7 @@
 #include "broker/config/remote/remote_keys.h"
 #include "broker/store/store_url.h"
 #include "io/clock.h"
-#include "storage/log_read_pool.h"
+#include "io/threads.h"
 #include "storage/remote/layout.h"
 
 enum { LOG_INTERVAL_MS = 10000, MEMORY_PART = 8, CONTROL_THREADS = 6 };
@@ -41,6 +41,11 @@ static void job_finished(struct log_job *work, enum status status)
     shard_post(job->shard, &job->mail);
 }
 
+static void finish(struct list_link *link, enum status status)
+{
+    job_finished(container_of(link, struct log_job, link), status);
+}
+
 static enum status run_job(struct log_job *work)
 {
     struct remote_job *job = container_of(work, struct remote_job, work);
@@ -56,8 +61,9 @@ void remote_job_submit(struct shard *shard, struct remote_job *job)
     job->mail.run = job_returned;
     job->work = (struct log_job){.run = run_job, .done = job_finished};
     job->error.text[0] = '\0';
-    struct log_read_pool *pool = node->pools[job->lane];
-    if (pool == NULL || !log_read_pool_submit(pool, &job->work, (size_t)node->threads[job->lane])) {
+    struct thread_pool *pool = node->pools[job->lane];
+    if (pool == NULL ||
+        !thread_pool_submit(pool, &job->work.link, (size_t)node->threads[job->lane], false)) {
         job_finished(&job->work, store_fail(&job->error, STATUS_LIMIT, "cannot start a thread"));
     }
 }
@@ -133,10 +139,11 @@ enum status remote_node_open(struct broker *broker, uint64_t memory_bytes)
     node->cache_bytes = cache_bytes > 0 ? (size_t)cache_bytes : memory_bytes / MEMORY_PART;
     uint64_t objects = memory_bytes / MEMORY_PART / node->object_bytes;
     node->max_copy_threads =
-        objects > LOG_READ_POOL_THREADS ? LOG_READ_POOL_THREADS : (int)objects + (objects == 0);
+        objects > THREAD_POOL_MAX_THREADS ? THREAD_POOL_MAX_THREADS : (int)objects + (objects == 0);
     remote_node_configure(node, config);
     for (int lane = 0; lane < REMOTE_LANES; lane++) {
-        node->pools[lane] = log_read_pool_new(names[lane], job_finished);
+        node->pools[lane] =
+            thread_pool_new((struct thread_pool_settings){names[lane], log_job_run, finish});
     }
     node->store = url != NULL ? store_url_open(config, "ottla.remote.url", url) : NULL;
     node->source = source != NULL ? store_url_open(config, "ottla.restore.url", source) : NULL;
@@ -157,8 +164,8 @@ void remote_node_stop(struct remote_node *node)
         node->source->is_cancelled = true;
     }
     for (int lane = 0; lane < REMOTE_LANES; lane++) {
-        log_read_pool_stop(node->pools[lane]);
-        log_read_pool_free(node->pools[lane]);
+        thread_pool_stop(node->pools[lane]);
+        thread_pool_free(node->pools[lane]);
         node->pools[lane] = NULL;
     }
 }

@@ -19,7 +19,7 @@ struct remote_node {
     struct object_store *store;  /* null with only ottla.restore.url */
     struct object_store *source; /* of ottla.restore.url, or null */
     const char *url;
-    struct log_read_pool *pools[REMOTE_LANES];
+    struct thread_pool *pools[REMOTE_LANES];
     int max_copy_threads; /* by the memory budget */
     size_t object_bytes;
     size_t cache_bytes;

@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/threads.h"
 
 enum { TICK_MS = 1000, WORKER_DELAY_MS = 10, WORKERS_MAX = 1024, STACK_BYTES = 1024 * 1024 };
 enum { JOIN_MS = 10000, VISIT_MS = 5000, CLOSE_MS = 3000, TAKE_MS = 35000, REQUEST_MS = 45000 };
@@ -174,16 +175,6 @@ static void *work(void *argument)
     return NULL;
 }
 
-static bool start_thread(pthread_t *thread, void *(*run)(void *), struct rest_instances *table)
-{
-    pthread_attr_t attributes;
-    pthread_attr_init(&attributes);
-    pthread_attr_setstacksize(&attributes, STACK_BYTES);
-    int error = pthread_create(thread, &attributes, run, table);
-    pthread_attr_destroy(&attributes);
-    return error == 0;
-}
-
 static void join_workers(struct rest_instances *table, int (*join)(pthread_t, void **))
 {
     LIST_EACH(struct worker, worker, &table->workers, link) {
@@ -224,7 +215,8 @@ static void *keep(void *argument)
             tick_ms = now_ms + (uint64_t)(interval_ms < TICK_MS ? interval_ms : TICK_MS);
         }
         join_workers(table, pthread_tryjoin_np);
-        if (has_work && table->worker_count < WORKERS_MAX && start_thread(&thread, work, table)) {
+        if (has_work && table->worker_count < WORKERS_MAX &&
+            thread_start(&thread, STACK_BYTES, work, table)) {
             struct worker *worker = memory_new_zero(1, sizeof *worker);
             worker->thread = thread;
             list_push_back(&table->workers, &worker->link);
@@ -240,7 +232,7 @@ static bool start_keeper(struct rest_instances *table)
 {
     if (table->stop_fd < 0) {
         table->stop_fd = eventfd(0, EFD_CLOEXEC);
-        if (table->stop_fd >= 0 && !start_thread(&table->keeper, keep, table)) {
+        if (table->stop_fd >= 0 && !thread_start(&table->keeper, STACK_BYTES, keep, table)) {
             close(table->stop_fd);
             table->stop_fd = -1;
         }

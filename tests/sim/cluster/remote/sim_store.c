@@ -17,7 +17,7 @@ struct sim_store sim_store;
 
 static struct pending {
     struct log_job *job; /* null: the slot is free */
-    struct log_read_pool *pool;
+    struct thread_pool *pool;
     uint64_t serial;
     int node;
     enum status status;
@@ -167,8 +167,9 @@ static void job_runs(void *context, uint64_t serial)
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 struct object_store *__wrap_store_url_open(const struct config *config, const char *key,
                                            const char *url);
-bool __wrap_log_read_pool_submit(struct log_read_pool *pool, struct log_job *job, size_t threads);
-void __wrap_log_read_pool_stop(struct log_read_pool *pool);
+bool __wrap_thread_pool_submit(struct thread_pool *pool, struct list_link *link, size_t threads,
+                               bool is_urgent);
+void __wrap_thread_pool_stop(struct thread_pool *pool);
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 struct object_store *__wrap_store_url_open(const struct config *config, const char *key,
@@ -180,10 +181,12 @@ struct object_store *__wrap_store_url_open(const struct config *config, const ch
     return store;
 }
 
-bool __wrap_log_read_pool_submit(struct log_read_pool *pool, struct log_job *job, size_t threads)
+bool __wrap_thread_pool_submit(struct thread_pool *pool, struct list_link *link, size_t threads,
+                               bool is_urgent)
 {
     struct pending *slot = pending;
-    (void)threads;
+    struct log_job *job = container_of(link, struct log_job, link);
+    (void)threads, (void)is_urgent;
     while (slot->job != NULL) {
         world_require(++slot < pending + MAX_JOBS, "too many jobs wait for the store");
     }
@@ -192,7 +195,7 @@ bool __wrap_log_read_pool_submit(struct log_read_pool *pool, struct log_job *job
     return true;
 }
 
-void __wrap_log_read_pool_stop(struct log_read_pool *pool)
+void __wrap_thread_pool_stop(struct thread_pool *pool)
 {
     for (int i = 0; i < MAX_JOBS; i++) {
         if (pending[i].job != NULL && pending[i].pool == pool) {
