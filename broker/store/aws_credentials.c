@@ -95,9 +95,9 @@ static enum status request(struct lookup *lookup, struct http_client_call call)
     }
     call.max_bytes = RESPONSE_BYTES;
     call.response = &lookup->response;
-    enum status status = http_client_run(lookup->cache->http, &call, &lookup->error);
+    enum status status = aws_http_run(lookup->cache->http, &call, &lookup->error);
     if (status == STATUS_OK && call.status != 200) {
-        status = http_client_failure(&call, &lookup->error);
+        status = aws_http_failure(&call, &lookup->error);
     }
     return status == STATUS_OK ? status : STATUS_IO;
 }
@@ -117,9 +117,9 @@ static enum status from_web_identity(struct lookup *lookup)
         arena,
         "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=%s&RoleSessionName=%s"
         "&WebIdentityToken=%s",
-        http_client_encode(arena, view_text(aws_variable("AWS_ROLE_ARN", ""))),
-        http_client_encode(arena, view_text(aws_variable("AWS_ROLE_SESSION_NAME", "ottla"))),
-        http_client_encode(arena, token));
+        aws_http_encode(arena, view_text(aws_variable("AWS_ROLE_ARN", ""))),
+        aws_http_encode(arena, view_text(aws_variable("AWS_ROLE_SESSION_NAME", "ottla"))),
+        aws_http_encode(arena, token));
     url = aws_variable("AWS_ENDPOINT_URL_STS", aws_variable("AWS_ENDPOINT_URL", url));
     status = request(lookup, (struct http_client_call){"POST", url, .body = form});
     struct view xml = buffer_view(&lookup->response);

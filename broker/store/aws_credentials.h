@@ -4,7 +4,7 @@
 #define OTTLA_BROKER_STORE_AWS_CREDENTIALS_H
 
 #include "broker/config/config.h"
-#include "broker/store/http_client.h"
+#include "broker/store/aws_http.h"
 
 struct aws_credentials {
     char key_id[256];

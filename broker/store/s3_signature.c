@@ -78,7 +78,7 @@ void s3_sign(struct http_client_call *call, const struct s3_target *target,
     const char *names = "";
     for (size_t i = 0; i < sizeof headers / sizeof *headers; i++) {
         if (headers[i][1] != NULL) {
-            http_client_add_header(call, ARENA_TEXT(arena, "%s: %s", headers[i][0], headers[i][1]));
+            aws_http_add_header(call, ARENA_TEXT(arena, "%s: %s", headers[i][0], headers[i][1]));
             lines = ARENA_TEXT(arena, "%s%s:%s\n", lines, headers[i][0], headers[i][1]);
             names = ARENA_TEXT(arena, "%s%s%s", names, names[0] != '\0' ? ";" : "", headers[i][0]);
         }
@@ -93,9 +93,8 @@ void s3_sign(struct http_client_call *call, const struct s3_target *target,
     for (size_t i = 0; i < sizeof chain / sizeof *chain; i++) {
         key = hmac(arena, key, chain[i]);
     }
-    http_client_add_header(call,
-                           ARENA_TEXT(arena,
-                                      "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s, "
-                                      "SignedHeaders=%s, Signature=%s",
-                                      credentials->key_id, scope, names, hex(arena, key.data)));
+    aws_http_add_header(call, ARENA_TEXT(arena,
+                                         "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s, "
+                                         "SignedHeaders=%s, Signature=%s",
+                                         credentials->key_id, scope, names, hex(arena, key.data)));
 }

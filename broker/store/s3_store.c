@@ -15,7 +15,6 @@
 #include "broker/store/s3_signature.h"
 #include "broker/store/xml.h"
 #include "io/random.h"
-#include "security/curl.h"
 #include "security/openssl.h"
 
 enum { MIN_BACKOFF_MS = 25, MAX_BACKOFF_MS = 3200, MAX_TIMEOUTS = 2 };
@@ -86,11 +85,11 @@ static enum status attempt(struct s3_store *s3, struct http_client_call call, co
     call.url = ARENA_TEXT(&arena, "%s%s%s%s%s", s3->scheme, s3->host, target.path,
                           query[0] != '\0' ? "?" : "", query);
     s3_sign(&call, &target, &credentials, &arena);
-    status = http_client_run(&s3->http, &call, error);
+    status = aws_http_run(&s3->http, &call, error);
     if (status == STATUS_OK && call.status / 100 != 2) {
-        status = http_client_failure(&call, error);
+        status = aws_http_failure(&call, error);
     } else if (status == STATUS_OK && name != NULL && !is_confirmed(&call)) {
-        http_client_failure(&call, error);
+        aws_http_failure(&call, error);
         status = store_fail(error, STATUS_BUSY,
                             "%s, but the response has no ETag or is an error page", error->text);
     }
@@ -104,7 +103,7 @@ static enum status attempt(struct s3_store *s3, struct http_client_call call, co
 /* Sleeps for up to 1.5 times `wait_ms`. False if the request should fail instead. */
 static bool back_off(const struct s3_store *s3, int wait_ms)
 {
-    if (wait_ms > MAX_BACKOFF_MS || wait_ms > s3->http.timeout_ms / 3) {
+    if (wait_ms > MAX_BACKOFF_MS || wait_ms > s3->http.connect_ms / 3) {
         return false;
     }
     for (int left_ms = wait_ms + (int)random_below((uint64_t)wait_ms / 2);
@@ -146,7 +145,7 @@ static enum status get(struct object_store *store, const char *name, struct obje
     const struct object_name header = object_name(
         "Range: bytes=%" PRIu64 "-%" PRIu64, range.position, range.position + range.length - 1);
     if (!range.is_whole) {
-        http_client_add_header(&call, header.text);
+        aws_http_add_header(&call, header.text);
         buffer_extend(out, range.length); /* one allocation */
     }
     return request(s3_of(store), call, name, "", error);
@@ -178,10 +177,10 @@ static enum status list_page(struct s3_store *s3, const char *folder, struct pag
     arena_init(&arena, SIZE_MAX / 2);
     page.prefix = ARENA_TEXT(&arena, "%s%s", s3->prefix, folder);
     const char *query = ARENA_TEXT(&arena, "delimiter=%%2F&list-type=2&prefix=%s",
-                                   http_client_encode(&arena, view_text(page.prefix)));
+                                   aws_http_encode(&arena, view_text(page.prefix)));
     if (token[0] != '\0') {
         query = ARENA_TEXT(&arena, "continuation-token=%s&%s",
-                           http_client_encode(&arena, view_text(token)), query);
+                           aws_http_encode(&arena, view_text(token)), query);
     }
     const struct http_client_call call = {"GET", .max_bytes = PAGE_BYTES, .response = &xml};
     enum status status = request(s3, call, NULL, query, error);
@@ -328,11 +327,12 @@ struct object_store *s3_store_new(const struct config *config, const char *locat
     *s3 = (struct s3_store){
         .base = {put, get, list, remove_object, close_store},
         .http = {PTHREAD_MUTEX_INITIALIZER, .is_cancelled = &s3->base.is_cancelled,
-                 .timeout_ms = config_int(config, CONFIG_OTTLA_REMOTE_TIMEOUT_MS)},
+                 .connect_ms = config_int(config, CONFIG_OTTLA_REMOTE_TIMEOUT_MS)},
         .credentials = {PTHREAD_MUTEX_INITIALIZER, config, &s3->http}};
     arena_init(&s3->arena, SIZE_MAX / 2);
     const char *fault = configure(s3, location);
-    if (fault == NULL && openssl_load(&failure) && curl_load(&failure) && xml_load(&failure)) {
+    if (fault == NULL && openssl_load(&failure) && http_client_load(&failure) &&
+        xml_load(&failure)) {
         return &s3->base;
     }
     store_fail(error, STATUS_INVALID, "%s", fault != NULL ? fault : failure.text);

@@ -6,10 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buffer.h"
 #include "io/clock.h"
 #include "schema/payload.h"
-#include "security/curl.h"
+#include "security/http_client.h"
 
 enum { CONNECT_MS = 5000, REQUEST_MS = 30000, RESPONSE_MAX_BYTES = 8 * 1024 * 1024 };
 
@@ -44,59 +43,10 @@ const char *remote_quote(struct task *task, const char *text)
     return sink_string(&out);
 }
 
-static size_t on_data(char *bytes, size_t size, size_t count, void *context)
-{
-    struct buffer *content = context;
-    assert(size == 1 && content->length <= RESPONSE_MAX_BYTES);
-    if (count == 0 || count > RESPONSE_MAX_BYTES - content->length) {
-        return 0;
-    }
-    buffer_append(content, bytes, count);
-    return count;
-}
-
 struct transfer {
-    const char *method;
-    const char *body;
-    long timeout_ms;
-    long status;
     struct buffer content;
     const struct doc *response;
 };
-
-static CURLcode perform(const struct remote_registry *registry, const char *url,
-                        struct transfer *transfer)
-{
-    char type[] = "Content-Type: application/json";
-    struct curl_slist headers = {type};
-    CURL *request = curl.easy_init();
-    assert(request != NULL && transfer->content.length == 0);
-    curl.easy_setopt(request, CURLOPT_URL, url);
-    curl.easy_setopt(request, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl.easy_setopt(request, CURLOPT_CUSTOMREQUEST, transfer->method);
-    curl.easy_setopt(request, CURLOPT_HTTPHEADER, &headers);
-    curl.easy_setopt(request, CURLOPT_NOSIGNAL, 1L);
-    curl.easy_setopt(request, CURLOPT_PROXY, "");
-    curl.easy_setopt(request, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
-    curl.easy_setopt(request, CURLOPT_TIMEOUT_MS, transfer->timeout_ms);
-    curl.easy_setopt(request, CURLOPT_WRITEFUNCTION, on_data);
-    curl.easy_setopt(request, CURLOPT_WRITEDATA, &transfer->content);
-    curl.easy_setopt(request, CURLOPT_USERPWD, registry->login);
-    curl.easy_setopt(request, CURLOPT_XOAUTH2_BEARER, registry->token);
-    curl.easy_setopt(request, CURLOPT_HTTPAUTH,
-                     registry->token != NULL ? CURLAUTH_BEARER : CURLAUTH_BASIC);
-    if (registry->trusted != NULL) {
-        curl.easy_setopt(request, CURLOPT_CAPATH, NULL);
-        curl.easy_setopt(request, CURLOPT_CAINFO, registry->trusted);
-    }
-    if (transfer->body != NULL) {
-        curl.easy_setopt(request, CURLOPT_POSTFIELDS, transfer->body);
-    }
-    CURLcode code = curl.easy_perform(request);
-    curl.easy_getinfo(request, CURLINFO_RESPONSE_CODE, &transfer->status);
-    curl.easy_cleanup(request);
-    return code;
-}
 
 static void parse_response(struct task *task, void *context)
 {
@@ -120,28 +70,39 @@ const struct doc *remote_call(struct task *task, const struct remote_registry *r
     if (registry->intercept != NULL) {
         return registry->intercept(task, registry->context, method, path, body);
     }
-    for (int i = 0; i < registry->urls.count && curl_load(&failure); i++) {
-        struct transfer transfer = {method, body != NULL ? doc_print(task, body, 0) : NULL,
-                                    timeout_of(registry, i)};
+    for (int i = 0; i < registry->urls.count && http_client_load(&failure); i++) {
+        struct transfer transfer = {0};
         const char *url = registry->urls.items[i];
         bool has_slash = *url != 0 && url[strlen(url) - 1] == '/';
-        CURLcode code =
-            perform(registry, task_format(task, "%s%s", url, path + has_slash), &transfer);
-        bool is_json = code == CURLE_OK && task_try(task, parse_response, &transfer);
+        struct http_client client = {PTHREAD_MUTEX_INITIALIZER, .ca_file = registry->trusted,
+                                     .connect_ms = CONNECT_MS,
+                                     .request_ms = timeout_of(registry, i)};
+        struct http_client_call call = {
+            .method = method,
+            .url = task_format(task, "%s%s", url, path + has_slash),
+            .headers = {"Content-Type: application/json"},
+            .body = view_text(body != NULL ? doc_print(task, body, 0) : NULL),
+            .login = registry->login,
+            .token = registry->token,
+            .max_bytes = RESPONSE_MAX_BYTES,
+            .response = &transfer.content};
+        bool has_response = http_client_run(&client, &call) == STATUS_OK;
+        http_client_free(&client);
+        bool is_json = has_response && task_try(task, parse_response, &transfer);
         buffer_free(&transfer.content);
-        if (is_json && transfer.status == 200) {
+        if (is_json && call.status == 200) {
             return transfer.response;
         }
         const char *message = doc_get_text(task, transfer.response, "message");
-        if (message != NULL && transfer.status >= 400 && transfer.status < 500) {
-            task_fail(task, (int)transfer.status, "%s", message);
+        if (message != NULL && call.status >= 400 && call.status < 500) {
+            task_fail(task, (int)call.status, "%s", message);
         }
         security_fail(
             &failure, "%s: %s", strchr(url, '@') != NULL ? strrchr(url, '@') + 1 : url,
-            code != CURLE_OK ? curl.easy_strerror(code)
+            !has_response ? call.error
             : message != NULL
                 ? message
-                : task_format(task, "HTTP status %ld without a registry's JSON", transfer.status));
+                : task_format(task, "HTTP status %ld without a registry's JSON", call.status));
     }
     task_fail(task, REMOTE_UNREACHABLE, "Cannot use the Schema Registry: %s", failure.text);
 }

@@ -27,8 +27,7 @@ struct oauth_client {
     json_t *claims;           /* of an unsigned token; null: the token is the endpoint's */
     int64_t lifetime_s;
     struct oauth_endpoint endpoint;
-    struct buffer user; /* these three end with a zero */
-    struct buffer password;
+    struct buffer login; /* ends with a zero */
     struct buffer body;
     pthread_mutex_t lock; /* held during a fetch */
     struct buffer token;
@@ -76,9 +75,7 @@ static void plan_reuse(struct oauth_client *client)
 
 static bool fetch_token(struct oauth_client *client, struct security_failure *failure)
 {
-    const struct oauth_form form = {(const char *)client->user.data,
-                                    (const char *)client->password.data,
-                                    (const char *)client->body.data};
+    const struct oauth_form form = {(const char *)client->login.data, buffer_view(&client->body)};
     struct buffer content = {0};
     bool is_fetched = oauth_endpoint_read(&client->endpoint, &form, &content, failure);
     struct view text = buffer_view(&content);
@@ -173,8 +170,7 @@ static void client_free(struct sasl_provider *provider)
     buffer_free(&client->extensions);
     json_decref(client->claims);
     oauth_endpoint_free(&client->endpoint);
-    buffer_free(&client->user);
-    buffer_free(&client->password);
+    buffer_free(&client->login);
     buffer_free(&client->body);
     buffer_free(&client->token);
     pthread_mutex_destroy(&client->lock);
@@ -284,18 +280,17 @@ static bool read_credentials(struct oauth_client *client, const struct sasl_sett
                              "JWT assertions are not supported",
                              client->endpoint.key, settings->jaas_source);
     }
-    assert(client->user.length == 0 && client->body.length == 0);
+    assert(client->login.length == 0 && client->body.length == 0);
     bool is_encoded = setting_is_true(setting_of(settings, "sasl.oauthbearer.header.urlencode"));
-    (is_encoded ? oauth_append_encoded : append)(&client->user, id);
-    (is_encoded ? oauth_append_encoded : append)(&client->password, secret);
+    (is_encoded ? oauth_append_encoded : append)(&client->login, id);
+    append(&client->login, ":");
+    (is_encoded ? oauth_append_encoded : append)(&client->login, secret);
     append(&client->body, "grant_type=client_credentials");
     if (scope != NULL) {
         append(&client->body, "&scope=");
         oauth_append_encoded(&client->body, scope);
     }
-    buffer_append(&client->user, "", 1);
-    buffer_append(&client->password, "", 1);
-    buffer_append(&client->body, "", 1);
+    buffer_append(&client->login, "", 1);
     return true;
 }
 

@@ -16,7 +16,7 @@
 #include "io/config_file.h"
 #include "io/file_whole.h"
 #include "io/kept_files.h"
-#include "security/curl.h"
+#include "security/http_client.h"
 #include "security/setting.h"
 #include "security/stores/key_store.h"
 
@@ -111,7 +111,8 @@ bool oauth_endpoint_open(struct oauth_endpoint *endpoint, struct sasl_setting ur
     if (!has_prefix(url.value, "http://") && !has_prefix(url.value, "https://")) {
         return security_fail(failure, "%s must start with http://, https:// or file:", url.name);
     }
-    return (curl_load(failure) || security_fail(failure, "%s: %s", url.name, failure->text)) &&
+    return (http_client_load(failure) ||
+            security_fail(failure, "%s: %s", url.name, failure->text)) &&
            setting_number(setting_of(settings, "sasl.login.connect.timeout.ms"), 1,
                           &endpoint->connect_ms, failure) &&
            setting_number(setting_of(settings, "sasl.login.read.timeout.ms"), 1, &endpoint->read_ms,
@@ -130,51 +131,6 @@ void oauth_endpoint_free(struct oauth_endpoint *endpoint)
     buffer_free(&endpoint->trusted);
 }
 
-static size_t on_data(char *bytes, size_t size, size_t count, void *context)
-{
-    struct buffer *content = context;
-    assert(size == 1 && content->length <= ENDPOINT_MAX_BYTES);
-    if (count == 0 || count > ENDPOINT_MAX_BYTES - content->length) {
-        return 0;
-    }
-    buffer_append(content, bytes, count);
-    return count;
-}
-
-static int on_progress(void *context, curl_off_t down_total, curl_off_t down, curl_off_t up_total,
-                       curl_off_t up)
-{
-    (void)down_total, (void)down, (void)up_total, (void)up;
-    return atomic_load(&((struct oauth_endpoint *)context)->is_cancelled);
-}
-
-static CURLcode perform(CURL *request, struct oauth_endpoint *endpoint,
-                        const struct oauth_form *form, struct buffer *content)
-{
-    struct curl_blob trusted = {endpoint->trusted.data, endpoint->trusted.length, CURL_BLOB_COPY};
-    CURLcode code = curl.easy_setopt(request, CURLOPT_URL, endpoint->url);
-    curl.easy_setopt(request, CURLOPT_NOSIGNAL, 1L);
-    curl.easy_setopt(request, CURLOPT_PROXY, "");
-    curl.easy_setopt(request, CURLOPT_USERAGENT, "ottla");
-    curl.easy_setopt(request, CURLOPT_CONNECTTIMEOUT_MS, (long)endpoint->connect_ms);
-    curl.easy_setopt(request, CURLOPT_TIMEOUT_MS, (long)(endpoint->connect_ms + endpoint->read_ms));
-    curl.easy_setopt(request, CURLOPT_WRITEFUNCTION, on_data);
-    curl.easy_setopt(request, CURLOPT_WRITEDATA, content);
-    curl.easy_setopt(request, CURLOPT_NOPROGRESS, 0L);
-    curl.easy_setopt(request, CURLOPT_XFERINFOFUNCTION, on_progress);
-    curl.easy_setopt(request, CURLOPT_XFERINFODATA, endpoint);
-    if (code == CURLE_OK && trusted.len > 0) {
-        curl.easy_setopt(request, CURLOPT_CAPATH, NULL);
-        code = curl.easy_setopt(request, CURLOPT_CAINFO_BLOB, &trusted);
-    }
-    if (form != NULL) {
-        curl.easy_setopt(request, CURLOPT_USERNAME, form->user);
-        curl.easy_setopt(request, CURLOPT_PASSWORD, form->password);
-        curl.easy_setopt(request, CURLOPT_POSTFIELDS, form->body);
-    }
-    return code == CURLE_OK ? curl.easy_perform(request) : code;
-}
-
 /* Adds the error code of RFC 6749, section 5.2, if the response has one. */
 static void describe_status(long status, struct view body, struct security_failure *failure)
 {
@@ -190,26 +146,27 @@ static bool request_once(struct oauth_endpoint *endpoint, const struct oauth_for
                          struct buffer *content, bool *is_retriable,
                          struct security_failure *failure)
 {
-    assert(curl.easy_init != NULL);
-    CURL *request = curl.easy_init();
-    long status = 0;
-    content->length = 0;
-    CURLcode code =
-        request != NULL ? perform(request, endpoint, form, content) : CURLE_OUT_OF_MEMORY;
-    if (code == CURLE_OK) {
-        curl.easy_getinfo(request, CURLINFO_RESPONSE_CODE, &status);
+    struct http_client client = {PTHREAD_MUTEX_INITIALIZER, .is_cancelled = &endpoint->is_cancelled,
+                                 .ca_pem = endpoint->trusted, .connect_ms = endpoint->connect_ms,
+                                 .request_ms = endpoint->connect_ms + endpoint->read_ms};
+    struct http_client_call call = {"GET", endpoint->url, .max_bytes = ENDPOINT_MAX_BYTES,
+                                    .response = content};
+    if (form != NULL) {
+        call.method = "POST";
+        call.login = form->login;
+        call.body = form->body;
     }
-    curl.easy_cleanup(request);
-    *is_retriable = code == CURLE_OK ? status >= 500 || status == 429
-                                     : code != CURLE_WRITE_ERROR && code != CURLE_URL_MALFORMAT &&
-                                           code != CURLE_PEER_FAILED_VERIFICATION;
-    if (code != CURLE_OK) {
+    enum status status = http_client_run(&client, &call);
+    http_client_free(&client);
+    *is_retriable = status == STATUS_OK ? call.status >= 500 || call.status == 429
+                                        : status == STATUS_BUSY || status == STATUS_TIMEOUT;
+    if (status != STATUS_OK) {
         return security_fail(failure, "%s",
-                             code == CURLE_WRITE_ERROR ? "the response is larger than 1 MiB"
-                                                       : curl.easy_strerror(code));
+                             status == STATUS_LIMIT ? "the response is larger than 1 MiB"
+                                                    : call.error);
     }
-    if (status != 200 && status != 201) {
-        describe_status(status, buffer_view(content), failure);
+    if (call.status != 200 && call.status != 201) {
+        describe_status(call.status, buffer_view(content), failure);
         return false;
     }
     return true;

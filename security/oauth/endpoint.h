@@ -24,9 +24,8 @@ struct oauth_endpoint {
 
 /* A POST with HTTP Basic authentication. */
 struct oauth_form {
-    const char *user;
-    const char *password;
-    const char *body;
+    const char *login; /* USER:PASSWORD */
+    struct view body;
 };
 
 /* Reads the URL, the timeouts, and the keys `backoff_key` and `backoff_max_key`, into a zeroed

@@ -44,7 +44,7 @@ MUTABLE_STATICS = {"base/log.c"}
 # So is the heap, with its counter and its depot of freed memory.
 MUTABLE_STATICS |= {"base/memory.c", "base/memory_cache.c"}
 # So is a loaded library: these are set once, under pthread_once.
-MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/curl.c"}
+MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/http_client.c"}
 MUTABLE_STATICS |= {"broker/store/xml.c"}
 # So are the copies of secrets, which are made before the first thread starts.
 MUTABLE_STATICS |= {"io/kept_files.c"}
