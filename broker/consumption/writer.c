@@ -13,8 +13,6 @@
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
-#include "messages/api_keys.h"
-#include "messages/produce.h"
 #include "protocol/records.h"
 
 enum { PRODUCE_VERSION = 9, TIMEOUT_MS = 10000, LINGER_MS = 20, RETRY_MS = 200 };
@@ -72,14 +70,10 @@ static struct view first_batch(const struct queue *queue, struct batch_header *h
 static void produced(struct node_call *call, const void *message)
 {
     struct queue *queue = container_of(call, struct queue, call);
-    const struct produce_response *response = message;
     assert(queue->is_calling);
     queue->is_calling = false;
-    queue->error = KAFKA_LEADER_NOT_AVAILABLE;
-    if (response != NULL && response->responses_count == 1 &&
-        response->responses->partition_responses_count == 1) {
-        queue->error = response->responses->partition_responses->error_code;
-    }
+    queue->error =
+        (int16_t)(message != NULL ? node_call_produced(message).error : KAFKA_LEADER_NOT_AVAILABLE);
     if (queue->error != KAFKA_NONE) {
         schedule(queue, RETRY_MS);
         return;
@@ -128,20 +122,11 @@ static void send_due(struct shard_timer *timer)
     if (queue->batches.length == 0) {
         seal(queue);
     }
-    struct produce_request_partition_produce_data partition = {
-        .index = (int32_t)(queue - queue->writer->queues) % topic->partition_count,
-        .records.bytes = first_batch(queue, &header)};
-    struct produce_request_topic_produce_data data = {
-        .name = topic->name, .partition_data = &partition, .partition_data_count = 1};
-    const struct produce_request message = {
-        .acks = -1, .timeout_ms = TIMEOUT_MS, .topic_data = &data, .topic_data_count = 1};
+    int32_t partition = (int32_t)(queue - queue->writer->queues) % topic->partition_count;
     queue->is_calling = true;
-    queue->call = (struct node_call){.node = node_call_leader(shard, topic, partition.index),
-                                     .api_key = API_PRODUCE,
-                                     .api_version = PRODUCE_VERSION,
-                                     .timeout_ms = TIMEOUT_MS,
-                                     .done = produced};
-    node_call(shard, &queue->call, &message);
+    queue->call = (struct node_call){
+        .api_version = PRODUCE_VERSION, .timeout_ms = TIMEOUT_MS, .done = produced};
+    node_call_produce(shard, &queue->call, topic, partition, first_batch(queue, &header));
 }
 
 static struct consumption_writer *writer_of(struct shard *shard)

@@ -14,16 +14,12 @@
 #include "broker/request/node_call.h"
 #include "broker/request/declared_topics.h"
 #include "io/clock.h"
-#include "messages/api_keys.h"
-#include "messages/create_topics.h"
 #include "messages/errors.h"
-#include "messages/peer_controller.h"
-#include "messages/produce.h"
 #include "protocol/mqtt/record.h"
 #include "protocol/partitioner.h"
 
 enum { PRODUCE_VERSION = 13, ATTEMPT_MS = 5000, RETRY_MS = 10, CREATE_RETRY_MS = 500 };
-enum { CREATE_VERSION = 7, BATCH_BYTES = 512 * 1024 };
+enum { BATCH_BYTES = 512 * 1024 };
 
 /* A Kafka topic, by name. */
 struct target {
@@ -139,16 +135,10 @@ static void reset(struct producer *producer)
 static void produced(struct node_call *call, const void *message)
 {
     struct producer *producer = container_of(call, struct producer, call);
-    const struct produce_response *response = message;
-    struct produce_response_partition_produce_response result = {.error_code =
-                                                                     KAFKA_NETWORK_EXCEPTION};
+    struct produced_batch result = node_call_produced(message);
     assert(producer->is_calling);
     producer->is_calling = false;
-    if (response != NULL && response->responses_count == 1 &&
-        response->responses[0].partition_responses_count == 1) {
-        result = response->responses[0].partition_responses[0];
-    }
-    int16_t error = result.error_code;
+    int16_t error = result.error;
     if (error == KAFKA_NONE || (producer->is_single && error == KAFKA_INVALID_PRODUCER_EPOCH)) {
         buffer_free(&producer->batch);
         complete(&producer->batched, MQTT_OK, result.base_offset);
@@ -199,27 +189,6 @@ static bool build_batch(struct shard *shard, struct producer *producer,
     return true;
 }
 
-static void send_batch(struct shard *shard, struct producer *producer,
-                       const struct topic_image *topic)
-{
-    assert(producer->batch.length > 0 && !producer->is_calling);
-    struct produce_request_partition_produce_data partition = {
-        .index = producer->partition, .records.bytes = buffer_view(&producer->batch)};
-    struct produce_request_topic_produce_data data = {.name = VIEW_EMPTY,
-                                                      .topic_id = topic->id,
-                                                      .partition_data = &partition,
-                                                      .partition_data_count = 1};
-    const struct produce_request request = {
-        .acks = -1, .timeout_ms = ATTEMPT_MS, .topic_data = &data, .topic_data_count = 1};
-    producer->is_calling = true;
-    producer->call = (struct node_call){.node = node_call_leader(shard, topic, producer->partition),
-                                        .api_key = API_PRODUCE,
-                                        .api_version = PRODUCE_VERSION,
-                                        .timeout_ms = ATTEMPT_MS,
-                                        .done = produced};
-    node_call(shard, &producer->call, &request);
-}
-
 static void run_producer(struct mqtt_writer *writer, struct producer *producer)
 {
     struct list *oldest = producer->batch.length > 0 ? &producer->batched : &producer->queued;
@@ -234,7 +203,12 @@ static void run_producer(struct mqtt_writer *writer, struct producer *producer)
         complete(&producer->queued, MQTT_UNAVAILABLE, -1);
         schedule(producer, false);
     } else if (producer->batch.length > 0 || build_batch(writer->shard, producer, topic)) {
-        send_batch(writer->shard, producer, topic);
+        assert(!producer->is_calling);
+        producer->is_calling = true;
+        producer->call = (struct node_call){
+            .api_version = PRODUCE_VERSION, .timeout_ms = ATTEMPT_MS, .done = produced};
+        node_call_produce(writer->shard, &producer->call, topic, producer->partition,
+                          buffer_view(&producer->batch));
     } else {
         schedule(producer, true);
     }
@@ -345,23 +319,10 @@ void mqtt_write(struct shard *shard, struct mqtt_write *write)
 static void created(struct controller_call *call, int16_t error, struct view body)
 {
     struct target *target = container_of(call, struct target, create);
-    struct peer_auto_create_response internal;
-    struct create_topics_response response;
-    struct arena arena;
     assert(target->next_create_ms == UINT64_MAX);
-    arena_init(&arena, BATCH_BYTES);
     target->next_create_ms = clock_monotonic_ms() + CREATE_RETRY_MS;
-    if (error == KAFKA_NONE && call->api_key == API_CREATE_TOPICS) {
-        if (message_decode(&create_topics_response_type, CREATE_VERSION, &body, &arena,
-                           &response) == STATUS_OK &&
-            response.topics_count == 1) {
-            error = response.topics[0].error_code;
-        }
-    } else if (error == KAFKA_NONE &&
-               message_decode(&peer_auto_create_response_type, 0, &body, &arena, &internal) ==
-                   STATUS_OK &&
-               internal.error_codes_count == 1) {
-        error = internal.error_codes[0];
+    if (error == KAFKA_NONE) {
+        error = auto_create_result(call, body);
     }
     if (error == KAFKA_NONE || error == KAFKA_TOPIC_ALREADY_EXISTS) {
         target->next_create_ms = 0;
@@ -369,7 +330,6 @@ static void created(struct controller_call *call, int16_t error, struct view bod
         log_warn("mqtt", "Cannot create topic %s for MQTT: %s. Retrying.", target->name,
                  kafka_error_name(error));
     }
-    arena_free(&arena);
 }
 
 /* Kafka's default of one replica would lose acknowledged messages with a node. */
@@ -378,7 +338,7 @@ static void create_topic(struct shard *shard, struct target *target)
     const struct topic_image *state = mqtt_state_topic(shard);
     struct view name = view_text(target->name);
     target->next_create_ms = UINT64_MAX;
-    target->create = (struct controller_call){.repeatable = true, .done = created};
+    target->create.done = created;
     if (state == NULL) {
         auto_create_call(shard, &target->create, name, &target->create_body);
         return;
@@ -393,12 +353,7 @@ static void create_topic(struct shard *shard, struct target *target)
     }
     struct create_topics_request_creatable_topic topic = {
         .name = name, .num_partitions = partitions, .replication_factor = (int16_t)replicas};
-    const struct create_topics_request request = {
-        .topics = &topic, .topics_count = 1, .timeout_ms = ATTEMPT_MS};
-    target->create.api_key = API_CREATE_TOPICS;
-    target->create.api_version = CREATE_VERSION;
-    controller_call_message(shard, &target->create, &create_topics_request_type, &request,
-                            &target->create_body);
+    auto_create_call_as(shard, &target->create, &topic, &target->create_body);
 }
 
 const struct topic_image *mqtt_require_topic(struct shard *shard, struct view name)

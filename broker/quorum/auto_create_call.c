@@ -1,4 +1,4 @@
-/* Builds PeerAutoCreate requests, with the keys that this broker's configuration sets. */
+/* A PeerAutoCreate request carries the keys that this broker's configuration sets. */
 #include "broker/quorum/auto_create_call.h"
 
 #include <assert.h>
@@ -8,7 +8,7 @@
 #include "messages/api_keys.h"
 #include "messages/peer_controller.h"
 
-enum { MAX_SETTINGS = 32 };
+enum { MAX_SETTINGS = 32, CREATE_TOPICS_VERSION = 7, RESPONSE_BYTES = 1024 * 1024 };
 
 void auto_create_encode(const struct broker *broker, struct view *names, int32_t count,
                         struct buffer *body)
@@ -41,4 +41,36 @@ void auto_create_call(struct shard *shard, struct controller_call *call, struct 
                                      .body = buffer_view(body),
                                      .done = call->done};
     controller_call(shard, call);
+}
+
+void auto_create_call_as(struct shard *shard, struct controller_call *call,
+                         struct create_topics_request_creatable_topic *topic, struct buffer *body)
+{
+    const struct create_topics_request request = {
+        .topics = topic, .topics_count = 1, .timeout_ms = CONTROLLER_CALL_ANSWER_MS};
+    *call = (struct controller_call){API_CREATE_TOPICS, CREATE_TOPICS_VERSION, .repeatable = true,
+                                     .done = call->done};
+    controller_call_message(shard, call, &create_topics_request_type, &request, body);
+}
+
+int16_t auto_create_result(const struct controller_call *call, struct view body)
+{
+    struct peer_auto_create_response by_name;
+    struct create_topics_response response;
+    struct arena arena;
+    int16_t error = KAFKA_LEADER_NOT_AVAILABLE;
+    arena_init(&arena, RESPONSE_BYTES);
+    if (call->api_key == API_CREATE_TOPICS) {
+        if (message_decode(&create_topics_response_type, CREATE_TOPICS_VERSION, &body, &arena,
+                           &response) == STATUS_OK &&
+            response.topics_count == 1) {
+            error = response.topics[0].error_code;
+        }
+    } else if (message_decode(&peer_auto_create_response_type, 0, &body, &arena, &by_name) ==
+                   STATUS_OK &&
+               by_name.error_codes_count == 1) {
+        error = by_name.error_codes[0];
+    }
+    arena_free(&arena);
+    return error;
 }

@@ -4,6 +4,7 @@
 #define OTTLA_BROKER_QUORUM_AUTO_CREATE_CALL_H
 
 #include "broker/quorum/controller_call.h"
+#include "messages/create_topics.h"
 
 /* The version of a PeerAutoCreate body. The header says 0, so older releases read its start. */
 enum { AUTO_CREATE_BODY_VERSION = 1 };
@@ -15,5 +16,12 @@ void auto_create_encode(const struct broker *broker, struct view *names, int32_t
 /* Creates one topic unless it exists. The caller sets call->done, and frees `body` afterwards. */
 void auto_create_call(struct shard *shard, struct controller_call *call, struct view name,
                       struct buffer *body);
+
+/* The same with the topic's own counts and configuration, through CreateTopics. */
+void auto_create_call_as(struct shard *shard, struct controller_call *call,
+                         struct create_topics_request_creatable_topic *topic, struct buffer *body);
+
+/* The topic's error in the response to either call; LEADER_NOT_AVAILABLE if it has none. */
+int16_t auto_create_result(const struct controller_call *call, struct view body);
 
 #endif

@@ -12,6 +12,7 @@
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer_controller.h"
+#include "messages/produce.h"
 #include "protocol/api_table.h"
 
 enum { RESPONSE_LIMIT_BYTES = 64 * 1024 * 1024 };
@@ -127,4 +128,28 @@ void node_call(struct shard *shard, struct node_call *call, const void *message)
     (void)status;
     call->task = (struct shard_task){.run = start};
     shard_defer(shard, &call->task);
+}
+
+void node_call_produce(struct shard *shard, struct node_call *call, const struct topic_image *topic,
+                       int32_t partition, struct view batch)
+{
+    struct produce_request_partition_produce_data part = {partition, {batch}};
+    struct produce_request_topic_produce_data data = {topic->name, topic->id, &part, 1};
+    const struct produce_request request = {.acks = -1,
+                                            .timeout_ms = (int32_t)call->timeout_ms,
+                                            .topic_data = &data,
+                                            .topic_data_count = 1};
+    call->node = node_call_leader(shard, topic, partition);
+    call->api_key = API_PRODUCE;
+    node_call(shard, call, &request);
+}
+
+struct produced_batch node_call_produced(const struct produce_response *response)
+{
+    if (response == NULL || response->responses_count != 1 ||
+        response->responses->partition_responses_count != 1) {
+        return (struct produced_batch){KAFKA_NETWORK_EXCEPTION, -1};
+    }
+    return (struct produced_batch){response->responses->partition_responses->error_code,
+                                   response->responses->partition_responses->base_offset};
 }

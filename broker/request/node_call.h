@@ -9,6 +9,7 @@
 #include "broker/net/shard.h"
 #include "broker/peer/peers.h"
 
+struct produce_response;
 struct request;
 struct request_sender;
 struct topic_image;
@@ -31,11 +32,23 @@ struct node_call {
     struct request *local;
 };
 
+struct produced_batch {
+    int16_t error; /* NETWORK_EXCEPTION without a response */
+    int64_t base_offset;
+};
+
 /* The live node that leads the partition, as far as is known here; -1: none. */
 int32_t node_call_leader(const struct shard *shard, const struct topic_image *topic,
                          int32_t partition);
 
 /* Encodes `message`, the API's request struct, and sends it at the end of this turn. */
 void node_call(struct shard *shard, struct node_call *call, const void *message);
+
+/* Produces a batch at the partition's leader, with acks=all. It sets the call's node and API. */
+void node_call_produce(struct shard *shard, struct node_call *call, const struct topic_image *topic,
+                       int32_t partition, struct view batch);
+
+/* The result of that call, from the argument of `done`. */
+struct produced_batch node_call_produced(const struct produce_response *response);
 
 #endif

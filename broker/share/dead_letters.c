@@ -14,17 +14,15 @@
 #include "broker/share/shard_state.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/quorum/controller_call.h"
+#include "broker/quorum/auto_create_call.h"
 #include "broker/replica/read/read.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/declared_topics.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
-#include "messages/create_topics.h"
-#include "messages/produce.h"
 #include "protocol/records.h"
 
-enum { PRODUCE_VERSION = 9, CREATE_TOPICS_VERSION = 7, TIMEOUT_MS = 30000 };
+enum { PRODUCE_VERSION = 9, TIMEOUT_MS = 30000 };
 enum { RETRY_MS = 250, WARNING_INTERVAL_MS = 60000 };
 enum { BATCH_MAX_BYTES = 1024 * 1024, UNPACKED_MAX_BYTES = 128 * 1024 * 1024 };
 enum { HEADER_COUNT = 6, RECORD_OVERHEAD_BYTES = 32, HEADER_OVERHEAD_BYTES = 6 };
@@ -106,22 +104,15 @@ static void fail(struct dead_letters *job, const char *problem)
 static void created(struct controller_call *call, int16_t error, struct view body)
 {
     struct dead_letters *job = container_of(call, struct dead_letters, create);
-    struct create_topics_response response;
-    struct arena arena;
     job->is_calling = false;
     if (job->leader == NULL ||
         replicas_topic(job->leader->shard->replicas, topic_name(job->leader)) != NULL) {
         finish(job);
         return;
     }
-    arena_init(&arena, BATCH_MAX_BYTES);
-    if (error == KAFKA_NONE &&
-        message_decode(&create_topics_response_type, CREATE_TOPICS_VERSION, &body, &arena,
-                       &response) == STATUS_OK &&
-        response.topics_count == 1) {
-        error = response.topics[0].error_code;
+    if (error == KAFKA_NONE) {
+        error = auto_create_result(call, body);
     }
-    arena_free(&arena);
     fail(job, kafka_error_name(error != KAFKA_NONE ? error : KAFKA_UNKNOWN_TOPIC_OR_PARTITION));
 }
 
@@ -141,15 +132,9 @@ static void create_topic(struct dead_letters *job)
                                                           .configs = configs,
                                                           .configs_count =
                                                               sizeof configs / sizeof *configs};
-    const struct create_topics_request message = {
-        .topics = &topic, .topics_count = 1, .timeout_ms = TIMEOUT_MS};
     job->is_calling = true;
-    job->create = (struct controller_call){.api_key = API_CREATE_TOPICS,
-                                           .api_version = CREATE_TOPICS_VERSION,
-                                           .repeatable = true,
-                                           .done = created};
-    controller_call_message(job->leader->shard, &job->create, &create_topics_request_type, &message,
-                            &job->create_body);
+    job->create.done = created;
+    auto_create_call_as(job->leader->shard, &job->create, &topic, &job->create_body);
 }
 
 /* Why the topic, which is null if it does not exist, cannot be used or created; null if it can. */
@@ -312,13 +297,8 @@ static void add_letters(struct dead_letters *job, struct letter_batch *batch,
 static void produced(struct node_call *call, const void *message)
 {
     struct dead_letters *job = container_of(call, struct dead_letters, produce);
-    const struct produce_response *response = message;
-    int16_t error = KAFKA_NETWORK_EXCEPTION;
+    int16_t error = node_call_produced(message).error;
     job->is_calling = false;
-    if (response != NULL && response->responses_count == 1 &&
-        response->responses[0].partition_responses_count == 1) {
-        error = response->responses[0].partition_responses[0].error_code;
-    }
     if (job->leader != NULL && error != KAFKA_NONE) {
         fail(job, kafka_error_name(error));
         return;
@@ -335,20 +315,11 @@ static void produced(struct node_call *call, const void *message)
 static void produce(struct dead_letters *job, const struct topic_image *topic, struct view batch)
 {
     assert(!job->is_calling && job->ranges.length > 0 && topic->partition_count > 0);
-    struct shard *shard = job->leader->shard;
-    struct produce_request_partition_produce_data partition = {
-        .index = job->leader->partition % topic->partition_count, .records.bytes = batch};
-    struct produce_request_topic_produce_data data = {
-        .name = topic->name, .partition_data = &partition, .partition_data_count = 1};
-    const struct produce_request message = {
-        .acks = -1, .timeout_ms = TIMEOUT_MS, .topic_data = &data, .topic_data_count = 1};
     job->is_calling = true;
-    job->produce = (struct node_call){.node = node_call_leader(shard, topic, partition.index),
-                                      .api_key = API_PRODUCE,
-                                      .api_version = PRODUCE_VERSION,
-                                      .timeout_ms = TIMEOUT_MS,
-                                      .done = produced};
-    node_call(shard, &job->produce, &message);
+    job->produce = (struct node_call){
+        .api_version = PRODUCE_VERSION, .timeout_ms = TIMEOUT_MS, .done = produced};
+    node_call_produce(job->leader->shard, &job->produce, topic,
+                      job->leader->partition % topic->partition_count, batch);
 }
 
 static void write_batch(struct dead_letters *job, struct partition *partition,

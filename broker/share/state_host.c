@@ -12,7 +12,6 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/auto_create_call.h"
 #include "broker/replica/replicas.h"
-#include "messages/peer_controller.h"
 
 struct host {
     struct hosted *hosted;
@@ -131,14 +130,8 @@ static void caught_up(struct controller_call *call, int16_t error, struct view b
 {
     struct catch_up *catch_up = container_of(call, struct catch_up, call);
     struct host *host = catch_up->host;
-    struct peer_auto_create_response response;
-    struct arena arena;
-    arena_init(&arena, body.length * 2 + 4096);
     bool is_current =
-        error == KAFKA_NONE &&
-        message_decode(&peer_auto_create_response_type, 0, &body, &arena, &response) == STATUS_OK &&
-        response.error_codes_count == 1 && response.error_codes[0] != KAFKA_LEADER_NOT_AVAILABLE;
-    arena_free(&arena);
+        error == KAFKA_NONE && auto_create_result(call, body) != KAFKA_LEADER_NOT_AVAILABLE;
     buffer_free(&catch_up->body);
     free(catch_up);
     if (host != NULL) {

@@ -15,7 +15,6 @@
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
-#include "messages/peer_controller.h"
 #include "messages/write_txn_markers.h"
 
 #define MARKER_TOPIC write_txn_markers_request_writable_txn_marker_topic
@@ -171,14 +170,8 @@ static void send_to(struct marker_job *job, int32_t node, int32_t *leaders, size
 static void caught_up(struct controller_call *call, int16_t error, struct view body)
 {
     struct marker_job *job = container_of(call, struct marker_job, catch_up);
-    struct peer_auto_create_response response;
-    struct arena arena;
-    arena_init(&arena, body.length * 2 + 4096);
     job->has_caught_up =
-        error == KAFKA_NONE &&
-        message_decode(&peer_auto_create_response_type, 0, &body, &arena, &response) == STATUS_OK &&
-        response.error_codes_count == 1 && response.error_codes[0] != KAFKA_LEADER_NOT_AVAILABLE;
-    arena_free(&arena);
+        error == KAFKA_NONE && auto_create_result(call, body) != KAFKA_LEADER_NOT_AVAILABLE;
     end_call(job);
 }
 
