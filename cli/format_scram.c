@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/view_split.h"
 #include "broker/config/value.h"
 #include "broker/security/credentials.h"
 #include "security/openssl.h"
@@ -13,30 +14,17 @@
 enum { NAME, PASSWORD, SALTED_PASSWORD, SALT, ITERATIONS, OPTION_COUNT };
 enum { TEXT_MAX_BYTES = 64 * 1024 };
 
-/* Takes the text before the separator, and the separator. Without one it takes all, and is false.
- */
-static bool take_until(struct view *rest, char separator, struct view *part)
-{
-    const uint8_t *found = memchr(rest->data, separator, rest->length);
-    *part = view_slice(*rest, 0, found != NULL ? (size_t)(found - rest->data) : rest->length);
-    size_t taken = part->length + (found != NULL);
-    *rest = view_slice(*rest, taken, rest->length - taken);
-    return found != NULL;
-}
-
 static struct view take_value(struct view *rest)
 {
-    struct view value;
     for (size_t end = 1; rest->length > 1 && rest->data[0] == '"' && end < rest->length; end++) {
         if (rest->data[end] == '"' && (end + 1 == rest->length || rest->data[end + 1] == ',')) {
             struct view quoted = view_slice(*rest, 1, end - 1);
             *rest = view_slice(*rest, end, rest->length - end);
-            take_until(rest, ',', &value);
+            view_take_field(rest, ',');
             return quoted;
         }
     }
-    take_until(rest, ',', &value);
-    return value;
+    return view_take_field(rest, ',');
 }
 
 static bool parse_options(struct view rest, struct view values[OPTION_COUNT],
@@ -46,7 +34,7 @@ static bool parse_options(struct view rest, struct view values[OPTION_COUNT],
                                                     "iterations"};
     while (rest.length > 0) {
         struct view name;
-        int option = take_until(&rest, '=', &name) ? 0 : OPTION_COUNT;
+        int option = view_take_until(&rest, '=', &name) ? 0 : OPTION_COUNT;
         while (option < OPTION_COUNT && !view_is(config_trim(name), names[option])) {
             option++;
         }
@@ -102,7 +90,7 @@ bool format_scram_parse(struct view text, struct record_list *records,
     struct view values[OPTION_COUNT] = {{0}};
     enum sasl_mechanism mechanism;
     assert(text.data != NULL);
-    if (rest.length > TEXT_MAX_BYTES || !take_until(&rest, '=', &name) ||
+    if (rest.length > TEXT_MAX_BYTES || !view_take_until(&rest, '=', &name) ||
         !sasl_mechanism_parse(name, &mechanism) || !scram_is_mechanism((int)mechanism) ||
         rest.length < 2 || rest.data[0] != '[' || rest.data[rest.length - 1] != ']') {
         return security_fail(failure, "write it as SCRAM-SHA-256=[name=NAME,password=PASSWORD], "

@@ -8,6 +8,7 @@
 
 #include "base/list.h"
 #include "base/memory.h"
+#include "base/view_split.h"
 #include "security/jaas.h"
 #include "security/openssl.h"
 
@@ -43,17 +44,6 @@ static bool digest_of(struct view password, uint8_t digest[DIGEST_BYTES])
                               NULL) == 1;
 }
 
-/* Takes a field and the zero byte after it. */
-static bool take_field(struct view *rest, struct view *field)
-{
-    const uint8_t *end = rest->length > 0 ? memchr(rest->data, 0, rest->length) : NULL;
-    if (end != NULL) {
-        *field = view_slice(*rest, 0, (size_t)(end - rest->data));
-        *rest = view_slice(*rest, field->length + 1, rest->length - field->length - 1);
-    }
-    return end != NULL;
-}
-
 static bool verify(struct sasl_exchange *exchange, struct view password)
 {
     static const struct plain_user unknown;
@@ -62,8 +52,8 @@ static bool verify(struct sasl_exchange *exchange, struct view password)
     struct view acts_as;
     struct view name;
     uint8_t digest[DIGEST_BYTES];
-    if (!take_field(&password, &acts_as) || !take_field(&password, &name) || name.length == 0 ||
-        name.length > SASL_USER_MAX_BYTES || password.length == 0) {
+    if (!view_take_until(&password, 0, &acts_as) || !view_take_until(&password, 0, &name) ||
+        name.length == 0 || name.length > SASL_USER_MAX_BYTES || password.length == 0) {
         return security_fail(&exchange->failure, "the message is not a user name and a password");
     }
     assert(exchange->user == NULL);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/view_split.h"
 #include "io/random.h"
 #include "security/openssl.h"
 
@@ -85,10 +86,7 @@ bool scram_take_field(struct view *rest, struct view *field)
     if (rest->length == 0) {
         return false;
     }
-    const uint8_t *comma = memchr(rest->data, ',', rest->length);
-    *field = view_slice(*rest, 0, comma != NULL ? (size_t)(comma - rest->data) : rest->length);
-    size_t taken = field->length + (comma != NULL);
-    *rest = view_slice(*rest, taken, rest->length - taken);
+    *field = view_take_field(rest, ',');
     return true;
 }
 

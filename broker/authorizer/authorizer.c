@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/view_split.h"
 #include "broker/config/process_settings.h"
 #include "broker/config/value.h"
 
@@ -80,13 +81,10 @@ static enum status read_super_users(struct authorizer *authorizer, struct view t
         log_error("config", "super.users is too long.");
         return STATUS_LIMIT;
     }
-    for (size_t from = 0; from < text.length;) {
-        const uint8_t *end = memchr(text.data + from, ';', text.length - from);
-        size_t to = end != NULL ? (size_t)(end - text.data) : text.length;
-        if (!add_super_user(authorizer, config_trim(view_slice(text, from, to - from)))) {
+    while (text.length > 0) {
+        if (!add_super_user(authorizer, config_trim(view_take_field(&text, ';')))) {
             return STATUS_INVALID;
         }
-        from = to + 1;
     }
     assert(authorizer->super_user_count <= capacity);
     return STATUS_OK;

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/properties.h"
+#include "base/view_split.h"
 #include "broker/config/value.h"
 #include "broker/metadata/format_level.h"
 #include "broker/node.h"
@@ -81,15 +82,12 @@ enum status node_level_read(const char *directory, int16_t *level)
 static void copy_other_lines(struct view text, struct buffer *out)
 {
     while (text.length > 0) {
-        const uint8_t *end = memchr(text.data, '\n', text.length);
-        struct view line = {text.data, end == NULL ? text.length : (size_t)(end - text.data)};
-        size_t taken = end == NULL ? line.length : line.length + 1;
+        struct view line = view_take_field(&text, '\n');
         if (!view_starts_with(line, view_text(LEVEL_KEY)) &&
             !view_starts_with(line, view_text(GUARD_LINE))) {
             buffer_append(out, line.data, line.length);
             buffer_append(out, "\n", 1);
         }
-        text = view_slice(text, taken, text.length - taken);
     }
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/view_split.h"
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/value.h"
 #include "broker/store/xml.h"
@@ -132,12 +133,7 @@ static enum status from_web_identity(struct lookup *lookup)
 /* Takes the text before the separator, or all of it, off the front. */
 static struct view take_until(struct view *text, char separator)
 {
-    const uint8_t *end = memchr(text->data, separator, text->length);
-    size_t length = end != NULL ? (size_t)(end - text->data) : text->length;
-    struct view front = view_slice(*text, 0, length);
-    length += end != NULL;
-    *text = view_slice(*text, length, text->length - length);
-    return config_trim(front);
+    return config_trim(view_take_field(text, separator));
 }
 
 bool aws_credentials_parse(struct view text, const char *profile,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/view_split.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 
@@ -23,11 +24,7 @@ static enum status parse_entry(struct view entry, struct arena *arena,
     struct view fields[FIELD_COUNT] = {0};
     assert(entry.length > 0);
     for (int i = 0; i < FIELD_COUNT && entry.length > 0; i++) {
-        const uint8_t *colon = memchr(entry.data, ':', entry.length);
-        size_t length = colon != NULL ? (size_t)(colon - entry.data) : entry.length;
-        size_t used = length + (colon != NULL);
-        fields[i] = config_trim(view_slice(entry, 0, length));
-        entry = view_slice(entry, used, entry.length - used);
+        fields[i] = config_trim(view_take_field(&entry, ':'));
     }
     int64_t partitions = 0;
     int64_t replicas = 0;

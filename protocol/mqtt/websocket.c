@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/bytes.h"
+#include "base/view_split.h"
 
 enum { FINAL = 0x80, MASKED = 0x80, MASK_BYTES = 4, KEY_BYTES = 24 };
 enum { CLOSE_NORMAL = 1000, CLOSE_PROTOCOL_ERROR = 1002 };
@@ -14,9 +15,7 @@ enum { CLOSE_NORMAL = 1000, CLOSE_PROTOCOL_ERROR = 1002 };
 static struct view take_until(struct view *rest, char separator)
 {
     assert(rest->data != NULL);
-    const uint8_t *end = memchr(rest->data, separator, rest->length);
-    struct view part = {rest->data, end != NULL ? (size_t)(end - rest->data) : rest->length};
-    *rest = end != NULL ? (struct view){end + 1, rest->length - part.length - 1} : VIEW_EMPTY;
+    struct view part = view_take_field(rest, separator);
     while (part.length > 0 && part.data[0] <= ' ') {
         part = view_slice(part, 1, part.length - 1);
     }

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/view_split.h"
 #include "security/java/regex.h"
 #include "security/setting.h"
 
@@ -42,17 +43,6 @@ static bool take_prefix(struct view *text, const char *prefix)
     return true;
 }
 
-/* Takes the text before the character, and the character. */
-static bool take_until(struct view *text, char end, struct view *part)
-{
-    const uint8_t *mark = text->length > 0 ? memchr(text->data, end, text->length) : NULL;
-    if (mark != NULL) {
-        *part = view_slice(*text, 0, (size_t)(mark - text->data));
-        *text = view_slice(*text, part->length + 1, text->length - part->length - 1);
-    }
-    return mark != NULL;
-}
-
 /* Takes one digit or more. A large number is read as INT16_MAX. */
 static bool take_number(struct view *text, int *number)
 {
@@ -78,7 +68,7 @@ static bool format_name(const struct rule *rule, const struct view *parts, struc
 {
     assert(rule->component_count <= MAX_COMPONENTS);
     struct view rest = view_text(rule->format);
-    for (struct view before; take_until(&rest, '$', &before);) {
+    for (struct view before; view_take_until(&rest, '$', &before);) {
         int index;
         if (!take_number(&rest, &index) || index > rule->component_count) {
             return false;
@@ -100,12 +90,12 @@ static bool read_rule(struct view text, struct rule *rule, struct security_failu
     if (view_is(text, "DEFAULT")) {
         return true;
     }
-    bool is_valid = take_prefix(&text, "RULE:[") && take_until(&text, ':', &count) &&
+    bool is_valid = take_prefix(&text, "RULE:[") && view_take_until(&text, ':', &count) &&
                     take_number(&count, &rule->component_count) && count.length == 0 &&
-                    take_until(&text, ']', &format) &&
-                    (!take_prefix(&text, "(") || take_until(&text, ')', &filter)) &&
-                    (!take_prefix(&text, "s/") ||
-                     (take_until(&text, '/', &pattern) && take_until(&text, '/', &replacement)));
+                    view_take_until(&text, ']', &format) &&
+                    (!take_prefix(&text, "(") || view_take_until(&text, ')', &filter)) &&
+                    (!take_prefix(&text, "s/") || (view_take_until(&text, '/', &pattern) &&
+                                                   view_take_until(&text, '/', &replacement)));
     rule->replaces_all = pattern.data != NULL && take_prefix(&text, "g");
     take_prefix(&text, "/");
     if (take_prefix(&text, "L") || take_prefix(&text, "U")) {
@@ -210,11 +200,11 @@ static bool is_simple(struct view name)
 char *kerberos_rules_apply(const struct kerberos_rules *rules, struct view principal)
 {
     struct view parts[1 + MAX_COMPONENTS] = {principal};
-    if (!take_until(&parts[0], '@', &parts[2]) ||
+    if (!view_take_until(&parts[0], '@', &parts[2]) ||
         memchr(principal.data, '\\', principal.length) != NULL) {
         return NULL;
     }
-    int count = take_until(&parts[2], '/', &parts[1]) ? 2 : 1;
+    int count = view_take_until(&parts[2], '/', &parts[1]) ? 2 : 1;
     parts[1] = count == 2 ? parts[1] : parts[2];
     if (!is_simple(parts[0]) || !is_simple(parts[1]) || !is_simple(parts[2])) {
         return NULL;

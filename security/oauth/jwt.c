@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/view_split.h"
 #include "security/setting.h"
 
 #define MAX_TIME_S 1e12
@@ -40,12 +41,8 @@ static json_t *decode_object(struct arena *arena, struct view text)
 /* Takes the text before the next dot, and the dot; the null view if there is none. */
 static struct view take_part(struct view *rest)
 {
-    const uint8_t *dot = rest->length > 0 ? memchr(rest->data, '.', rest->length) : NULL;
-    if (dot == NULL) {
-        return VIEW_NULL;
-    }
-    struct view part = view_slice(*rest, 0, (size_t)(dot - rest->data));
-    *rest = view_slice(*rest, part.length + 1, rest->length - part.length - 1);
+    struct view part = VIEW_NULL;
+    view_take_until(rest, '.', &part);
     return part;
 }
 

@@ -5,18 +5,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/view_split.h"
 #include "broker/config/value.h"
-
-static struct view take_entry(struct view *rest)
-{
-    assert(rest->length > 0);
-    const uint8_t *comma = memchr(rest->data, ',', rest->length);
-    size_t length = comma == NULL ? rest->length : (size_t)(comma - rest->data);
-    size_t next = comma == NULL ? length : length + 1;
-    struct view entry = view_slice(*rest, 0, length);
-    *rest = view_slice(*rest, next, rest->length - next);
-    return config_trim(entry);
-}
 
 enum status address_limit_next(struct view *rest, struct address_limit *limit)
 {
@@ -26,7 +16,7 @@ enum status address_limit_next(struct view *rest, struct address_limit *limit)
         if (rest->length == 0) {
             return STATUS_NOT_FOUND;
         }
-        entry = take_entry(rest);
+        entry = config_trim(view_take_field(rest, ','));
     }
     const uint8_t *colon = memrchr(entry.data, ':', entry.length);
     if (colon == NULL) {

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/base64.h"
+#include "base/view_split.h"
 
 static bool is_blank(uint8_t letter)
 {
@@ -53,14 +54,11 @@ bool http_credentials_parse(struct view header, struct arena *arena,
         credentials->secret = copy_printable(arena, after_scheme(trim(header), "Bearer"));
         return credentials->secret != NULL;
     }
-    const uint8_t *colon = base64_decode(arena, basic, &pair) && pair.length > 0
-                               ? memchr(pair.data, ':', pair.length)
-                               : NULL;
-    if (colon == NULL) {
+    struct view user;
+    if (!base64_decode(arena, basic, &pair) || !view_take_until(&pair, ':', &user)) {
         return false;
     }
-    size_t at = (size_t)(colon - pair.data);
-    credentials->user = copy_printable(arena, view_slice(pair, 0, at));
-    credentials->secret = copy_printable(arena, view_slice(pair, at + 1, pair.length - at - 1));
+    credentials->user = copy_printable(arena, user);
+    credentials->secret = copy_printable(arena, pair);
     return credentials->user != NULL && credentials->secret != NULL;
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/view_split.h"
 #include "broker/config/value.h"
 
 struct view restore_source_format(const struct restore_source *source, struct arena *arena)
@@ -20,12 +21,8 @@ struct view restore_source_format(const struct restore_source *source, struct ar
 
 static struct view next_field(struct view *text)
 {
-    const uint8_t *colon = memchr(text->data, ':', text->length);
-    if (colon == NULL) {
-        return VIEW_EMPTY;
-    }
-    struct view field = {text->data, (size_t)(colon - text->data)};
-    *text = view_slice(*text, field.length + 1, text->length - field.length - 1);
+    struct view field = VIEW_EMPTY;
+    view_take_until(text, ':', &field);
     return field;
 }
 
