@@ -12,6 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/min_max.h"
+
 enum { CPUS_MAX = 8192, MOUNT_FIELDS = 5, MOUNT_ROOT = 3, MOUNT_POINT = 4 };
 
 /* One line of /proc/self/cgroup. */
@@ -19,11 +21,6 @@ struct membership {
     const char *controller; /* "cpu" or "memory" in v1; null in v2 */
     const char *path;
 };
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static FILE *open_in(const char *directory, const char *name)
 {
@@ -59,10 +56,10 @@ static void read_limits(const char *directory, bool is_v2, struct cgroup_limits 
                             : read_number(directory, "cpu.cfs_period_us", 0);
     if (quota != UINT64_MAX && period != UINT64_MAX) {
         assert(quota > 0 && period > 0);
-        limits->cpus = smaller(limits->cpus, (quota - 1) / period + 1);
+        limits->cpus = min_u64(limits->cpus, (quota - 1) / period + 1);
     }
     uint64_t memory = read_number(directory, is_v2 ? "memory.max" : "memory.limit_in_bytes", 0);
-    limits->memory_bytes = smaller(limits->memory_bytes, memory);
+    limits->memory_bytes = min_u64(limits->memory_bytes, memory);
 }
 
 /* Reads the cgroup `below` the mount point and each of its ancestors, up to the mount point. */
@@ -205,7 +202,7 @@ int machine_cpu_count(void)
     cpu_set_t mask[CPUS_MAX / CPU_SETSIZE];
     long count = sched_getaffinity(0, sizeof mask, mask) == 0 ? CPU_COUNT_S(sizeof mask, mask)
                                                               : sysconf(_SC_NPROCESSORS_ONLN);
-    return (int)smaller(count > 0 ? (uint64_t)count : 1, machine_cgroup_limits("").cpus);
+    return (int)min_u64(count > 0 ? (uint64_t)count : 1, machine_cgroup_limits("").cpus);
 }
 
 uint64_t machine_memory_limit_bytes(void)
@@ -214,5 +211,5 @@ uint64_t machine_memory_limit_bytes(void)
     long page_bytes = sysconf(_SC_PAGESIZE);
     bool is_known = pages > 0 && page_bytes > 0;
     uint64_t physical = is_known ? (uint64_t)pages * (uint64_t)page_bytes : UINT64_MAX;
-    return smaller(physical, machine_cgroup_limits("").memory_bytes);
+    return min_u64(physical, machine_cgroup_limits("").memory_bytes);
 }

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/memory_cache.h"
+#include "base/min_max.h"
 
 #define MIB ((uint64_t)1024 * 1024)
 #define BUDGET_MIN_BYTES (32 * MIB)
@@ -34,16 +35,6 @@ enum {
     LAST_TRIM_SECONDS = 12, /* idle tails are dropped after 10 s */
 };
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* 0 unless the key was set to a positive value. */
 static uint64_t explicit_bytes(const struct config *config, enum config_key key)
 {
@@ -64,12 +55,12 @@ static uint64_t total_bytes(const struct config *config, uint64_t limit_bytes, i
         uint64_t half = limit_bytes / 2;
         uint64_t frames = explicit_bytes(config, CONFIG_QUEUED_MAX_REQUEST_BYTES);
         uint64_t tails = explicit_bytes(config, CONFIG_OTTLA_FETCH_TAIL_BYTES);
-        total = larger(DEFAULT_MAX_BYTES, DEFAULT_SHARD_BYTES * (uint64_t)shard_count);
-        total = larger(total, smaller(frames, half / FRAME_PART) * FRAME_PART);
-        total = larger(total, smaller(tails, half / TAIL_PART) * TAIL_PART);
-        total = smaller(total, half);
+        total = max_u64(DEFAULT_MAX_BYTES, DEFAULT_SHARD_BYTES * (uint64_t)shard_count);
+        total = max_u64(total, min_u64(frames, half / FRAME_PART) * FRAME_PART);
+        total = max_u64(total, min_u64(tails, half / TAIL_PART) * TAIL_PART);
+        total = min_u64(total, half);
     }
-    return larger(smaller(total, limit_bytes), BUDGET_MIN_BYTES);
+    return max_u64(min_u64(total, limit_bytes), BUDGET_MIN_BYTES);
 }
 
 /* The key's value, if it fits its share. */
@@ -84,7 +75,7 @@ static uint64_t within_share(const struct config *config, enum config_key key, c
                  ". Raise ottla.memory.bytes to allow more.",
                  name, bytes, share_bytes);
     }
-    return bytes > 0 ? smaller((uint64_t)bytes, share_bytes) : share_bytes;
+    return bytes > 0 ? min_u64((uint64_t)bytes, share_bytes) : share_bytes;
 }
 
 struct memory_budget memory_budget_divide(const struct config *config, uint64_t limit_bytes,
@@ -107,7 +98,7 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
         .backlog_bytes = total / BACKLOG_PART,
         .replay_bytes = total / 4 * REPLAY_QUARTERS,
         .reuse_bytes = total / REUSE_PART,
-        .listing_bytes = smaller(total / LISTING_PART, LISTING_MAX_BYTES),
+        .listing_bytes = min_u64(total / LISTING_PART, LISTING_MAX_BYTES),
     };
 }
 

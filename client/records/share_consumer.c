@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "io/clock.h"
 #include "io/random.h"
 #include "messages/share_group_heartbeat.h"
@@ -75,14 +76,9 @@ static uint64_t after_backoff(const struct share_consumer *consumer)
     return clock_monotonic_ms() + (uint64_t)client_settings(consumer->pipeline.client)->backoff_ms;
 }
 
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static void expire_metadata(struct share_consumer *consumer)
 {
-    consumer->metadata_due = earlier(consumer->metadata_due, after_backoff(consumer));
+    consumer->metadata_due = min_u64(consumer->metadata_due, after_backoff(consumer));
 }
 
 static bool send_heartbeat(struct share_consumer *consumer, int32_t epoch, uint64_t deadline,
@@ -269,7 +265,7 @@ static bool serve_session(struct share_consumer *consumer, struct share_session 
             has_failed = closes ? !send_close(consumer, session, &arena)
                                 : !send_fetch(consumer, session, partitions, max_records, &arena);
         }
-        *deadline = node->in_flight > 0 ? *deadline : earlier(*deadline, after_backoff(consumer));
+        *deadline = node->in_flight > 0 ? *deadline : min_u64(*deadline, after_backoff(consumer));
     }
     arena_free(&arena);
     if (has_failed) {
@@ -350,7 +346,7 @@ static bool step(struct share_consumer *consumer, int32_t max_records, uint64_t 
             return false;
         }
     }
-    deadline = earlier(deadline, earlier(consumer->metadata_due, consumer->heartbeat_due));
+    deadline = min_u64(deadline, min_u64(consumer->metadata_due, consumer->heartbeat_due));
     return pipeline_wait(&consumer->pipeline, -1, deadline, NULL) && receive(consumer);
 }
 
@@ -366,7 +362,7 @@ bool share_consumer_poll(struct share_consumer *consumer, int32_t max_records, u
             return false;
         }
         struct pollfd interrupt;
-        client_socket_poll(&interrupt, 0, earlier(after_backoff(consumer), deadline),
+        client_socket_poll(&interrupt, 0, min_u64(after_backoff(consumer), deadline),
                            client_settings(client)->interrupt_fd, client_last_failure(client));
         if (client_failure(client).code == FAILURE_INTERRUPTED) {
             return false;

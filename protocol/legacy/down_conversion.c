@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/min_max.h"
 #include "protocol/record_stream.h"
 #include "protocol/varint.h"
 
@@ -19,11 +20,6 @@ static bool is_compressed(const struct down_conversion *down)
 static void consume(struct view *from, size_t bytes)
 {
     *from = view_slice(*from, bytes, from->length - bytes);
-}
-
-static size_t smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
 }
 
 enum status down_conversion_start(struct down_conversion *conversion, struct view batch,
@@ -180,7 +176,7 @@ static void write_piece(struct down_conversion *down, int64_t *credit)
     assert(down->next_piece < PIECE_COUNT && down->first_offset >= 0);
     struct view *piece = &down->pieces[down->next_piece];
     if (piece->length > 0) {
-        struct view bytes = view_slice(*piece, 0, smaller(piece->length, CONVERSION_STEP_BYTES));
+        struct view bytes = view_slice(*piece, 0, min_u64(piece->length, CONVERSION_STEP_BYTES));
         *credit -= staged_compressor_write(&down->compressor, bytes, down->output);
         consume(piece, bytes.length);
     }
@@ -245,7 +241,7 @@ static enum status next_record(struct down_conversion *down, int64_t *credit)
 
 static enum status skip(struct down_conversion *down, int64_t *credit)
 {
-    size_t bytes = smaller(down->skip_bytes, down->window.length);
+    size_t bytes = min_u64(down->skip_bytes, down->window.length);
     consume(&down->window, bytes);
     down->skip_bytes -= bytes;
     return down->skip_bytes > 0 ? decompress(down, credit) : STATUS_OK;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/min_max.h"
 #include "io/file.h"
 #include "protocol/crc32c.h"
 
@@ -22,11 +23,6 @@ struct copy {
     uint32_t crc;
 };
 
-static uint64_t min(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static enum status copy_step(struct copy *copy, uint64_t position, size_t length)
 {
     size_t got = 0;
@@ -36,7 +32,7 @@ static enum status copy_step(struct copy *copy, uint64_t position, size_t length
         return status;
     }
     uint64_t from = position > copy->resync->from ? position : copy->resync->from;
-    uint64_t to = min(position + got, copy->resync->checked_end);
+    uint64_t to = min_u64(position + got, copy->resync->checked_end);
     if (from < to) {
         copy->crc = crc32c_extend(
             copy->crc, (struct view){copy->pages + (from - position), (size_t)(to - from)});
@@ -49,16 +45,16 @@ static enum status copy_step(struct copy *copy, uint64_t position, size_t length
 static enum status copy_range(struct copy *copy, uint64_t size_bytes)
 {
     uint64_t position = copy->resync->from - copy->resync->from % FILE_ALIGNMENT;
-    uint64_t end = min(copy->resync->to, size_bytes);
+    uint64_t end = min_u64(copy->resync->to, size_bytes);
     end += -end % FILE_ALIGNMENT;
     if (position >= end) {
         return STATUS_OK;
     }
-    copy->pages = aligned_alloc(FILE_ALIGNMENT, (size_t)min(end - position, STEP_BYTES));
+    copy->pages = aligned_alloc(FILE_ALIGNMENT, (size_t)min_u64(end - position, STEP_BYTES));
     assert(copy->pages != NULL);
     enum status status = STATUS_OK;
     while (status == STATUS_OK && position < end) {
-        size_t length = (size_t)min(end - position, STEP_BYTES - position % STEP_BYTES);
+        size_t length = (size_t)min_u64(end - position, STEP_BYTES - position % STEP_BYTES);
         status = copy_step(copy, position, length);
         position += length;
     }

@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/api/records/fetch_state.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/detail_counters.h"
@@ -74,11 +75,6 @@ struct fetch_converter {
     struct down_conversion down;
 };
 
-static size_t smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 static struct fetch_conversion *head_of(const struct fetch_converter *converter)
 {
     struct list_link *link = list_first(&converter->queue);
@@ -110,7 +106,7 @@ static enum status copy_from_read(const struct log_read *read, size_t skip, size
             skip -= part->length_bytes;
             continue;
         }
-        size_t taken = smaller(part->length_bytes - skip, length);
+        size_t taken = min_u64(part->length_bytes - skip, length);
         size_t got = taken;
         enum status status = STATUS_OK;
         if (part->slice.block != NULL) {
@@ -149,7 +145,7 @@ static enum status copy_batch(struct fetch_converter *converter, struct batch_he
         return batch_validate(buffer_view(batch), header) == STATUS_OK ? STATUS_OK : STATUS_CORRUPT;
     }
     size_t skip = converter->position + batch->length;
-    size_t step = smaller(size - batch->length, COPY_STEP_BYTES);
+    size_t step = min_u64(size - batch->length, COPY_STEP_BYTES);
     *credit -= (int64_t)step;
     enum status status = copy_from_read(read, skip, step, buffer_extend(batch, step));
     return status == STATUS_OK ? STATUS_BUSY : status;
@@ -241,7 +237,7 @@ static void keep_output(struct fetch_converter *converter, struct fetch_conversi
     struct buffer *output = &converter->output;
     assert(*set_of(converter->part) == NULL);
     if (converter->is_limit_hard) {
-        output->length = smaller(output->length, converter->part->max_bytes);
+        output->length = min_u64(output->length, converter->part->max_bytes);
     }
     if (output->length == 0 ||
         (conversion->total_bytes > 0 &&
@@ -289,7 +285,7 @@ static void begin_part(struct fetch_converter *converter, struct fetch_part *par
     }
     converter->part = part;
     converter->limit =
-        smaller(part->max_bytes, converter->response_limit - conversion->total_bytes);
+        min_u64(part->max_bytes, converter->response_limit - conversion->total_bytes);
     converter->position = 0;
     converter->next_offset = part->asked.fetch_offset;
     converter->output.length = 0;
@@ -311,7 +307,7 @@ static bool begin_fetch(struct fetch_converter *converter, struct fetch_conversi
     bool rotates = fetch->request->api_version < FETCH_SOFT_LIMIT_VERSION;
     assert(fetch->part_count > 0);
     converter->is_begun = true;
-    converter->response_limit = smaller(
+    converter->response_limit = min_u64(
         fetch->max_bytes, unsent > UNSENT_MAX_BYTES / 2 ? SMALL_RESPONSE_BYTES : RESPONSE_BYTES);
     converter->parts_left = is_full || is_unread ? 0 : fetch->part_count;
     converter->rotation = converter->rotation * 1664525U + 1013904223U; /* no period in step */

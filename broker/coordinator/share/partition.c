@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 
 /* The end of the last run. Stored offsets are cut to half of it, which no log reaches. */
 #define ENDLESS (INT64_MAX / 2)
@@ -14,16 +15,6 @@
 
 /* A response has all log batches between its ranges, so it does not reach across more offsets. */
 enum { MAX_DISTANCE = 500 };
-
-static int64_t min_of(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static int64_t max_of(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
 
 static int64_t length_of(const struct share_run *run)
 {
@@ -107,7 +98,7 @@ static void recount(struct share_partition *partition)
         partition->archiving_count += run->state == SHARE_ARCHIVING ? length_of(run) : 0;
         partition->complete_count += is_complete(run) ? length_of(run) : 0;
         if (run->due_ms != 0) {
-            partition->deadline_ms = min_of(partition->deadline_ms, run->due_ms);
+            partition->deadline_ms = min_i64(partition->deadline_ms, run->due_ms);
         }
     }
     partition->counters->locked += (uint64_t)partition->locked_count;
@@ -157,8 +148,8 @@ static int64_t backoff_end_ms(const struct share_settings *settings, int deliver
     if (settings->backoff_ms == 0 || deliveries == 0) {
         return 0;
     }
-    int64_t wait_ms = settings->backoff_ms << min_of(deliveries - 1, MAX_DOUBLINGS);
-    return now_ms + min_of(wait_ms, max_of(settings->max_backoff_ms, settings->backoff_ms));
+    int64_t wait_ms = settings->backoff_ms << min_i64(deliveries - 1, MAX_DOUBLINGS);
+    return now_ms + min_i64(wait_ms, max_i64(settings->max_backoff_ms, settings->backoff_ms));
 }
 
 static void unlock(struct share_partition *partition, struct share_run *run, int64_t due_ms)
@@ -176,22 +167,22 @@ void share_partition_load(struct share_partition *partition, int64_t start_offse
                           const struct SHARE_STATE_BATCH *batches, int32_t count, int64_t now_ms)
 {
     assert(partition->run_count == 0 && start_offset >= 0);
-    int64_t next = min_of(start_offset, MAX_OFFSET);
+    int64_t next = min_i64(start_offset, MAX_OFFSET);
     insert(partition, 0, (struct share_run){.first = next, .last = ENDLESS});
     for (int32_t i = 0; i < count; i++) {
-        int64_t first = max_of(batches[i].first_offset, next);
-        int64_t last = min_of(batches[i].last_offset, MAX_OFFSET);
+        int64_t first = max_i64(batches[i].first_offset, next);
+        int64_t last = min_i64(batches[i].last_offset, MAX_OFFSET);
         if (first > last) {
             continue;
         }
         struct share_run *run = isolate(partition, first, last);
-        run->deliveries = (int16_t)min_of(batches[i].delivery_count, INT16_MAX - 1);
+        run->deliveries = (int16_t)min_i64(batches[i].delivery_count, INT16_MAX - 1);
         if (batches[i].delivery_state > SHARE_ACQUIRED) {
             run->state = batches[i].delivery_state;
             run->is_rejected = run->state == SHARE_ARCHIVING &&
                                run->deliveries < partition->settings.delivery_limit;
         } else if (run->deliveries > 0) {
-            run->width = (int32_t)min_of(length_of(run), INT32_MAX);
+            run->width = (int32_t)min_i64(length_of(run), INT32_MAX);
             run->due_ms = backoff_end_ms(&partition->settings, run->deliveries, now_ms);
         }
         next = last + 1;
@@ -239,7 +230,8 @@ int64_t share_partition_next(const struct share_partition *partition, int32_t ma
             break;
         }
         if (can_acquire(run, room, is_fragmented(partition))) {
-            int64_t count = min_of(min_of(length_of(run), wanted), run->deliveries ? wanted : room);
+            int64_t count =
+                min_i64(min_i64(length_of(run), wanted), run->deliveries ? wanted : room);
             first = first >= 0 ? first : run->first;
             *below = run->first + count;
             wanted -= count;
@@ -253,8 +245,8 @@ int64_t share_partition_next(const struct share_partition *partition, int32_t ma
 static void archive(struct share_partition *partition, int64_t first, int64_t last,
                     enum share_record_state state)
 {
-    int64_t offset = max_of(first, share_partition_start_offset(partition));
-    last = min_of(last, MAX_OFFSET);
+    int64_t offset = max_i64(first, share_partition_start_offset(partition));
+    last = min_i64(last, MAX_OFFSET);
     while (offset <= last) {
         struct share_run *run = &partition->runs[index_of(partition, offset)];
         if (run->state == (int8_t)state) {
@@ -293,14 +285,14 @@ struct taking {
 static int64_t throttle_of(const struct share_settings *settings, const struct share_run *run)
 {
     enum { MAX_HALVINGS = 30 };
-    int64_t threshold = max_of(2, (settings->delivery_limit + 1) / 2);
+    int64_t threshold = max_i64(2, (settings->delivery_limit + 1) / 2);
     if (run->deliveries < threshold) {
         return -1;
     }
     if (run->deliveries + 1 >= settings->delivery_limit) {
         return 1;
     }
-    return max_of(1, run->width >> min_of(run->deliveries - threshold + 1, MAX_HALVINGS));
+    return max_i64(1, run->width >> min_i64(run->deliveries - threshold + 1, MAX_HALVINGS));
 }
 
 static void add_range(struct share_acquisition *acquisition, const struct share_run *run)
@@ -334,9 +326,9 @@ static int64_t allowance(const struct share_partition *partition, struct taking 
     int64_t extra = acquisition->is_record_limit ? 0 : SHARE_MAX_OVERSHOOT;
     int64_t count = acquisition->max_records + extra - acquisition->record_count;
     if (taking->quota >= 0) {
-        count = min_of(count, taking->quota - acquisition->record_count);
+        count = min_i64(count, taking->quota - acquisition->record_count);
     }
-    return run->deliveries == 0 ? min_of(count, taking->room + extra) : count;
+    return run->deliveries == 0 ? min_i64(count, taking->room + extra) : count;
 }
 
 static void take_batch(struct share_partition *partition, struct taking *taking, int64_t offset,
@@ -350,7 +342,7 @@ static void take_batch(struct share_partition *partition, struct taking *taking,
                 taking->is_done = true;
                 return;
             }
-            run = isolate(partition, offset, min_of(last, offset + count - 1));
+            run = isolate(partition, offset, min_i64(last, offset + count - 1));
             taking->room -= run->deliveries == 0 ? length_of(run) : 0;
             run->state = SHARE_ACQUIRED;
             run->holder = taking->acquisition->holder;
@@ -373,20 +365,20 @@ void share_partition_acquire(struct share_partition *partition,
                             .quota = -1,
                             .due_ms = now_ms + partition->settings.lock_ms,
                             .is_end_closed = is_fragmented(partition)};
-    int64_t offset = max_of(from, share_partition_start_offset(partition));
+    int64_t offset = max_i64(from, share_partition_start_offset(partition));
     for (size_t i = 0; i < count && !taking.is_done && batches[i].last <= MAX_OFFSET; i++) {
         const struct share_log_batch *batch = &batches[i];
         archive(partition, offset, batch->is_skipped ? batch->last : batch->first - 1,
                 SHARE_AVAILABLE);
         if (!batch->is_skipped) {
-            take_batch(partition, &taking, max_of(offset, batch->first), batch->last);
+            take_batch(partition, &taking, max_i64(offset, batch->first), batch->last);
         }
-        offset = max_of(offset, batch->last + 1);
+        offset = max_i64(offset, batch->last + 1);
     }
     for (size_t i = 0; i < partition->run_count; i++) {
         struct share_run *run = &partition->runs[i];
         if (run->state == SHARE_ACQUIRED && run->width == 0) {
-            run->width = (int32_t)min_of(acquisition->record_count, INT32_MAX);
+            run->width = (int32_t)min_i64(acquisition->record_count, INT32_MAX);
         }
     }
     partition->counters->acquired += (uint64_t)acquisition->record_count;
@@ -472,7 +464,7 @@ static void apply_batch(struct share_partition *partition,
 {
     const int8_t *types = batch->acknowledge_types;
     bool has_one_type = batch->acknowledge_types_count == 1;
-    int64_t offset = max_of(batch->first_offset, share_partition_start_offset(partition));
+    int64_t offset = max_i64(batch->first_offset, share_partition_start_offset(partition));
     while (offset <= batch->last_offset) {
         int8_t type = types[has_one_type ? 0 : offset - batch->first_offset];
         int64_t last = has_one_type ? batch->last_offset : offset;

@@ -1,12 +1,8 @@
 /* The log cleaner's metrics. The gauges are as of each shard's latest scan of its partitions. */
 #include <assert.h>
 
+#include "base/min_max.h"
 #include "broker/http/metrics/render.h"
-
-static uint64_t max_of(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 void render_cleaner(struct exposition *out, const struct snapshot *snapshot)
 {
@@ -20,8 +16,8 @@ void render_cleaner(struct exposition *out, const struct snapshot *snapshot)
         all.written_bytes += shard->written_bytes;
         all.uncleanable_partitions += shard->uncleanable_partitions;
         all.purge_waiting_partitions += shard->purge_waiting_partitions;
-        all.max_dirty_permille = max_of(all.max_dirty_permille, shard->max_dirty_permille);
-        all.max_overdue_ms = max_of(all.max_overdue_ms, shard->max_overdue_ms);
+        all.max_dirty_permille = max_u64(all.max_dirty_permille, shard->max_dirty_permille);
+        all.max_overdue_ms = max_u64(all.max_overdue_ms, shard->max_overdue_ms);
     }
     assert(all.max_dirty_permille <= 1000);
     metric_counter(out, "ottla_cleaner_cleanings_total", (double)all.cleanings,

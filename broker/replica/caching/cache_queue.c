@@ -3,6 +3,7 @@
 #include "broker/replica/caching/cache_queue.h"
 
 #include "base/bytes.h"
+#include "base/min_max.h"
 #include "broker/replica/caching/cache_state.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/replicas.h"
@@ -23,11 +24,6 @@ enum {
 static struct shard_dir *dir_of(struct cache_queue *queue)
 {
     return container_of(queue, struct shard_dir, cache);
-}
-
-static uint64_t min_of(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 static size_t charge_of(const struct cache_queue *queue, const struct cached_entry *entry)
@@ -51,7 +47,7 @@ static uint64_t drain_ms(const struct write_cache *cache)
         cached_entry_at(cache, cache->submitted)->appended_ms + cache_flush_ms(cache);
     uint64_t unwritten_ms =
         cache->written < cache->end ? cached_entry_at(cache, cache->written)->appended_ms : late_ms;
-    return min_of(late_ms, unwritten_ms) + STUCK_MS;
+    return min_u64(late_ms, unwritten_ms) + STUCK_MS;
 }
 
 /* When the entries are older than this part of flush.ms. */
@@ -75,13 +71,13 @@ void cache_queue_schedule(struct write_cache *cache)
     }
     shard_defer(queue->shard, &queue->shard->replicas->submit);
     uint64_t due_ms =
-        cache->submitted < cache->end ? min_of(drain_ms(cache), sync_ms(cache, 2)) : UINT64_MAX;
+        cache->submitted < cache->end ? min_u64(drain_ms(cache), sync_ms(cache, 2)) : UINT64_MAX;
     if (due_ms < (queue->timer.set ? queue->timer_ms : UINT64_MAX)) {
         uint64_t now_ms = clock_monotonic_ms();
         queue->timer_ms = due_ms;
         shard_timer_stop(&queue->timer);
         shard_timer_set(queue->shard, &queue->timer,
-                        due_ms > now_ms ? min_of(due_ms - now_ms, MAX_TIMER_MS) : 0);
+                        due_ms > now_ms ? min_u64(due_ms - now_ms, MAX_TIMER_MS) : 0);
     }
 }
 
@@ -201,8 +197,8 @@ void cache_queue_init(struct cache_queue *queue, struct shard *shard, size_t max
 {
     const struct broker *broker = shard->broker;
     uint64_t file_bytes =
-        min_of((uint64_t)config_long(broker->config, CONFIG_JOURNAL_FILE_BYTES),
-               (uint64_t)config_long(broker->config, CONFIG_JOURNAL_SIZE_BYTES) / 4);
+        min_u64((uint64_t)config_long(broker->config, CONFIG_JOURNAL_FILE_BYTES),
+                (uint64_t)config_long(broker->config, CONFIG_JOURNAL_SIZE_BYTES) / 4);
     *queue = (struct cache_queue){
         .shard = shard,
         .timer.run = timer_expired,

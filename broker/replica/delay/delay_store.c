@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/topic_logs.h"
@@ -21,11 +22,6 @@ const char *delay_log_name(int32_t number)
     return names[log_role_of(number)];
 }
 
-static int64_t min_of(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Retention is not local: the leader advances the start offsets. It keeps sorted batches in the
  * intake log, so that a replica that copies the log learns the state of their producers. */
 void delay_store_configure(struct partition *partition)
@@ -37,12 +33,12 @@ void delay_store_configure(struct partition *partition)
     struct log_settings *settings = &partition->delay->settings;
     *settings = log_settings_default();
     settings->delete_old = false;
-    settings->segment_bytes = min_of(topic->segment_bytes, SEGMENT_MAX_BYTES);
-    settings->segment_ms = min_of(topic->segment_ms, SEGMENT_MAX_MS);
+    settings->segment_bytes = min_i64(topic->segment_bytes, SEGMENT_MAX_BYTES);
+    settings->segment_ms = min_i64(topic->segment_ms, SEGMENT_MAX_MS);
     settings->file_delete_delay_ms = 0;
     settings->producer_expire_ms = topic->producer_expire_ms;
     settings->retention_ms = topic->delete_old && topic->retention_ms >= 0
-                                 ? min_of(topic->retention_ms, topic->producer_expire_ms)
+                                 ? min_i64(topic->retention_ms, topic->producer_expire_ms)
                                  : topic->producer_expire_ms;
     settings->retention_bytes = topic->delete_old ? topic->retention_bytes : -1;
 }

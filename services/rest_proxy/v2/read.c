@@ -3,6 +3,7 @@
  * the response; the next read meets it again. */
 #include <assert.h>
 
+#include "base/min_max.h"
 #include "client/records/membership.h"
 #include "io/clock.h"
 #include "services/rest_proxy/json.h"
@@ -39,11 +40,6 @@ static const char *const media_types[] = {
     [FORMAT_AVRO] = "application/vnd.kafka.avro.v2+json",
     [FORMAT_PROTOBUF] = "application/vnd.kafka.protobuf.v2+json",
 };
-
-static int64_t smaller(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* False at the end of the Fetch response. */
 static bool take_next(struct reading *reading)
@@ -143,7 +139,7 @@ static void collect(struct task *task, void *context)
         return;
     }
     exchange->fetch_count = count_leaders(exchange, &reading->fetcher->assignment);
-    uint64_t end_ms = (uint64_t)smaller((int64_t)clock_monotonic_ms() + reading->limits.wait_ms,
+    uint64_t end_ms = (uint64_t)min_i64((int64_t)clock_monotonic_ms() + reading->limits.wait_ms,
                                         (int64_t)exchange->end_ms);
     do {
         if (membership->needs_join && (reading->count > 0 || !activate(reading))) {
@@ -191,9 +187,9 @@ static void respond(struct task *task, void *context)
     struct reading *reading = context;
     struct http_api_call *call = reading->exchange->call;
     int64_t fetch_bytes =
-        smaller(reading->exchange->proxy->settings.consumer.fetch_max_bytes, FETCH_MAX_BYTES);
+        min_i64(reading->exchange->proxy->settings.consumer.fetch_max_bytes, FETCH_MAX_BYTES);
     consumer_settings_of(reading->consumer)->fetch_max_bytes =
-        (int32_t)smaller(fetch_bytes, 2 * reading->limits.max_bytes + FIRST_BATCH_BYTES);
+        (int32_t)min_i64(fetch_bytes, 2 * reading->limits.max_bytes + FIRST_BATCH_BYTES);
     reading->fetcher = consumer_fetcher(reading->consumer);
     reading->fetcher->fetched.max_batch_bytes = FIRST_BATCH_BYTES;
     rest_put(reading->exchange, "[");
@@ -234,8 +230,8 @@ static struct read_limits narrow(struct rest_exchange *exchange, struct read_lim
     int64_t wait_ms = parameter(exchange, "timeout", 0);
     int64_t max_bytes = parameter(exchange, "max_bytes", 0);
     limits.wait_ms =
-        smaller(smaller(limits.wait_ms, REST_READ_MAX_MS), wait_ms > 0 ? wait_ms : INT64_MAX);
-    limits.max_bytes = smaller(limits.max_bytes, max_bytes > 0 ? max_bytes : INT64_MAX);
+        min_i64(min_i64(limits.wait_ms, REST_READ_MAX_MS), wait_ms > 0 ? wait_ms : INT64_MAX);
+    limits.max_bytes = min_i64(limits.max_bytes, max_bytes > 0 ? max_bytes : INT64_MAX);
     return limits;
 }
 

@@ -1,0 +1,27 @@
+/* The smaller and the larger of two numbers. */
+#ifndef OTTLA_BASE_MIN_MAX_H
+#define OTTLA_BASE_MIN_MAX_H
+
+#include <stdint.h>
+
+static inline int64_t min_i64(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline int64_t max_i64(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static inline uint64_t min_u64(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline uint64_t max_u64(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+#endif
