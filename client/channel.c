@@ -72,7 +72,8 @@ void channel_trim(struct channel *channel)
     channel->input_taken = 0;
 }
 
-int16_t channel_version(const struct channel *channel, const struct channel_request *request)
+/* The version that channel_send would use; -1 when there is no common one. */
+static int16_t channel_version(const struct channel *channel, const struct channel_request *request)
 {
     const struct api *api = api_find(request->api);
     assert(api != NULL);
@@ -233,7 +234,7 @@ static bool check_frame_start(struct channel *channel)
         return fail(channel, FAILURE_PROTOCOL, "a response is too large for the memory budget");
     }
     const struct client_proxy *proxy = channel->config->proxy;
-    if (proxy != NULL && available >= LENGTH_BYTES &&
+    if (proxy != NULL && proxy->admit_response != NULL && available >= LENGTH_BYTES &&
         !proxy->admit_response(proxy->context, channel->pending[channel->first_pending].api,
                                load_be32(start), &channel->failure)) {
         channel_close(channel);

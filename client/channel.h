@@ -68,9 +68,6 @@ void channel_trim(struct channel *channel);
 /* Whether the channel is connected. */
 bool channel_is_open(const struct channel *channel);
 
-/* The version that channel_send would use; -1 when there is no common one. */
-int16_t channel_version(const struct channel *channel, const struct channel_request *request);
-
 /* Encodes the request and writes as much as the socket takes; it blocks only to renew a login.
  * channel_wait and channel_receive write the rest. Needs in_flight < CHANNEL_MAX_IN_FLIGHT. The
  * channel stays open after KAFKA_UNSUPPORTED_VERSION and FAILURE_ARGUMENT. */

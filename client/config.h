@@ -23,7 +23,7 @@ struct addresses {
 struct client_proxy {
     struct address self;                 /* this broker */
     int (*connect_local)(void *context); /* a socket to it that needs no login; or -1 */
-    /* Whether a response of this API and size may be read; if not, it sets the failure. */
+    /* Whether a response of this API and size may be read; if not, sets the failure. Null: yes. */
     bool (*admit_response)(void *context, int api, size_t bytes, struct last_failure *failure);
     void *context;
     struct view user; /* for PeerActAs, to other brokers; both empty: the node's own rights */

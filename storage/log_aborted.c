@@ -11,7 +11,8 @@
 
 enum { ENTRY_VERSION = 0, ENTRIES_PER_READ = 120 };
 
-void aborted_txn_encode(const struct aborted_txn *txn, struct buffer *out)
+/* Appends the entry's LOG_ABORTED_ENTRY_BYTES. */
+static void aborted_txn_encode(const struct aborted_txn *txn, struct buffer *out)
 {
     assert(txn->first_offset >= 0 && txn->first_offset < txn->last_offset);
     assert(txn->last_stable_offset <= txn->last_offset + 1);

@@ -22,9 +22,6 @@ struct aborted_txn {
     int64_t last_stable_offset; /* after the marker: no later entry starts below it */
 };
 
-/* Appends the entry's LOG_ABORTED_ENTRY_BYTES. */
-void aborted_txn_encode(const struct aborted_txn *txn, struct buffer *out);
-
 /* False if the bytes are not a valid entry. */
 bool aborted_txn_decode(const uint8_t *bytes, struct aborted_txn *txn);
 

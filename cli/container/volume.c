@@ -56,7 +56,6 @@ enum rank { RANK_NONE, RANK_ANONYMOUS, RANK_MOUNTED, RANK_ANONYMOUS_DATA, RANK_D
 
 struct candidate {
     const char *path;
-    const struct mount *mount;
     enum rank rank;
 };
 
@@ -177,13 +176,12 @@ static struct candidate rank_mount(struct plan *plan, const struct known_path *k
     for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
         const char *path = plan_text(plan, "%s%s", mount->point, places[i]);
         if (holds_data(survey, path)) {
-            return (struct candidate){path, mount,
-                                      mount->is_anonymous ? RANK_ANONYMOUS_DATA : RANK_DATA};
+            return (struct candidate){path, mount->is_anonymous ? RANK_ANONYMOUS_DATA : RANK_DATA};
         }
     }
     bool is_usable =
         !mount->is_read_only && (!known->is_doubtful || is_empty(survey, mount->point));
-    return (struct candidate){plan_text(plan, "%s%s", mount->point, known->below), mount,
+    return (struct candidate){plan_text(plan, "%s%s", mount->point, known->below),
                               !is_usable            ? RANK_NONE
                               : mount->is_anonymous ? RANK_ANONYMOUS
                                                     : RANK_MOUNTED};

@@ -25,12 +25,6 @@ static int connect_local(void *call)
     return connect_as_service(call);
 }
 
-static bool admit_response(void *context, int api, size_t bytes, struct last_failure *failure)
-{
-    (void)context, (void)api, (void)bytes, (void)failure;
-    return true;
-}
-
 static bool reserve(struct http_api_call *call, size_t bytes)
 {
     return bytes <= call->max_memory_bytes;
@@ -85,7 +79,7 @@ static struct client *new_client(struct local_access *access)
     struct http_api_call *call = &access->call;
     const struct dial_security *dial = call->dial != NULL ? call->dial : &(struct dial_security){0};
     access->proxy = (struct client_proxy){
-        {call->host, call->port}, connect_local, admit_response, call, VIEW_EMPTY, VIEW_EMPTY,
+        {call->host, call->port}, connect_local, NULL, call, VIEW_EMPTY, VIEW_EMPTY,
         call->incarnation};
     return client_new(&(struct client_config){.bootstrap = {&access->proxy.self, 1},
                                               .client_id = "ottla-init",

@@ -100,7 +100,8 @@ struct view proto_merge(struct task *task, struct vector values)
     return sink_view(&out);
 }
 
-void proto_put_value(struct sink *out, struct proto_item item)
+/* Appends the item without its tag. */
+static void proto_put_value(struct sink *out, struct proto_item item)
 {
     assert(item.wire != WIRE_GROUP_END);
     if (item.wire == WIRE_VARINT) {

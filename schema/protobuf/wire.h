@@ -37,9 +37,6 @@ void proto_put(struct sink *out, struct proto_item item);
 void proto_put_number(struct sink *out, int64_t number, int64_t value);
 void proto_put_bytes(struct sink *out, int64_t number, struct view bytes);
 
-/* Appends the item without its tag. */
-void proto_put_value(struct sink *out, struct proto_item item);
-
 /* An item of the field, with the value zero or empty. */
 struct proto_item proto_item_of(const struct proto_decl *field);
 

@@ -21,15 +21,6 @@ static int connect_local(void *context)
     return host->connect_local(host);
 }
 
-static bool admit_response(void *context, int api, size_t bytes, struct last_failure *failure)
-{
-    (void)context;
-    (void)api;
-    (void)bytes;
-    (void)failure;
-    return true;
-}
-
 static void start_report(struct mirror_report *report)
 {
     const struct losses none = {&report->arena};
@@ -45,7 +36,6 @@ void mirror_session_open(struct mirror_session *session, struct mirror_host *hos
     *session = (struct mirror_session){host, role, view_copy_text(host->mirror->name)};
     session->proxy = (struct client_proxy){.self = {host->address, host->port},
                                            .connect_local = connect_local,
-                                           .admit_response = admit_response,
                                            .context = host,
                                            .user = VIEW_EMPTY,
                                            .address = VIEW_EMPTY,

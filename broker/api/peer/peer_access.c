@@ -66,7 +66,9 @@ static bool is_only_for_data(const struct broker *broker, const struct listener 
            has_controller_listener(&broker->listeners);
 }
 
-bool peer_access_allows_listener(const struct broker *broker, const struct listener *listener)
+/* Whether other nodes connect through this listener: a controller or the inter-broker listener. */
+static bool peer_access_allows_listener(const struct broker *broker,
+                                        const struct listener *listener)
 {
     assert(listener != NULL);
     return is_quorum_listener(broker, listener) || listener->is_inter_broker ||

@@ -13,9 +13,6 @@ struct listener;
 struct request;
 struct shard;
 
-/* Whether other nodes connect through this listener: a controller or the inter-broker listener. */
-bool peer_access_allows_listener(const struct broker *broker, const struct listener *listener);
-
 /* Whether a PeerHello gets a response. The inter-broker listener of a voter of a static quorum
  * gives one only to a process that has connected to the controller listener. */
 bool peer_access_allows_hello(struct broker *broker, const struct listener *listener, int32_t node,

@@ -17,9 +17,6 @@ bool token_requests_are_allowed(const struct request *request);
 struct view token_principal(struct request *request, struct view type, struct view name);
 struct view token_requester(struct request *request);
 
-/* The part of a principal after its type. */
-struct view token_principal_name(struct view principal);
-
 /* Whether the principal is the token's owner or one of its renewers. */
 bool token_may_be_renewed_by(const struct delegation_token_record *token, struct view principal);
 

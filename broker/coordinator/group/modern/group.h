@@ -216,9 +216,6 @@ bool modern_member_update(struct modern_member *member, const struct message_typ
 /* Gives a static member the id of its successor, in epoch 0. */
 void modern_member_replace(struct modern_member *member, struct view id);
 
-/* Notes tombstones for the member's records. */
-void modern_member_erase(struct modern_member *member);
-
 /* Restart the session timer, and start the revocation timer. */
 void modern_touch(struct modern_member *member);
 void modern_await(struct modern_member *member);

@@ -141,7 +141,8 @@ bool modern_member_update(struct modern_member *member, const struct message_typ
     return has_changed;
 }
 
-void modern_member_erase(struct modern_member *member)
+/* Notes tombstones for the member's records. */
+static void modern_member_erase(struct modern_member *member)
 {
     const struct modern_key_types *keys = &member->group->type->keys;
     modern_save(member->group, keys->current, member->id, NULL, NULL);
