@@ -11,6 +11,7 @@ from pathlib import Path
 from harness import broker, connect, main, ottla, ours, scratch, succeeds, tag
 
 import acls
+import cases
 import metrics
 import sasl
 import tiering
@@ -228,6 +229,16 @@ def test_the_doctor_on_a_cluster():
         wait_for("the fence", lambda: "fenced" in "".join(shell.problems("broker")), 60)
         wait_for("no leader", lambda: "no leader: pair" in shell.problems("partitions")[0], 60)
         assert shell.json("topic list")[0]["size_bytes"] is None
+
+
+@cases.tag("slow")
+def test_the_doctor_names_a_lost_quorum():
+    with Cluster(3) as cluster:
+        shell = Shell(cluster[1])
+        cluster.kill(2)
+        cluster.kill(3)
+        (problem,) = wait_for("the finding", lambda: shell.problems("quorum"), 60)
+        assert problem.startswith("No active controller responds."), problem
 
 
 if __name__ == "__main__":

@@ -69,11 +69,24 @@ static void ask_for_backups(struct client *client, struct arena *arena, struct c
     }
 }
 
+static void ask_for_quorum(struct client *client, struct arena *arena, struct cluster_facts *facts)
+{
+    struct quorum_description quorum;
+    uint64_t end_ms = client_settings(client)->end_ms;
+    bool has_time = end_ms == 0 || clock_monotonic_ms() < end_ms;
+    if (admin_describe_quorum(client, arena, &quorum)) {
+        facts->voter_count = quorum.voters.count;
+        return;
+    }
+    int code = client_failure(client).code;
+    facts->lacks_controller =
+        has_time && code != KAFKA_UNSUPPORTED_VERSION && code != KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+}
+
 bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
                    struct cluster_facts *facts)
 {
     struct cluster_info cluster;
-    struct quorum_description quorum;
     assert(wait_ms >= 0);
     *facts = (struct cluster_facts){clock_wall_ms()};
     if ((!admin_describe_cluster(client, arena, true, &cluster) &&
@@ -97,8 +110,8 @@ bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
         has_setup |= broker->load.listeners_count > 0;
         has_dirs |= broker->dirs.count > 0;
     }
-    if (has_dirs && cluster.nodes.count > 1 && admin_describe_quorum(client, arena, &quorum)) {
-        facts->voter_count = quorum.voters.count;
+    if (has_dirs && cluster.nodes.count > 1) {
+        ask_for_quorum(client, arena, facts);
     }
     if (has_setup && !admin_list_mirrors(client, arena, NULL, &facts->mirrors)) {
         facts->mirror_failure = last_failure(client, arena);

@@ -505,6 +505,12 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
 {
     struct exam exam = {arena, facts};
     struct findings sorted = {0};
+    if (facts->lacks_controller) {
+        report(&exam, SEVERITY_ERROR, "quorum",
+               "No active controller responds. Without one, topics and settings cannot change.",
+               "Start a majority of the controllers, and check that they reach each other. If they "
+               "are lost for good, see docs/failures.md.");
+    }
     EACH(broker, facts->brokers) {
         exam.broker = broker;
         check_broker(&exam);
