@@ -12,7 +12,7 @@ import cases
 from client import NONE, batch
 from group_members import NON_EMPTY, NOT_FOUND, UNKNOWN_MEMBER, ClassicMember, Member, ShareMember
 from http_api import Api
-from steering import OFFSETS, commit, coordinator, started, text, until
+from steering import OFFSETS, aged, commit, coordinator, started, text, until
 from tiering import ottla
 from transactional import TransactionalProducer
 
@@ -84,6 +84,16 @@ def test_members_are_fenced_and_their_last_commits_rejected_also_after_a_restart
                 else:
                     again.call("LeaveGroup", 1, groupId=group, memberId=member.id)
                 assert commit_without_generation(again, group) == NONE
+
+
+def test_a_running_group_moves_to_a_time():
+    with started() as (cluster, client):
+        cluster.create_topic("t")
+        for hours in (5, 3, 1):
+            client.produce("t", 0, aged(hours * 3600))
+        member = join(client, "consumer")
+        ottla(cluster, "group", "seek", "consumer", "-t", "t", "--to", "4h", "--force")
+        assert member.send() == UNKNOWN_MEMBER and offsets(client, "consumer")[0] == 1
 
 
 def test_a_late_commit_is_not_fatal_for_a_static_member_that_has_rejoined():
