@@ -22,7 +22,7 @@ from ottla import BINARY, TOP, Broker, free_port
 NOT_UNDER_THE_FILTER = set(
     """chown eventfd fchown fork kill memfd_create setgid setgroups setrlimit setsid setuid
     sigaction signal signalfd sigprocmask recv send syscall readdir lchown link symlink
-    waitpid""".split()
+    chdir waitpid""".split()
 )
 OTHER_USER = 54321
 FILE_CAPABILITIES, NET_BIND_SERVICE = 0b1110, 1 << 10
