@@ -113,7 +113,7 @@ static int check_and_apply(struct apply *apply, const struct output *output)
     }
     return is_done           ? 0
            : apply->is_check ? command_error("Nothing was changed.")
-                             : command_error("Only a part was applied. Another run completes it.");
+                             : command_error("Only a part was applied. Fix that, and run it again.");
 }
 
 static int run_apply(struct command *command)

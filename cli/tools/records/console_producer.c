@@ -117,8 +117,8 @@ int kafka_json_schema_console_producer_main(int count, char **words)
 {
     static const struct command_spec spec = {
         "kafka-json-schema-console-producer",
-        "Produces JSON lines with a schema id, and does not validate them. Set --property "
-        "schema.registry.url and value.schema.",
+        "Produces JSON lines with a schema id, and does not validate them.\n"
+        "Set --property schema.registry.url and value.schema.",
         options, run_typed};
     return command_main(&spec, count, words);
 }
