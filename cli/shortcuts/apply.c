@@ -111,9 +111,10 @@ static int check_and_apply(struct apply *apply, const struct output *output)
         printf("%s %d change%s.\n", is_dry ? "Would make" : "Made", changes,
                changes == 1 ? "" : "s");
     }
-    return is_done           ? 0
-           : apply->is_check ? command_error("Nothing was changed.")
-                             : command_error("Only a part was applied. Fix that, and run it again.");
+    return is_done ? 0
+           : apply->is_check
+               ? command_error("Nothing was changed.")
+               : command_error("Only a part was applied. Fix that, and run it again.");
 }
 
 static int run_apply(struct command *command)
