@@ -103,7 +103,7 @@ struct broker {
 
     /* diagnostics/ */
     struct diagnostics *diagnostics; /* null in a simulator */
-    atomic_llong listing_bytes;      /* what is left of memory_budget.listing_bytes */
+    atomic_llong listing_bytes;      /* the unused part of memory_budget.listing_bytes */
 
     /* request/ */
     const struct request_dispatcher *dispatcher;

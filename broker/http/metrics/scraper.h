@@ -14,7 +14,7 @@ struct scraper;
 /* Results that slow readers may hold in memory; beyond that a request gets status 503. */
 enum { SCRAPER_MAX_RESULTS = 4 };
 
-/* What a port shows. All of it must outlive the scraper's requests. */
+/* The sources of a port's metrics. They must outlive the scraper's requests. */
 struct scrape_sources {
     const struct http_api *registry_api;
     void *registry;
