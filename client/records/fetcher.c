@@ -285,6 +285,11 @@ static enum status next_partition(struct fetcher *fetcher)
         }
         if (data->error_code == KAFKA_OFFSET_OUT_OF_RANGE) {
             assigned->position = -1;
+        } else if (data->error_code == KAFKA_CORRUPT_MESSAGE) { /* retriable only for Produce */
+            failure_set(client_last_failure(fetcher->pipeline.client), KAFKA_CORRUPT_MESSAGE,
+                        "The log of %s-%d is corrupt at offset %" PRId64 ".", assigned->topic,
+                        assigned->partition, assigned->position);
+            return STATUS_CORRUPT;
         } else if (data->error_code != KAFKA_NONE) {
             if (!postpone(fetcher, assigned, data->error_code)) {
                 return STATUS_INVALID;

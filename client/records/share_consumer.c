@@ -382,7 +382,8 @@ static enum status next_partition(struct share_consumer *consumer)
         struct share_fetch_response_partition_data *data =
             &response->responses->partitions[reader->partition_at++];
         int code = data->error_code;
-        if (code != KAFKA_NONE && !kafka_error_is_retriable(code)) {
+        if (code == KAFKA_CORRUPT_MESSAGE ||
+            (code != KAFKA_NONE && !kafka_error_is_retriable(code))) {
             failure_set(client_last_failure(consumer->pipeline.client), code, "%s-%d: %s",
                         consumer->topic, data->partition_index, failure_default_message(code));
             return STATUS_INVALID;

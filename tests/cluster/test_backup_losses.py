@@ -12,6 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import delayed
+import share
 from client import until, wait_log
 from disk_files import flip
 from http_api import Api
@@ -64,6 +65,15 @@ def test_the_manuals_steps_for_a_corrupt_sole_replica():
             flip(segment, segment.read_bytes().index(b"%060d" % offset))
         cluster.start(1)
         ottla(cluster, "scrub", "start", "--wait", status=1)
+        share.configure(cluster, "queue", {"share.auto.offset.reset": "earliest"})
+        for command, error in {
+            "consume orders -e": b"orders-0 is corrupt at offset 10.",
+            "kafka-console-share-consumer --topic orders --group queue": b"CorruptRecordException",
+        }.items():
+            words = [BINARY, *command.split(), "--bootstrap-server", cluster.bootstrap]
+            stopped = subprocess.run(words, capture_output=True, timeout=60)
+            assert stopped.returncode == 1 and error in stopped.stderr, stopped
+            assert stopped.stdout.split() == [value for _, value in numbered(0, 10)]
         run(restore)
         assert run(consume) == [value for _, value in numbered(10, 20)]
         run(seek)
