@@ -58,7 +58,7 @@ void defaults_add_config(struct broker_defaults *defaults, const struct config *
     for (enum config_key key = 0; key < CONFIG_KEY_COUNT; key++) {
         struct view value;
         enum config_source source;
-        if (config_keys[key].scope == CONFIG_SCOPE_TOPIC && carried_key(key) &&
+        if (config_keys[key].scope == CONFIG_SCOPE_TOPIC && carried_default(key) &&
             topic_config_effective(config, NULL, 0, key, defaults->arena, &value, &source) ==
                 STATUS_OK &&
             value.data != NULL) {

@@ -18,6 +18,11 @@ bool carried_key(enum config_key key)
            key != TOPIC_CONFIG_OTTLA_DELETION_PROTECTION_ENABLE;
 }
 
+bool carried_default(enum config_key key)
+{
+    return carried_key(key) && key != TOPIC_CONFIG_WRITE_CACHING;
+}
+
 enum carried carried_topic_config(const struct config *target, struct view name, struct view value,
                                   bool is_override, struct arena *arena,
                                   struct topic_override *override)
@@ -29,8 +34,8 @@ enum carried carried_topic_config(const struct config *target, struct view name,
         value.data == NULL) {
         return is_override ? CARRIED_NEVER : CARRIED_BY_DEFAULT;
     }
-    if (key == TOPIC_CONFIG_WRITE_CACHING && !is_override) {
-        return CARRIED_BY_DEFAULT; /* the source's default must not weaken this cluster's */
+    if (!is_override && !carried_default(key)) {
+        return CARRIED_BY_DEFAULT;
     }
     if (topic_override_check(name, value, arena, override, &text) != STATUS_OK ||
         topic_config_effective(target, NULL, 0, key, arena, &text, &source) != STATUS_OK) {

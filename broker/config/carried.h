@@ -17,6 +17,9 @@ enum carried {
  * deletion protection and ottla.read.only, which a cutover sets on its source alone. */
 bool carried_key(enum config_key key);
 
+/* Whether the key's default travels too. That of write.caching would weaken a durable cluster. */
+bool carried_default(enum config_key key);
+
 /* Decides on one effective topic config of the source. A default becomes an override if the
  * target's differs. Fills `override` for CARRIED_AS_OVERRIDE. */
 enum carried carried_topic_config(const struct config *target, struct view name, struct view value,

@@ -123,6 +123,19 @@ def test_topics_keep_the_defaults_of_their_brokers():
                 assert new.configs(2, "short", keys)["retention.ms"] == short
 
 
+def test_a_default_of_write_caching_stays_behind():
+    key = "write.caching"
+    with directory() as store:
+        with single(store.settings | {"ottla.write.caching": "true"}) as old:
+            plain(old, "t", 5)
+            old.create_topic("own", write_caching="true")
+            assert old.configs(2, "t", [key]) == {key: "true"}
+            create(old)
+        with restored(store) as new:
+            assert new.configs(2, "t", [key]) == {key: "false"}
+            assert new.configs(2, "own", [key]) == {key: "true"}
+
+
 def test_the_longer_default_retention_applies():
     keys = ["retention.ms", "retention.bytes"]
     with directory() as store:
