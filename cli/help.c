@@ -97,7 +97,7 @@ void help_print(void)
     puts("\nKafka's tools, with Kafka's options and exit codes. Run `ottla TOOL --help`, or call\n"
          "this program through a link named TOOL or TOOL.sh:\n");
     for (const struct tool *tool = tools; tool->name != NULL; tool++) {
-        printf("  %-32s%s\n", tool->name, tool->summary);
+        printf("  %-34s  %s\n", tool->name, tool->summary);
     }
     puts("\nConfiguration keys and defaults: docs/configuration.md.\n"
          "Try it:  ottla server &  ottla produce greetings hello; ottla consume greetings -e");
