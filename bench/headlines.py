@@ -33,14 +33,20 @@ SUSTAINED = {
     "sustained-16k-12-sync-neither": "16 producers, neither syncs",
     "sustained-three-12": "16 producers, 3 replicas",
 }
-LIKE_FOR_LIKE = {
+ONE_PRODUCER = {
+    "first-one": "ProducerPerformance",
+    "first-one-sync-neither": "ProducerPerformance, write caching",
+    "first-one-simulated-cloud": "ProducerPerformance, simulated cloud",
+    "first-one-sync-neither-simulated-cloud": "simulated cloud, write caching",
+    "first-one-simulated-laptop": "ProducerPerformance, simulated laptop",
+    "first-one-sync-neither-simulated-laptop": "simulated laptop, write caching",
     "16k-12-sync-both": SMALL + ", both sync",
     "16k-12-sync-neither": SMALL + ", neither syncs",
 }
 
 RATES = [
     *(Headline(label, name, "produce_mb_per_s", "MB/s", DISK) for name, label in SUSTAINED.items()),
-    *(Headline(text, name, "produce_records_per_s", RATE) for name, text in LIKE_FOR_LIKE.items()),
+    *(Headline(text, name, "produce_records_per_s", RATE) for name, text in ONE_PRODUCER.items()),
     Headline(BIG, "big-12", "produce_records_per_s", RATE, DISK),
     Headline(SMALL, "16k-12", "produce_records_per_s", RATE, DISK),
     Headline(KEYED, "keyed-200", "produce_records_per_s", RATE, DISK),
@@ -53,7 +59,7 @@ RATES = [
 ]
 COSTS = [
     *(Headline(label, name, "cpu_s_per_gb", COST) for name, label in SUSTAINED.items()),
-    *(Headline(text, name, "produce_cpu_s_per_gb", COST) for name, text in LIKE_FOR_LIKE.items()),
+    *(Headline(text, name, "produce_cpu_s_per_gb", COST) for name, text in ONE_PRODUCER.items()),
     Headline(BIG, "big-12", "produce_cpu_s_per_gb", COST),
     Headline(SMALL, "16k-12", "produce_cpu_s_per_gb", COST),
     Headline(KEYED, "keyed-200", "produce_cpu_s_per_gb", COST),
