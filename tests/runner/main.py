@@ -76,6 +76,8 @@ if __name__ == "__main__":
     # With a handler for SIGINT, the tasks do not inherit a shell's SIG_IGN.
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) == signal.SIG_IGN:  # nor that of nohup
+        signal.signal(signal.SIGHUP, lambda *_: None)
     try:
         sys.exit(main(sys.argv[1:]))
     except UsageError as error:
