@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """The Topics pages: list, creation, partitions, settings, truncation and deletion."""
 
+import re
+
 from harness import GUEST, LOGIN, MARKUP, OPEN, expect, flow, main, tag
 from workload import commit, fill, produce
 
@@ -159,8 +161,8 @@ def test_the_consumers_of_a_topic_lead_to_their_groups(tab):
     commit(tab.cluster, MARKUP, "consumed", 2, 1)
     commit(tab.cluster, MARKUP, "unrelated", 0)
     commit(tab.cluster, "elsewhere", "unrelated", 0)
-    page = tab.open("/topics/consumed/consumers")
-    expect(cells(tab)).to_have_text([MARKUP, "Classic", "Empty", "0", "6"])
+    page, age = tab.open("/topics/consumed/consumers"), re.compile(r"^[\d.]+ (ms|s|min)")
+    expect(cells(tab)).to_have_text([MARKUP, "Classic", "Empty", "0", "6", age])
     tab.screenshot("topic-consumers")
     tab.row().get_by_role("link").click()
     expect(page.get_by_role("heading", level=1)).to_have_text(MARKUP)
