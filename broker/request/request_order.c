@@ -10,14 +10,18 @@
 #include "broker/request/request_phases.h"
 #include "messages/api_keys.h"
 
-/* Whether what comes behind it waits until it is answered; of batches only what is none, unless one
- * is parked and could be overtaken. */
+/* Whether `request` must wait for the response to `before`. */
 static bool holds_up(const struct request *before, const struct request *request)
 {
     const struct request_dispatcher *dispatcher = before->home->broker->dispatcher;
-    bool are_batches = before->api_key == API_PRODUCE && request->api_key == API_PRODUCE;
-    return !before->answered && dispatcher->changes_state(before->api_key) &&
-           (!are_batches || list_contains(&before->parked));
+    if (before->answered) {
+        return false;
+    }
+    if (before->api_key == API_PRODUCE && request->api_key == API_PRODUCE) {
+        return list_contains(&before->parked); /* it could be overtaken */
+    }
+    return dispatcher->changes_state(before->api_key) ||
+           !dispatcher->changes_state(request->api_key);
 }
 
 /* The oldest one that was not begun; null: there is none, or it has to wait. */

@@ -1,10 +1,9 @@
 /* When the requests of a client's connection are begun.
  *
- * A stock broker has one request of a connection under way at a time, and clients count on it: what
- * comes behind a change sees it, also when it was sent before the answer. Here several are under
- * way, so that a reader that waits for records holds up nobody; but a request that changes
- * something (service.h) is waited for by all behind it. Batches alone follow each other at once:
- * their partitions keep the order.
+ * Kafka serves one request of a connection at a time, and clients rely on it: a request sees the
+ * changes before it, and no response shows an older state than the previous one. So a request waits
+ * for all earlier ones, with two exceptions. Produce requests follow each other at once, because
+ * their partitions keep the order. A change does not wait for a read, such as a waiting Fetch.
  */
 #ifndef OTTLA_BROKER_REQUEST_REQUEST_ORDER_H
 #define OTTLA_BROKER_REQUEST_REQUEST_ORDER_H

@@ -5,8 +5,8 @@ import subprocess
 
 import clients
 import ottla
-from calls import (Conn, batch, connect, coordinator, create, fetch, fetch_offsets, name, put,
-                   same)
+from calls import (Conn, batch, connect, coordinator, create, fetch, fetch_offsets,
+                   fetch_request, name, put, same)
 from wire import MESSAGES, Reader
 
 # The APIs a broker of this kind serves, and the highest versions that stock clients use.
@@ -274,7 +274,7 @@ def case_h8_correlation_ids_come_back_in_order(bootstrap):
         same(got, sent)
 
 
-def asked_at_once(conn, first, second):
+def asked_at_once(conn, first, second, meanwhile=lambda: None):
     """Two requests (name, version, values) in one piece; the answer to the second."""
     frames = []
     conn.send_raw = frames.append
@@ -282,9 +282,23 @@ def asked_at_once(conn, first, second):
         conn.send(api, version, **values)
     del conn.send_raw
     conn.socket.sendall(b"".join(struct.pack(">i", len(data)) + data for data in frames))
+    meanwhile()
     if first[2].get("acks") != 0:
         conn.receive_raw()
     return conn.receive(*second[:2])
+
+
+def case_h8_an_end_offset_is_not_older_than_the_fetch_before_it(bootstrap):
+    """Java's consumer takes it as the high watermark, and a lag of -1 stalls a Streams task."""
+    topic = name("h8")
+    with connect(bootstrap) as conn, connect(bootstrap) as writer:
+        create(conn, topic)
+        waiting = fetch_request(topic, 0, max_wait_ms=60000, min_bytes=5 * len(batch([b"x"])))
+        place = {"name": topic, "partitions": [{"partitionIndex": 0, "timestamp": -1}]}
+        found = asked_at_once(
+            conn, ("Fetch", 12, waiting), ("ListOffsets", 1, {"replicaId": -1, "topics": [place]}),
+            meanwhile=lambda: [put(writer, topic, [b"x"]) for _ in range(5)])
+        same(found["topics"][0]["partitions"][0]["offset"], 5)
 
 
 def case_h8_what_comes_behind_a_change_sees_it(bootstrap):
