@@ -163,6 +163,9 @@ KNOWN = [
     *group("Without a wait, Kafka responds before it has loaded the share partition.",
            *[("ShareFetch.responses.length", "[[]]", "*", "v* share_fetch: maxWaitMs = " + value)
              for value in ("-*", "0", "1", "default")]),
+    *group("A new share session lists its partitions, without records, also if a limit is 0.",
+           *[("ShareFetch.responses.length", "[[]]", "*", "v* share_fetch: max[BR]* = " + value)
+             for value in ("0", "default")]),
     *group("Kafka reports two ranges from one offset if the batch size is not positive.",
            ("ShareFetch.*.acquiredRecords.length", "*", "*", "v* share_fetch: batchSize = *")),
     *group("Overlapping acknowledgements and a negative offset are invalid; Kafka applies them.",
