@@ -186,6 +186,7 @@
     F(TLS_method) \
     F(X509_EXTENSION_get_critical) \
     F(X509_EXTENSION_get_object) \
+    F(X509_EXTENSION_set_object) \
     F(X509_NAME_ENTRY_get_data) \
     F(X509_NAME_ENTRY_get_object) \
     F(X509_NAME_ENTRY_set) \
@@ -215,6 +216,7 @@
     F(X509_check_private_key) \
     F(X509_cmp) \
     F(X509_cmp_current_time) \
+    F(X509_dup) \
     F(X509_free) \
     F(X509_get0_authority_key_id) \
     F(X509_get0_authority_serial) \

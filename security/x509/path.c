@@ -104,15 +104,32 @@ static void search_paths(struct search *search)
     }
 }
 
+/* Java ignores the proxy extension of RFC 3820 unless it is critical, but OpenSSL would relax its
+ * checks of the issuer. Returns a copy in which that extension is a comment, or null. Only the
+ * decoded form changes, so the copy has the same bytes and its signature verifies. */
+static X509 *copy_without_proxy_extension(const X509 *leaf)
+{
+    int at = openssl.X509_get_ext_by_NID(leaf, NID_proxyCertInfo, -1);
+    X509 *copy = at < 0 ? NULL : openssl.X509_dup(leaf);
+    if (copy != NULL &&
+        openssl.X509_EXTENSION_set_object(openssl.X509_get_ext(copy, at),
+                                          openssl.OBJ_nid2obj(NID_netscape_comment)) != 1) {
+        openssl.X509_free(copy);
+        return NULL;
+    }
+    return copy;
+}
+
 struct path_result path_verify(X509_STORE *trusted, X509 *leaf, const STACK_OF(X509) * others,
                                const struct path_rules *rules)
 {
+    assert(trusted != NULL && leaf != NULL);
+    X509 *copy = copy_without_proxy_extension(leaf);
     struct search search = {.trusted = openssl.X509_STORE_CTX_new(),
                             .others = others,
                             .rules = rules,
-                            .path = {leaf},
+                            .path = {copy != NULL ? copy : leaf},
                             .best = {X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY, NULL}};
-    assert(trusted != NULL && leaf != NULL);
     if (search.trusted == NULL ||
         openssl.X509_STORE_CTX_init(search.trusted, trusted, NULL, NULL) != 1) {
         search.best.error = X509_V_ERR_OUT_OF_MEM;
@@ -127,6 +144,7 @@ struct path_result path_verify(X509_STORE *trusted, X509 *leaf, const STACK_OF(X
         certificates_free(namesakes);
     }
     openssl.X509_STORE_CTX_free(search.trusted);
+    openssl.X509_free(copy);
     openssl.ERR_clear_error();
     return search.best;
 }

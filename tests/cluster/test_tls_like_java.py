@@ -17,6 +17,7 @@ TLS_1_2 = {"ssl.enabled.protocols": "TLSv1.2"}
 NO_HOST_CHECK = {"ssl.endpoint.identification.algorithm": ""}
 LEAF = "basicConstraints=CA:FALSE"
 EXPLICIT_CURVE = "ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:explicit"
+PROXY = "proxyCertInfo=language:id-ppl-inheritAll"
 LEGACY = "-provider legacy -provider default"
 MUTUAL = "CN=localhost to CN=localhost"
 ALICE = "CN=alice to CN=localhost"
@@ -380,11 +381,13 @@ def test_extensions_that_openssl_reads_differently():
             ("certificatePolicies=1.2.3,1.2.3", True),
             ("basicConstraints=critical,DER:0500", False),
             ("proxyCertInfo=critical,language:id-ppl-inheritAll", False),
+            (PROXY, True),
+            (PROXY + "\nsubjectAltName=DNS:localhost", True),
         ):
             own = leaf(shop, "ca", extensions=extensions)
             both_sides(shop, extensions, own, anchors, is_accepted)
-        own = leaf(shop, "ca", extensions="proxyCertInfo=language:id-ppl-inheritAll")
-        shop.check("a proxy certificate", own, anchors, ANONYMOUS, tool=REJECTED)
+        own = leaf(shop, "alice", "alice", subject="/CN=alice/CN=localhost", extensions=PROXY)
+        both_sides(shop, "a proxy that a client has issued", own, anchors, False)
         shop.issue("root", extensions="nsCertType=sslCA")
         both_sides(shop, "a Netscape root", leaf(shop, "root"), shop.trusting("root"), False)
         shop.issue("root", extensions=AUTHORITY, key=EXPLICIT_CURVE)
