@@ -89,7 +89,9 @@ def test_acks_1_is_not_far_ahead_of_the_majority():
 def test_more_is_asked_at_once_than_all_journals_hold():
     """Each node's journal would fill up with what waits for the other two."""
     producers, requests = 100, 5
-    with Cluster(3, SMALL) as cluster:
+    # A journal that waits for checkpoints looks like a slow disk, which would move the leaders.
+    fixed_leaders = {"ottla.node.silent.ms": 10000, "ottla.slow.disk.ms": 0}
+    with Cluster(3, SMALL | fixed_leaders) as cluster:
         cluster.create_topic("t", producers, 3)
 
         def write(partition):
