@@ -291,14 +291,15 @@ class Cluster:
         assert answer["topics"][0]["errorCode"] == 0, answer
         self.wait_led(name, len(replicas_of_each))
 
-    def give_lead(self, topic, partition, node, timeout_s=30.0):
-        """Makes the node the first of the partition's replicas, and its leader."""
+    def give_lead(self, topic, partition, node, timeout_s=30.0, via=None):
+        """Makes the node the first of the partition's replicas, and its leader. The requests go to
+        `via` or the first running node, whose metadata must be current."""
         def asked():
-            entry = self.partition(self.running()[0], topic, partition)
+            entry = self.partition(via or self.running()[0], topic, partition)
             if entry["leaderId"] == node:
                 return True
             order = sorted(entry["replicaNodes"], key=lambda replica: replica != node)
-            with self.connect() as client:
+            with self.connect(via) as client:
                 client.call("AlterPartitionReassignments", 1, timeoutMs=20000, topics=[
                     {"name": topic, "partitions": [
                         {"partitionIndex": partition, "replicas": order}]}],
