@@ -152,11 +152,15 @@ def test_a_replica_that_is_brought_up_is_not_in_sync():
         assert cluster.produce("t", 0, batch([b"x"])) == 60
 
 
-def damage(broker):
-    """One byte of each checkpoint, in its middle, is another one; how many there are."""
+def checkpoints(broker):
     groups = os.path.join(broker.data_dir, "groups")
     paths = [os.path.join(groups, group, "checkpoint") for group in os.listdir(groups)]
-    paths = [path for path in paths if os.path.exists(path)]
+    return [path for path in paths if os.path.exists(path)]
+
+
+def damage(broker):
+    """One byte of each checkpoint, in its middle, is another one; how many there are."""
+    paths = checkpoints(broker)
     for path in paths:
         with open(path, "r+b") as data:
             data.seek(os.path.getsize(path) // 2)
@@ -174,12 +178,14 @@ def said(broker, words):
 
 def test_a_replica_whose_checkpoints_are_damaged():
     """It does not guess who its members are: it comes again from the others, and votes then."""
-    with Cluster(3, {"ottla.log.level": "debug"}) as cluster:
+    with Cluster(3, {"ottla.log.level": "debug", "checkpoint.interval.ms": 1000}) as cluster:
         cluster.create_topic("t", 3, 3)
         for partition in range(3):
             assert cluster.produce("t", partition, batch([b"x"] * 10)) == 0
         for node in cluster:
             wait_complete(cluster, node)
+        # A shutdown on a slow disk ends before its checkpoints are written.
+        wait_for("a checkpoint of each group", lambda: len(checkpoints(cluster[1])) >= 4)
         cluster.stop(1)
         damaged = damage(cluster[1])
         assert damaged >= 4
