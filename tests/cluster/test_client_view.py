@@ -358,7 +358,8 @@ def test_acknowledged_is_what_as_many_replicas_have_as_the_topic_wants():
             assert read_produce(last.answer(ask_produce(last, "t", batch([b"two"]), 300)))[0] == \
                 TIMED_OUT
             assert select.select([first.socket, again.socket], [], [], 0)[0] == []
-            cluster.give_lead("t", 0, heir, via=heir)  # who led cannot know any more
+            # The deposed leader cannot learn whether the stalled follower gets the records.
+            cluster.give_lead("t", 0, heir, via=heir)
             for client, correlation in asked:
                 assert read_produce(client.answer(correlation))[0] == TOO_FEW_AFTER_APPEND
         with cluster.connect(heir) as first, cluster.connect(heir) as last:
