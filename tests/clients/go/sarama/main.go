@@ -402,6 +402,8 @@ func readTopics(args []string) {
 func bursts(args []string) {
 	c := config()
 	c.Producer.Idempotent, c.Net.MaxOpenRequests = true, 1
+	// One batch for each burst: sarama gives no sequence number to a record sent during a retry.
+	c.Producer.Flush.Messages = scenario.BurstSize
 	producer, err := sarama.NewAsyncProducer(addresses(), c)
 	scenario.Must(err)
 	scenario.Bursts(func(values []string) {

@@ -52,10 +52,13 @@ func Numbered(prefix string, from, to int) []string {
 	return values
 }
 
-// Bursts calls send with 1,000 values for each line of input; it returns when they are acknowledged.
+// BurstSize is the number of values in a burst.
+const BurstSize = 1000
+
+// Bursts calls send with a burst for each line of input; it returns when that is acknowledged.
 func Bursts(send func(values []string)) {
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		send(Numbered(lines.Text(), 0, 1000))
+		send(Numbered(lines.Text(), 0, BurstSize))
 		fmt.Println("acknowledged")
 	}
 }
