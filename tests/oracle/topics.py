@@ -198,6 +198,8 @@ def admin(world):
         "FindCoordinator": {"key": pick("g", "", "g2"), "keyType": pick(0, 0, 0, 0, 3, -1),
                             "coordinatorKeys": pick(["g"], ["a", "b"], [], ["", "a"], ["a", "a"])}}
     api = pick(*sorted(requests.keys() & world.versions.keys()))
+    names = [topic["topic"] for topic in requests["DescribeLogDirs"]["topics"] or ()]
+    world.pair.as_maps = len(set(names)) < len(names)
     world.pair.call(api, world.version(api), **requests[api])
 
 
