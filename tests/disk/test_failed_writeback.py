@@ -44,7 +44,7 @@ def fail_writeback(kind, sizes_before=(100,), kills=False):
         for size in sizes_before:
             account.put_many(1, size)
         subprocess.run(["sync", "-f", disk.path], check=True)
-        subprocess.run(["fstrim", disk.path], check=True)
+        disk.trim()
         rest = pool.take_the_rest()
         before = len(account.kept)
         with Client(broker.port) as client:

@@ -10,8 +10,10 @@ import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
 import cases
+from client import wait_for
 
 NAMESPACE = "OTTLA_TEST_NAMESPACE"
 EXT4_EAGER = "nodiscard,lazy_itable_init=0,lazy_journal_init=0"
@@ -70,10 +72,18 @@ class Mounted:
             mount("-t", self.kind, "-o", f"size={self.mib}m", "none", self.path)
         return self
 
+    def device(self):
+        return os.path.basename(run("findmnt", "-no", "SOURCE", self.path).stdout.strip())
+
+    def trim(self):
+        """Returns the free blocks to the parent. On XFS, fstrim ends before its discards do."""
+        subprocess.run(["fstrim", self.path], check=True)
+        in_flight = Path("/sys/block", self.device(), "inflight")
+        wait_for("the discards", lambda: in_flight.read_text().split() == ["0", "0"])
+
     def break_file_system(self):
-        device = run("findmnt", "-no", "SOURCE", self.path).stdout.strip()
         try:
-            with open(f"/sys/fs/ext4/{os.path.basename(device)}/trigger_fs_error", "w") as file:
+            with open(f"/sys/fs/ext4/{self.device()}/trigger_fs_error", "w") as file:
                 file.write("test")
         except OSError as why:
             raise cases.Skip(f"cannot make a file system error: {why}") from why
